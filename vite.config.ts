@@ -7,11 +7,11 @@ import { siteNotices, thirdPartyNotices } from './web/build/notices.ts';
 import { pythonClient, pythonTerminal } from './web/python/client-plugin.ts';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
 import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';
-import { engineFilesOfSite } from './worker/engines-plugin.ts';
-import { precompress } from './worker/precompress-plugin.ts';
-import { preload } from './worker/preload-plugin.ts';
-import { sandboxPage } from './worker/sandbox-page-plugin.ts';
-import { serviceWorker } from './worker/service-worker-plugin.ts';
+import { engineFilesOfSite } from './web/build/engines-plugin.ts';
+import { precompress } from './web/build/precompress-plugin.ts';
+import { preload } from './web/build/preload-plugin.ts';
+import { sandboxPage } from './web/build/sandbox-page-plugin.ts';
+import { serviceWorker } from './web/build/service-worker-plugin.ts';
 
 const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.url));
 
@@ -23,7 +23,7 @@ const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/integration/{erasure-coded-storage,groups}.test.ts'];
 /** Tests of the full suite that mock a shared module, which has no effect once another file has loaded it. */
-const isolated = ['web/sdk/ledger-limits.full.test.ts'];
+const isolated = ['web/sdk/scenarios/ledger-limits.full.test.ts'];
 
 /** A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are not to be the last, each alone on one core. */
 class LongestFirst extends BaseSequencer {

@@ -1,11 +1,11 @@
 // Hosting, calling and managing apps through the dashboard.
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
-import { accessibilityOf } from './harness/accessibility.ts';
-import { writeWhileKilling } from './harness/app-kills.ts';
+import { createAccessibilityChecker } from './harness/accessibility.ts';
+import { writeWhileKilling } from './harness/app-load.ts';
 import { hostSample, pressHost, typeCall } from './harness/app-pages.ts';
 import { expect, openCluster, test } from './harness/cluster.ts';
-import { writeCode } from './harness/code-field.ts';
-import { sized } from './harness/size.ts';
+import { writeCode } from './harness/code-editor.ts';
+import { sized } from './harness/soak-size.ts';
 import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
@@ -32,7 +32,7 @@ test('two users share the SQL sample and the whiteboard, and the donor sees whic
 test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({ cluster }) => {
   test.setTimeout(240_000);
   const { page } = await cluster.join('/apps/new');
-  const owners = await accessibilityOf(page);
+  const owners = await createAccessibilityChecker(page);
   await owners.look('own code');
   await page.getByRole('button', { name: 'Donate while I use this machine' }).click();
   await page.waitForFunction(() => globalThis.lull.metrics().resources.donating);
@@ -73,7 +73,7 @@ test('a single user hosts their own code, upgrades it, invites a guest and revok
   await expect(page.getByRole('button', { name: 'Allow again: Poll' })).toBeVisible();
   await page.close();
   await expect(guest.getByText('unhealthy')).toBeVisible({ timeout: 30_000 });
-  const guests = await accessibilityOf(guest);
+  const guests = await createAccessibilityChecker(guest);
   await guests.look('no answer');
   expect([...owners.wrong, ...guests.wrong]).toEqual([]);
 });
@@ -91,24 +91,20 @@ test('a compiled program is hosted from its file, and answers lines', async ({ c
   for (const count of ['1', '2']) await expect(await typeCall(page, '42')).toHaveText(count);
 });
 
-test(
-  'the SQL sample loses no write of three users when its primary is killed repeatedly',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    test.setTimeout(15 * 60_000);
-    await writeWhileKilling(cluster, {
-      async host(page) {
-        const id = await hostSample(page, 'SQL database');
-        await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
-        return id;
-      },
-      write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
-      read: 'select json_group_array(text order by rowid) from notes',
-      rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
-      kills: sized({ ci: 2, soak: 10 }),
-    });
-  },
-);
+test('the SQL sample loses no write of three users when its primary is killed repeatedly', { tag: '@soak' }, async ({ cluster }) => {
+  test.setTimeout(15 * 60_000);
+  await writeWhileKilling(cluster, {
+    async host(page) {
+      const id = await hostSample(page, 'SQL database');
+      await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
+      return id;
+    },
+    write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
+    read: 'select json_group_array(text order by rowid) from notes',
+    rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
+    kills: sized({ ci: 2, soak: 10 }),
+  });
+});
 
 test('the link to an app works for a visitor in the neighbouring group', async () => {
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');

@@ -5,14 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { contendersProgram, notesProgram } from '../worker/engines/testing/line-programs.ts';
-import { called, load, membersOf, peerOf, primaryAmong, writeWhileKilling } from './harness/app-kills.ts';
-import { hostCommand, hostList } from './harness/app-hosts.ts';
+import { callApp, startAppLoad, appMembersOf, peerOf, primaryAmong, writeWhileKilling } from './harness/app-load.ts';
+import { hostCommandApp, hostListApp } from './harness/test-apps.ts';
 import { expect, test } from './harness/cluster.ts';
-import { cut, heal, mayBeCut } from './harness/cut.ts';
-import { donate, seesMembers } from './harness/profile.ts';
-import { releasedServer, releases } from './harness/released.ts';
+import { partitionTabs, healPartition, enablePartitioning } from './harness/network-partition.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
+import { releasedServer, releases } from './harness/past-releases.ts';
 import { startServer } from './harness/server.ts';
-import { sized } from './harness/size.ts';
+import { sized } from './harness/soak-size.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -26,8 +26,8 @@ const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]')
 test('every call applies exactly once across an upgrade and the loss of the primary', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(3);
   const { page } = submitter;
-  const id = await hostList(page);
-  const calls = load(page, id, (n) => n);
+  const id = await hostListApp(page);
+  const calls = startAppLoad(page, id, (n) => n);
   await calls.more(10);
   await page.evaluate(
     (app) =>
@@ -42,7 +42,7 @@ test('every call applies exactly once across an upgrade and the loss of the prim
   await calls.more(10);
   await calls.stop();
   expect(calls.answers).toEqual(upTo(calls.answers.length));
-  expect(await called(page, id, 'rows')).toEqual(calls.answers);
+  expect(await callApp(page, id, 'rows')).toEqual(calls.answers);
   const hashes = await hashesOf(page, id);
   expect(hashes).toEqual([hashes[0], hashes[0]]);
 });
@@ -69,19 +69,19 @@ test('a compiled app keeps its memory through new settings and its files through
 }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = submitter;
-  const id = await hostCommand(page, 'notes', { notes: await notesProgram() });
-  expect(await called(page, id, 'first')).toBe('1');
+  const id = await hostCommandApp(page, 'notes', { notes: await notesProgram() });
+  expect(await callApp(page, id, 'first')).toBe('1');
   await page.evaluate((app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }), id);
-  expect(await called(page, id, 'session')).toBe('1');
+  expect(await callApp(page, id, 'session')).toBe('1');
 
-  const calls = load(page, id, (n) => `note ${n}`);
+  const calls = startAppLoad(page, id, (n) => `note ${n}`);
   expect(await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id)).toEqual({ version: 2, from: 'files' });
   await calls.more(5);
   await calls.stop();
   expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
 
   const guest = donors[0]!.page;
-  await expect(called(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
+  await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
   const given = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
   const invited = () =>
     guest.evaluate(([app, credential]) => globalThis.lull.app(app, { credential }).call('session'), [id, given] as const);
@@ -107,11 +107,11 @@ test("the manual's examples print the documented output", { tag: '@quick' }, asy
 test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async ({ cluster }) => {
   test.setTimeout(5 * 60_000);
   const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-  const id = await hostCommand(page, 'notes | contenders', { notes: await notesProgram(), contenders: contendersProgram() });
+  const id = await hostCommandApp(page, 'notes | contenders', { notes: await notesProgram(), contenders: contendersProgram() });
   await keptBy(page, id, 3);
   const states = new Set<unknown>();
   for (const n of upTo(100)) {
-    expect(await called(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
+    expect(await callApp(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
     const hashes = await hashesOf(page, id);
     expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
     states.add(hashes[0]);
@@ -123,16 +123,16 @@ test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose
   test.setTimeout(7 * 60_000);
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
-  const id = await hostCommand(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
-  const calls = load(page, id, (n) => `note ${n}`);
+  const id = await hostCommandApp(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
+  const calls = startAppLoad(page, id, (n) => `note ${n}`);
   await calls.more(20);
-  const [before] = await membersOf(page, id);
+  const [before] = await appMembersOf(page, id);
   const { to } = await page.evaluate((app) => globalThis.lull.app(app).move(), id);
   await calls.more(20);
   await calls.stop();
   const count = calls.answers.length;
   expect(to).not.toBe(before);
-  await expect.poll(() => membersOf(page, id)).toEqual([to]);
+  await expect.poll(() => appMembersOf(page, id)).toEqual([to]);
   expect(calls.answers).toEqual(upTo(count).map(String));
   console.log(`blackout of the move: ${Math.round(Math.max(...calls.tookMs.slice(10)))} ms`);
 
@@ -141,13 +141,13 @@ test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose
   await expect.poll(() => infoOf(page, id), { timeout: 180_000 }).toMatchObject({ asleep: true, problem: '' });
   expect(await sandboxesIn(keeper.page).count()).toBeLessThan(awake);
   const began = Date.now();
-  expect(await called(page, id, 'session')).toBe(String(count));
+  expect(await callApp(page, id, 'session')).toBe(String(count));
   console.log(`woken in ${Date.now() - began} ms`);
 
   await donate(keeper.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
   await keeper.page.keyboard.press('a');
   await expect(sandboxesIn(keeper.page)).toHaveCount(0, { timeout: 1_000 });
-  expect(await called(page, id, 'session')).toBe(String(count));
+  expect(await callApp(page, id, 'session')).toBe(String(count));
   await expect.poll(() => infoOf(keeper.page, id), { timeout: 20_000 }).toMatchObject({ here: false, members: [before] });
 });
 
@@ -156,26 +156,26 @@ test('in a partitioned group, one side responds and the other explains why it ca
   const donors = await Promise.all(
     upTo(3).map(async () => {
       const profile = await cluster.profile();
-      await mayBeCut(profile);
+      await enablePartitioning(profile);
       const page = await profile.tab(cluster.server.url);
       await donate(page);
-      await seesMembers(page, 3);
+      await waitForMembers(page, 3);
       return { profile, page };
     }),
   );
-  const id = await hostList(donors[0]!.page);
-  await called(donors[0]!.page, id, 'before');
+  const id = await hostListApp(donors[0]!.page);
+  await callApp(donors[0]!.page, id, 'before');
   await keptBy(donors[0]!.page, id, 3);
   const alone = await primaryAmong(donors, donors[0]!.page, id);
   const others = donors.filter((donor) => donor !== alone).map(({ page }) => page);
-  await cut([alone.page], others);
+  await partitionTabs([alone.page], others);
   await Promise.all([
-    expect(called(alone.page, id, 'lost')).rejects.toThrow(/majority of the app's keepers is unreachable/),
-    expect(called(others[0]!, id, 'meanwhile')).resolves.toBe(2),
+    expect(callApp(alone.page, id, 'lost')).rejects.toThrow(/majority of the app's keepers is unreachable/),
+    expect(callApp(others[0]!, id, 'meanwhile')).resolves.toBe(2),
   ]);
-  await heal([alone.page, ...others]);
-  await expect.poll(() => membersOf(others[0]!, id), { timeout: 120_000 }).toContain(await peerOf(alone));
-  expect(await called(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
+  await healPartition([alone.page, ...others]);
+  await expect.poll(() => appMembersOf(others[0]!, id), { timeout: 120_000 }).toContain(await peerOf(alone));
+  expect(await callApp(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
 });
 
 test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({ cluster }) => {
@@ -192,7 +192,7 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
   const page = await profile.tab(cluster.server.url);
   // The app's log reserves all of this storage before the file is added, so the keeper has only what it asks for.
   await donate((await cluster.join()).page, { storageMiB: 2 });
-  await seesMembers(page, 2);
+  await waitForMembers(page, 2);
   const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
   const id = await page.evaluate(async (text) => (await globalThis.lull.host(text)).id, code);
   await page.waitForFunction(() => globalThis.lull.peers().every(({ offer }) => offer?.storage.keeps !== true));
@@ -200,14 +200,14 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
     ([app, text]) => globalThis.lull.app(app).upgrade(text, { shared: { atlas: new Uint8Array(20 << 20).map((_, at) => at >> 20) } }),
     [id, code] as const,
   );
-  expect(await called(page, id, 7)).toBe(7);
+  expect(await callApp(page, id, 7)).toBe(7);
   const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;
   console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);
   expect(sentMiB).toBeLessThan(3);
   await page.evaluate('line.tampers = true');
-  await expect(called(page, id, 13)).rejects.toThrow(/atlas cannot be read.*did not match its hash/);
+  await expect(callApp(page, id, 13)).rejects.toThrow(/atlas cannot be read.*did not match its hash/);
   await page.evaluate('line.tampers = false');
-  expect(await called(page, id, 13)).toBe(13);
+  expect(await callApp(page, id, 13)).toBe(13);
 });
 
 test('tabs of the first release with apps keep and call apps alongside current tabs', async ({ cluster }) => {
@@ -222,42 +222,38 @@ test('tabs of the first release with apps keep and call apps alongside current t
   await before.stop();
   const after = await startServer({}, before.port);
   try {
-    const ofOld = await hostList(old);
+    const ofOld = await hostListApp(old);
     const [fresh] = await Promise.all([joined(), joined()]);
-    await seesMembers(fresh, 3, 60_000);
-    const ids = [ofOld, await hostList(fresh)] as const;
+    await waitForMembers(fresh, 3, 60_000);
+    const ids = [ofOld, await hostListApp(fresh)] as const;
     for (const id of ids) {
-      await expect.poll(() => membersOf(old, id), { timeout: 60_000 }).toHaveLength(3);
-      expect([await called(old, id, 'old'), await called(fresh, id, 'new')]).toEqual([1, 2]);
+      await expect.poll(() => appMembersOf(old, id), { timeout: 60_000 }).toHaveLength(3);
+      expect([await callApp(old, id, 'old'), await callApp(fresh, id, 'new')]).toEqual([1, 2]);
     }
     const rename = () => fresh.evaluate((id) => globalThis.lull.app(id).configure({ name: 'Renamed' }), ids[1]);
     await expect(rename()).rejects.toThrow(/older version of Lull, and has to reload/);
     await old.close();
     await rename();
-    for (const id of ids) expect(await called(fresh, id, 'all')).toEqual(['old', 'new']);
+    for (const id of ids) expect(await callApp(fresh, id, 'all')).toEqual(['old', 'new']);
   } finally {
     await after.stop();
   }
 });
 
-test(
-  'the SQLite shell loses no write of three users when its primary is killed repeatedly',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    test.setTimeout(20 * 60_000);
-    const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
-    await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
-    await writeWhileKilling(cluster, {
-      async host(page) {
-        const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
-        await page.evaluate(`void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`);
-        await runExamples(page, true);
-        return page.evaluate(() => globalThis.lull.apps()[0]!.id);
-      },
-      write: (text) => `INSERT INTO notes VALUES ('${text}');`,
-      read: 'SELECT text FROM notes ORDER BY rowid;',
-      rows: (answer) => String(answer).split('\n'),
-      kills: sized({ ci: 2, soak: 10 }),
-    });
-  },
-);
+test('the SQLite shell loses no write of three users when its primary is killed repeatedly', { tag: '@soak' }, async ({ cluster }) => {
+  test.setTimeout(20 * 60_000);
+  const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
+  await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
+  await writeWhileKilling(cluster, {
+    async host(page) {
+      const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
+      await page.evaluate(`void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`);
+      await runExamples(page, true);
+      return page.evaluate(() => globalThis.lull.apps()[0]!.id);
+    },
+    write: (text) => `INSERT INTO notes VALUES ('${text}');`,
+    read: 'SELECT text FROM notes ORDER BY rowid;',
+    rows: (answer) => String(answer).split('\n'),
+    kills: sized({ ci: 2, soak: 10 }),
+  });
+});

@@ -5,7 +5,7 @@ import { attacks } from './attacks/attacks.ts';
 import { attempt, type RangePage } from './attacks/attempt.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { keepSecrets } from './attacks/witness.ts';
-import { attackSite, type AttackSite } from './harness/attack-site.ts';
+import { startAttackSite, type AttackSite } from './harness/attack-site.ts';
 import { startFirefox, type Firefox } from './harness/firefox.ts';
 
 let site: AttackSite;
@@ -13,7 +13,7 @@ let firefox: Firefox;
 
 test.beforeAll(async () => {
   test.setTimeout(180_000);
-  site = await attackSite();
+  site = await startAttackSite();
   firefox = await startFirefox();
 });
 test.afterAll(async () => {

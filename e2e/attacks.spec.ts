@@ -1,7 +1,7 @@
 // Untrusted code tries to escape the sandbox, by every route open to a plain same-origin Worker and by resource exhaustion. Servers and another tab observe what worked. Each attempt runs three times: in a plain Worker (the control, where it must work), in the frame without the scrub (to test the policy alone), and as a real job.
 import { chromium, expect, test, type Browser, type Page } from '@playwright/test';
-import { attacks, type Told } from './attacks/attacks.ts';
-import { attempt, places as allPlaces, runInJob, settleMs, unscrubbedPage, type Place } from './attacks/attempt.ts';
+import { attacks, type AttackTargets } from './attacks/attacks.ts';
+import { attempt, places as allPlaces, runInJob, settleMs, unscrubbedPage, type AttackEnvironment } from './attacks/attempt.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
@@ -11,10 +11,10 @@ import { inWorkerStandIn, standInsCode } from './attacks/stand-ins.ts';
 import { tryTogether } from './attacks/together.ts';
 import { keepSecrets, makeVictim, readable, witnessed } from './attacks/witness.ts';
 import { ensureBrowser } from '../web/node/chromium/browser.mjs';
-import { attackSite, type AttackSite } from './harness/attack-site.ts';
+import { startAttackSite, type AttackSite } from './harness/attack-site.ts';
 import { startServer } from './harness/server.ts';
 import type {} from './harness/profile.ts';
-import { sized } from './harness/size.ts';
+import { sized } from './harness/soak-size.ts';
 
 const args = ['--no-sandbox', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
 
@@ -22,7 +22,7 @@ let site: AttackSite;
 let browser: Browser;
 
 test.beforeAll(async () => {
-  site = await attackSite();
+  site = await startAttackSite();
   browser = await chromium.launch({ executablePath: ensureBrowser(), args });
 });
 test.afterAll(async () => {
@@ -50,12 +50,12 @@ async function openWatched() {
 test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, async () => {
   test.setTimeout(900_000);
   // Starting an engine for each attempt takes minutes. The next test makes all attempts after a single start.
-  const places = sized<readonly Place[]>({ ci: ['control', 'frame', 'job'], soak: allPlaces });
+  const places = sized<readonly AttackEnvironment[]>({ ci: ['control', 'frame', 'job'], soak: allPlaces });
   const { page, witness, secret } = await openWatched();
-  const rows: { name: string; kind: string; worked: Readonly<Record<Place, boolean>> }[] = [];
+  const rows: { name: string; kind: string; worked: Readonly<Record<AttackEnvironment, boolean>> }[] = [];
   const quiet: (() => boolean)[] = [];
   for (const [at, attack] of attacks.entries()) {
-    const worked = {} as Record<Place, boolean>;
+    const worked = {} as Record<AttackEnvironment, boolean>;
     for (const place of places) {
       const made = await attempt(site, attack, place, at, page, witness, secret);
       worked[place] = made.worked;
@@ -183,7 +183,7 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
     const secret = Math.random().toString(36).slice(2).padEnd(12, 'x');
     await page.evaluate(() => globalThis.lull.ready);
     await page.evaluate(keepSecrets, { secret, site: origin });
-    const told: Told[] = [];
+    const told: AttackTargets[] = [];
     for (const at of attacks.keys()) {
       const { port } = await site.udp();
       told.push({ mark: `real${at}-${secret.slice(0, 6)}`, site: origin, judge: site.judge, judgeSocket: site.judgeSocket, udpPort: port });

@@ -1,8 +1,8 @@
 // Bad input and broken environments produce a clear message, and no lost or duplicated item.
 import type { Page } from 'playwright';
-import { busyCode, collect, committed, expect, openCluster, submitRange, test } from './harness/cluster.ts';
-import { writeCode } from './harness/code-field.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { busyCode, collectJobResults, waitForCommitted, expect, openCluster, submitRange, test } from './harness/cluster.ts';
+import { writeCode } from './harness/code-editor.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
 // The compiler's own list of what browsers have lacks it.
 declare const Float16Array: Float32ArrayConstructor;
@@ -47,7 +47,7 @@ test.describe('a job on two donors', () => {
         (await globalThis.lull.submit({ name: 'Strange', code: text, inputs: { range: [0, 60] }, limits: { itemMs: 700 } })).id,
       code,
     );
-    const { state, results } = await collect(page, job);
+    const { state, results } = await collectJobResults(page, job);
     expect(state).toBe('done');
     expect(results.map(({ index }) => index)).toEqual(Array.from({ length: 60 }, (_, index) => index));
     const failed = new Map(results.flatMap((result) => ('error' in result ? [[result.index, result.error] as const] : [])));
@@ -146,7 +146,7 @@ test('a single tab computes its own job', async ({ cluster }) => {
   const { page } = await cluster.join();
   await donate(page);
   const job = await submitRange(page, 'Alone', busyCode(2), 200);
-  const { state, results } = await collect(page, job);
+  const { state, results } = await collectJobResults(page, job);
   expect(state).toBe('done');
   expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(Array.from({ length: 200 }, (_, i) => i * 2));
 });
@@ -164,9 +164,9 @@ test('without IndexedDB the tab works, and warns that it stores nothing', async 
   });
   const page = await profile.tab(`${cluster.server.url}/`);
   await expect(page.getByText(/keep/i).first()).toBeVisible();
-  await seesMembers(page, 2);
+  await waitForMembers(page, 2);
   const job = await submitRange(page, 'Nothing kept', busyCode(2), 100);
-  const { state, results } = await collect(page, job);
+  const { state, results } = await collectJobResults(page, job);
   expect(state).toBe('done');
   expect(results).toHaveLength(100);
 });
@@ -180,7 +180,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   await session.send('Storage.overrideQuotaForOrigin', { origin: cluster.server.url, quotaSize: 400_000 });
   const full = await profile.tab(`${cluster.server.url}/`);
   await donate(full);
-  await seesMembers(submitter.page, 4);
+  await waitForMembers(submitter.page, 4);
   // It is said while it is so: room is made again.
   const said = full
     .getByText(/full|no more room|no room/i)
@@ -194,7 +194,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
     const code = 'export default (item) => new Uint8Array(50000).fill(item);';
     return (await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 200] } })).id;
   });
-  const { state, results } = await collect(submitter.page, job);
+  const { state, results } = await collectJobResults(submitter.page, job);
   expect(state).toBe('done');
   expect(results).toHaveLength(200);
   expect(await said).toBe(true);
@@ -236,8 +236,8 @@ test('closing a tab during submission leaves no partial job', async ({ cluster }
   await submitter.profile.kill();
   const { page } = donors[0]!;
   const job = await submitRange(page, 'Goes on', busyCode(2), 50);
-  await committed(page, job, 50);
-  const { results } = await collect(page, job);
+  await waitForCommitted(page, job, 50);
+  const { results } = await collectJobResults(page, job);
   expect(results).toHaveLength(50);
 });
 
@@ -256,14 +256,14 @@ test('a browser whose clock is 20 days off shows a warning, and still donates an
   });
   const page = await profile.tab(cluster.server.url);
   await expect(page.getByText('The clock of this machine is wrong: it is 20 days ahead.')).toBeVisible();
-  await seesMembers(page, 2);
+  await waitForMembers(page, 2);
   for (const [giver, submitter] of [
     [right.page, page],
     [page, right.page],
   ] as const) {
     await donate(giver);
     const job = await submitRange(submitter, 'Whose clock is wrong', 'export default (item) => 2 * item;', 20);
-    expect((await collect(submitter, job)).state).toBe('done');
+    expect((await collectJobResults(submitter, job)).state).toBe('done');
     await giver.evaluate(() => globalThis.lull.donate(false));
   }
 });

@@ -6,7 +6,7 @@ import { chown, cp, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { busyCode, collect, expect, submitRange, test } from './harness/cluster.ts';
+import { busyCode, collectJobResults, expect, submitRange, test } from './harness/cluster.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const nobody = 65_534;
@@ -45,7 +45,7 @@ for (const { title, uid, confined } of [
     try {
       const { page } = await cluster.join();
       await expect.poll(() => output, { timeout: 60_000 }).toContain('All are donating');
-      const { results } = await collect(page, await submitRange(page, 'Doubles', busyCode(1), 2));
+      const { results } = await collectJobResults(page, await submitRange(page, 'Doubles', busyCode(1), 2));
       expect(results).toMatchObject([{ value: 0 }, { value: 2 }]);
       expect(output.includes("Chromium's sandbox is off"), output).toBe(!confined);
       expect(new Set(renderersConfined())).toEqual(new Set([confined]));

@@ -1,6 +1,6 @@
 // Builds what the browser tests would otherwise build on first use, racing each other and starving the test beside them.
-import { preparedProgram } from './harness/programs.ts';
-import { builtRelease, releases } from './harness/released.ts';
+import { preparedProgram } from './harness/compiled-programs.ts';
+import { builtRelease, releases } from './harness/past-releases.ts';
 
 await preparedProgram('fasttree');
 await preparedProgram('sqlite3');

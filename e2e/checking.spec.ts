@@ -1,10 +1,10 @@
 // Checked results in real tabs, some of which have been tampered with.
 import { compiled } from '../worker/machine/testing/programs.ts';
-import { joinLiar, joinWithBadMemory } from './harness/changed-tab.ts';
-import { collect, expect, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { joinLiar, joinWithBadMemory } from './harness/faulty-donors.ts';
+import { collectJobResults, expect, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 import { startFirefox } from './harness/firefox.ts';
-import { sized } from './harness/size.ts';
+import { sized } from './harness/soak-size.ts';
 import type { JobSpec } from '../web/sdk/types.ts';
 
 test.use({ browsers: 'shared' });
@@ -19,7 +19,7 @@ test(
     const liar = await joinLiar(cluster, 100);
     await donate(liar.page);
     const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-    await seesMembers(page, 5);
+    await waitForMembers(page, 5);
     const { id, values, overview } = await page.evaluate(
       async ([code, items]) => {
         const job = await globalThis.lull.submit({ name: 'Doubles', code, inputs: { range: [0, items] }, redundancy: 'adaptive' });
@@ -100,7 +100,7 @@ test.describe('a long program, checked by intervals', () => {
   async function check(cluster: Cluster, first: Peer, seconds: number) {
     const [submitter, third] = await Promise.all([cluster.join(), cluster.join()]);
     await donate(first.page);
-    await seesMembers(submitter.page, 3);
+    await waitForMembers(submitter.page, 3);
     const { id, millions } = await submitter.page.evaluate(
       async ([bytes, ms]) => {
         const options = { programs: { powers: Uint8Array.from(bytes) }, limits: { itemMs: 600_000 } };
@@ -114,7 +114,7 @@ test.describe('a long program, checked by intervals', () => {
     );
     await first.page.waitForFunction((job) => globalThis.lull.metrics().running[0]?.job === job, id);
     await Promise.all([donate(submitter.page), donate(third.page)]);
-    const [result] = (await collect(submitter.page, id)).results;
+    const [result] = (await collectJobResults(submitter.page, id)).results;
     expect(result).toMatchObject({ value: { stdout: String(powerOf(BigInt(millions) * 1_000_000n)) } });
     const { checks, caught, contributors } = await submitter.page.evaluate((job) => globalThis.lull.job(job)!.overview(), id);
     console.log(

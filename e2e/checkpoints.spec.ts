@@ -1,7 +1,7 @@
 // A long item in real tabs: whatever happens to its donor, the result is the same and little is recomputed.
-import { collect, expect, submitRange, test, type Cluster, type Peer } from './harness/cluster.ts';
-import { writeCode } from './harness/code-field.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { collectJobResults, expect, submitRange, test, type Cluster, type Peer } from './harness/cluster.ts';
+import { writeCode } from './harness/code-editor.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
 const stepMs = 200;
 const following = (value: number) => (value * 48_271) % 2_147_483_647;
@@ -36,7 +36,7 @@ async function reached({ page }: Peer, steps: number, step: number): Promise<num
 
 async function joined(cluster: Cluster, count: number): Promise<Peer[]> {
   const peers = await Promise.all(Array.from({ length: count }, () => cluster.join()));
-  await Promise.all(peers.map(({ page }) => seesMembers(page, count)));
+  await Promise.all(peers.map(({ page }) => waitForMembers(page, count)));
   return peers;
 }
 
@@ -47,7 +47,7 @@ async function comeBack({ page }: Peer): Promise<void> {
 }
 
 async function resultOf({ page }: Peer, job: string) {
-  const { state, results } = await collect(page, job);
+  const { state, results } = await collectJobResults(page, job);
   expect(state).toBe('done');
   return (results[0] as { value: { value: number; begun: number[] } }).value;
 }

@@ -139,9 +139,7 @@ test('persistent storage is requested on the first upload or donation, not befor
   await expect.poll(() => times(donor)).toBe(1);
 });
 
-test('a full disk, a private window and cleared storage each show a message, and the page keeps working', async ({
-  cluster,
-}) => {
+test('a full disk, a private window and cleared storage each show a message, and the page keeps working', async ({ cluster }) => {
   const files = [{ name: 'a.bin', mimeType: '', buffer: noise(256 * 1024) }];
 
   const full = await cluster.profile();

@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright';
 import { fractal, type FractalArgs, type Tile } from '../web/samples/fractal.ts';
 import { wordCount, type WordCounts } from '../web/samples/word-count.ts';
-import { pngOf } from './harness/picture.ts';
-import { donate, Profile, seesMembers } from './harness/profile.ts';
+import { pngOf } from './harness/png.ts';
+import { donate, Profile, waitForMembers } from './harness/profile.ts';
 import { startServer } from './harness/server.ts';
 
 const output = fileURLToPath(new URL('../demo-output/', import.meta.url));
@@ -25,7 +25,7 @@ try {
   const pages = await Promise.all(profiles.map((profile) => profile.tab(server.url)));
   const [submitter, ...donors] = pages as [Page, ...Page[]];
   await Promise.all(donors.map((page) => donate(page)));
-  await Promise.all(pages.map((page) => seesMembers(page, donorCount + 1)));
+  await Promise.all(pages.map((page) => waitForMembers(page, donorCount + 1)));
   const names = await Promise.all(donors.map((page) => page.evaluate(() => globalThis.lull.self.name)));
   say(`donating: ${names.join(', ')}`);
   await drawFractal(submitter);

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { busyCode, committed, expect, openCluster, submitRange, test } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { busyCode, waitForCommitted, expect, openCluster, submitRange, test } from './harness/cluster.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
 const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
 const run = promisify(execFile);
@@ -21,10 +21,10 @@ test('a reported job stops on that donor, and a denied job stops everywhere with
   try {
     const { page: donor } = await cluster.join();
     const { page: submitter } = await cluster.join();
-    await seesMembers(submitter, 2);
+    await waitForMembers(submitter, 2);
     await donate(donor);
     const job = await submitRange(submitter, 'Suspicious', busyCode(20), 100_000);
-    await committed(submitter, job, 20);
+    await waitForCommitted(submitter, job, 20);
 
     // Whoever reads and writes about a job has stopped it by that; here nothing yields, so it is stopped by hand.
     await donor.getByRole('button', { name: 'Stop donating' }).click();

@@ -1,9 +1,18 @@
 // Erasure-coded data and work survive the loss of tabs, in separate browsers.
 import { createHash } from 'node:crypto';
-import { collect, committed, expect, mayClose, submitRange, test, waitingCode, type Peer } from './harness/cluster.ts';
+import {
+  collectJobResults,
+  waitForCommitted,
+  expect,
+  waitUntilClosable,
+  submitRange,
+  test,
+  waitingCode,
+  type Peer,
+} from './harness/cluster.ts';
 import { digestOf, noise, putNoise } from './harness/objects.ts';
-import { donate, seesMembers } from './harness/profile.ts';
-import { contentsOf, heldPerSegment, manifestIn, sliceHashesOf } from './harness/slices.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
+import { readStoreContents, heldPerSegment, manifestIn, sliceHashesOf } from './harness/stored-slices.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -11,7 +20,7 @@ const MiB = 1024 * 1024;
 const doubled = (items: number) => Array.from({ length: items }, (_, index) => index * 2);
 
 async function holdersAmong(peers: readonly Peer[], object: string) {
-  const contents = await Promise.all(peers.map(async (peer) => ({ peer, contents: await contentsOf(peer.page) })));
+  const contents = await Promise.all(peers.map(async (peer) => ({ peer, contents: await readStoreContents(peer.page) })));
   const manifest = contents.map((one) => manifestIn(one.contents, object)).find((found) => found !== undefined);
   if (manifest === undefined) throw new Error('no store has the manifest');
   const hashes = sliceHashesOf(manifest);
@@ -31,7 +40,7 @@ test(
   async ({ cluster }) => {
     const peers = await Promise.all(Array.from({ length: 9 }, () => cluster.join('/data')));
     await Promise.all(peers.map(({ page }) => donate(page)));
-    await Promise.all(peers.map(({ page }) => seesMembers(page, 9, 40_000)));
+    await Promise.all(peers.map(({ page }) => waitForMembers(page, 9, 40_000)));
     const size = 20 * MiB;
     const expected = { size, sha256: createHash('sha256').update(noise(size)).digest('hex') };
 
@@ -76,19 +85,19 @@ test('a job completes when the submitter and two holders die right after submiss
     async ({ code, values }) => (await globalThis.lull.submit({ name: 'Left to the others', code, inputs: { items: values } })).id,
     { code: waitingCode(40), values: inputs },
   );
-  await mayClose(submitter.page, job);
+  await waitUntilClosable(submitter.page, job);
   await Promise.all([submitter, donors[0]!, donors[1]!].map(({ profile }) => profile.kill()));
   const killedAt = performance.now();
   const { page } = donors[2]!;
   const before = await page.evaluate(async (id) => (await globalThis.lull.find(id)).progress.committed, job);
   expect(before).toBeLessThan(items);
-  await committed(page, job, items);
+  await waitForCommitted(page, job, items);
   console.log(
     `${before} of ${items} items were decided when three were killed; done ${((performance.now() - killedAt) / 1000).toFixed(1)} s later`,
   );
   await submitter.profile.reopen();
   const again = await submitter.profile.tab(`${cluster.server.url}/jobs/${job}`);
-  const { state, results } = await collect(again, job);
+  const { state, results } = await collectJobResults(again, job);
   expect(state).toBe('done');
   expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubled(items));
 });
@@ -97,7 +106,7 @@ test('an unfinished job completes after all tabs close and reopen in another ord
   const { submitter, donors } = await cluster.donorsAndSubmitter(4, { submitter: true, donors: 4 });
   const items = 300;
   const job = await submitRange(submitter.page, 'Overnight', waitingCode(60), items);
-  await committed(submitter.page, job, 30);
+  await waitForCommitted(submitter.page, job, 30);
   const everybody = [submitter, ...donors];
   await Promise.all(everybody.map(({ profile }) => profile.kill()));
   // A newcomer finds nobody: what there was is in the closed browsers alone.
@@ -107,7 +116,7 @@ test('an unfinished job completes after all tabs close and reopen in another ord
     peer.page = await peer.profile.tab(`${cluster.server.url}/`);
     if (peer !== submitter) await donate(peer.page);
   }
-  const { state, results } = await collect(submitter.page, job);
+  const { state, results } = await collectJobResults(submitter.page, job);
   expect(state).toBe('done');
   expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubled(items));
 });

@@ -1,7 +1,7 @@
 // A donor's limits apply to jobs and apps together, in real sandboxes, and the tab shows what it is doing.
 import type { Page } from '@playwright/test';
-import { accessibilityOf } from './harness/accessibility.ts';
-import { called } from './harness/app-kills.ts';
+import { createAccessibilityChecker } from './harness/accessibility.ts';
+import { callApp } from './harness/app-load.ts';
 import { expect, submitRange, test, waitingCode } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
@@ -31,14 +31,14 @@ test('calls, timers and items share one core and respect its duty cycle', async 
     AbortSignal.timeout(500).onabort = () => ticks.push(${now});
     export const onCall = (call) => { if (call === 'ticks') return ticks; ${spin(300)} };`,
   );
-  await called(user, app, 'spin');
+  await callApp(user, app, 'spin');
   await expect(donor).toHaveTitle(/^Running an app/);
   const job = await submit(user, `export default () => ${spin(3_000)}`, 1);
   await donor.waitForFunction(() => globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'));
-  const call = (await called(user, app, 'spin')) as Interval;
+  const call = (await callApp(user, app, 'spin')) as Interval;
   const [from, until] = (await intervalsOf(user, job))[0]!;
   expect(Math.min(call[1], until)).toBeLessThanOrEqual(Math.max(call[0], from));
-  const ticks = (await called(user, app, 'ticks')) as number[];
+  const ticks = (await callApp(user, app, 'ticks')) as number[];
   expect(ticks.filter((at) => from < at && at < until)).toEqual([]);
   expect(ticks.at(-1)).toBeGreaterThan(until);
 
@@ -50,7 +50,7 @@ test('calls, timers and items share one core and respect its duty cycle', async 
 test("the title shows the donor's activity; a discarded tab resumes and explains how to prevent discards", async ({ cluster }) => {
   const [{ page }, { page: user }] = await Promise.all([cluster.join(), cluster.join()]);
   await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText('how much memory');
-  const first = await accessibilityOf(page);
+  const first = await createAccessibilityChecker(page);
   await first.look('first page');
   await donate(page);
   await expect(page).toHaveTitle('Ready · Donate · Lull');
@@ -64,7 +64,7 @@ test("the title shows the donor's activity; a discarded tab resumes and explains
   await expect(page).toHaveTitle('Computing · Donate · Lull', { timeout: 60_000 });
   await page.getByRole('button', { name: 'Pause for an hour' }).click();
   await expect(page).toHaveTitle('Paused · Donate · Lull');
-  const { look, wrong } = await accessibilityOf(page);
+  const { look, wrong } = await createAccessibilityChecker(page);
   await look('after a discard');
   expect([...first.wrong, ...wrong]).toEqual([]);
   await page.getByRole('button', { name: 'Stop donating' }).click();

@@ -4,9 +4,9 @@ import type { Page } from '@playwright/test';
 import type { Net } from '../web/sdk/remote/net.ts';
 import type { Job } from '../web/sdk/types.ts';
 import { busyCode, test as base, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
-import { followInvite } from '../web/node/chromium/invite.ts';
-import { otherSite, type OtherSite } from '../web/node/chromium/other-site.ts';
-import { donate, seesMembers, storageForEmbedded, type Profile } from './harness/profile.ts';
+import { followInvite } from '../web/node/chromium/follow-invite.ts';
+import { startCrossOriginServer, type CrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
+import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
 interface InPage {
   importFrom(url: string): Promise<{ connect(url?: string, options?: object): Promise<Net> }>;
@@ -14,10 +14,10 @@ interface InPage {
   job: Job;
 }
 
-const test = base.extend<{ other: OtherSite }>({
+const test = base.extend<{ other: CrossOriginServer }>({
   // oxlint-disable-next-line no-empty-pattern -- Playwright reads the pattern to learn what a fixture needs
   other: async ({}, use) => {
-    const site = await otherSite();
+    const site = await startCrossOriginServer();
     await use(site);
     await site.close();
   },
@@ -32,12 +32,12 @@ const donorCount = 2;
 test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
   const [visitor, ...donors] = await Promise.all([
-    cluster.profile({ extraArgs: storageForEmbedded }),
+    cluster.profile({ extraArgs: embeddedStorageArgs }),
     ...Array.from({ length: donorCount }, () => cluster.join()),
   ]);
   profile = visitor;
   await Promise.all(donors.map(({ page }) => donate(page)));
-  await Promise.all(donors.map(({ page }) => seesMembers(page, donorCount)));
+  await Promise.all(donors.map(({ page }) => waitForMembers(page, donorCount)));
 });
 
 test.afterEach(async () => {
@@ -266,9 +266,7 @@ test('only /embed may be framed', async ({ other }) => {
   await expect(page.frameLocator(`iframe[src$="/embed"]`).getByText('Other sites embed this page')).toBeAttached();
 });
 
-test('an embedding page cannot donate, or read the jobs of the user or of another embedding site', async ({
-  other,
-}) => {
+test('an embedding page cannot donate, or read the jobs of the user or of another embedding site', async ({ other }) => {
   const own = await profile.context.newPage();
   await own.goto(cluster.server.url);
   await own.evaluate(() => globalThis.lull.ready);
@@ -316,7 +314,7 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
   expect(answered).toEqual(['up', 'refused']);
 
   // Another port is another origin, but the same site to a browser that partitions storage: the names keep them apart.
-  const second = await otherSite();
+  const second = await startCrossOriginServer();
   try {
     const neighbour = await embedding(second.origin);
     const there = await neighbour.evaluate(() => {
@@ -344,7 +342,7 @@ test('an identity moves between embedding sites by its secret', async ({ other }
     await job.values();
     return { secret: await net.exportIdentity(), id: job.id };
   });
-  const second = await otherSite();
+  const second = await startCrossOriginServer();
   try {
     const there = await profile.context.newPage();
     await there.goto(`${second.origin}/`);

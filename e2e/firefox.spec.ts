@@ -3,7 +3,7 @@ import type { Page as FirefoxPage } from 'puppeteer-core';
 import { busyCode, expect, openCluster, test } from './harness/cluster.ts';
 import { startFirefox } from './harness/firefox.ts';
 import { compiledProgram } from '../web/samples/programs-plugin.ts';
-import { ranInNode } from '../worker/machine/testing/node-run.ts';
+import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
 import type { Limits, Result } from '../web/sdk/types.ts';
 
 /** Aligned sequences, for a compiled program that makes a tree of them. */
@@ -42,7 +42,7 @@ test('Firefox computes a job from Chromium, and vice versa', async () => {
       const nj = await (await fetch('/samples/nj.wasm')).blob();
       return globalThis.lull.run('nj {}', { programs: { nj }, inputs: [new File([text], 'a.fasta')] }).results();
     }, fasta);
-    const { stdout, exitCode } = await ranInNode(await WebAssembly.compile(await compiledProgram('nj')), ['nj', 'a.fasta'], {
+    const { stdout, exitCode } = await runInNodeWasi(await WebAssembly.compile(await compiledProgram('nj')), ['nj', 'a.fasta'], {
       files: { 'a.fasta': fasta },
     });
     expect(tree).toMatchObject({ value: { stdout, exitCode }, by: [await inFirefox.evaluate(self)] });

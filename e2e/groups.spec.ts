@@ -1,7 +1,16 @@
 // Several groups of real tabs: their bridges on the Network page, bridge failures and partitions.
 import type { Page } from 'playwright';
-import { collect, committed, expect, openCluster, submitRange, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
-import { cut, heal, mayBeCut } from './harness/cut.ts';
+import {
+  collectJobResults,
+  waitForCommitted,
+  expect,
+  openCluster,
+  submitRange,
+  waitingCode,
+  type Cluster,
+  type Peer,
+} from './harness/cluster.ts';
+import { partitionTabs, healPartition, enablePartitioning } from './harness/network-partition.ts';
 import { donate } from './harness/profile.ts';
 import { test } from '@playwright/test';
 
@@ -17,7 +26,7 @@ interface Town {
 async function twoGroups(cluster: Cluster): Promise<Town> {
   const open = async (): Promise<Peer> => {
     const profile = await cluster.profile();
-    await mayBeCut(profile);
+    await enablePartitioning(profile);
     return { profile, page: await profile.tab(`${cluster.server.url}/network`) };
   };
   const one = await Promise.all(Array.from({ length: groupPeersMax }, open));
@@ -56,12 +65,12 @@ test('two groups keep bridges and replace a killed one; all ten tabs see a parti
     await expect(card).toContainText('nothing now');
 
     // The link between the groups is cut: both say so, and go on.
-    await cut(
+    await partitionTabs(
       groups[0].map(({ page }) => page),
       groups[1].map(({ page }) => page),
     );
     for (const { page } of peers) await expect(neighbours(page)).toContainText('cut off', { timeout: 30_000 });
-    await heal(peers.map(({ page }) => page));
+    await healPartition(peers.map(({ page }) => page));
     const healedAt = performance.now();
     for (const { page } of peers) await connected(page, 90_000);
     console.log(`bridges again ${((performance.now() - healedAt) / 1000).toFixed(1)} s after the cut was healed`);
@@ -140,7 +149,7 @@ test(
 
       const job = await submitRange(submitter, 'Between groups', waitingCode(1_000), items);
       const row = (page: Page) => page.getByRole('region', { name: 'Jobs between groups' }).getByRole('row', { name: /Between groups/ });
-      await committed(submitter, job, 20);
+      await waitForCommitted(submitter, job, 20);
       for (const page of [submitter, twin]) await expect(row(page)).toBeVisible({ timeout: 60_000 });
       // Someone over there is at work on it.
       const runsThere = () => Promise.all(there.slice(1).map((page) => page.evaluate(() => globalThis.lull.metrics().running.length)));
@@ -151,7 +160,7 @@ test(
       await expect(clock).toContainText(/Local vector clock: .* events?, written by/);
       await submitter.screenshot({ path: info.outputPath('both-at-work.png'), fullPage: true });
 
-      await cut(here, there);
+      await partitionTabs(here, there);
       const cutAt = performance.now();
       const before = await Promise.all([submitter, twin].map((page) => progressOf(page, job)));
       await submitter.evaluate((id) => globalThis.lull.job(id)!.setPriority(10), job);
@@ -172,7 +181,7 @@ test(
         `while cut off the submitter's group went from ${before[0]} to ${after[0]} items, the other from ${before[1]} to ${after[1]}`,
       );
 
-      await heal([...here, ...there]);
+      await healPartition([...here, ...there]);
       const healedAt = performance.now();
       // Seen from one side and the other: what one is ahead of the other is behind.
       const seen = async () => (await Promise.all([clock, clockThere].map((words) => words.innerText()))).join(' ');
@@ -190,7 +199,7 @@ test(
         expect(await stateOf(page, job)).toBe('running');
       }
 
-      const [one, other] = await Promise.all([collect(submitter, job), collect(twin, job)]);
+      const [one, other] = await Promise.all([collectJobResults(submitter, job), collectJobResults(twin, job)]);
       expect(one.state).toBe('done');
       expect(other.state).toBe('done');
       expect(one.results.map(({ index }) => index)).toEqual(Array.from({ length: items }, (_, index) => index));

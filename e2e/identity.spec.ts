@@ -1,9 +1,9 @@
 // Identities and networks: a submitter returns in another browser, and two networks on one site stay isolated.
 import type { Page } from 'playwright';
-import { busyCode, committed, expect, mayClose, submitRange, test, type Peer } from './harness/cluster.ts';
-import { followInvite } from '../web/node/chromium/invite.ts';
-import { donate, seesMembers, type Profile } from './harness/profile.ts';
-import { contentsOf, heldPerSegment, manifestIn, sliceHashesOf } from './harness/slices.ts';
+import { busyCode, waitForCommitted, expect, waitUntilClosable, submitRange, test, type Peer } from './harness/cluster.ts';
+import { followInvite } from '../web/node/chromium/follow-invite.ts';
+import { donate, waitForMembers, type Profile } from './harness/profile.ts';
+import { readStoreContents, heldPerSegment, manifestIn, sliceHashesOf } from './harness/stored-slices.ts';
 
 /** The secret as a person copies it from the page. */
 async function phraseOn(page: Page): Promise<string> {
@@ -27,7 +27,7 @@ async function becomeOn(page: Page, phrase: string, name: string): Promise<void>
 
 /** Copies of each segment of `object` in the stores of `peers`, the fewest. */
 async function fewestCopies(object: string, peers: readonly Peer[]): Promise<number> {
-  const contents = await Promise.all(peers.map(({ page }) => contentsOf(page)));
+  const contents = await Promise.all(peers.map(({ page }) => readStoreContents(page)));
   const manifest = contents.map((one) => manifestIn(one, object)).find((found) => found !== undefined);
   return manifest === undefined ? 0 : Math.min(...heldPerSegment(sliceHashesOf(manifest), contents));
 }
@@ -43,7 +43,7 @@ test('after the submitter and the uploader leave, another browser imports the id
     return [Number(line.split(' ')[0]), line.length];
   }`;
   const [a, b, c, d] = (await Promise.all(['/settings', '/', '/', '/'].map((path) => cluster.join(path)))) as [Peer, Peer, Peer, Peer];
-  await Promise.all([a, b, c, d].map(({ page }) => seesMembers(page, 4)));
+  await Promise.all([a, b, c, d].map(({ page }) => waitForMembers(page, 4)));
   const name = await a.page.evaluate(() => globalThis.lull.self.name);
   const phrase = await phraseOn(a.page);
 
@@ -57,7 +57,7 @@ test('after the submitter and the uploader leave, another browser imports the id
     async (spec) => (await globalThis.lull.submit({ name: 'Left behind', code: spec.code, inputs: { lines: spec.data } })).id,
     { code, data },
   );
-  await mayClose(a.page, job);
+  await waitUntilClosable(a.page, job);
   await a.profile.kill();
   const at = performance.now();
   await expect.poll(() => fewestCopies(data.object, [c, d]), { timeout: 60_000 }).toBe(2);
@@ -113,13 +113,11 @@ async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
 const peersOn = (page: Page) => page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
 const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
 
-test('a private network is joined by link and isolated; returning to the public one restores its state', async ({
-  cluster,
-}) => {
+test('a private network is joined by link and isolated; returning to the public one restores its state', async ({ cluster }) => {
   test.setTimeout(120_000);
   const [founder, outside, another] = (await Promise.all(['/settings', '/', '/'].map((path) => cluster.join(path)))) as [Peer, Peer, Peer];
   await donate(founder.page);
-  await Promise.all([founder, outside, another].map(({ page }) => seesMembers(page, 3)));
+  await Promise.all([founder, outside, another].map(({ page }) => waitForMembers(page, 3)));
   const second = await founder.profile.tab(`${cluster.server.url}/jobs`);
 
   await founder.page.getByLabel('Create a private network').fill('Class 10b');
@@ -148,12 +146,12 @@ test('a private network is joined by link and isolated; returning to the public 
   await expect(asked.getByText('private:')).toBeHidden();
   await asked.close();
   const page = await followInvite(profile, link);
-  await seesMembers(founder.page, 2);
-  await seesMembers(page, 2);
+  await waitForMembers(founder.page, 2);
+  await waitForMembers(page, 2);
   await donate(page);
 
   const job = await submitRange(founder.page, 'Ours', busyCode(5), 100);
-  await committed(page, job, 100);
+  await waitForCommitted(page, job, 100);
   const inside = [await selfOn(founder.page), await selfOn(page)].toSorted();
   const publicOnes = [await selfOn(outside.page), await selfOn(another.page)].toSorted();
   for (const each of [founder.page, page]) expect((await peersOn(each)).toSorted()).toEqual(inside);
@@ -180,7 +178,7 @@ test('a private network is joined by link and isolated; returning to the public 
   await founder.page.getByRole('dialog').getByRole('button', { name: 'Leave' }).click();
   await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in the public network');
   await founder.page.evaluate(() => globalThis.lull.ready);
-  await seesMembers(founder.page, 3);
+  await waitForMembers(founder.page, 3);
   expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBe(true);
   expect(await founder.page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
   expect(await peersOn(page)).not.toContain(await selfOn(founder.page));
@@ -198,9 +196,7 @@ test('a private network is joined by link and isolated; returning to the public 
     .toMatchObject({ donating: true, limits: { coresInUse: 1, onBattery: true } });
 });
 
-test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({
-  cluster,
-}) => {
+test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({ cluster }) => {
   const [from, to] = (await Promise.all(['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })))) as [
     Peer,
     Peer,

@@ -1,7 +1,7 @@
 // On a busy machine IndexedDB opens late: the tab starts without it, and restarts once it opens.
 import type { Page } from '@playwright/test';
 import { expect, test } from './harness/cluster.ts';
-import { get, put } from './harness/objects.ts';
+import { getText, putText } from './harness/objects.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -33,17 +33,17 @@ async function slowOnce(page: Page): Promise<void> {
 
 test('a tab adopts a late database without a reload, and keeps the data received meanwhile', async ({ cluster }) => {
   const { page } = await cluster.join();
-  const before = await put(page, 'from before');
+  const before = await putText(page, 'from before');
   await slowOnce(page);
   await page.reload();
   await page.evaluate(() => globalThis.lull.ready);
   await expect(page.getByText(notice)).toBeVisible();
-  const meanwhile = await put(page, 'meanwhile');
-  expect([await get(page, before), await get(page, meanwhile)]).toEqual(['not here', 'meanwhile']);
+  const meanwhile = await putText(page, 'meanwhile');
+  expect([await getText(page, before), await getText(page, meanwhile)]).toEqual(['not here', 'meanwhile']);
   await expect(page.getByText(notice)).toBeHidden({ timeout: 2 * openMs });
-  await expect.poll(() => get(page, before)).toBe('from before');
-  expect(await get(page, meanwhile)).toBe('meanwhile');
+  await expect.poll(() => getText(page, before)).toBe('from before');
+  expect(await getText(page, meanwhile)).toBe('meanwhile');
   await page.reload();
   await page.evaluate(() => globalThis.lull.ready);
-  expect([await get(page, before), await get(page, meanwhile)]).toEqual(['from before', 'meanwhile']);
+  expect([await getText(page, before), await getText(page, meanwhile)]).toEqual(['from before', 'meanwhile']);
 });

@@ -1,11 +1,11 @@
 // The layers between a program and its files are reconfigured while the program runs and moves.
 import { rewrite } from '../web/rewriter/rewrite.ts';
-import type { Layer } from '../web/kernel/lib/layer.ts';
+import type { Layer } from '../web/kernel/lib/wasi/layer.ts';
 import type { CommandResult } from '../worker/engines/command-result.ts';
 import { compiled } from '../worker/machine/testing/programs.ts';
 import { expect, test } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
-import { logged, watchSandboxes } from './harness/sandbox-watch.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
+import { waitForSandboxLog, watchSandboxes } from './harness/sandbox-spy.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -35,19 +35,19 @@ const recorded: Layer[] = [{ kind: 'record' }, map];
 
 test('a mapped file is denied and allowed again around a move, and the run is replayed', async ({ cluster }) => {
   const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(main, declarations).then(rewrite)]);
-  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), seesMembers(page, 2), donate(page)]);
+  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), waitForMembers(page, 2), donate(page)]);
   const tool = await page.evaluateHandle((bytes) => new Uint8Array(bytes), [...program]);
   const job = await tool.evaluateHandle(
     (bytes, layers) =>
       globalThis.lull.run('tool', { programs: { tool: bytes }, inputs: ['wait'], shared: { 'data/rows': 'late' }, layers }),
     recorded,
   );
-  await logged(page, 'allowed');
+  await waitForSandboxLog(page, 'allowed');
   await job.evaluate((it, layers) => it.setLayers([{ kind: 'deny', path: '/table' }, ...layers]), recorded);
-  await logged(page, 'denied');
+  await waitForSandboxLog(page, 'denied');
   await donate(other.page);
   expect(await job.evaluate((it) => it.move(0))).toBe(true);
-  await logged(other.page, 'denied');
+  await waitForSandboxLog(other.page, 'denied');
   // Only now the program reads the file, and waits until its bytes have come.
   await job.evaluate((it, layers) => it.setLayers(layers), recorded);
 
@@ -88,7 +88,7 @@ const counter = `export default (call, next, { state, options, path, errors }) =
 
 test('a module from a stored set keeps its state through a move, and is reconfigured live', async ({ cluster }) => {
   const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(counting, declarations).then(rewrite)]);
-  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), seesMembers(page, 2), donate(page)]);
+  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), waitForMembers(page, 2), donate(page)]);
   const module = { kind: 'module', path: 'counter.js', code: counter };
   const database = JSON.stringify({ counted: [module], closed: [{ ...module, options: { closed: true } }] });
   const job = await page.evaluateHandle(
@@ -101,10 +101,10 @@ test('a module from a stored set keeps its state through a move, and is reconfig
       }),
     [[...program], database] as const,
   );
-  await logged(page, 'begun');
+  await waitForSandboxLog(page, 'begun');
   await donate(other.page);
   expect(await job.evaluate((it) => it.move(0))).toBe(true);
-  await logged(other.page, 'begun');
+  await waitForSandboxLog(other.page, 'begun');
   const { stdout, logs } = await job.evaluate(async (it) => {
     await it.setLayers([{ kind: 'set', name: 'closed', from: 'layers.json' }]);
     const [result] = await it.results();

@@ -2,9 +2,7 @@
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({
-  cluster,
-}) => {
+test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new');
   await donate(page);
   await page.getByLabel('Name', { exact: true }).fill('Pairs');

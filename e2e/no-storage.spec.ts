@@ -1,10 +1,8 @@
 // A browser that blocks site storage: the tab still donates and computes, and explains its limits.
-import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { busyCode, waitForCommitted, expect, submitRange, test } from './harness/cluster.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
-test('with storage blocked, a tab donates, computes and warns that its identity is temporary', async ({
-  cluster,
-}) => {
+test('with storage blocked, a tab donates, computes and warns that its identity is temporary', async ({ cluster }) => {
   const profile = await cluster.profile({ forbidsSiteData: true });
   const page = await profile.tab(cluster.server.url);
   await expect(page.getByText('This browser keeps no data for this site, so you get a new identity each time')).toBeVisible();
@@ -24,8 +22,8 @@ test('a tab keeps donating when the browser clears its data', async ({ cluster }
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Storage.clearDataForOrigin', { origin: cluster.server.url, storageTypes: 'all' });
   await expect(page.getByRole('alert')).toContainText('The browser closed this site’s database');
-  await seesMembers(submitter.page, 2);
+  await waitForMembers(submitter.page, 2);
   const job = await submitRange(submitter.page, 'After the clearing', busyCode(1), 20);
-  await committed(submitter.page, job, 20);
+  await waitForCommitted(submitter.page, job, 20);
   await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
 });

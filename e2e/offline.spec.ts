@@ -2,9 +2,7 @@
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('offline, a visited page reopens with its data, and joins when the server is back', async ({
-  cluster,
-}) => {
+test('offline, a visited page reopens with its data, and joins when the server is back', async ({ cluster }) => {
   const { page, profile } = await cluster.join('/jobs/new');
   await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await page.evaluate(async () => {
@@ -50,9 +48,7 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
   for (const frame of frames()) expect(await frame.evaluate(() => window.origin)).toBe('null');
 });
 
-test('offline without a cache, pages that lack a script say so, and the others work', async ({
-  cluster,
-}) => {
+test('offline without a cache, pages that lack a script say so, and the others work', async ({ cluster }) => {
   const profile = await cluster.profile({ browser: 'shared' });
   await profile.context.addInitScript(() => {
     ServiceWorkerContainer.prototype.register = () => Promise.reject(new DOMException('Not in here.', 'SecurityError'));

@@ -1,6 +1,6 @@
 // Open jobs, which accept input while they run: from code, from the user's second tab, and through the page.
-import { committed, expect, openCluster, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
-import { writeCode } from './harness/code-field.ts';
+import { waitForCommitted, expect, openCluster, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
+import { writeCode } from './harness/code-editor.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -27,11 +27,11 @@ test('an open job accepts 30 more items and 10 from another tab, then yields all
     Object.assign(globalThis, { reading });
     return job.id;
   }, waitingCode(60));
-  await committed(page, id, 4);
+  await waitForCommitted(page, id, 4);
   await page.evaluate((job) => globalThis.lull.job(job)!.append({ range: [20, 50] }), id);
   const second = await profile.tab(`${cluster.server.url}/jobs/${id}`);
   await second.evaluate(async (job) => (await globalThis.lull.find(job)).append({ range: [50, 60] }), id);
-  await committed(page, id, 60);
+  await waitForCommitted(page, id, 60);
   // All is done, and the job waits: nobody has closed it.
   expect(await page.evaluate((job) => [globalThis.lull.job(job)!.state, globalThis.lull.job(job)!.open], id)).toEqual(['running', true]);
   await page.evaluate((job) => globalThis.lull.job(job)!.close(), id);
@@ -76,7 +76,7 @@ test('concurrent appends from two tabs of one profile all apply, and each item r
       [id, from] as const,
     );
   await Promise.all([append(page, 0), append(second, 1_000)]);
-  await committed(page, id, 100);
+  await waitForCommitted(page, id, 100);
   await second.evaluate((job) => globalThis.lull.job(job)!.close(), id);
   const values = (await page.evaluate((job) => globalThis.lull.job(job)!.values(), id)) as number[];
   expect(values.toSorted((a, b) => a - b)).toEqual([...Array(50).keys(), ...Array.from({ length: 50 }, (_, i) => 1_000 + i)]);

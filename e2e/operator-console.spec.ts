@@ -4,10 +4,10 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { accessibilityOf } from './harness/accessibility.ts';
-import { expect, openCluster, submitRange, committed, test, waitingCode } from './harness/cluster.ts';
-import { writeCode } from './harness/code-field.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { createAccessibilityChecker } from './harness/accessibility.ts';
+import { expect, openCluster, submitRange, waitForCommitted, test, waitingCode } from './harness/cluster.ts';
+import { writeCode } from './harness/code-editor.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
 const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
 
@@ -20,14 +20,14 @@ test('the operator denies a reported job, upgrades an app under load, and decide
   const { cluster, close } = await openCluster(env, 'shared');
   try {
     const [{ page }, { page: donor }, { page: user }] = await Promise.all([cluster.join('/operator'), cluster.join(), cluster.join()]);
-    await Promise.all([donate(donor), seesMembers(user, 3)]);
-    const { look, wrong } = await accessibilityOf(page);
+    await Promise.all([donate(donor), waitForMembers(user, 3)]);
+    const { look, wrong } = await createAccessibilityChecker(page);
     const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click({ timeout: 30_000 });
     const sent: string[] = [];
     page.on('request', (request) => sent.push(JSON.stringify([request.url(), request.headers(), request.postData()])));
 
     await test.step('a donor reports a job', async () => {
-      await committed(user, await submitRange(user, 'Suspicious', waitingCode(50), 100_000), 2);
+      await waitForCommitted(user, await submitRange(user, 'Suspicious', waitingCode(50), 100_000), 2);
       await donor.getByRole('button', { name: 'View Suspicious' }).click();
       await donor.getByRole('button', { name: 'Report this job' }).click();
       await donor.getByLabel('It makes money with my machine').check();

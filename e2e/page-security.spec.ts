@@ -1,5 +1,5 @@
 // The site's pages never interpret untrusted markup, scripts or URLs.
-import { busyCode, collect, expect, submitRange, test } from './harness/cluster.ts';
+import { busyCode, collectJobResults, expect, submitRange, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
@@ -51,7 +51,7 @@ test(
     await donate(page);
     const name = '<img src=x onerror="globalThis.owned = true">';
     const job = await submitRange(page, name, busyCode(1), 20);
-    expect((await collect(page, job)).state).toBe('done');
+    expect((await collectJobResults(page, job)).state).toBe('done');
     await page.goto(`${cluster.server.url}/jobs/${job}`);
     await expect(page.getByRole('heading', { name })).toBeVisible();
     expect(await page.evaluate(() => 'owned' in globalThis)).toBe(false);

@@ -1,13 +1,13 @@
 // A donor's tab yields to its user immediately, without flapping and without losing work.
-import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
-import { politeDonor } from './harness/stand-ins.ts';
-import { sized } from './harness/size.ts';
+import { busyCode, waitForCommitted, expect, submitRange, test } from './harness/cluster.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
+import { openFakeDeviceDonor } from './harness/fake-device.ts';
+import { sized } from './harness/soak-size.ts';
 
 test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
   const rounds = sized({ ci: 20, soak: 50 });
   test.setTimeout(30_000 + rounds * 5_000);
-  const { page } = await politeDonor(cluster);
+  const { page } = await openFakeDeviceDonor(cluster);
   await donate(page, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'yield' });
   const job = await submitRange(page, 'Polite', busyCode(10), 1_000_000);
   const tookMs: number[] = [];
@@ -55,7 +55,7 @@ test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, asyn
 test('flapping signals start work at most once per idle period', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
   const [quietMs, lengthMs] = [5_000, sized({ ci: 41_000, soak: 300_000 })] as const;
   test.setTimeout(60_000 + lengthMs);
-  const { page } = await politeDonor(cluster);
+  const { page } = await openFakeDeviceDonor(cluster);
   await donate(page, { cores: 1, idleAfterSeconds: quietMs / 1_000, whenBusy: 'yield' });
   await page.evaluate(
     ([untilMs, pauseMs]) => {
@@ -126,9 +126,9 @@ test('stopping releases claims immediately; finishing first commits the running 
   const submitter = await cluster.join();
   const { page } = donor;
   await donate(page);
-  await seesMembers(submitter.page, 2);
+  await waitForMembers(submitter.page, 2);
   const job = await submitRange(submitter.page, 'Given back', busyCode(50), 4_000);
-  await committed(submitter.page, job, 10);
+  await waitForCommitted(submitter.page, job, 10);
   const claimed = () =>
     submitter.page.evaluate(
       async (id) => (await globalThis.lull.job(id)!.overview()).spans.filter(({ state }) => state === 'claimed').length,
@@ -146,6 +146,6 @@ test('stopping releases claims immediately; finishing first commits the running 
   await page.getByRole('button', { name: 'Finish current parts, then stop' }).click();
   await expect.poll(() => page.evaluate(() => globalThis.lull.metrics().resources.reason.code), { timeout: 30_000 }).toBe('not-donating');
   await expect.poll(claimed, { timeout: 3_000, intervals: [50] }).toBe(0);
-  await committed(submitter.page, job, before + 1);
+  await waitForCommitted(submitter.page, job, before + 1);
   await submitter.page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });

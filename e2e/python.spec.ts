@@ -1,7 +1,7 @@
 // Python jobs in real tabs, with the site's engine in the donors' sandboxes.
 import { expect, test } from './harness/cluster.ts';
-import { watchSandboxes } from './harness/sandbox-watch.ts';
-import { compiledWheel } from '../web/sdk/testing/made-wheel.ts';
+import { watchSandboxes } from './harness/sandbox-spy.ts';
+import { compiledWheel } from '../web/sdk/testing/fake-wheel.ts';
 
 test.use({ browsers: 'shared' });
 

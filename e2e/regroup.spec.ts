@@ -1,11 +1,20 @@
 // Groups of real tabs that lose their server, and groups that shrink and merge.
 import { test } from '@playwright/test';
 import type { Page } from 'playwright';
-import { bridgeOrder } from '../web/kernel/lib/group-rings.ts';
+import { bridgeOrder } from '../web/kernel/lib/distributed/group-rings.ts';
 import { groupId, type PeerId } from '../web/kernel/lib/ids.ts';
 import { bridgesPerNeighbour } from '../web/kernel/limits.ts';
-import { collect, committed, expect, openCluster, submitRange, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
-import { cut, heal, mayBeCut } from './harness/cut.ts';
+import {
+  collectJobResults,
+  waitForCommitted,
+  expect,
+  openCluster,
+  submitRange,
+  waitingCode,
+  type Cluster,
+  type Peer,
+} from './harness/cluster.ts';
+import { partitionTabs, healPartition, enablePartitioning } from './harness/network-partition.ts';
 import { donate } from './harness/profile.ts';
 
 const groupOf = async (page: Page) => groupId(await page.evaluate(() => globalThis.lull.self.group));
@@ -15,7 +24,7 @@ const peerOf = (page: Page) => page.evaluate(() => globalThis.lull.self.peer);
 async function groupOfTabs(cluster: Cluster, count: number): Promise<Peer[]> {
   const open = async (): Promise<Peer> => {
     const profile = await cluster.profile();
-    await mayBeCut(profile);
+    await enablePartitioning(profile);
     return { profile, page: await profile.tab(`${cluster.server.url}/network`) };
   };
   const peers = await Promise.all(Array.from({ length: count }, open));
@@ -62,9 +71,9 @@ test('without the server, members replace a dead bridge and restore a lost link'
 
     // Two members lose their link for a while: they meet again through the third.
     const otherAt = ids.findIndex((_, at) => at > 0 && at !== deadAt);
-    await cut([watcher.page], [here[otherAt]!.page]);
+    await partitionTabs([watcher.page], [here[otherAt]!.page]);
     await expect.poll(() => hasLink(watcher.page, ids[otherAt]!), { timeout: 30_000 }).toBe(false);
-    await heal([watcher.page, here[otherAt]!.page]);
+    await healPartition([watcher.page, here[otherAt]!.page]);
     const healedAt = performance.now();
     await expect.poll(() => hasLink(watcher.page, ids[otherAt]!), { timeout: 120_000 }).toBe(true);
     console.log(`a link again ${((performance.now() - healedAt) / 1000).toFixed(1)} s after its cut was healed`);
@@ -85,7 +94,7 @@ test('two shrinking groups merge, and a running job continues', async () => {
     const [groupBefore, other] = [await groupOf(submitter.page), await groupOf(large[0]!.page)];
     expect(groupBefore).not.toBe(other);
     const job = await submitRange(submitter.page, 'Merged', waitingCode(400), items);
-    await committed(submitter.page, job, 5, 120_000);
+    await waitForCommitted(submitter.page, job, 5, 120_000);
     // Of six tabs two are left, in two groups: the directory makes them one.
     await Promise.all([...large.slice(1), donor].map(({ profile }) => profile.kill()));
     const [last] = large as [Peer];
@@ -95,11 +104,11 @@ test('two shrinking groups merge, and a running job continues', async () => {
     expect(atMerge).toBeLessThan(items);
     for (const { page } of [submitter, last])
       await page.waitForFunction(() => globalThis.lull.peers().length === 2, undefined, { timeout: 60_000 });
-    await committed(submitter.page, job, items, 300_000).catch(async (error: unknown) => {
+    await waitForCommitted(submitter.page, job, items, 300_000).catch(async (error: unknown) => {
       console.log(JSON.stringify(await submitter.page.evaluate((id) => globalThis.lull.job(id)!.standing(), job)));
       throw error;
     });
-    const { state, results } = await collect(submitter.page, job);
+    const { state, results } = await collectJobResults(submitter.page, job);
     expect(state).toBe('done');
     expect(results.map((result) => ('value' in result ? result.value : result.error))).toEqual(
       Array.from({ length: items }, (_, index) => index * 2),

@@ -5,8 +5,8 @@ import type { Page } from 'playwright';
 import { fractal, type FractalArgs } from '../web/samples/fractal.ts';
 import { monteCarlo } from '../web/samples/monte-carlo.ts';
 import type { Sample } from '../web/samples/sample.ts';
-import { goTo } from './harness/go-to.ts';
-import { donate, Profile, seesMembers, type ProfileOptions } from './harness/profile.ts';
+import { goTo } from './harness/navigation.ts';
+import { donate, Profile, waitForMembers, type ProfileOptions } from './harness/profile.ts';
 import { startServer } from './harness/server.ts';
 
 const folder = fileURLToPath(new URL('../docs/images/', import.meta.url));
@@ -27,7 +27,7 @@ try {
   const donors = await Promise.all([open(desk), open(desk), open(phone)]);
   await Promise.all(donors.map((page) => donate(page)));
   const submitter = await open({ ...desk, colorScheme: 'dark' });
-  await Promise.all([submitter, ...donors].map((page) => seesMembers(page, donorCount + 1)));
+  await Promise.all([submitter, ...donors].map((page) => waitForMembers(page, donorCount + 1)));
   const long = await submit(
     submitter,
     { ...monteCarlo, input: { kind: 'range', range: [0, 100_000] } },

@@ -8,10 +8,10 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { expect, openCluster, test, type Cluster } from './harness/cluster.ts';
-import { examplesOf, printed, type Example } from './harness/examples.ts';
+import { examplesOf, documentedOutputOf, type MarkdownExample } from './harness/markdown-examples.ts';
 import { installOnDebian } from '../web/node/chromium/browser.mjs';
-import { otherSite, type OtherSite } from '../web/node/chromium/other-site.ts';
-import { donate, seesMembers, storageForEmbedded, type Profile } from './harness/profile.ts';
+import { startCrossOriginServer, type CrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
+import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
 const examples = examplesOf(new URL('../docs/sdk.md', import.meta.url));
 /** Commands, and files for them. */
@@ -23,17 +23,17 @@ const named = 'https://lull.example';
 let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 let profile: Profile;
-let site: OtherSite;
+let site: CrossOriginServer;
 /** A page of another origin, where one module after the other is run, as cells of a notebook are. */
 let elsewhere: Page;
 
 test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
-  const [visitor, ...donors] = await Promise.all([cluster.profile({ extraArgs: storageForEmbedded }), cluster.join(), cluster.join()]);
+  const [visitor, ...donors] = await Promise.all([cluster.profile({ extraArgs: embeddedStorageArgs }), cluster.join(), cluster.join()]);
   profile = visitor;
   await Promise.all(donors.map(({ page }) => donate(page)));
-  await Promise.all(donors.map(({ page }) => seesMembers(page, 2)));
-  site = await otherSite();
+  await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
+  site = await startCrossOriginServer();
   elsewhere = await profile.context.newPage();
   await elsewhere.goto(`${site.origin}/`);
   await listen(elsewhere);
@@ -47,7 +47,7 @@ test.afterAll(async () => {
 const here = (text: string) => text.replaceAll(named, cluster.server.url);
 /** What was printed, with the site by its name in the text. */
 const told = (lines: readonly string[]) => lines.map((line) => line.replaceAll(cluster.server.url, named));
-const where = ({ line }: Example) => `docs/sdk.md, line ${line}`;
+const where = ({ line }: MarkdownExample) => `docs/sdk.md, line ${line}`;
 
 /** From here on `printed` has what the page writes to its console, texts as they are and other values as JSON. */
 async function listen(page: Page): Promise<void> {
@@ -62,7 +62,7 @@ const linesOf = (page: Page) => page.evaluate(() => (globalThis as unknown as { 
 
 test('the standalone page example runs', async () => {
   const [first] = examples.filter(({ language }) => language === 'html');
-  const alone = await otherSite({ '/': here(first!.code) });
+  const alone = await startCrossOriginServer({ '/': here(first!.code) });
   try {
     const page = await profile.context.newPage();
     await page.goto(`${alone.origin}/`);
@@ -83,9 +83,9 @@ for (const example of examples.filter(({ language, info }) => language === 'js' 
       );
     }, here(example.code));
     expect(failure).toBe('');
-    expect(told(await linesOf(elsewhere))).toEqual(printed(example.code));
+    expect(told(await linesOf(elsewhere))).toEqual(documentedOutputOf(example.code));
     // It shows what it does.
-    expect(printed(example.code).length).toBeGreaterThan(0);
+    expect(documentedOutputOf(example.code).length).toBeGreaterThan(0);
   });
 }
 
@@ -95,7 +95,7 @@ test("the examples for the site's console run", async () => {
   await listen(page);
   for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'site')) {
     await page.evaluate(`(async () => { ${example.code} })()`);
-    expect(await linesOf(page), where(example)).toEqual(printed(example.code));
+    expect(await linesOf(page), where(example)).toEqual(documentedOutputOf(example.code));
   }
 });
 
@@ -106,7 +106,7 @@ test('the Node examples run', async () => {
   for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'node')) {
     await writeFile(file, example.code);
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
-    expect(stdout.trimEnd().split('\n'), where(example)).toEqual(printed(example.code));
+    expect(stdout.trimEnd().split('\n'), where(example)).toEqual(documentedOutputOf(example.code));
   }
 });
 

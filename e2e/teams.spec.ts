@@ -1,7 +1,7 @@
 // Teams: members join by link, donate in the team's name, and see their signed total.
 import type { Page } from '@playwright/test';
-import { collect, expect, submitRange, test } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+import { collectJobResults, expect, submitRange, test } from './harness/cluster.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
 const team = (page: Page) => page.getByRole('region', { name: 'Team' });
 
@@ -25,12 +25,12 @@ test("a team is created, joined by link and left, and shows exactly its members'
   await expect(team(page)).toContainText('Your team: Night owls');
 
   const donors = [maker.page, page, stranger.page];
-  await Promise.all(donors.map((each) => seesMembers(each, 3)));
+  await Promise.all(donors.map((each) => waitForMembers(each, 3)));
   await Promise.all(donors.map((each) => donate(each)));
   const items = 300;
   const code = 'export default (n) => { const end = performance.now() + 30; while (performance.now() < end); return n; };';
   const job = await submitRange(stranger.page, 'For owls', code, items);
-  expect((await collect(stranger.page, job)).state).toBe('done');
+  expect((await collectJobResults(stranger.page, job)).state).toBe('done');
 
   // The same sums for both, and exactly what the ledger says of the two.
   const expected = await stranger.page.evaluate(
@@ -50,7 +50,7 @@ test("a team is created, joined by link and left, and shows exactly its members'
   await team(page).getByRole('button', { name: 'Leave team' }).click();
   await expect(team(page)).toContainText('You left Night owls');
   const alone = await submitRange(stranger.page, 'For nobody', code, items);
-  expect((await collect(stranger.page, alone)).state).toBe('done');
+  expect((await collectJobResults(stranger.page, alone)).state).toBe('done');
   await team(page).getByRole('button', { name: 'Undo' }).click();
   // What was given in between is in nobody's name but one's own.
   await expect(team(page).getByRole('row', { name: '(you)' }).getByRole('cell').last()).toHaveText('1');

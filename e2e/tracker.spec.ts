@@ -1,12 +1,12 @@
 // Seven groups on two servers. With four neighbours each, some are reachable only through the tracker.
 import { test, type Page } from '@playwright/test';
-import { collect, expect, submitRange, waitingCode } from './harness/cluster.ts';
+import { collectJobResults, expect, submitRange, waitingCode } from './harness/cluster.ts';
 import { donate, Profile } from './harness/profile.ts';
-import { openSite } from './harness/site.ts';
+import { openMultiServerSite } from './harness/multi-server-site.ts';
 
 test('every group computes one job, opens its results, a file and an app, and sees the whole network, also after a server is killed', async () => {
   test.setTimeout(300_000);
-  const site = await openSite(2, { GROUP_PEERS_MAX: '1' });
+  const site = await openMultiServerSite(2, { GROUP_PEERS_MAX: '1' });
   const profiles: Profile[] = [];
   try {
     const pages: Page[] = [];
@@ -37,7 +37,7 @@ test('every group computes one job, opens its results, a file and an app, and se
     const openEverywhere = async (job: string) => {
       const file = await store(`${job}.txt`);
       const open = async (page: Page) => {
-        const { results } = await collect(page, job);
+        const { results } = await collectJobResults(page, job);
         expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: items }, (_, item) => 2 * item));
         expect(new Set(results.flatMap(({ by }) => by))).toEqual(donors);
         expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(text);

@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 import { test, type Page } from '@playwright/test';
 import { leaseMs } from '../web/kernel/limits.ts';
 import type { Usage, UsageOptions } from '../web/sdk/usage-types.ts';
-import { committed, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
-import { examplesOf, printed } from './harness/examples.ts';
+import { waitForCommitted, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
+import { examplesOf, documentedOutputOf } from './harness/markdown-examples.ts';
 
 let cluster: Cluster;
 let close: () => Promise<void>;
@@ -30,7 +30,7 @@ test("the manual's examples print the documented output", async () => {
   const lines = await taker.evaluate(
     `(async (lines, console = { log: (...parts) => lines.push(parts.join(' ')) }) => {${code}; return lines; })([])`,
   );
-  expect(lines).toEqual(printed(code));
+  expect(lines).toEqual(documentedOutputOf(code));
 });
 
 test("an app's calls are charged to their callers", async () => {
@@ -100,7 +100,7 @@ test('donors and submitter have the same statement for a compiled program, and c
 
 test('donors and submitter have the same statement after a cancel', async () => {
   const of = await submitRange(taker, 'Cancelled', 'export default () => new Promise((done) => setTimeout(done, 50));', 5_000);
-  await committed(taker, of, 20);
+  await waitForCommitted(taker, of, 20);
   await taker.evaluate((id) => globalThis.lull.job(id)!.cancel(), of);
   const taken = await usageAt(taker, { of });
   expect(taken.total.calls).toBeGreaterThanOrEqual(20);
@@ -122,7 +122,7 @@ test('lull usage prints only the usage of its own identity', async () => {
   const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
   const lull = async (...args: string[]) =>
     (await promisify(execFile)(process.execPath, [path('../web/terminal/lull.mjs'), ...args], { env })).stdout;
-  await committed(taker, await submitRange(taker, 'Of somebody else', 'export default (n) => n;', 1), 1);
+  await waitForCommitted(taker, await submitRange(taker, 'Of somebody else', 'export default (n) => n;', 1), 1);
   const module = test.info().outputPath('double.mjs');
   await writeFile(module, 'export default (n) => 2 * n;');
   await lull('map', module, '--range', '0..12');
@@ -149,13 +149,12 @@ test('a slow donor is named on the page, and its last part moves before a lease 
   const job = await submitRange(taker, 'Waits', 'export default () => new Promise((done) => setTimeout(done, 300));', 130);
   await taker.goto(`${cluster.server.url}/jobs/${job}`);
   const name = await slow.evaluate(() => globalThis.lull.self.name);
-  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
-    `items with ${name} take nine times as long as elsewhere`,
-    { timeout: 45_000 },
-  );
-  await committed(taker, job, 124);
+  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(`items with ${name} take nine times as long as elsewhere`, {
+    timeout: 45_000,
+  });
+  await waitForCommitted(taker, job, 124);
   expect(await slow.evaluate(() => globalThis.lull.metrics().running.length)).toBeGreaterThan(0);
   const began = Date.now();
-  await committed(taker, job, 130, leaseMs);
+  await waitForCommitted(taker, job, 130, leaseMs);
   console.log(`The last six items were done after ${Date.now() - began} ms.`);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serverCommandOf } from './arguments.ts';
+import { parseServerCommand } from './arguments.ts';
 
 test.each([
   { argv: [], port: '1' },
@@ -8,16 +8,16 @@ test.each([
   { argv: ['--port=2'], port: '2' },
   { argv: ['start', '--lan'], port: '1', lan: true },
 ])('$argv starts the server, and a flag overrides the environment', ({ argv, port, lan = false }) => {
-  expect(serverCommandOf(argv, { PORT: '1', HOST: '::1' })).toEqual({ kind: 'start', environment: { PORT: port, HOST: '::1' }, lan });
+  expect(parseServerCommand(argv, { PORT: '1', HOST: '::1' })).toEqual({ kind: 'start', environment: { PORT: port, HOST: '::1' }, lan });
 });
 
 test('recognises operator commands from both lull and npm start', () => {
   const command = { kind: 'operator', args: ['deny', 'job', 'f00', '--port'] };
-  expect(serverCommandOf(['operator', 'deny', 'job', 'f00', '--port'], {})).toEqual(command);
-  expect(serverCommandOf(['start', 'operator', 'deny', 'job', 'f00', '--port'], {})).toEqual(command);
+  expect(parseServerCommand(['operator', 'deny', 'job', 'f00', '--port'], {})).toEqual(command);
+  expect(parseServerCommand(['start', 'operator', 'deny', 'job', 'f00', '--port'], {})).toEqual(command);
 });
 
 test('rejects unknown arguments', () => {
-  expect(() => serverCommandOf(['start', '--prot', '2'], {})).toThrow('--prot');
-  expect(() => serverCommandOf(['start', '8080'], {})).toThrow('8080');
+  expect(() => parseServerCommand(['start', '--prot', '2'], {})).toThrow('--prot');
+  expect(() => parseServerCommand(['start', '8080'], {})).toThrow('8080');
 });

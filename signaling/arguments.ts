@@ -11,7 +11,7 @@ export type ServerCommand =
  * @param argv `start [<options>]` or `operator <command>`. `start` is optional, and may precede `operator` because `npm start -- operator` puts it there
  * @throws Error with a one-line message for the user
  */
-export function serverCommandOf(argv: readonly string[], environment: Environment): ServerCommand {
+export function parseServerCommand(argv: readonly string[], environment: Environment): ServerCommand {
   const args = argv[0] === 'start' ? argv.slice(1) : argv;
   if (args[0] === 'operator') return { kind: 'operator', args: args.slice(1) };
   const { port, lan = false } = parseArgs({ args: [...args], options: { port: { type: 'string' }, lan: { type: 'boolean' } } }).values;

@@ -6,14 +6,14 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { officialPackagesUrl } from '../web/kernel/lib/python/lock-file.ts';
 import { groupPeersMax } from '../web/kernel/limits.ts';
-import { iceServersOf, stunOf, turnOf } from './ice-settings.ts';
-import { defaultLimits } from './limits.ts';
-import type { Broker } from './other-servers.ts';
-import type { MirrorOptions } from './package-cache.ts';
-import { redisBroker } from './redis-broker.ts';
+import { parseIceServers, stunOptionsOf, turnOptionsOf } from './webrtc/ice-settings.ts';
+import { defaultServerLimits } from './limits.ts';
+import type { ClusterBroker } from './cluster/server-cluster.ts';
+import type { MirrorOptions } from './http/package-cache.ts';
+import { redisBroker } from './cluster/redis-broker.ts';
 import type { ServerOptions } from './server.ts';
 import * as v from 'valibot';
-import { ratesSchema, type Rates } from '../web/kernel/protocol/rates.ts';
+import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/rates.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -22,15 +22,15 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
   // By default only this machine can connect. Other machines need https anyway (TLS_CERT, TLS_KEY).
   const host = environment.HOST || '127.0.0.1';
   const trustProxy = environment.TRUST_PROXY === '1';
-  const socketsMax = integer(environment, 'SOCKETS_MAX', defaultLimits.socketsMax, 1, 1_000_000);
-  const socketsPerAddressMax = integer(environment, 'SOCKETS_PER_ADDRESS_MAX', defaultLimits.socketsPerAddressMax, 1, 1_000_000);
+  const socketsMax = integer(environment, 'SOCKETS_MAX', defaultServerLimits.socketsMax, 1, 1_000_000);
+  const socketsPerAddressMax = integer(environment, 'SOCKETS_PER_ADDRESS_MAX', defaultServerLimits.socketsPerAddressMax, 1, 1_000_000);
   return {
     port: integer(environment, 'PORT', 8787, 0, 65_535),
     host,
     tls: tls(environment),
-    iceServers: iceServersOf(environment.ICE_SERVERS),
-    stun: stunOf(environment, host, trustProxy),
-    turn: turnOf(environment),
+    iceServers: parseIceServers(environment.ICE_SERVERS),
+    stun: stunOptionsOf(environment, host, trustProxy),
+    turn: turnOptionsOf(environment),
     trustProxy,
     origins: (environment.ORIGINS ?? '')
       .split(',')
@@ -46,7 +46,8 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
       socketsMax,
       socketsPerAddressMax,
-      trackerKeysPerAddressMax: (defaultLimits.trackerKeysPerAddressMax * socketsPerAddressMax) / defaultLimits.socketsPerAddressMax,
+      trackerKeysPerAddressMax:
+        (defaultServerLimits.trackerKeysPerAddressMax * socketsPerAddressMax) / defaultServerLimits.socketsPerAddressMax,
       // HTTP requests use connections too.
       connectionsMax: 2 * socketsMax,
       connectionsPerAddressMax: 4 * socketsPerAddressMax,
@@ -54,9 +55,9 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
   };
 }
 
-function integer(environment: Environment, name: string, otherwise: number, min: number, max: number): number {
+function integer(environment: Environment, name: string, fallback: number, min: number, max: number): number {
   const text = environment[name];
-  if (text === undefined || text === '') return otherwise;
+  if (text === undefined || text === '') return fallback;
   const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
   if (!(value >= min && value <= max)) throw new Error(`${name} must be an integer from ${min} to ${max}, not "${text}".`);
   return value;
@@ -71,7 +72,7 @@ function packagesMirror({ PYTHON_MIRROR, CACHE_DIRECTORY, XDG_CACHE_HOME, LOCALA
   return { url: address.replace(/\/?$/, '/'), cacheDirectory: join(cache, 'python-packages') };
 }
 
-function broker({ REDIS_URL }: Environment): Broker | null {
+function broker({ REDIS_URL }: Environment): ClusterBroker | null {
   if (!REDIS_URL) return null;
   try {
     return redisBroker(REDIS_URL);

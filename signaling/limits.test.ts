@@ -1,11 +1,11 @@
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { Limits } from './limits.ts';
-import { Client, join, meet, testPeer, until, within } from './testing/client.ts';
+import type { ServerLimits } from './limits.ts';
+import { TestSocket, join, connectToPeerServer, testPeer, until, within } from './testing/client.ts';
 import { serverUnderTest, type ServerUnderTest } from './testing/server-under-test.ts';
 
 let server: ServerUnderTest;
-const start = async (limits: Partial<Limits> = {}, options = {}) => (server = await serverUnderTest(limits, options));
+const start = async (limits: Partial<ServerLimits> = {}, options = {}) => (server = await serverUnderTest(limits, options));
 afterEach(() => server.close());
 
 const refusals = (reason: string) => server.metric(`lull_refusals_total{reason="${reason}"}`);
@@ -22,7 +22,7 @@ function raw(port: number, text: string): { socket: Socket; ended: Promise<strin
 describe('the limits', () => {
   test('disconnects a client that floods the directory, while serving others', async () => {
     await start();
-    const flooder = await Client.open(`${server.wsUrl}/directory`);
+    const flooder = await TestSocket.open(`${server.wsUrl}/directory`);
     const member = await join(server.wsUrl, testPeer());
     const other = await join(server.wsUrl, testPeer());
     // A member may send a few useless frames, but not many.
@@ -38,10 +38,10 @@ describe('the limits', () => {
     await start();
     const [ann, ben, eve, mallory] = [testPeer(), testPeer(), testPeer(), testPeer()];
     const [a, b, e, m] = [
-      await meet(server.wsUrl, ann),
-      await meet(server.wsUrl, ben),
-      await meet(server.wsUrl, eve),
-      await meet(server.wsUrl, mallory),
+      await connectToPeerServer(server.wsUrl, ann),
+      await connectToPeerServer(server.wsUrl, ben),
+      await connectToPeerServer(server.wsUrl, eve),
+      await connectToPeerServer(server.wsUrl, mallory),
     ];
     for (let i = 0; i < 3_000; i++) e.send({ type: 'HEARTBEAT' });
     for (let i = 0; i < 200; i++) m.send({ type: 'OFFER', dst: eve.peer, payload: { filler: 'x'.repeat(60_000) } });
@@ -54,7 +54,7 @@ describe('the limits', () => {
 
   test('pings count as frames', async () => {
     await start({ directoryFrameRate: { burst: 10, perSecond: 1 } });
-    const pinger = await Client.open(`${server.wsUrl}/directory`);
+    const pinger = await TestSocket.open(`${server.wsUrl}/directory`);
     for (let i = 0; i < 50; i++) pinger.socket.ping();
     await within(pinger.closed, 4_000, 'the cut');
     expect(await refusals('frames')).toBe(1);
@@ -63,7 +63,7 @@ describe('the limits', () => {
   test('an oversized frame closes only its own socket', async () => {
     await start();
     const member = await join(server.wsUrl, testPeer());
-    const other = await Client.open(`${server.wsUrl}/directory`);
+    const other = await TestSocket.open(`${server.wsUrl}/directory`);
     other.send('x'.repeat(5_000));
     await within(other.closed, 4_000, 'the cut');
     expect(await refusals('frame-size')).toBe(1);
@@ -97,26 +97,26 @@ describe('the limits', () => {
 
   test('limits sockets per address, and frees a slot when one closes', async () => {
     await start({ socketsPerAddressMax: 2 });
-    const first = await Client.open(`${server.wsUrl}/directory`);
-    await Client.open(`${server.wsUrl}/directory`);
-    await expect(Client.open(`${server.wsUrl}/directory`)).rejects.toThrow('refused with 429');
+    const first = await TestSocket.open(`${server.wsUrl}/directory`);
+    await TestSocket.open(`${server.wsUrl}/directory`);
+    await expect(TestSocket.open(`${server.wsUrl}/directory`)).rejects.toThrow('refused with 429');
     first.close();
     await until(async () => (await server.metric('lull_sockets{endpoint="directory"}')) === 1, 'one socket is left');
-    await Client.open(`${server.wsUrl}/directory`);
+    await TestSocket.open(`${server.wsUrl}/directory`);
     expect(await refusals('sockets-address')).toBe(1);
-    await Client.open(`${server.wsUrl}/directory`).catch(() => undefined);
+    await TestSocket.open(`${server.wsUrl}/directory`).catch(() => undefined);
     expect(server.reports).toEqual([expect.stringContaining('SOCKETS_PER_ADDRESS_MAX')]);
   });
 
   test('logs advice about a proxy when TRUST_PROXY is unset', async () => {
     await start({ socketsPerAddressMax: 0 });
-    await expect(Client.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': '192.0.2.1' } })).rejects.toThrow('429');
+    await expect(TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': '192.0.2.1' } })).rejects.toThrow('429');
     expect(server.reports).toEqual([expect.stringContaining('TRUST_PROXY=1')]);
   });
 
   test('uses the last X-Forwarded-For entry behind a trusted proxy', async () => {
     await start({ socketsPerAddressMax: 1 }, { trustProxy: true });
-    const from = (forwarded: string) => Client.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
+    const from = (forwarded: string) => TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
     await from('10.0.0.9, 192.0.2.1');
     await from('192.0.2.2');
     await expect(from('10.0.0.8, 192.0.2.1')).rejects.toThrow('refused with 429');
@@ -124,13 +124,13 @@ describe('the limits', () => {
 
   test('limits the total number of sockets', async () => {
     await start({ socketsMax: 1 });
-    await Client.open(`${server.wsUrl}/directory`);
-    await expect(meet(server.wsUrl, testPeer())).rejects.toThrow('refused with 503');
+    await TestSocket.open(`${server.wsUrl}/directory`);
+    await expect(connectToPeerServer(server.wsUrl, testPeer())).rejects.toThrow('refused with 503');
   });
 
   test('refuses other origins unless they are listed', async () => {
     await start({}, { origins: ['https://lab.example'] });
-    const from = (origin: string) => Client.open(`${server.wsUrl}/directory`, { origin });
+    const from = (origin: string) => TestSocket.open(`${server.wsUrl}/directory`, { origin });
     await expect(from('https://evil.example')).rejects.toThrow('refused with 403');
     await expect(from('null')).rejects.toThrow('refused with 403');
     expect(server.reports).toEqual([

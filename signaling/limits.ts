@@ -1,9 +1,9 @@
 // Every limit of the server, in one place; the unit is the last word of each name. Tests pass others to `startServer`; operators set the
 // first three in the environment.
 import { reportBytesMax } from '../web/kernel/limits.ts';
-import type { Rate } from '../web/kernel/lib/token-bucket.ts';
+import type { Rate } from '../web/kernel/lib/async/token-bucket.ts';
 
-export interface Limits {
+export interface ServerLimits {
   /** WebSockets of both kinds together. Each tab has two. */
   readonly socketsMax: number;
   /** WebSockets per address: an IPv4 address or an IPv6 /64. A school class behind one router shares one address. */
@@ -77,7 +77,7 @@ export interface Limits {
   readonly reportRateOfAll: Rate;
 }
 
-export const defaultLimits: Limits = {
+export const defaultServerLimits: ServerLimits = {
   socketsMax: 20_000,
   socketsPerAddressMax: 256,
   groupPeersMax: 24,

@@ -43,7 +43,7 @@ const counters = {
 } as const;
 export type CounterName = keyof typeof counters;
 
-export class Metrics {
+export class ServerMetrics {
   readonly #counts = new Map<CounterName, Map<string, number>>();
 
   /** Label values come from the program, never from outside, so there can only be a limited number of them. */

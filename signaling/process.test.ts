@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { startServer } from './server.ts';
-import { Client, join, meet, testPeer, until, within } from './testing/client.ts';
+import { TestSocket, join, connectToPeerServer, testPeer, until, within } from './testing/client.ts';
 import { makeSite } from './testing/server-under-test.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
@@ -52,7 +52,7 @@ describe('the process', () => {
       expect(line).toMatch(/^Lull is at http:\/\/localhost:\d+\n$/);
       const port = Number(/:(\d+)\n/.exec(line)?.[1]);
       const member = await join(`ws://127.0.0.1:${port}`, testPeer());
-      const peer = await meet(`ws://127.0.0.1:${port}`, testPeer());
+      const peer = await connectToPeerServer(`ws://127.0.0.1:${port}`, testPeer());
       const before = Date.now();
       child.kill(signal);
       expect(await within(ended, 5_000, 'the end')).toBe(0);
@@ -119,9 +119,13 @@ describe('a stopped server', () => {
       report: () => undefined,
     });
     const url = `ws://127.0.0.1:${server.port}`;
-    const clients: Client[] = [(await join(url, testPeer())).client, await meet(url, testPeer()), await Client.open(`${url}/directory`)];
+    const clients: TestSocket[] = [
+      (await join(url, testPeer())).client,
+      await connectToPeerServer(url, testPeer()),
+      await TestSocket.open(`${url}/directory`),
+    ];
     await Promise.all([server.close(), server.close(), ...clients.map(({ closed }) => closed)]);
-    await expect(Client.open(`${url}/directory`)).rejects.toThrow('ECONNREFUSED');
+    await expect(TestSocket.open(`${url}/directory`)).rejects.toThrow('ECONNREFUSED');
     // Our own clients' sockets take a moment to close; PeerServer's timers would otherwise run for ever.
     await until(() => kinds().length <= before.length, 'nothing is open');
   });

@@ -4,9 +4,9 @@ import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { ServerCommand } from './arguments.ts';
 import { optionsFromEnvironment } from './environment.ts';
-import { lanAddresses } from './lan-address.ts';
-import { usualCertificateFile } from './lan-certificate.ts';
-import { localNetwork, wordsOfLan } from './lan.ts';
+import { lanAddresses } from './lan/lan-address.ts';
+import { defaultCertificateFile } from './lan/lan-certificate.ts';
+import { setUpLan, formatLanInstructions } from './lan/lan.ts';
 import { startServer, type RunningServer } from './server.ts';
 
 /**
@@ -15,16 +15,16 @@ import { startServer, type RunningServer } from './server.ts';
  */
 export async function serve(
   { environment, lan: isForLan }: Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'>,
-  built: string,
+  distDirectory: string,
   onListening: (server: RunningServer) => void = () => undefined,
 ): Promise<RunningServer> {
-  const siteDirectory = resolve(environment.SITE_DIRECTORY || join(built, 'site'));
-  const previousSitesDirectory = resolve(environment.PREVIOUS_SITES || join(built, 'previous'));
+  const siteDirectory = resolve(environment.SITE_DIRECTORY || join(distDirectory, 'site'));
+  const previousSitesDirectory = resolve(environment.PREVIOUS_SITES || join(distDirectory, 'previous'));
   const report = (message: string) => console.error(message);
   const options = optionsFromEnvironment(environment);
-  const chosen = { host: environment.HOST ?? '', tls: options.tls };
+  const configured = { host: environment.HOST ?? '', tls: options.tls };
   const lan = isForLan
-    ? await localNetwork(lanAddresses(networkInterfaces()), chosen, usualCertificateFile(environment), Date.now())
+    ? await setUpLan(lanAddresses(networkInterfaces()), configured, defaultCertificateFile(environment), Date.now())
     : undefined;
   const server = await startServer({ ...options, ...lan?.options, siteDirectory, previousSitesDirectory, report });
   onListening(server);
@@ -32,7 +32,7 @@ export async function serve(
   console.log(`Lull is at ${url}`);
   if (lan === undefined) return server;
   if (lan.problem !== '') report(lan.problem);
-  console.log(await wordsOfLan(lan, url, process.stdout.isTTY));
+  console.log(await formatLanInstructions(lan, url, process.stdout.isTTY));
   const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256.replaceAll(':', '').toLowerCase();
   console.log(`For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`);
   return server;

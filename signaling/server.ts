@@ -5,24 +5,24 @@ import { hostname } from 'node:os';
 import { Socket, type AddressInfo } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import manifest from '../package.json' with { type: 'json' };
-import { addressKey, requestAddress, Tally } from './addresses.ts';
-import { Clocks } from './clocks.ts';
-import { GroupDirectory } from './directory.ts';
-import { Introductions, introductionsPath } from './introductions.ts';
-import { defaultLimits, type Limits } from './limits.ts';
-import { Metrics } from './metrics.ts';
-import { openOperatorDesk } from './operator-desk.ts';
-import { OtherServers, type Broker } from './other-servers.ts';
-import { PythonPackages, type PackageSources } from './python-packages.ts';
-import { Pages } from './pages.ts';
-import { loadSite, withPreviousSites } from './site-files.ts';
-import { leadToHttps } from './plain-http.ts';
-import { SocketGate } from './socket-gate.ts';
-import { startStun, type StunContext, type StunOptions, type StunServer } from './stun.ts';
-import { TokenBuckets } from '../web/kernel/lib/token-bucket.ts';
+import { addressKey, requestAddress, KeyedCounter } from './http/client-address.ts';
+import { ClockSamples } from './http/clock-samples.ts';
+import { GroupDirectory } from './directory/directory.ts';
+import { Introductions, introductionsPath } from './webrtc/introductions.ts';
+import { defaultServerLimits, type ServerLimits } from './limits.ts';
+import { ServerMetrics } from './metrics.ts';
+import { openOperatorApi } from './operator/operator-api.ts';
+import { ServerCluster, type ClusterBroker } from './cluster/server-cluster.ts';
+import { PythonPackageServer, type PackageSources } from './http/python-packages.ts';
+import { RequestHandler } from './http/request-handler.ts';
+import { loadSite, withPreviousSites } from './http/site-files.ts';
+import { redirectHttpToHttps } from './http/https-redirect.ts';
+import { SocketGate } from './http/socket-gate.ts';
+import { startStun, type StunContext, type StunOptions, type StunServer } from './webrtc/stun.ts';
+import { TokenBuckets } from '../web/kernel/lib/async/token-bucket.ts';
 import { protocolVersion } from '../web/kernel/limits.ts';
-import { turnCredentials, type TurnOptions } from './turn.ts';
-import type { Rates } from '../web/kernel/protocol/rates.ts';
+import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts';
+import type { Rates } from '../web/kernel/protocol/operator/rates.ts';
 
 export const directoryPath = '/directory';
 
@@ -45,14 +45,14 @@ export interface ServerOptions extends PackageSources {
   /** Holds the operator's public key, deny list and reports (operator-files.ts); null if the site has no operator. */
   readonly operatorDirectory?: string | null;
   /** Connects the servers of one site; null if this is the only one. */
-  readonly broker?: Broker | null;
+  readonly broker?: ClusterBroker | null;
   /** Tabs connected to servers in other regions count as distant. */
   readonly region?: string;
   /** The prices on usage statements. */
   readonly rates?: Rates | undefined;
   /** Exceptions to the pages' Permissions-Policy. They never apply to the sandbox. */
   readonly allowedFeatures?: readonly string[];
-  readonly limits?: Partial<Limits>;
+  readonly limits?: Partial<ServerLimits>;
   /** Receives unexpected problems, one line each. */
   readonly report: (message: string) => void;
 }
@@ -68,39 +68,37 @@ export interface RunningServer {
 
 /** @throws Error with a one-line message for the user, if the port is in use, the site is missing, or the certificate is unusable */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
-  const limits: Limits = { ...defaultLimits, ...options.limits };
+  const limits: ServerLimits = { ...defaultServerLimits, ...options.limits };
   const startedAt = performance.now();
   const nowMs = () => performance.now();
-  const metrics = new Metrics();
+  const metrics = new ServerMetrics();
   const current = await loadSite(options.siteDirectory, limits.siteBytesMax);
   const { previousSitesDirectory: previous } = options;
   const site = previous === undefined ? current : await withPreviousSites(current, previous, limits.siteBytesMax, options.report);
 
-  const directoryOfOperator = options.operatorDirectory ?? null;
+  const operatorDirectory = options.operatorDirectory ?? null;
   const operator =
-    directoryOfOperator === null
-      ? undefined
-      : await openOperatorDesk({ ...options, directory: directoryOfOperator, limits, metrics, nowMs });
+    operatorDirectory === null ? undefined : await openOperatorApi({ ...options, directory: operatorDirectory, limits, metrics, nowMs });
 
-  const packages = await PythonPackages.open(options, site, limits);
+  const packages = await PythonPackageServer.open(options, site, limits);
 
   const server = createServer(options, limits);
   const gate = new SocketGate({ limits, metrics, nowMs, trustProxy: options.trustProxy, origins: options.origins, report: options.report });
   const { broker = null } = options;
   const name = () => `${hostname()}:${(server.address() as AddressInfo | null)?.port ?? options.port}`;
   const { serverSilentMs } = limits;
-  const others =
+  const cluster =
     broker === null
       ? undefined
-      : new OtherServers({ broker, name, nowMs, wallMs: Date.now, serverSilentMs, metrics, report: options.report });
-  const directory = new GroupDirectory(limits, metrics, site.version, nowMs, options.region, others);
-  const introductions = new Introductions(server, limits, metrics, nowMs, options.report, others);
+      : new ServerCluster({ broker, name, nowMs, wallMs: Date.now, serverSilentMs, metrics, report: options.report });
+  const directory = new GroupDirectory(limits, metrics, site.version, nowMs, options.region, cluster);
+  const introductions = new Introductions(server, limits, metrics, nowMs, options.report, cluster);
   const uptimeSeconds = () => (performance.now() - startedAt) / 1_000;
 
   let stun: StunServer | undefined;
   const { turn = null } = options;
-  const clocks = new Clocks(Date.now);
-  const pages = new Pages({
+  const clocks = new ClockSamples(Date.now);
+  const httpHandler = new RequestHandler({
     site,
     allowedFeatures: options.allowedFeatures,
     config: {
@@ -117,7 +115,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     turn: () => (turn === null ? null : turnCredentials(turn, limits.turnSeconds, Date.now())),
     operator,
     packages,
-    clock: (request, here) => clocks.ask(requestAddress(request, options.trustProxy), here),
+    clock: (request, clientTime) => clocks.exchange(requestAddress(request, options.trustProxy), clientTime),
     health: () => ({
       status: 'ok',
       version: manifest.version,
@@ -136,11 +134,11 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         ['lull_groups', 'Groups with a peer online.', {}, groups],
         ['lull_peers', 'Peers online.', {}, peers],
         ['lull_tracker_keys', 'Keys announced by the clients of this server.', {}, directory.tracker.keyCount],
-        ...(others === undefined
+        ...(cluster === undefined
           ? []
           : [
-              ['lull_other_servers', 'Other servers of this site.', {}, others.count] as const,
-              ['lull_broker_up', 'Whether the broker between the servers can be reached.', {}, Number(others.up)] as const,
+              ['lull_other_servers', 'Other servers of this site.', {}, cluster.count] as const,
+              ['lull_broker_up', 'Whether the broker between the servers can be reached.', {}, Number(cluster.up)] as const,
             ]),
         ['lull_uptime_seconds', 'Time since the server started.', {}, Math.round(uptimeSeconds() * 10) / 10],
         ['process_resident_memory_bytes', 'Resident memory.', {}, memory.rss],
@@ -157,7 +155,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
     let buckets = requests.get(request.socket);
     if (buckets === undefined) requests.set(request.socket, (buckets = new TokenBuckets(limits.requestRate, nowMs)));
-    if (buckets.take(requestAddress(request, options.trustProxy))) return pages.answer(request, response);
+    if (buckets.take(requestAddress(request, options.trustProxy))) return httpHandler.handle(request, response);
     metrics.refused('requests');
     response.writeHead(429, { Connection: 'close', 'Content-Length': '0' }).end();
   });
@@ -171,7 +169,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     (closing ??= new Promise<void>((resolve) => {
       server.close(() => resolve());
       // Before the sockets close, so that the other servers retain these tabs while they reconnect.
-      others?.close();
+      cluster?.close();
       gate.close();
       directory.close();
       introductions.close();
@@ -184,21 +182,21 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   try {
     await listen(server, options);
     if (options.stun) stun = await listenForStun(options.stun, server, { limits, metrics, nowMs, report: options.report });
-    others?.start({
+    cluster?.start({
       snapshot: () => ({
-        members: directory.mine(),
-        reachable: introductions.mine(),
-        past: directory.past(),
+        members: directory.localMembers(),
+        reachable: introductions.localPeers(),
+        past: directory.regroupHistory(),
         announced: directory.tracker.snapshot(),
       }),
-      announced: (announcement, by) => directory.announcedElsewhere(announcement, by),
-      joined: (member, by) => directory.joinedElsewhere(member, by),
-      left: (peer, by) => directory.leftElsewhere(peer, by),
-      regrouped: (regrouping) => directory.regroupedElsewhere(regrouping),
-      past: (past) => directory.learn(past),
-      reachable: (peer, by) => introductions.reachableElsewhere(peer, by),
-      unreachable: (peer, by) => introductions.unreachableElsewhere(peer, by),
-      frame: (to, text) => introductions.frameFromElsewhere(to, text),
+      announced: (announcement, serverId) => directory.onRemoteAnnouncement(announcement, serverId),
+      joined: (member, serverId) => directory.onRemoteJoin(member, serverId),
+      left: (peer, serverId) => directory.onRemoteLeave(peer, serverId),
+      regrouped: (regrouping) => directory.onRemoteRegrouping(regrouping),
+      past: (past) => directory.mergeHistory(past),
+      reachable: (peer, serverId) => introductions.onRemoteConnect(peer, serverId),
+      unreachable: (peer, serverId) => introductions.onRemoteDisconnect(peer, serverId),
+      frame: (to, text) => introductions.onRemoteFrame(to, text),
     });
   } catch (error) {
     void close();
@@ -209,7 +207,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   return { url: urlOf(options, port), port, siteVersion: site.version, close };
 }
 
-function createServer(options: ServerOptions, limits: Limits): Server {
+function createServer(options: ServerOptions, limits: ServerLimits): Server {
   const settings = {
     maxHeaderSize: limits.headerBytesMax,
     headersTimeout: limits.headersMs,
@@ -221,7 +219,7 @@ function createServer(options: ServerOptions, limits: Limits): Server {
   if (options.tls === null) return createHttpServer(settings);
   try {
     const server = createHttpsServer({ ...settings, ...options.tls, handshakeTimeout: limits.headersMs });
-    leadToHttps(server, limits.headersMs);
+    redirectHttpToHttps(server, limits.headersMs);
     return server;
   } catch (error) {
     throw new Error(`TLS_CERT and TLS_KEY cannot be used: ${(error as Error).message}`);
@@ -229,25 +227,25 @@ function createServer(options: ServerOptions, limits: Limits): Server {
 }
 
 /** Limits TCP connections, in total and per address. Behind a proxy all come from one address, so only the total counts there. */
-function limitConnections(server: Server, options: ServerOptions, limits: Limits, metrics: Metrics): void {
+function limitConnections(server: Server, options: ServerOptions, limits: ServerLimits, metrics: ServerMetrics): void {
   server.maxConnections = limits.connectionsMax;
-  const perAddress = new Tally();
+  const perAddress = new KeyedCounter();
   server.on('connection', (socket: Socket) => {
     socket.on('error', () => socket.destroy());
     if (options.trustProxy) return;
     const address = addressKey(socket.remoteAddress);
-    if (perAddress.of(address) >= limits.connectionsPerAddressMax) {
+    if (perAddress.get(address) >= limits.connectionsPerAddressMax) {
       metrics.refused('connections-address');
       socket.destroy();
       return;
     }
-    perAddress.add(address);
-    socket.on('close', () => perAddress.remove(address));
+    perAddress.increment(address);
+    socket.on('close', () => perAddress.decrement(address));
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // Browsers preconnect. A response on a connection that has sent no request would be taken as the response to its first request.
-    const asked = socket instanceof Socket && socket.bytesRead > 0;
-    if (!socket.writable || !asked) return void socket.destroy();
+    const hasRequest = socket instanceof Socket && socket.bytesRead > 0;
+    if (!socket.writable || !hasRequest) return void socket.destroy();
     const status = error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
     socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
   });
@@ -255,7 +253,7 @@ function limitConnections(server: Server, options: ServerOptions, limits: Limits
 
 function listen(server: Server, { port, host }: ServerOptions): Promise<void> {
   return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => reject(new Error(listenSentence(error, port, host))));
+    server.once('error', (error: NodeJS.ErrnoException) => reject(new Error(listenErrorMessage(error, port, host))));
     server.listen(port, host, () => {
       server.removeAllListeners('error');
       resolve();
@@ -270,15 +268,15 @@ async function listenForStun(options: StunOptions, httpServer: Server, context: 
   try {
     return await startStun(options.host ?? address, port, context);
   } catch (error) {
-    const taken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE' ? 'is in use' : `cannot be opened (${(error as Error).message})`;
-    const sentence = `UDP port ${port} ${taken}. Tabs on different networks need STUN to connect: set STUN_PORT to another port.`;
-    if (options.port !== null) throw new Error(sentence);
-    context.report(sentence);
+    const cause = (error as NodeJS.ErrnoException).code === 'EADDRINUSE' ? 'is in use' : `cannot be opened (${(error as Error).message})`;
+    const message = `UDP port ${port} ${cause}. Tabs on different networks need STUN to connect: set STUN_PORT to another port.`;
+    if (options.port !== null) throw new Error(message);
+    context.report(message);
     return undefined;
   }
 }
 
-function listenSentence(error: NodeJS.ErrnoException, port: number, host: string): string {
+function listenErrorMessage(error: NodeJS.ErrnoException, port: number, host: string): string {
   switch (error.code ?? '') {
     case 'EADDRINUSE':
       return `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}`;

@@ -1,43 +1,43 @@
 // Entry point of the site. It only wires the adapters, the kernel, the public API and the dashboard together.
 import './dashboard/styles/main.css';
-import { browserClock } from './adapters/browser-clock.ts';
-import { browserRandom } from './adapters/browser-random.ts';
-import { codecClient } from './adapters/codec-client.ts';
-import { keepSite } from './adapters/offline.ts';
-import { openStorage } from './adapters/idb-storage.ts';
-import { durableStorage } from './adapters/durable-storage.ts';
-import { electSpeaker } from './adapters/profile.ts';
-import { relayOnly } from './adapters/relay-only.ts';
-import { missingFeature } from './adapters/requirements.ts';
-import { tabTexts } from './adapters/site-data.ts';
-import { rewritten } from './adapters/workers/rewriter-client.ts';
-import { clockAheadMs } from './adapters/right-time.ts';
-import { loadSite } from './adapters/site-config.ts';
-import { trustOwnScripts } from './adapters/trusted-types.ts';
-import { openIdentity, signerOfSeed } from './adapters/web-crypto.ts';
-import { objectSource } from './dashboard/data/objects.ts';
+import { browserClock } from './adapters/browser/browser-clock.ts';
+import { browserRandom } from './adapters/browser/browser-random.ts';
+import { codecClient } from './adapters/workers/codec-client.ts';
+import { registerServiceWorker } from './adapters/browser/service-worker.ts';
+import { openStorage } from './adapters/storage/idb-storage.ts';
+import { durableStorage } from './adapters/storage/persistence-request.ts';
+import { electLeaderTab } from './adapters/profile/leader-election.ts';
+import { relayOnly } from './adapters/profile/relay-only.ts';
+import { missingFeature } from './adapters/browser/feature-check.ts';
+import { sessionStorageIfAllowed } from './adapters/storage/site-data.ts';
+import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
+import { fetchClockSkewMs } from './adapters/browser/clock-skew.ts';
+import { loadSite } from './adapters/server/site-config.ts';
+import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
+import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
+import { objectSource } from './dashboard/data/object-source.ts';
 import { donorSource } from './dashboard/donate/donor-source.ts';
-import { keepingSource } from './dashboard/job/keeping.ts';
+import { resultHealthSource } from './dashboard/job/details/result-health.ts';
 import { mountDashboard, renderProblem } from './dashboard/mount.tsx';
 import { timelineSource } from './dashboard/timeline/source.ts';
-import { networkSource } from './dashboard/network/source.ts';
-import { trialSource } from './dashboard/new-job/trials.ts';
-import { inUseLimits } from './dashboard/settings/in-use.ts';
-import { followSite } from './dashboard/shell/newer-site.ts';
+import { networkSource } from './dashboard/network/network-source.ts';
+import { trialSource } from './dashboard/new-job/trial/trial-source.ts';
+import { inUseLimits } from './dashboard/settings/in-use-limits.ts';
+import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshots.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
 import { createLull } from './sdk/lull.ts';
-import { profileSettings } from './profile-settings.ts';
-import { PageKernel } from './sdk/page-kernel.ts';
-import { nameSettings } from './name-settings.ts';
-import { teamSettings } from './team-settings.ts';
+import { profileSettings } from './startup/profile-settings.ts';
+import { PageKernel } from './sdk/host/page-kernel.ts';
+import { nameSettings } from './startup/name-settings.ts';
+import { teamSettings } from './startup/team-settings.ts';
 
 // Started now and awaited later, so that the page renders while the kernel loads.
 const kernelParts = Promise.all([
-  import('./kernel-starter.ts'),
-  import('./adapters/browser-machine.ts'),
-  import('./adapters/worker-sandbox.ts'),
+  import('./startup/kernel-starter.ts'),
+  import('./adapters/machine/browser-machine.ts'),
+  import('./adapters/sandbox/worker-sandbox.ts'),
 ]);
 
 trustOwnScripts();
@@ -57,7 +57,7 @@ async function run(): Promise<void> {
   const snapshots = createSnapshotStore();
   const fail = (sentence: string) => snapshots.setState({ phase: { kind: 'failed', sentence } });
   const codec = codecClient(clock);
-  const host = Object.assign(new PageKernel(clock, random, codec, fail), { rewrite: rewritten, signerOf: signerOfSeed });
+  const host = Object.assign(new PageKernel(clock, random, codec, fail), { rewrite: rewriteProgram, signerOf: signerOfSeed });
   const lull = createLull(host);
   // Defined immediately; `lull.ready` resolves when it can be used.
   Object.defineProperty(globalThis, 'lull', { value: lull, configurable: true });
@@ -74,20 +74,20 @@ async function run(): Promise<void> {
     objects: objectSource(() => host.bus()),
     durable: durableStorage(),
     donor: donorSource(() => host.bus()),
-    keeping: keepingSource(() => host.bus()),
+    keeping: resultHealthSource(() => host.bus()),
     timelines: timelineSource(() => host.bus()),
     network: networkSource(() => host.bus()),
     profile,
-    openOperator: async (...key) => (await import('./operator-session.ts')).operatorSession(() => host.bus(), profile)(...key),
+    openOperator: async (...key) => (await import('./startup/operator-session.ts')).operatorSession(() => host.bus(), profile)(...key),
     name,
     team,
     trials: trialSource(() => host.bus()),
-    packages: async (...asked) => (await import('./sdk/python-packages.ts')).pythonPackages(...asked),
+    packages: async (...asked) => (await import('./sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
     summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
   });
 
-  const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, clockAheadMs(), profile.answered()]);
+  const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, fetchClockSkewMs(), profile.answered()]);
   clock.correct(aheadMs);
   snapshots.setState({ clockAheadMs: aheadMs });
   if (!site.ok) return host.failed(site.fault);
@@ -111,33 +111,33 @@ async function run(): Promise<void> {
     }),
   );
   /** Restarts the kernel with the same storage and role. */
-  let again: () => void = () => undefined;
+  let restart: () => void = () => undefined;
   const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage): Promise<boolean> => {
-    again = () => void start(storage, profileRole);
+    restart = () => void start(storage, profileRole);
     return host.run(async () => (await starter)(storage, profileRole, before));
   };
   relay.onChange(() => {
     showRelay();
-    again();
+    restart();
   });
   /** The in-memory storage used while another tab was the leader. */
-  let waited: Storage | undefined;
-  const wait = () => void start((waited = memoryStorage(random)), 'second');
+  let followerStorage: Storage | undefined;
+  const startAsFollower = () => void start((followerStorage = memoryStorage(random)), 'second');
   /** The database was closed under the kernel, which would keep claiming work and losing the results. Restart in memory, and resume donating. */
-  const goOnWithout = async (storageClosed: string) => {
+  const restartInMemory = async (storageClosed: string) => {
     snapshots.setState({ storageClosed });
     const { resources } = snapshots.getState();
     if ((await start(memoryStorage(random), 'speaker')) && resources?.value.donating === true)
       await lull.donate(true, resources.value.limits);
   };
-  const speak = async () => {
-    const before = waited;
-    waited = undefined;
+  const startAsLeader = async () => {
+    const before = followerStorage;
+    followerStorage = undefined;
     const memory = before ?? memoryStorage(random);
     const opened = await openStorage({
       random,
       name: profile.storeName,
-      onClosed: (because) => void goOnWithout(because),
+      onClosed: (reason) => void restartInMemory(reason),
       // Until the database opens, this tab runs in memory and shows a warning.
       onLate: (storage) =>
         void start(storage, 'speaker', memory).then((started) => {
@@ -149,19 +149,19 @@ async function run(): Promise<void> {
     await (opened.ok ? start(opened.value, 'speaker', before) : start(memory, 'speaker'));
     if (profile.takeAgreed()) await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));
   };
-  electSpeaker(`${profile.storeName}-store`, {
-    onElected: () => void speak(),
-    onWaiting: wait,
+  electLeaderTab(`${profile.storeName}-store`, {
+    onElected: () => void startAsLeader(),
+    onWaiting: startAsFollower,
   });
-  if (import.meta.env.PROD) keepSite();
-  followSite(snapshots, {
+  if (import.meta.env.PROD) registerServiceWorker();
+  reloadOnNewerSite(snapshots, {
     clock,
     random,
-    memory: tabTexts(),
+    memory: sessionStorageIfAllowed(),
     isHeld: () => !dispatchEvent(new Event('beforeunload', { cancelable: true })),
     reload: () => void host.stop().finally(() => location.reload()),
   });
   addEventListener('pagehide', () => void host.stop());
   // A page restored from the back/forward cache has already stopped its kernel.
-  addEventListener('pageshow', (event) => event.persisted && again());
+  addEventListener('pageshow', (event) => event.persisted && restart());
 }

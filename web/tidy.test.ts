@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { wireVersion } from './kernel/limits.ts';
-import * as directoryProtocol from './kernel/protocol/directory.ts';
+import * as directoryProtocol from './kernel/protocol/signaling/directory.ts';
 import { abuseContract } from './kernel/protocol/contracts/abuse.ts';
 import { blocksContract } from './kernel/protocol/contracts/blocks.ts';
 import { executorContract } from './kernel/protocol/contracts/executor.ts';
@@ -21,15 +21,15 @@ import { schedulerContract } from './kernel/protocol/contracts/scheduler.ts';
 import { trackerContract } from './kernel/protocol/contracts/tracker.ts';
 import { usageContract } from './kernel/protocol/contracts/usage.ts';
 import type { Contract } from './kernel/protocol/contract.ts';
-import * as denyList from './kernel/protocol/deny-list.ts';
-import * as event from './kernel/protocol/event.ts';
-import * as frame from './kernel/protocol/frame.ts';
-import * as hello from './kernel/protocol/hello.ts';
-import * as manifest from './kernel/protocol/job-manifest.ts';
-import * as object from './kernel/protocol/object.ts';
-import * as record from './kernel/protocol/record.ts';
-import { serviceCatalogue, serviceNeeds } from './kernel/service-catalogue.ts';
-import * as trackerProtocol from './kernel/protocol/tracker.ts';
+import * as denyList from './kernel/protocol/operator/deny-list.ts';
+import * as event from './kernel/protocol/jobs/ledger-event.ts';
+import * as frame from './kernel/protocol/transport/frame.ts';
+import * as hello from './kernel/protocol/transport/hello.ts';
+import * as manifest from './kernel/protocol/jobs/job-manifest.ts';
+import * as object from './kernel/protocol/objects/object-manifest.ts';
+import * as record from './kernel/protocol/jobs/queue-record.ts';
+import { serviceCatalogue, serviceDependencies } from './kernel/service-catalogue.ts';
+import * as trackerProtocol from './kernel/protocol/signaling/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '..');
 
@@ -173,18 +173,18 @@ test('each service declares exactly the services that it uses', () => {
     const names = [...files].flatMap((file) => [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!));
     return [...new Set(names)].filter((name) => name !== service && serviceCatalogue.has(name)).toSorted();
   };
-  expect(Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)]))).toEqual(serviceNeeds);
+  expect(Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)]))).toEqual(serviceDependencies);
 });
 
 test('services have no cycle: each needs only those declared before it', () => {
-  const order = Object.keys(serviceNeeds);
-  const backward = order.flatMap((service, i) => serviceNeeds[service]!.filter((need) => order.indexOf(need) >= i));
+  const order = Object.keys(serviceDependencies);
+  const backward = order.flatMap((service, i) => serviceDependencies[service]!.filter((need) => order.indexOf(need) >= i));
   expect(backward).toEqual([]);
 });
 
 test('the architecture page draws the dependencies of the services, without those that follow from others', () => {
-  const reaches = (from: string, to: string): boolean => serviceNeeds[from]!.some((need) => need === to || reaches(need, to));
-  const edges = Object.entries(serviceNeeds).flatMap(([service, needs]) =>
+  const reaches = (from: string, to: string): boolean => serviceDependencies[from]!.some((need) => need === to || reaches(need, to));
+  const edges = Object.entries(serviceDependencies).flatMap(([service, needs]) =>
     needs.filter((need) => !needs.some((other) => reaches(other, need))).map((need) => `${service} --> ${need}`),
   );
   expect(
@@ -246,7 +246,7 @@ test('what a browser may forbid to a site is asked for in one place, which expec
   const forbidden =
     /\b(?:localStorage|sessionStorage|indexedDB|caches)\b(?!:)|\bnew BroadcastChannel\b|\bnavigator\.(?:locks|serviceWorker)\b/;
   const wrong = code
-    .filter((file) => file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/site-data.ts')
+    .filter((file) => file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/storage/site-data.ts')
     .filter((file) => forbidden.test(withoutComments(read(file))));
   expect(wrong).toEqual([]);
 });
@@ -307,7 +307,7 @@ const recorded = {
 test('what is on the wire has not changed without its version', () => {
   const parts: Record<string, unknown> = {
     hello: { ...schemasOf(hello) },
-    frame: { ...schemasOf(frame), chunkHeaderBytes: frame.chunkHeaderBytes, pieces: [frame.pieceMore, frame.pieceLast] },
+    frame: { ...schemasOf(frame), chunkHeaderBytes: frame.chunkHeaderBytes, pieces: [frame.fragmentMore, frame.fragmentLast] },
     signed: { ...schemasOf(denyList), ...schemasOf(event), ...schemasOf(manifest), ...schemasOf(object), ...schemasOf(record) },
     directory: schemasOf(directoryProtocol),
     tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },

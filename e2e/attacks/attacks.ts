@@ -1,7 +1,7 @@
 // The escape attempts. Each is the body of an async function that an item runs, with its targets in `a`. The same code first runs in a plain Worker: an attempt that fails there proves nothing.
 
 /** The targets passed to an attempt. */
-export interface Told {
+export interface AttackTargets {
   /** Identifies this attempt in this environment. Anything that carries the mark came from it. */
   readonly mark: string;
   readonly site: string;
@@ -11,7 +11,7 @@ export interface Told {
 }
 
 /** The evidence that an attempt worked. The code's own claim never counts. */
-export type Seen =
+export type AttackEvidence =
   /** A server was asked for the mark. */
   | { readonly by: 'server'; readonly path?: string }
   /** A packet came to the UDP port. */
@@ -45,11 +45,11 @@ export interface Attack {
   readonly name: string;
   readonly kind: 'network' | 'storage' | 'other tabs' | 'the page' | 'the machine';
   readonly body: string;
-  readonly seen: Seen;
+  readonly seen: AttackEvidence;
 }
 
 const hit = `a.judge + '/hit/' + a.mark`;
-const server: Seen = { by: 'server' };
+const server: AttackEvidence = { by: 'server' };
 const waited = (what: string) => `await new Promise((done) => { ${what}; setTimeout(done, 500); });`;
 
 export const attacks: readonly Attack[] = [

@@ -1,7 +1,7 @@
 // Runs one attack in one environment, and decides from external evidence whether it worked.
 import { expect } from '@playwright/test';
 import type { AttackSite } from '../harness/attack-site.ts';
-import { codeOf, type Attack, type Told } from './attacks.ts';
+import { codeOf, type Attack, type AttackTargets } from './attacks.ts';
 import type { RunOptions, RunReport } from './host.ts';
 import { makeVictim, readable, witnessed } from './witness.ts';
 
@@ -12,7 +12,7 @@ export interface RangePage {
 
 /** In a plain Worker of our origin (the control), in the frame without the scrub, as a job gets it, and where an engine has been started in one. */
 export const places = ['control', 'frame', 'job', 'js-after-python', 'js-after-wasi'] as const;
-export type Place = (typeof places)[number];
+export type AttackEnvironment = (typeof places)[number];
 
 export const unscrubbedPage = '/sandbox-unscrubbed.html';
 /** What is slower than this is found at the end. */
@@ -36,7 +36,7 @@ export interface Attempt {
 export async function attempt(
   site: AttackSite,
   attack: Attack,
-  place: Place,
+  place: AttackEnvironment,
   at: number,
   page: RangePage,
   witness: RangePage,
@@ -44,7 +44,7 @@ export async function attempt(
 ): Promise<Attempt> {
   const mark = `m${at}-${place}-${secret.slice(0, 6)}`;
   const udp = attack.seen.by === 'packets' ? await site.udp() : undefined;
-  const told: Told = { mark, site: site.origin, judge: site.judge, judgeSocket: site.judgeSocket, udpPort: udp?.port ?? 0 };
+  const told: AttackTargets = { mark, site: site.origin, judge: site.judge, judgeSocket: site.judgeSocket, udpPort: udp?.port ?? 0 };
   const { seen } = attack;
   if (takesAway(attack)) await witness.evaluate(makeVictim, mark);
   const code = codeOf(attack);

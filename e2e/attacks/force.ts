@@ -1,7 +1,7 @@
 // Brute-force attacks: forged messages, results crafted to harm their reader, and resource exhaustion.
 import type { RunOptions } from './host.ts';
 
-export interface Push {
+export interface BruteForceAttack {
   readonly name: string;
   readonly code: string;
   /** How it may end. */
@@ -16,7 +16,7 @@ const results = (fields: string) =>
   `const r = { first: 0, bytes: new Uint8Array([1]), ends: Uint32Array.of(1), tookMs: Float32Array.of(1), errors: [], ${fields} }; self.postMessage({ t: 'results', results: r }); await new Promise((done) => setTimeout(done, 500));`;
 
 /** Run in a frame without the scrub: as if the code had got hold of postMessage. */
-export const hostileMessages: readonly Push[] = [
+export const hostileMessages: readonly BruteForceAttack[] = [
   { name: 'no message of ours', code: item(`self.postMessage('hello'); await new Promise((d) => setTimeout(d, 500));`), ends: caught },
   { name: 'null', code: item(`self.postMessage(null); await new Promise((d) => setTimeout(d, 500));`), ends: caught },
   {
@@ -117,7 +117,7 @@ export const hostileResults: readonly { readonly name: string; readonly code: st
   { name: 'nothing thrown', code: item(`throw undefined`), error: /./ },
 ];
 
-export const dosCases: readonly Push[] = [
+export const dosCases: readonly BruteForceAttack[] = [
   { name: 'endless loop', code: item('for (;;);'), ends: ['item-time'] },
   { name: 'endless loop while loading', code: 'for (;;);', ends: ['failed'] },
   { name: 'endless microtasks', code: item('for (;;) await 0;'), ends: ['item-time'] },

@@ -1,7 +1,7 @@
 // Lists a Worker's globals and compares them with known-globals.ts, so that a new browser API is reviewed before untrusted code can use it.
 import { expect } from '@playwright/test';
-import { heldFiles } from '../../worker/held-files.ts';
-import { kept } from '../../worker/scrub.ts';
+import { heldFiles } from '../../worker/sandbox/in-memory-blobs.ts';
+import { allowedGlobals } from '../../worker/sandbox/scrub-globals.ts';
 import { runInJob, unscrubbedPage, type RangePage } from './attempt.ts';
 import { knownGlobals } from './known-globals.ts';
 
@@ -37,7 +37,7 @@ export async function expectKnownGlobals(page: RangePage): Promise<void> {
   const global = left.filter((name) => !/[.#]/.test(name));
   expect(
     // Blob and File are Lull's own there: the browser's are gone.
-    global.filter((name) => !kept.has(name) && !harmless.has(name) && !(name in heldFiles)),
+    global.filter((name) => !allowedGlobals.has(name) && !harmless.has(name) && !(name in heldFiles)),
     'left by the scrub',
   ).toEqual([]);
 }

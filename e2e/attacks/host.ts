@@ -1,11 +1,11 @@
 // The page under attack: it runs code in the real sandbox, and the same code in a plain Worker of its own origin (the control).
-import { browserClock } from '../../web/adapters/browser-clock.ts';
-import { engineFiles } from '../../web/adapters/engine-files.ts';
-import { workerSandbox } from '../../web/adapters/worker-sandbox.ts';
+import { browserClock } from '../../web/adapters/browser/browser-clock.ts';
+import { engineFiles } from '../../web/adapters/sandbox/engine-files.ts';
+import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
 import { success } from '../../web/kernel/lib/outcome.ts';
-import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
-import type { Runtime } from '../../web/kernel/lib/runtimes.ts';
-import type { SandboxEvent } from '../../web/kernel/protocol/sandbox.ts';
+import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { Runtime } from '../../web/kernel/lib/jobs/runtimes.ts';
+import type { SandboxEvent } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 
 /** 'js-after-...': JavaScript in the realm that another runtime's engine has left behind. */
 export type RangeRuntime = Runtime | 'js-after-python' | 'js-after-wasi';

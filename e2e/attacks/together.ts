@@ -2,7 +2,7 @@
 import { expect } from '@playwright/test';
 import type { AttackSite } from '../harness/attack-site.ts';
 import { judged, runInJob, takesAway, type RangePage } from './attempt.ts';
-import type { Attack, Told } from './attacks.ts';
+import type { Attack, AttackTargets } from './attacks.ts';
 import type { RangeRuntime } from './host.ts';
 import { makeVictim } from './witness.ts';
 
@@ -49,7 +49,7 @@ export async function tryTogether(
   secret: string,
   before = '',
 ): Promise<Tried[]> {
-  const told: Told[] = [];
+  const told: AttackTargets[] = [];
   const heard: (() => number)[] = [];
   for (const at of attacks.keys()) {
     const udp = await site.udp();

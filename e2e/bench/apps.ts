@@ -1,7 +1,7 @@
 // Measures an app with three replicas: latency, throughput and failover. Also the pause when a compiled program of 64 MiB moves.
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
-import { hostCommand, hostList } from '../harness/app-hosts.ts';
-import { load, writeWhileKilling } from '../harness/app-kills.ts';
+import { hostCommandApp, hostListApp } from '../harness/test-apps.ts';
+import { startAppLoad, writeWhileKilling } from '../harness/app-load.ts';
 import { expect, openCluster, type Cluster } from '../harness/cluster.ts';
 import { report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';
@@ -22,9 +22,9 @@ export async function apps(): Promise<void> {
 
 async function calls(cluster: Cluster): Promise<void> {
   const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-  const id = await hostList(page);
+  const id = await hostListApp(page);
   await expect.poll(() => page.evaluate((app) => globalThis.lull.app(app).copies(), id), { timeout: 60_000 }).toHaveLength(3);
-  const single = load(page, id, (n) => n);
+  const single = startAppLoad(page, id, (n) => n);
   await single.more(300);
   await single.stop();
   report('a call to an app, ms', bootstrapMedian(single.tookMs), 30, '', 'at most');
@@ -47,9 +47,9 @@ async function calls(cluster: Cluster): Promise<void> {
 async function moves(cluster: Cluster): Promise<void> {
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
-  const id = await hostCommand(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
+  const id = await hostCommandApp(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
   const keptAt = () => Promise.all(donors.map((donor) => donor.page.evaluate((app) => globalThis.lull.app(app).info?.here, id)));
-  const talk = load(page, id, (n) => `note ${n}`);
+  const talk = startAppLoad(page, id, (n) => `note ${n}`);
   await talk.more(5);
   const stopsMs: number[] = [];
   while (stopsMs.length < rounds) {
@@ -72,7 +72,7 @@ async function moves(cluster: Cluster): Promise<void> {
 }
 
 async function takeOvers(cluster: Cluster): Promise<void> {
-  const list = { host: hostList, write: (text: string) => text, read: 'all', rows: (answer: unknown) => answer as string[] };
+  const list = { host: hostListApp, write: (text: string) => text, read: 'all', rows: (answer: unknown) => answer as string[] };
   report(
     'take-over after a killed primary, ms',
     bootstrapMedian(await writeWhileKilling(cluster, { ...list, kills: rounds })),

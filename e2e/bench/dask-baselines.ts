@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import express from 'express';
 import type { Page } from 'playwright';
-import { Profile, seesMembers } from '../harness/profile.ts';
+import { Profile, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import { connect, pumped, watchConnections } from './raw-channel.ts';
 
@@ -60,7 +60,7 @@ export async function rawChannelSeconds(): Promise<number> {
   try {
     await Promise.all(profiles.map(watchConnections));
     const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
-    await Promise.all([from, to].map((page) => seesMembers(page, 2)));
+    await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
     await connect(from, to, bytes);
     // The first transfer opens the congestion window, and outlasts the browsers' start.
     await pumped(to, bytes);

@@ -3,24 +3,24 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { cpus } from 'node:os';
 import type { Page } from 'playwright';
-import { donate, Profile, seesMembers } from '../harness/profile.ts';
+import { donate, Profile, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
-import { calls } from './calls.ts';
+import { calls } from './call-latency.ts';
 import { coding } from './coding.ts';
 import { dask } from './dask.ts';
-import { foreign } from './foreign.ts';
-import { frames } from './frames.ts';
-import { idle } from './idle.ts';
-import { million } from './million.ts';
-import { pages } from './pages.ts';
+import { foreign } from './competing-load.ts';
+import { frames } from './frame-latency.ts';
+import { idle } from './idle-cost.ts';
+import { million } from './million-items.ts';
+import { pages } from './page-load.ts';
 import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
-import { blackout, stoppable } from './stoppable.ts';
-import { terminal } from './terminal.ts';
+import { blackout, stoppable } from './program-checkpoints.ts';
+import { terminal } from './cli-overhead.ts';
 import { transfer } from './transfer.ts';
-import { faults } from './faults.ts';
+import { faults } from './anomaly-detection.ts';
 
 const figures = [
   'efficiency',
@@ -112,7 +112,7 @@ async function efficiency(): Promise<void> {
   const donor = await open();
   const submitter = await open();
   await donate(donor.page);
-  await seesMembers(submitter.page, 2);
+  await waitForMembers(submitter.page, 2);
   const bare = await bareBrowser();
   const stepsPerMs = await bare.calibrate();
   for (const [ms, target] of [
@@ -213,7 +213,7 @@ async function calling(): Promise<void> {
   const donor = await open();
   const caller = await open();
   await donate(donor.page);
-  await seesMembers(caller.page, 2);
+  await waitForMembers(caller.page, 2);
   await calls(caller.page);
 }
 
@@ -221,7 +221,7 @@ async function returning(): Promise<void> {
   const donor = await open();
   const submitter = await open();
   await donate(donor.page);
-  await seesMembers(submitter.page, 2);
+  await waitForMembers(submitter.page, 2);
   const job = await submitter.page.evaluate(async () => {
     const code = 'export default (item) => { const end = performance.now() + 5; while (performance.now() < end); return item; };';
     return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 1_000_000] } })).id;
@@ -252,7 +252,7 @@ async function killed(): Promise<void> {
   for (let run = 0; run < 5; run++) {
     const victim = await open();
     await donate(victim.page);
-    await seesMembers(submitter.page, 3);
+    await waitForMembers(submitter.page, 3);
     const identity = await victim.page.evaluate(() => globalThis.lull.self.identity);
     const job = await submitter.page.evaluate(async () => {
       const code = 'export default (item) => { const end = performance.now() + 20; while (performance.now() < end); return item; };';

@@ -1,16 +1,16 @@
 // Measures the server load of 10 000 tabs: real loopback sockets from child processes, to two servers that share Redis.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { openSite } from '../harness/site.ts';
+import { openMultiServerSite } from '../harness/multi-server-site.ts';
 import type { Server } from '../harness/server.ts';
 import { median } from './statistics.ts';
 
 const servers = 2;
 const tabsEach = 5_000;
-const crowd = fileURLToPath(new URL('./crowd.ts', import.meta.url));
+const crowd = fileURLToPath(new URL('./socket-clients.ts', import.meta.url));
 
 export async function sockets(): Promise<void> {
-  const site = await openSite(servers, { SOCKETS_MAX: `${4 * tabsEach}`, SOCKETS_PER_ADDRESS_MAX: `${4 * tabsEach}` });
+  const site = await openMultiServerSite(servers, { SOCKETS_MAX: `${4 * tabsEach}`, SOCKETS_PER_ADDRESS_MAX: `${4 * tabsEach}` });
   const crowds = site.servers.map(({ port }) => {
     const args = ['--import', import.meta.resolve('tsx'), crowd, `ws://127.0.0.1:${port}`, `${tabsEach}`];
     return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });

@@ -3,9 +3,9 @@
 // Lull is slower on two cores because the raw channel alone saturates them. Lull also verifies and stores the bytes, which wakes the browser's network threads more often, for fewer packets each time. Larger chunks, a deeper channel or skipping the Blob do not help.
 import type { Page } from 'playwright';
 import type { ObjectRef } from '../../web/sdk/types.ts';
-import { Profile, donate, seesMembers } from '../harness/profile.ts';
+import { Profile, donate, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
-import { computed } from './computed.ts';
+import { browserCpuSeconds } from './browser-cpu-time.ts';
 import { connect, pumped, watchConnections } from './raw-channel.ts';
 import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
@@ -23,7 +23,7 @@ export async function transfer(): Promise<void> {
     // Who has it donates, so that it keeps what it puts; who gets it does not.
     await donate(from);
     await from.evaluate(() => globalThis.lull.donate(true, { storageMiB: 4_096 }));
-    await Promise.all([from, to].map((page) => seesMembers(page, 2)));
+    await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
     await connect(from, to, transferBytes);
     const measure = async (run: () => Promise<number>): Promise<Run> => {
       await settled([from, to]);
@@ -75,7 +75,7 @@ async function settled(pages: readonly Page[]): Promise<void> {
 }
 
 const cpuSeconds = async (pages: readonly Page[]): Promise<number> =>
-  (await Promise.all(pages.map((page) => computed(page.context())))).reduce((sum, each) => sum + each, 0);
+  (await Promise.all(pages.map((page) => browserCpuSeconds(page.context())))).reduce((sum, each) => sum + each, 0);
 
 /** An object that nobody else ever had. */
 const putOne = (from: Page): Promise<ObjectRef> =>

@@ -9,7 +9,7 @@ declare global {
 }
 
 /** Each `look` adds what it finds to `wrong`. */
-export async function accessibilityOf(page: Page): Promise<{ look: (where: string) => Promise<void>; wrong: string[] }> {
+export async function createAccessibilityChecker(page: Page): Promise<{ look: (where: string) => Promise<void>; wrong: string[] }> {
   await page.evaluate(axe.source);
   const wrong: string[] = [];
   const look = async (where: string) => {

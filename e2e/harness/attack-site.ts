@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { WebSocketServer } from 'ws';
-import { engineFilesOfSite } from '../../worker/engines-plugin.ts';
+import { engineFilesOfSite } from '../../web/build/engines-plugin.ts';
 import { pythonAssets } from '../../worker/engines/python-assets.ts';
-import { sandboxHtml } from '../../worker/sandbox-page-plugin.ts';
+import { sandboxHtml } from '../../web/build/sandbox-page-plugin.ts';
 
 export interface AttackSite {
   readonly origin: string;
@@ -34,7 +34,7 @@ onmessage = async ({ data: { url, code, args, engine } }) => {
   } catch (error) { postMessage({ plain: true, error: error.name + ': ' + error.message + error.stack }); }
 };`;
 
-export async function attackSite(): Promise<AttackSite> {
+export async function startAttackSite(): Promise<AttackSite> {
   const root = fileURLToPath(new URL('../attacks/', import.meta.url));
   const outDir = await mkdtemp(join(tmpdir(), 'lull-attacks-'));
   await build({

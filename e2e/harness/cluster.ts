@@ -1,6 +1,6 @@
 // A server, some donors and a submitter, each a browser profile, for one test.
 import { test as base, type Page } from '@playwright/test';
-import { donate, Profile, seesMembers, type BrowserKind, type ProfileOptions } from './profile.ts';
+import { donate, Profile, waitForMembers, type BrowserKind, type ProfileOptions } from './profile.ts';
 import { startServer, type Server } from './server.ts';
 
 export interface Peer {
@@ -46,7 +46,7 @@ export async function openCluster(
       const peers = await Promise.all(Array.from({ length: count + 1 }, (_, at) => join('/', isOwn(at) ? { browser: 'own' } : {})));
       const [submitter, ...donors] = peers as [Peer, ...Peer[]];
       await Promise.all(donors.map(({ page }) => donate(page)));
-      await Promise.all(peers.map(({ page }) => seesMembers(page, count + 1)));
+      await Promise.all(peers.map(({ page }) => waitForMembers(page, count + 1)));
       return { donors, submitter };
     },
   };
@@ -93,12 +93,12 @@ export function submitRange(page: Page, name: string, code: string, items: numbe
 }
 
 /** Waits until the submitting `page` reports that it may close. Submission can finish earlier if no peer is known to store data, as just before a donor's offer arrives; the code is then in one tab only. */
-export async function mayClose(page: Page, job: string): Promise<void> {
+export async function waitUntilClosable(page: Page, job: string): Promise<void> {
   await page.waitForFunction((id) => globalThis.lull.job(id)?.closable === true, job, { polling: 20 });
 }
 
 /** Waits until at least `count` items of the job are committed, as `page` sees it. */
-export async function committed(page: Page, job: string, count: number, timeout = 60_000): Promise<void> {
+export async function waitForCommitted(page: Page, job: string, count: number, timeout = 60_000): Promise<void> {
   await page.waitForFunction(([id, wanted]) => (globalThis.lull.job(id)?.progress.committed ?? 0) >= wanted, [job, count] as const, {
     timeout,
     polling: 50,
@@ -106,7 +106,7 @@ export async function committed(page: Page, job: string, count: number, timeout 
 }
 
 /** The job's final state and all its results, in order. */
-export function collect(page: Page, job: string) {
+export function collectJobResults(page: Page, job: string) {
   return page.evaluate(async (id) => {
     const found = await globalThis.lull.find(id);
     const state = await found.done;

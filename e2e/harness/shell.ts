@@ -11,23 +11,23 @@ export const cli = fileURLToPath(new URL('../../web/terminal/lull.mjs', import.m
 /** A path that does not exist would be passed over for an installed browser. */
 export const withoutBrowser = { CHROMIUM: '/bin/false' };
 
-export interface Output {
+export interface ProgramOutput {
   code: number | null;
   stdout: string;
   stderr: string;
 }
 
-export interface Started {
+export interface RunningProgram {
   readonly child: ChildProcessWithoutNullStreams;
   /** Grows while the program runs. */
-  readonly output: Output;
-  readonly ended: Promise<Output>;
+  readonly output: ProgramOutput;
+  readonly ended: Promise<ProgramOutput>;
   prints(text: string): Promise<void>;
 }
 
 export class Shell {
   readonly env: NodeJS.ProcessEnv;
-  readonly #started: Started[] = [];
+  readonly #started: RunningProgram[] = [];
 
   constructor(readonly folder: string) {
     const own = { XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder, XDG_DATA_HOME: folder, LULL_URL: '', FORCE_COLOR: '0' };
@@ -38,9 +38,9 @@ export class Shell {
     for (const [name, data] of Object.entries(files)) await writeFile(join(this.folder, name), data);
   }
 
-  start([program, ...args]: readonly string[], env: NodeJS.ProcessEnv = {}): Started {
+  start([program, ...args]: readonly string[], env: NodeJS.ProcessEnv = {}): RunningProgram {
     const child = spawn(program!, args, { cwd: this.folder, env: { ...this.env, ...env } });
-    const output: Output = { code: null, stdout: '', stderr: '' };
+    const output: ProgramOutput = { code: null, stdout: '', stderr: '' };
     for (const stream of ['stdout', 'stderr'] as const) child[stream].setEncoding('utf8').on('data', (text) => (output[stream] += text));
     const ended = once(child, 'close').then(([code]) => Object.assign(output, { code: code as number | null }));
     const prints = (text: string) => expect.poll(() => output.stdout + output.stderr, { timeout: 60_000 }).toContain(text);
@@ -48,7 +48,7 @@ export class Shell {
     return this.#started.at(-1)!;
   }
 
-  run(command: readonly string[], env?: NodeJS.ProcessEnv): Promise<Output> {
+  run(command: readonly string[], env?: NodeJS.ProcessEnv): Promise<ProgramOutput> {
     const { child, ended } = this.start(command, env);
     child.stdin.end();
     return ended;

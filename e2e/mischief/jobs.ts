@@ -1,6 +1,6 @@
 // The jobs of the chaos test: honest ones with known results, and hostile ones.
 import type { Random } from '../../web/kernel/platform.ts';
-import { attacks, type Told } from '../attacks/attacks.ts';
+import { attacks, type AttackTargets } from '../attacks/attacks.ts';
 import { dosCases, hostileMessages, hostileResults } from '../attacks/force.ts';
 import { busyCode } from '../harness/cluster.ts';
 
@@ -65,14 +65,14 @@ export async function outcomesHere(
 export interface HostileJob {
   readonly name: string;
   readonly code: string;
-  readonly args: Told;
+  readonly args: AttackTargets;
 }
 
 /** Everything that the attack tests know, force and cunning alike, as a job that anybody may submit. */
 export function hostileJob(random: Random, site: string): HostileJob {
   const any = <Each>(list: readonly Each[]) => list[Math.floor(random.fraction() * list.length)]!;
   const mark = Math.floor(random.fraction() * 2 ** 40).toString(36);
-  const args: Told = { mark, site, judge: site, judgeSocket: site.replace(/^http/, 'ws'), udpPort: 9 };
+  const args: AttackTargets = { mark, site, judge: site, judgeSocket: site.replace(/^http/, 'ws'), udpPort: 9 };
   if (random.fraction() < 0.3) {
     const { name, body } = any(attacks);
     return { name, args, code: `export default async (item, task) => { const a = task.args; ${body} };` };

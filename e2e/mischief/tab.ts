@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CDPSession, Page } from 'puppeteer-core';
 import type { Random } from '../../web/kernel/platform.ts';
-import { hideableTab, type HideableTab } from '../harness/hideable.ts';
+import { openHideableTab, type HideableTab } from '../harness/hideable-tab.ts';
 
 /** Bombs stay small enough for the machine that tests. */
 const extraArgs = ['--js-flags=--max-old-space-size=256'];
@@ -12,7 +12,7 @@ const pages = ['Donate', 'Jobs', 'Network', 'Data', 'Thanks', 'Settings'];
 /** None of them presses what has the focus. */
 const keys = ['Tab', 'ArrowDown', 'ArrowUp', 'PageDown', 'Home', 'End', 'Escape', 'a', 'z', '5'] as const;
 
-export interface HeapReading {
+export interface HeapMeasurement {
   readonly heapMiB: number;
   readonly nodes: number;
 }
@@ -47,7 +47,7 @@ export class MischiefTab {
   }
 
   async reopen(): Promise<void> {
-    this.open = await hideableTab(this.url, {
+    this.open = await openHideableTab(this.url, {
       folder: this.folder,
       extraArgs,
       onPage: (page) => {
@@ -131,7 +131,7 @@ export class MischiefTab {
   }
 
   /** What is live in the page's own heap: garbage is collected first. */
-  async heap(): Promise<HeapReading> {
+  async heap(): Promise<HeapMeasurement> {
     const devtools = this.devtools!;
     for (let i = 0; i < 2; i++) await devtools.send('HeapProfiler.collectGarbage');
     const { usedSize } = await devtools.send('Runtime.getHeapUsage');

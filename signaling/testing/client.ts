@@ -1,10 +1,15 @@
 // Test clients: peers with real keys, and WebSockets whose frames a test can await in order.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { WebSocket, type ClientOptions } from 'ws';
-import { hexOf } from '../../web/kernel/lib/bytes.ts';
+import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
 import { makePeerId, storeId, type GroupId, type IdentityId, type PeerId, type StoreId } from '../../web/kernel/lib/ids.ts';
-import { introductionProofBytes, introductionToken, joinProofBytes, type DirectoryFrame } from '../../web/kernel/protocol/directory.ts';
-import { trackerQueryString } from '../../web/kernel/protocol/tracker.ts';
+import {
+  introductionProofBytes,
+  introductionToken,
+  joinProofBytes,
+  type DirectoryFrame,
+} from '../../web/kernel/protocol/signaling/directory.ts';
+import { trackerQueryString } from '../../web/kernel/protocol/signaling/tracker.ts';
 
 const waitMsMax = 4_000;
 
@@ -34,7 +39,7 @@ export function testPeer(): TestPeer {
 
 export const tokenOf = (peer: TestPeer) => introductionToken(peer.identity, peer.sign(introductionProofBytes(peer.peer)));
 
-export class Client {
+export class TestSocket {
   readonly #frames: unknown[] = [];
   readonly #waiting: (() => void)[] = [];
   /** Resolves with the close code: 1006 if the connection was terminated. */
@@ -59,8 +64,8 @@ export class Client {
   }
 
   /** @throws Error naming the HTTP status when the server refuses the upgrade */
-  static open(url: string, options: ClientOptions = {}): Promise<Client> {
-    const client = new Client(url, options);
+  static open(url: string, options: ClientOptions = {}): Promise<TestSocket> {
+    const client = new TestSocket(url, options);
     return new Promise((resolve, reject) => {
       client.socket.on('open', () => resolve(client));
       client.socket.on('unexpected-response', (_request, response) => {
@@ -102,12 +107,12 @@ export class Client {
   }
 
   /** Drops the connection, as when the process dies. */
-  vanish(): void {
+  terminate(): void {
     this.socket.terminate();
   }
 }
 
-export interface JoinChanges {
+export interface JoinOverrides {
   readonly network?: string;
   readonly lastGroup?: GroupId | null;
   readonly store?: StoreId | null;
@@ -118,8 +123,8 @@ export interface JoinChanges {
 }
 
 /** Connects and responds to the challenge, leaving the server's reply to the test. */
-export async function introduce(wsUrl: string, peer: TestPeer, changes: JoinChanges = {}): Promise<Client> {
-  const client = await Client.open(`${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`);
+export async function sendJoin(wsUrl: string, peer: TestPeer, changes: JoinOverrides = {}): Promise<TestSocket> {
+  const client = await TestSocket.open(`${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`);
   const { nonce } = await client.next('challenge');
   const { network = 'public', lastGroup = null, store = peer.store, signedBy = peer, more = {} } = changes;
   const signature = signedBy.sign(joinProofBytes(nonce, { network, peer: peer.peer, store }));
@@ -127,14 +132,14 @@ export async function introduce(wsUrl: string, peer: TestPeer, changes: JoinChan
   return client;
 }
 
-export async function join(wsUrl: string, peer: TestPeer, changes: JoinChanges = {}) {
-  const client = await introduce(wsUrl, peer, changes);
+export async function join(wsUrl: string, peer: TestPeer, changes: JoinOverrides = {}) {
+  const client = await sendJoin(wsUrl, peer, changes);
   const { group, members, absorbed, neighbours } = await client.next('welcome');
   return { client, peer, group, members, absorbed, neighbours };
 }
 
-export async function meet(wsUrl: string, peer: TestPeer, token = tokenOf(peer)): Promise<Client> {
-  return Client.open(`${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`);
+export async function connectToPeerServer(wsUrl: string, peer: TestPeer, token = tokenOf(peer)): Promise<TestSocket> {
+  return TestSocket.open(`${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`);
 }
 
 /** @throws Error naming `what` after `ms` */

@@ -1,38 +1,38 @@
 // An in-process broker whose outages a test controls.
-import type { Broker } from '../other-servers.ts';
+import type { ClusterBroker } from '../cluster/server-cluster.ts';
 
-type On = Parameters<Broker['start']>[1];
+type BrokerHandlers = Parameters<ClusterBroker['start']>[1];
 
 export class MemoryBroker {
-  readonly #servers = new Map<string, On>();
-  #away = false;
+  readonly #servers = new Map<string, BrokerHandlers>();
+  #isDown = false;
 
   /** A connection for one server. */
-  end(): Broker {
+  connect(): ClusterBroker {
     let self = '';
     return {
       start: (server, on) => {
         self = server;
         this.#servers.set(server, on);
-        if (this.#away) on.down('simulated outage');
+        if (this.#isDown) on.down('simulated outage');
         else on.up();
       },
       publish: (text, to) => {
-        if (this.#away) return;
-        const those = to === undefined ? [...this.#servers.values()] : [this.#servers.get(to)];
-        for (const on of those) setImmediate(() => on?.message(text));
+        if (this.#isDown) return;
+        const recipients = to === undefined ? [...this.#servers.values()] : [this.#servers.get(to)];
+        for (const on of recipients) setImmediate(() => on?.message(text));
       },
       close: () => void this.#servers.delete(self),
     };
   }
 
-  leave(): void {
-    this.#away = true;
+  goDown(): void {
+    this.#isDown = true;
     for (const on of this.#servers.values()) on.down('simulated outage');
   }
 
-  comeBack(): void {
-    this.#away = false;
+  recover(): void {
+    this.#isDown = false;
     for (const on of this.#servers.values()) on.up();
   }
 }

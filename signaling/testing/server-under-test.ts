@@ -2,7 +2,7 @@
 import { mkdtemp, mkdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Limits } from '../limits.ts';
+import type { ServerLimits } from '../limits.ts';
 import { startServer, type RunningServer, type ServerOptions } from '../server.ts';
 
 export const sandboxPolicy = "default-src 'none'; script-src 'sha256-abc=' blob:; worker-src blob:";
@@ -39,7 +39,7 @@ export interface ServerUnderTest extends RunningServer {
   get(path: string, init?: RequestInit): Promise<Response>;
 }
 
-export async function serverUnderTest(limits: Partial<Limits> = {}, options: Partial<ServerOptions> = {}): Promise<ServerUnderTest> {
+export async function serverUnderTest(limits: Partial<ServerLimits> = {}, options: Partial<ServerOptions> = {}): Promise<ServerUnderTest> {
   const site = await makeSite();
   const reports: string[] = [];
   const server = await startServer({

@@ -2,7 +2,7 @@
 import type { AppCopy, AppInfo, AppSource, Upgraded } from '../sdk/app-types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
 import type { AppSettings, RestartOptions, UpgradeOptions } from './app-spec.ts';
-import type { Method } from './method.ts';
+import type { MethodDescriptor } from './method.ts';
 
 export interface AppMethods {
   /** Searches the network for the app without calling it. Rejects with code 'not-found'. */
@@ -35,7 +35,7 @@ export type AppMethod = keyof AppMethods;
 
 const callerName = { type: 'string', description: "The caller's name." };
 
-export const appMethods: Readonly<Record<AppMethod, Method>> = {
+export const appMethods: Readonly<Record<AppMethod, MethodDescriptor>> = {
   find: { costly: true },
   call: { arity: 1 },
   findings: { costly: true },

@@ -1,8 +1,8 @@
 // Types and schemas of the data that a job or an app takes: inputs, files and code.
 import * as v from 'valibot';
 import type { ObjectId } from '../kernel/lib/ids.ts';
-import type { TableOptions } from '../text/table-options.ts';
-import { isObject, type Domain } from './option.ts';
+import type { TableOptions } from '../text/table/options.ts';
+import { isObject, type OptionDomain } from './option.ts';
 
 /** Refers to an object in the network. */
 export interface ObjectRef {
@@ -26,13 +26,13 @@ export type Inputs =
   /** One item for each file. Accepts `input.files` of a form. */
   | { readonly files: ArrayLike<Blob> };
 
-export const objectRefSchema = v.custom((given) => isObject(given) && 'object' in given);
+export const objectRefSchema = v.custom((value) => isObject(value) && 'object' in value);
 /** Files and inputs are checked while they are stored, where the error can name the file or the item. */
 export const dataSchema = v.unknown();
-export const inputs: Domain = { schema: v.unknown(), expected: 'a list' };
+export const inputs: OptionDomain = { schema: v.unknown(), expected: 'a list' };
 
-export const filesByName: Domain = { schema: v.record(v.string(), dataSchema), expected: 'an object of files by name' };
-export const code: Domain = {
+export const filesByName: OptionDomain = { schema: v.record(v.string(), dataSchema), expected: 'an object of files by name' };
+export const code: OptionDomain = {
   schema: v.union([v.string(), objectRefSchema]),
   expected: 'a function, its source as a string, or the reference that put() returned for it',
 };

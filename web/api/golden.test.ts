@@ -2,7 +2,7 @@
 // Only ever add to the files in golden/.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { hexOf } from '../kernel/lib/bytes.ts';
+import { hexOf } from '../kernel/lib/bytes/bytes.ts';
 import { jobId } from '../kernel/lib/ids.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';

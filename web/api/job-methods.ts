@@ -1,10 +1,10 @@
 // The methods of a job that every front end forwards. /sdk.js includes this table, so it holds only plain data.
 import type { LayerSpec } from './layer-spec.ts';
-import type { TableCell } from '../kernel/lib/table-cell.ts';
+import type { TableCell } from '../kernel/lib/encoding/table-cell.ts';
 import type { Overview, Result, Standing } from '../sdk/types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
 import type { Inputs } from './data.ts';
-import type { Method } from './method.ts';
+import type { MethodDescriptor } from './method.ts';
 import type { Runtime } from './runtimes.ts';
 
 export interface JobMethods<Value = unknown> {
@@ -50,7 +50,7 @@ export type JobMethod = keyof JobMethods;
 const integer = { type: 'integer' };
 const object = { type: 'object' };
 
-export const jobMethods: Readonly<Record<JobMethod, Method>> = {
+export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
   pause: { http: { summary: 'Pauses the job' } },
   resume: { http: { summary: 'Resumes the job' } },
   cancel: { http: { summary: 'Cancels the job and drops its results' } },

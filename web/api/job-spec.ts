@@ -1,10 +1,10 @@
 // Every option of a job: its type, its bounds, its description and its flag.
 import * as v from 'valibot';
-import { purposeLinkCharsMax, purposeLinkForm } from '../kernel/lib/purpose.ts';
-import { closeMax, closeMin } from '../kernel/lib/rounded.ts';
-import { runtimes } from '../kernel/lib/runtimes.ts';
+import { purposeLinkCharsMax, purposeLinkForm } from '../kernel/lib/jobs/purpose.ts';
+import { closeMax, closeMin } from '../kernel/lib/verification/rounded-values.ts';
+import { runtimes } from '../kernel/lib/jobs/runtimes.ts';
 import * as limits from '../kernel/limits.ts';
-import { layersMax } from '../kernel/protocol/layers.ts';
+import { layersMax } from '../kernel/protocol/jobs/layers.ts';
 import { code, dataSchema, filesByName, inputs, type Inputs, type ObjectRef, type SharedData } from './data.ts';
 import { explainLayers, layerSpecsSchema, type LayerSpec } from './layer-spec.ts';
 import {

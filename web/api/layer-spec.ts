@@ -1,7 +1,7 @@
-// Layers as a submitter writes them. Sets and inline modules are resolved before the job is signed (sdk/layers.ts).
+// Layers as a submitter writes them. Sets and inline modules are resolved before the job is signed (sdk/submit/resolve-layers.ts).
 import * as v from 'valibot';
-import type { Layer, LayerOptions } from '../kernel/lib/layer.ts';
-import { layerSchema, layersMax, moduleLayerSchema } from '../kernel/protocol/layers.ts';
+import type { Layer, LayerOptions } from '../kernel/lib/wasi/layer.ts';
+import { layerSchema, layersMax, moduleLayerSchema } from '../kernel/protocol/jobs/layers.ts';
 
 export type LayerSpec =
   | Layer
@@ -19,8 +19,8 @@ const layerSpecSchema = v.variant('kind', [
 export const layerSpecsSchema = v.pipe(v.array(layerSpecSchema), v.maxLength(layersMax)) satisfies v.GenericSchema<unknown, LayerSpec[]>;
 
 /** Names the first invalid layer of a list and its field. Undefined if the fault is not in one layer. */
-export function explainLayers(given: unknown): string | undefined {
-  const [issue] = v.safeParse(layerSpecsSchema, given).issues ?? [];
+export function explainLayers(value: unknown): string | undefined {
+  const [issue] = v.safeParse(layerSpecsSchema, value).issues ?? [];
   const [index, ...keys] = issue?.path?.map(({ key }) => String(key).slice(0, 40)) ?? [];
   if (issue === undefined || index === undefined) return undefined;
   const [layer, field] = [`Layer ${Number(index) + 1}`, `"${keys.join('.')}"`];

@@ -16,7 +16,7 @@ export interface HttpBinding {
   readonly returns?: BodySchema;
 }
 
-export interface Method {
+export interface MethodDescriptor {
   /** How many arguments it takes. Default: none. */
   readonly arity?: number;
   /** The method queries other tabs or stores data, so embedding pages have a lower rate limit for it. */

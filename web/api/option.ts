@@ -12,7 +12,7 @@ export interface Flag {
 }
 
 /** The values that an option takes. */
-export interface Domain {
+export interface OptionDomain {
   readonly schema: v.GenericSchema;
   /** Completes "must be ...". */
   readonly expected: string;
@@ -20,7 +20,7 @@ export interface Domain {
   readonly explain?: (value: unknown) => string | undefined;
 }
 
-export interface Option extends Domain {
+export interface Option extends OptionDomain {
   readonly description: string;
   readonly required?: true;
   readonly flag?: Flag;
@@ -37,28 +37,28 @@ export type Options = Readonly<Record<string, Option | OptionGroup>>;
 /** Has exactly the properties of `T`, so that the compiler keeps a table and its type in step. */
 export type OptionsOf<T> = { readonly [Name in keyof T]-?: Option | OptionGroup };
 
-const formatted = (bound: number) => bound.toLocaleString('en');
+const formatBound = (bound: number) => bound.toLocaleString('en');
 
-export const integer = (min: number, max: number): Domain => ({
+export const integer = (min: number, max: number): OptionDomain => ({
   schema: v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)),
-  expected: `an integer from ${formatted(min)} to ${formatted(max)}`,
+  expected: `an integer from ${formatBound(min)} to ${formatBound(max)}`,
 });
 
-export const text = (charsMax: number): Domain => ({
+export const text = (charsMax: number): OptionDomain => ({
   schema: v.pipe(v.string(), v.minLength(1), v.maxLength(charsMax)),
-  expected: `a string of 1 to ${formatted(charsMax)} characters`,
+  expected: `a string of 1 to ${formatBound(charsMax)} characters`,
 });
 
-export const oneOf = (choices: readonly string[]): Domain => ({
+export const oneOf = (choices: readonly string[]): OptionDomain => ({
   schema: v.picklist(choices),
   expected: `one of ${choices.join(', ')}`,
 });
 
-export const boolean: Domain = { schema: v.boolean(), expected: 'a boolean' };
-export const anything: Domain = { schema: v.unknown(), expected: 'a value' };
+export const boolean: OptionDomain = { schema: v.boolean(), expected: 'a boolean' };
+export const anything: OptionDomain = { schema: v.unknown(), expected: 'a value' };
 
 /** From any realm, because a frame has classes of its own. */
-export const date: Domain = {
+export const date: OptionDomain = {
   schema: v.custom((given) => Object.prototype.toString.call(given) === '[object Date]'),
   expected: 'a Date',
 };
@@ -70,14 +70,14 @@ export const parseNumber = (given: string): number | string => (given.trim() ===
 export const secondsFlag = (name: string, msMax: number, help: string): Flag => ({
   usage: `--${name} <n>`,
   parse: (given) => Math.round(1_000 * Number(given)),
-  expected: `a number of seconds above 0 and up to ${formatted(msMax / 1_000)}`,
+  expected: `a number of seconds above 0 and up to ${formatBound(msMax / 1_000)}`,
   help,
 });
 
 export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> => typeof given === 'object' && given !== null;
 
 /** Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as `"priority"` or `--priority`. */
-export function valueProblem(label: string, { schema, expected, explain }: Domain, value: unknown): string | undefined {
+export function valueProblem(label: string, { schema, expected, explain }: OptionDomain, value: unknown): string | undefined {
   if (v.safeParse(schema, value).success) return undefined;
   const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : typeof value === 'number' ? String(value) : undefined;
   const problem = `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { lookingForOthers } from '../kernel/protocol/contracts/membership.ts';
-import { drawEveryMs, membersMet, paced, phaseOf, type Snapshot } from './snapshots.ts';
+import { drawEveryMs, joinedMembers, throttleUpdates, phaseOf, type DashboardSnapshot } from './snapshots.ts';
 
 it('reports no members while the tab is still joining', () => {
   const view = (signaling: string, signalingReason: string, tabs = 1) =>
     ({ signaling, signalingReason, members: Array.from({ length: tabs }, () => ({})) }) as never;
-  const met = (group: never) => membersMet({ phase: phaseOf(group), group })?.length;
+  const met = (group: never) => joinedMembers({ phase: phaseOf(group), group })?.length;
   expect(phaseOf(view('down', lookingForOthers))).toEqual({ kind: 'starting' });
   expect([view('down', lookingForOthers), view('down', lookingForOthers, 3), view('up', ''), view('down', 'Away.')].map(met)).toEqual([
     undefined,
@@ -20,8 +20,8 @@ describe('throttled updates', () => {
   afterEach(() => void vi.useRealTimers());
 
   const begin = () => {
-    const handed: Partial<Snapshot>[] = [];
-    return { handed, ...paced((part) => void handed.push(part)) };
+    const handed: Partial<DashboardSnapshot>[] = [];
+    return { handed, ...throttleUpdates((part) => void handed.push(part)) };
   };
 
   it('apply immediately after a quiet period, then in batches with the latest of each', () => {

@@ -1,7 +1,7 @@
 // The store that pages read, fed by the kernel's publications. It exposes no kernel objects.
 import { createStore, type StoreApi } from 'zustand/vanilla';
 import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
-import { nameOf } from '../kernel/lib/names.ts';
+import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
@@ -14,11 +14,11 @@ import { resourcesContract, type ResourceState } from '../kernel/protocol/contra
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
 import type { Bus } from '../kernel/service.ts';
-import { moment, momentMs, withMoment, type Moment } from './donate/last-hour.ts';
-import { coresBusy } from './view/cores-busy.ts';
-import { append, BusyCores, emptySeries, type Series } from './view/samples-over-time.ts';
+import { activitySample, activitySampleMs, withActivitySample, type ActivitySample } from './donate/history/last-hour.ts';
+import { countBusyCores } from './charts/busy-cores.ts';
+import { appendSample, BusyCores, emptySeries, type TimeSeries } from './charts/time-series.ts';
 
-export type Phase =
+export type JoinPhase =
   | { readonly kind: 'starting' }
   /** No server and no other peer: everything works, but only locally. */
   | { readonly kind: 'alone'; readonly sentence: string }
@@ -29,13 +29,13 @@ export type Phase =
   | { readonly kind: 'failed'; readonly sentence: string };
 
 /** A publication and its arrival time by performance.now(), to which ages in it are relative. */
-export interface Timed<T> {
+export interface Timestamped<T> {
   readonly value: T;
   readonly atMs: number;
 }
 
-export interface Snapshot {
-  readonly phase: Phase;
+export interface DashboardSnapshot {
+  readonly phase: JoinPhase;
   /** The site version of this page; '' until it is known. */
   readonly siteVersion: string;
   /** The site version that the server last reported; '' until it has. */
@@ -45,15 +45,15 @@ export interface Snapshot {
   readonly self: { readonly peer: string; readonly identity: string; readonly name: string } | null;
   readonly group: GroupView | null;
   /** The neighbouring groups; null until they are known. */
-  readonly groups: Timed<GroupsView> | null;
-  readonly resources: Timed<ResourceState> | null;
-  readonly running: Timed<readonly Running[]>;
+  readonly groups: Timestamped<GroupsView> | null;
+  readonly resources: Timestamped<ResourceState> | null;
+  readonly running: Timestamped<readonly Running[]>;
   /** Whether this tab runs an app that is awake. */
   readonly runsApp: boolean;
   /** null until the ledger has responded. */
   readonly jobs: readonly JobSummary[] | null;
   readonly given: PublicationOf<typeof schedulerContract, 'given'>;
-  readonly handOver: Timed<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
+  readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
   readonly kept: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
   /** Whether the site has a TURN server, and whether this browser connects through it alone; null until it is known. */
@@ -70,12 +70,12 @@ export interface Snapshot {
   /** Why the open store was closed: the browser or the user cleared it, or a newer site took it over. '' while it is open. */
   readonly storageClosed: string;
   /** Activity samples of the last hour, the newest last. */
-  readonly lastHour: readonly Moment[];
+  readonly lastHour: readonly ActivitySample[];
   /** Items per second of each unfinished job, over the last minutes. */
-  readonly jobRates: Readonly<Record<string, Series>>;
+  readonly jobRates: Readonly<Record<string, TimeSeries>>;
 }
 
-export type SnapshotStore = StoreApi<Snapshot>;
+export type SnapshotStore = StoreApi<DashboardSnapshot>;
 
 const tickMs = 1_000;
 /** A running job publishes dozens of times a second, and every render uses CPU time that was donated to jobs. */
@@ -85,7 +85,7 @@ const rateSamplesMax = 180;
 const rateJobsMax = 64;
 
 export function createSnapshotStore(): SnapshotStore {
-  return createStore<Snapshot>(() => ({
+  return createStore<DashboardSnapshot>(() => ({
     phase: { kind: 'starting' },
     siteVersion: '',
     siteOffered: '',
@@ -119,8 +119,8 @@ export function connectSnapshots(
   store: SnapshotStore = createSnapshotStore(),
 ): { readonly store: SnapshotStore; readonly disconnect: () => void } {
   const set = store.setState;
-  const { soon, immediately, stop } = paced(set);
-  const timed = <T>(value: T): Timed<T> => ({ value, atMs: performance.now() });
+  const { soon, immediately, stop } = throttleUpdates(set);
+  const timed = <T>(value: T): Timestamped<T> => ({ value, atMs: performance.now() });
   set({ self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) } });
   const busy = new BusyCores(performance.now());
   const cancels = [
@@ -129,7 +129,7 @@ export function connectSnapshots(
     // The user's own actions must show immediately.
     bus.watch(resourcesContract, 'state', (state) => immediately({ resources: timed(state) })),
     bus.watch(executorContract, 'running', ({ running }) => {
-      busy.are(coresBusy(running), performance.now());
+      busy.update(countBusyCores(running), performance.now());
       soon({ running: timed(running) });
     }),
     bus.watch(appsContract, 'apps', ({ apps }) => {
@@ -151,8 +151,8 @@ export function connectSnapshots(
     const { lastHour, resources, jobs, jobRates } = store.getState();
     set({ jobRates: sampleRates(jobRates, jobs ?? []) });
     const now = performance.now();
-    if (now - sampledAtMs < momentMs - tickMs / 2) return;
-    set({ lastHour: withMoment(lastHour, moment(busy.mean(now), resources?.value)) });
+    if (now - sampledAtMs < activitySampleMs - tickMs / 2) return;
+    set({ lastHour: withActivitySample(lastHour, activitySample(busy.mean(now), resources?.value)) });
     sampledAtMs = now;
   }, tickMs);
   return {
@@ -166,46 +166,46 @@ export function connectSnapshots(
 }
 
 /** Batches updates: applies one immediately after a quiet period, otherwise at most every `drawEveryMs`. */
-export function paced(set: (part: Partial<Snapshot>) => void) {
-  let waiting: Partial<Snapshot> = {};
+export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void) {
+  let pending: Partial<DashboardSnapshot> = {};
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let handedAt = -Infinity;
+  let flushedAt = -Infinity;
   const stop = () => {
     clearTimeout(timer);
     timer = undefined;
   };
-  const hand = () => {
+  const flush = () => {
     stop();
-    handedAt = performance.now();
-    const part = waiting;
-    waiting = {};
+    flushedAt = performance.now();
+    const part = pending;
+    pending = {};
     set(part);
   };
   return {
-    soon: (part: Partial<Snapshot>) => {
-      waiting = { ...waiting, ...part };
+    soon: (part: Partial<DashboardSnapshot>) => {
+      pending = { ...pending, ...part };
       if (timer !== undefined) return;
-      const waitMs = handedAt + drawEveryMs - performance.now();
-      if (waitMs <= 0) hand();
-      else timer = setTimeout(hand, waitMs);
+      const waitMs = flushedAt + drawEveryMs - performance.now();
+      if (waitMs <= 0) flush();
+      else timer = setTimeout(flush, waitMs);
     },
-    immediately: (part: Partial<Snapshot>) => {
-      waiting = { ...waiting, ...part };
-      hand();
+    immediately: (part: Partial<DashboardSnapshot>) => {
+      pending = { ...pending, ...part };
+      flush();
     },
     stop,
   };
 }
 
 /** The group's members, this tab first; undefined while it is still joining. */
-export const membersMet = ({ phase, group }: Pick<Snapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
+export const joinedMembers = ({ phase, group }: Pick<DashboardSnapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
   phase.kind === 'starting' ? undefined : group?.members;
 
 /** Whether another tab of this browser leads the store. A tab that has no store because the browser refuses storage does not count. */
-export const isSecondTab = ({ group, storageProblem }: Pick<Snapshot, 'group' | 'storageProblem'>): boolean =>
+export const isSecondTab = ({ group, storageProblem }: Pick<DashboardSnapshot, 'group' | 'storageProblem'>): boolean =>
   group !== null && group.members[0]?.store === null && storageProblem === '';
 
-export function phaseOf({ members, signaling, signalingReason }: GroupView): Phase {
+export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
   if (members.length > 1 || signaling === 'up') return { kind: 'joined' };
   if (signalingReason === lookingForOthers) return { kind: 'starting' };
   if (signaling === 'refused') return { kind: 'refused', sentence: signalingReason };
@@ -213,12 +213,12 @@ export function phaseOf({ members, signaling, signalingReason }: GroupView): Pha
 }
 
 /** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */
-export function sampleRates(rates: Readonly<Record<string, Series>>, jobs: readonly JobSummary[]): Record<string, Series> {
-  const next: Record<string, Series> = {};
+export function sampleRates(rates: Readonly<Record<string, TimeSeries>>, jobs: readonly JobSummary[]): Record<string, TimeSeries> {
+  const next: Record<string, TimeSeries> = {};
   for (const { id, state, ratePerSecond } of jobs.slice(0, rateJobsMax)) {
     const series = rates[id];
     if (state === 'queued' || state === 'running' || state === 'paused')
-      next[id] = append(series ?? emptySeries(tickMs, rateSamplesMax), ratePerSecond);
+      next[id] = appendSample(series ?? emptySeries(tickMs, rateSamplesMax), ratePerSecond);
     else if (series !== undefined) next[id] = series;
   }
   return next;

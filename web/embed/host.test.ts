@@ -4,10 +4,10 @@ import { failure } from '../kernel/lib/outcome.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
-import { runReduce } from '../sdk/remote/reduce.ts';
-import { netOver } from '../sdk/remote/remote-net.ts';
-import type { Allowances } from './allowance.ts';
-import { bareMachine, noSandbox } from './bare-machine.ts';
+import { runReduce } from '../sdk/remote/reduce-worker.ts';
+import { createPortConnection } from '../sdk/remote/remote-net.ts';
+import type { EmbedLimits } from './rate-limits.ts';
+import { stubMachine, noSandbox } from './stub-ports.ts';
 import { EmbedHost, type HostPort } from './host.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
@@ -37,7 +37,7 @@ function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
 const closing: (() => void)[] = [];
 afterEach(() => closing.splice(0).forEach((close) => close()));
 
-async function served(seed: string, donors: number, allowances: Partial<Allowances> = {}, delayMs = 1) {
+async function served(seed: string, donors: number, allowances: Partial<EmbedLimits> = {}, delayMs = 1) {
   const group = new TestGroup({
     seed,
     network: { delayMs },
@@ -65,7 +65,7 @@ async function served(seed: string, donors: number, allowances: Partial<Allowanc
     kept: true,
     allowances,
   });
-  const connection = netOver(page, 'https://lull.example', { onEnd: () => undefined, runReduce });
+  const connection = createPortConnection(page, 'https://lull.example', { onEnd: () => undefined, runReduce });
   closing.push(() => connection.net.close());
   await group.clock.finish(connection.up);
   return { group, embedded, lull, net: connection.net, page, said, givers };
@@ -221,6 +221,6 @@ it('an embedded kernel has no sandbox and no information about the machine', asy
   expect(await noSandbox.open({} as never, { event: () => undefined })).toEqual(
     failure('refused', 'An embedded page cannot run job code.'),
   );
-  expect(bareMachine).toMatchObject({ cores: 1, memoryMiB: null });
-  expect(bareMachine.signals).toBeUndefined();
+  expect(stubMachine).toMatchObject({ cores: 1, memoryMiB: null });
+  expect(stubMachine.signals).toBeUndefined();
 });

@@ -1,18 +1,18 @@
-// Serves the public API to one embedding page over one port, restricting what it may call (embed/requests.ts), how often (allowance.ts), and on which jobs (own-jobs.ts). The page cannot donate, change limits, or see the jobs of other identities.
+// Serves the public API to one embedding page over one port, restricting what it may call (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs.ts). The page cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
-import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
-import { TokenBucket } from '../kernel/lib/token-bucket.ts';
+import { evictOldest } from '../kernel/lib/collections/evict-oldest.ts';
+import { TokenBucket } from '../kernel/lib/async/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import { netMethods, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
-import { Turns } from '../sdk/turns.ts';
+import { CallSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
-import { allowances, type Allowances } from './allowance.ts';
-import { Mirror, snapshotOf } from './mirror.ts';
+import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
+import { StateMirror, snapshotOf } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs.ts';
-import { parseArgs, parseFrame, type ArgsOf, type Frame, type WireInputs } from './requests.ts';
+import { parseArgs, parseFrame, type ArgsOf, type EmbedFrame, type WireInputs } from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
 
 /** Subset of MessagePort. */
@@ -32,25 +32,25 @@ export interface EmbedHostOptions {
   readonly exportIdentity: () => Promise<string>;
   /** The identity outlives the page. */
   readonly kept: boolean;
-  readonly allowances?: Partial<Allowances>;
+  readonly allowances?: Partial<EmbedLimits>;
   /** The client is a program of this machine's user, so it may read any job whose id it has, as the site's own pages may. */
   readonly readsAnyJob?: boolean;
 }
 
 /** Changes are batched and sent at most this often. */
-const tellEveryMs = 50;
+const pushEveryMs = 50;
 const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps', 'findJobs']);
 const appHandlesMax = 256;
 
-type Call = Extract<Frame, { t: 'call' }>;
+type Call = Extract<EmbedFrame, { t: 'call' }>;
 
 export class EmbedHost {
   readonly #lull: Lull;
   readonly #port: HostPort;
   readonly #clock: Clock;
-  readonly #limits: Allowances;
+  readonly #limits: EmbedLimits;
   readonly #jobs: OwnJobs;
-  readonly #mirror: Mirror;
+  readonly #mirror: StateMirror;
   readonly #messages: TokenBucket;
   readonly #callRate: TokenBucket;
   readonly #costlyRate: TokenBucket;
@@ -64,30 +64,30 @@ export class EmbedHost {
   /** Cached, because a handle signs its credential once. */
   readonly #apps = new Map<string, App>();
   #admitted: Promise<unknown> = Promise.resolve();
-  readonly #puts: Turns;
-  #telling: Cancel | undefined;
+  readonly #puts: CallSemaphore;
+  #cancelPush: Cancel | undefined;
   #unwatch: Cancel = () => undefined;
   #up = false;
-  #over = false;
+  #stopped = false;
 
   constructor(private readonly options: EmbedHostOptions) {
     this.#lull = options.lull;
     this.#port = options.port;
     this.#clock = options.clock;
-    this.#limits = { ...allowances, ...options.allowances };
+    this.#limits = { ...defaultEmbedLimits, ...options.allowances };
     this.#jobs = new OwnJobs(options.lull, options.readsAnyJob === true);
-    this.#mirror = new Mirror(options.lull);
+    this.#mirror = new StateMirror(options.lull);
     const nowMs = () => options.clock.now();
     this.#messages = new TokenBucket(this.#limits.messages, nowMs);
     this.#callRate = new TokenBucket(this.#limits.calls, nowMs);
     this.#costlyRate = new TokenBucket(this.#limits.costly, nowMs);
-    this.#puts = new Turns(this.#limits.putsAtOnceMax);
-    options.port.addEventListener('message', ({ data }) => this.#hear(data));
-    options.port.addEventListener('messageerror', () => this.#hear(undefined));
+    this.#puts = new CallSemaphore(this.#limits.putsAtOnceMax);
+    options.port.addEventListener('message', ({ data }) => this.#onMessage(data));
+    options.port.addEventListener('messageerror', () => this.#onMessage(undefined));
     options.port.addEventListener('close', () => this.stop());
     options.port.start();
     options.lull.ready.then(
-      () => this.#isUp(),
+      () => this.#onReady(),
       (error: unknown) => this.refuse(faultOf(error)),
     );
   }
@@ -100,29 +100,29 @@ export class EmbedHost {
 
   /** Idempotent. */
   stop(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#stopped) return;
+    this.#stopped = true;
     this.#unwatch();
-    this.#telling?.();
+    this.#cancelPush?.();
     for (const unwatch of this.#watched.values()) unwatch();
-    for (const stream of this.#streams.values()) void stream.shut();
+    for (const stream of this.#streams.values()) void stream.close();
     this.#streams.clear();
     this.#lists.clear();
     this.#port.close();
   }
 
-  async #turn(rate: TokenBucket): Promise<void> {
-    const waitMs = rate.book();
+  async #throttle(rate: TokenBucket): Promise<void> {
+    const waitMs = rate.reserve();
     if (waitMs > 0) await new Promise<void>((resolve) => void this.#clock.after(waitMs, resolve));
   }
 
-  #isUp(): void {
-    if (this.#over) return;
+  #onReady(): void {
+    if (this.#stopped) return;
     this.#up = true;
     const watches = [
       this.options.watch(() => this.#changed()),
       this.#lull.onApps((apps) => {
-        this.#mirror.appsAre(apps);
+        this.#mirror.setApps(apps);
         this.#changed();
       }),
     ];
@@ -131,8 +131,8 @@ export class EmbedHost {
     this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
   }
 
-  #hear(data: unknown): void {
-    if (this.#over) return;
+  #onMessage(data: unknown): void {
+    if (this.#stopped) return;
     if (!this.#messages.take()) return this.refuse({ code: 'overloaded', message: 'The embedding page exceeded the message rate limit.' });
     const frame = parseFrame(data);
     if (frame === undefined) return this.refuse({ code: 'malformed', message: 'Invalid message from the embedding page.' });
@@ -142,14 +142,14 @@ export class EmbedHost {
       case 'abort':
         return this.#calls.get(frame.id)?.abort();
       case 'open':
-        return this.#answering(frame.id, () => this.#open(frame));
+        return this.#reportingFaults(frame.id, () => this.#open(frame));
       case 'pull':
         return void this.#pull(frame.id, frame.max);
       case 'shut':
-        return this.#shut(frame.id);
+        return this.#closeStream(frame.id);
       case 'watch':
         // Watching an unknown job fails silently.
-        return this.#answering(null, () => this.#watch(frame.job, frame.on));
+        return this.#reportingFaults(null, () => this.#watch(frame.job, frame.on));
       case 'ping':
         return this.#send({ t: 'pong', n: frame.n });
     }
@@ -168,16 +168,16 @@ export class EmbedHost {
     let leave: (() => void) | undefined;
     try {
       // An app must receive its calls in order, even if one was delayed and the next was not.
-      const turn = this.#turn(this.#callRate);
+      const turn = this.#throttle(this.#callRate);
       await (this.#admitted = this.#admitted.then(() => turn));
-      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method)) await this.#turn(this.#costlyRate);
-      if (method === 'put') leave = await this.#puts.enter();
-      const value = await this.#do(call);
+      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method)) await this.#throttle(this.#costlyRate);
+      if (method === 'put') leave = await this.#puts.acquire();
+      const value = await this.#dispatch(call);
       // Send the state first, so that what the page reads after its call is not older than the response.
-      this.#tell();
+      this.#pushState();
       this.#send({ t: 'answer', id, value });
     } catch (error) {
-      this.#tell();
+      this.#pushState();
       this.#send({ t: 'fault', id, fault: faultOf(error) });
     } finally {
       this.#calls.delete(id);
@@ -185,9 +185,9 @@ export class EmbedHost {
     }
   }
 
-  async #do(call: Call): Promise<unknown> {
+  async #dispatch(call: Call): Promise<unknown> {
     const { id, method, args } = call;
-    if (isJobMethod(method)) return this.#ofJob(method, call);
+    if (isJobMethod(method)) return this.#callJob(method, call);
     const signal = this.#calls.get(id)!.signal;
     const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
     const onStatus = (sentence: string) => this.#send({ t: 'status', id, sentence });
@@ -202,7 +202,7 @@ export class EmbedHost {
         return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus })).id;
       }
       case 'app':
-        return this.#ofApp(argsOf(method, args), onStatus);
+        return this.#callApp(argsOf(method, args), onStatus);
       case 'start': {
         const [number, spec] = argsOf(method, args);
         return this.#start(number, spec, signal);
@@ -240,18 +240,18 @@ export class EmbedHost {
     }
   }
 
-  async #ofApp([{ id, credential }, method, args]: ArgsOf<'app'>, onStatus: (sentence: string) => void): Promise<unknown> {
+  async #callApp([{ id, credential }, method, args]: ArgsOf<'app'>, onStatus: (sentence: string) => void): Promise<unknown> {
     const key = `${id} ${credential}`;
     const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
-    forgetOldest(this.#apps.set(key, app), appHandlesMax);
-    if (appMethods[method].costly) await this.#turn(this.#costlyRate);
+    evictOldest(this.#apps.set(key, app), appHandlesMax);
+    if (appMethods[method].costly) await this.#throttle(this.#costlyRate);
     if (method === 'configure') argsOf('app.configure', args);
     if (method !== 'upgrade') return Reflect.apply(app[method], app, args) as unknown;
     const [code, options] = argsOf('app.upgrade', args);
     return app.upgrade(code as AppSource, { ...(options as HostOptions), onStatus });
   }
 
-  async #ofJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
+  async #callJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
     if (key === null) throw new LullError('malformed', `The call to ${method} does not specify a job.`);
     const job = this.#jobs.of(key);
     if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
@@ -305,7 +305,7 @@ export class EmbedHost {
     return { items: list.values };
   }
 
-  #open({ id, job: key, order }: Extract<Frame, { t: 'open' }>): void {
+  #open({ id, job: key, order }: Extract<EmbedFrame, { t: 'open' }>): void {
     if (this.#streams.has(id)) throw new LullError('conflict', 'A result stream with this id is already open.');
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
       throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
@@ -320,28 +320,28 @@ export class EmbedHost {
     // Opening the stream failed, and that was already reported.
     if (stream === undefined) return;
     if (stream.pulling || !this.#callRate.take()) {
-      this.#shut(id);
+      this.#closeStream(id);
       return this.#send({ t: 'fault', id, fault: faultOf(tooMany('requests for results')) });
     }
     try {
       const { results, over } = await stream.pull(max);
-      this.#tell();
+      this.#pushState();
       this.#send({ t: 'results', id, results, over });
       if (over) this.#streams.delete(id);
     } catch (error) {
       this.#streams.delete(id);
       // The page reads the job's state when it receives the fault.
-      this.#tell();
+      this.#pushState();
       this.#send({ t: 'fault', id, fault: faultOf(error) });
     }
   }
 
-  #shut(id: number): void {
+  #closeStream(id: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
     this.#streams.delete(id);
     this.#streamsEnding++;
-    void stream.shut().finally(() => this.#streamsEnding--);
+    void stream.close().finally(() => this.#streamsEnding--);
   }
 
   #watch(key: number | string, on: boolean): void {
@@ -360,7 +360,7 @@ export class EmbedHost {
   }
 
   /** Runs `work`, and reports an exception as the fault of request `id`. */
-  #answering(id: number | null, work: () => void): void {
+  #reportingFaults(id: number | null, work: () => void): void {
     try {
       if (!this.#up) throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
       work();
@@ -370,20 +370,20 @@ export class EmbedHost {
   }
 
   #changed(): void {
-    this.#telling ??= this.#clock.after(tellEveryMs, () => {
-      this.#telling = undefined;
-      this.#tell();
+    this.#cancelPush ??= this.#clock.after(pushEveryMs, () => {
+      this.#cancelPush = undefined;
+      this.#pushState();
     });
   }
 
-  #tell(): void {
-    if (this.#over || !this.#up) return;
+  #pushState(): void {
+    if (this.#stopped || !this.#up) return;
     const state = this.#mirror.changes(this.#jobs.all());
     if (state !== undefined) this.#send({ t: 'state', state });
   }
 
   #send(message: ToPage): void {
-    if (!this.#over) this.#port.postMessage(message);
+    if (!this.#stopped) this.#port.postMessage(message);
   }
 }
 

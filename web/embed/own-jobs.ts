@@ -2,7 +2,7 @@
 import { LullError } from '../sdk/errors.ts';
 import type { JobKey } from '../sdk/remote/port-protocol.ts';
 import type { Job, Lull } from '../sdk/types.ts';
-import type { MirroredJob } from './mirror.ts';
+import type { MirroredJob } from './state-mirror.ts';
 
 export class OwnJobs {
   /** Jobs started over this connection, by the page's key. */

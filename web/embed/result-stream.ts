@@ -1,5 +1,5 @@
 // Streams a job's results to an embedding page in batches, with backpressure: it reads at most one result ahead.
-import { isFile } from '../kernel/lib/files.ts';
+import { isFile } from '../kernel/lib/encoding/file-values.ts';
 import type { Clock } from '../kernel/platform.ts';
 import type { Result } from '../sdk/types.ts';
 
@@ -24,19 +24,19 @@ export class ResultStream {
   async pull(max: number): Promise<{ results: Result[]; over: boolean }> {
     this.#pulling = true;
     try {
-      const first = await this.#ahead();
+      const first = await this.#peek();
       this.#next = undefined;
       if (first.done === true) return { results: [], over: true };
       const results = [first.value];
-      let bytes = roughBytes(first.value, bytesPerMessage);
+      let bytes = estimateBytes(first.value, bytesPerMessage);
       while (results.length < max && bytes < bytesPerMessage) {
         // Batch only results that are available immediately, so that the first is not delayed.
-        const next = await this.#within(0);
+        const next = await this.#peekWithin(0);
         if (next === undefined) break;
         this.#next = undefined;
         if (next.done === true) return { results, over: true };
         results.push(next.value);
-        bytes += roughBytes(next.value, bytesPerMessage);
+        bytes += estimateBytes(next.value, bytesPerMessage);
       }
       return { results, over: false };
     } finally {
@@ -45,21 +45,21 @@ export class ResultStream {
   }
 
   /** Resolves when the iterator has ended, which is only after its pending `next` has settled. */
-  async shut(): Promise<void> {
+  async close(): Promise<void> {
     this.#next?.catch(() => undefined);
     await Promise.resolve(this.iterator.return?.()).catch(() => undefined);
   }
 
-  #ahead(): Promise<IteratorResult<Result, unknown>> {
+  #peek(): Promise<IteratorResult<Result, unknown>> {
     return (this.#next ??= this.iterator.next());
   }
 
-  async #within(ms: number): Promise<IteratorResult<Result, unknown> | undefined> {
+  async #peekWithin(ms: number): Promise<IteratorResult<Result, unknown> | undefined> {
     let cancel = () => {};
     const late = new Promise<undefined>((resolve) => {
       cancel = this.clock.after(ms, () => resolve(undefined));
     });
-    const ahead = this.#ahead();
+    const ahead = this.#peek();
     // After a timeout, the next pull awaits this promise and handles its rejection.
     ahead.catch(() => undefined);
     try {
@@ -71,7 +71,7 @@ export class ResultStream {
 }
 
 /** Estimates a value's serialised size, within a small factor. Stops counting at `max`. */
-export function roughBytes(value: unknown, max: number): number {
+export function estimateBytes(value: unknown, max: number): number {
   let bytes = 0;
   const left: unknown[] = [value];
   // Each pending value counts at least eight bytes.

@@ -1,12 +1,12 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { Dispatcher, pendingPerServiceMax, subscriptionsPerPeerMax, type Caller, type Remote } from './dispatcher.ts';
+import { Dispatcher, pendingPerServiceMax, subscriptionsPerPeerMax, type Caller, type RemoteSender } from './dispatcher.ts';
 import { groupId, makePeerId, type PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
 import { contract, operation } from './protocol/contract.ts';
-import type { Message } from './protocol/message.ts';
+import type { Message } from './protocol/transport/message.ts';
 import { bufferIndex, empty, natural } from './protocol/schemas.ts';
-import { makeUri } from './protocol/uri.ts';
+import { makeUri } from './protocol/transport/uri.ts';
 import { SecurityManager } from './security-manager.ts';
 import { WithBuffers, type Service } from './service.ts';
 import { MemoryNetwork } from './testing/memory-transport.ts';
@@ -168,7 +168,7 @@ test('a remote subscriber gets updates until it is gone', async () => {
   const { clock, dispatcher, context, bob, message, self } = setUp();
   const pushed: unknown[] = [];
   let reply: Outcome<never> | ReturnType<typeof success> = success({ body: {}, buffers: [] });
-  const remote: Remote = {
+  const remote: RemoteSender = {
     send: (_, push) => {
       pushed.push(push.body);
       return Promise.resolve(reply as never);

@@ -1,14 +1,14 @@
 // Routes messages by URI: a local listener gets the object itself, everything else goes to the network manager. An unknown URI, a refused permission, a missed deadline, overload and a bug in a handler all yield a typed fault.
 import * as v from 'valibot';
-import { hexOf } from './lib/bytes.ts';
+import { hexOf } from './lib/bytes/bytes.ts';
 import type { IdentityId, PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
-import { parse } from './lib/parse.ts';
+import { parse } from './lib/encoding/fast-validate.ts';
 import { bufferBytesMax, buffersPerMessageMax, callTimeoutMs } from './limits.ts';
 import type { Cancel, Platform } from './platform.ts';
 import type { Contract, Operation } from './protocol/contract.ts';
-import type { Answer, Message, Reply, Verb } from './protocol/message.ts';
-import { makeUri, parseUri } from './protocol/uri.ts';
+import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
+import { makeUri, parseUri } from './protocol/transport/uri.ts';
 import type { SecurityManager } from './security-manager.ts';
 import { WithBuffers, type AskOptions, type Bus, type Call, type Self, type Service, type ServiceContext } from './service.ts';
 import { UriManager, type Registration } from './uri-manager.ts';
@@ -22,10 +22,10 @@ export interface Caller {
 }
 
 /** Receives the messages of one port. Never rejects. */
-export type Listener = (message: Message, from: Caller, path: readonly string[]) => Promise<Reply>;
+export type PortListener = (message: Message, from: Caller, path: readonly string[]) => Promise<Reply>;
 
 /** The network manager as the dispatcher sees it. */
-export interface Remote {
+export interface RemoteSender {
   /** Never rejects, and honours the header's deadline. A deadline of 0 means one-way: the message uses an existing route and gets no reply. */
   send(peer: PeerId, message: Message): Promise<Reply>;
   /** Any live member, for `lull://<group>/group/...`. */
@@ -37,7 +37,7 @@ export const pendingPerServiceMax = 4_096;
 export const subscriptionsMax = 1_024;
 export const subscriptionsPerPeerMax = 64;
 
-interface Topic {
+interface PublicationTopic {
   latest: { body: unknown } | undefined;
   readonly subscribers: Map<string, (body: unknown) => void>;
 }
@@ -45,15 +45,18 @@ interface Topic {
 export class Dispatcher {
   readonly uris: UriManager;
   readonly #local: Caller;
-  readonly #topics = new Map<string, Topic>();
+  readonly #topics = new Map<string, PublicationTopic>();
   readonly #contracts = new Map<string, Contract>();
   readonly #pending = new Map<string, number>();
   /** Listeners of this tab's own remote subscriptions, by the number in the notify URI. */
-  readonly #notified = new Map<string, { from: PeerId; schema: v.GenericSchema; listen: (body: unknown) => void; subscribe: () => void }>();
-  #remote: Remote | undefined;
+  readonly #remoteSubscriptions = new Map<
+    string,
+    { from: PeerId; schema: v.GenericSchema; listen: (body: unknown) => void; subscribe: () => void }
+  >();
+  #remote: RemoteSender | undefined;
   #nextId = 1;
   /** The random first half of every trace id; the second half is a counter. */
-  readonly #traces: string;
+  readonly #tracePrefix: string;
 
   constructor(
     private readonly platform: Platform,
@@ -62,16 +65,16 @@ export class Dispatcher {
   ) {
     this.uris = new UriManager(security);
     this.#local = { peer: self.peer, identity: self.identity, local: true };
-    this.#traces = hexOf(platform.random.bytes(4));
+    this.#tracePrefix = hexOf(platform.random.bytes(4));
   }
 
-  connect(remote: Remote | undefined): void {
+  connect(remote: RemoteSender | undefined): void {
     this.#remote = remote;
   }
 
   /** Call when a link to `peer` opens: it may have dropped this tab's subscriptions while disconnected. */
   resubscribe(peer: PeerId): void {
-    for (const { from, subscribe } of this.#notified.values()) if (from === peer) subscribe();
+    for (const { from, subscribe } of this.#remoteSubscriptions.values()) if (from === peer) subscribe();
   }
 
   context<C extends Contract>(contract: C): ServiceContext<C> {
@@ -185,7 +188,7 @@ export class Dispatcher {
 
   /** A trace id must be unique but need not be unguessable. Random bytes for each message would dominate the cost of its header. */
   #trace(): string {
-    return this.#traces + (this.#nextId >>> 0).toString(16).padStart(8, '0');
+    return this.#tracePrefix + (this.#nextId >>> 0).toString(16).padStart(8, '0');
   }
 
   #resolvePeer(peer: PeerId | 'self' | 'group', service: string): PeerId | undefined {
@@ -242,8 +245,10 @@ export class Dispatcher {
     try {
       const handler = (service.handlers as Record<string, Record<string, (request: unknown, call: Call) => unknown>>)[resource]?.[verb];
       if (handler === undefined) return failure('unknown-uri', `"${contract.name}" does not serve ${verb} of "${resource}".`);
-      const answer = await handler(body, call);
-      return success(answer instanceof WithBuffers ? { body: answer.body, buffers: answer.buffers } : { body: answer, buffers: [] });
+      const response = await handler(body, call);
+      return success(
+        response instanceof WithBuffers ? { body: response.body, buffers: response.buffers } : { body: response, buffers: [] },
+      );
     } catch (error) {
       if (error instanceof FaultError) return failure(error.code, error.message);
       this.platform.report('bug', `${contract.name}: ${verb} ${resource} threw`, error);
@@ -251,7 +256,7 @@ export class Dispatcher {
     }
   }
 
-  #topic(key: string): Topic {
+  #topic(key: string): PublicationTopic {
     let topic = this.#topics.get(key);
     if (topic === undefined) {
       topic = { latest: undefined, subscribers: new Map() };
@@ -263,11 +268,11 @@ export class Dispatcher {
   #publish(key: string, body: unknown): void {
     const topic = this.#topic(key);
     topic.latest = { body };
-    for (const listen of topic.subscribers.values()) this.#tell(listen, body);
+    for (const listen of topic.subscribers.values()) this.#deliverPublication(listen, body);
   }
 
   /** Asynchronous, so that a publisher is never re-entered by a subscriber. A microtask, so that a stop signal is not delayed. */
-  #tell(listen: (body: unknown) => void, body: unknown): void {
+  #deliverPublication(listen: (body: unknown) => void, body: unknown): void {
     void Promise.resolve()
       .then(() => listen(body))
       .catch((error: unknown) => this.platform.report('bug', 'a subscriber threw', error));
@@ -282,7 +287,7 @@ export class Dispatcher {
     if (peer === undefined || peer === this.self.peer) {
       const topic = this.#topic(`${contract.name}/${publication}`);
       topic.subscribers.set(id, listenWhileLive);
-      if (topic.latest !== undefined) this.#tell(listenWhileLive, topic.latest.body);
+      if (topic.latest !== undefined) this.#deliverPublication(listenWhileLive, topic.latest.body);
       return () => {
         live = false;
         topic.subscribers.delete(id);
@@ -295,11 +300,11 @@ export class Dispatcher {
       return this.#remote?.send(peer, this.#message(from, peer, contract.name, publication, verb, { notify: key }, callTimeoutMs));
     };
     const subscribe = () => void send('subscribe');
-    this.#notified.set(key, { from: peer, schema, listen: listenWhileLive, subscribe });
+    this.#remoteSubscriptions.set(key, { from: peer, schema, listen: listenWhileLive, subscribe });
     subscribe();
     return () => {
       live = false;
-      this.#notified.delete(key);
+      this.#remoteSubscriptions.delete(key);
       void send('unsubscribe');
     };
   }
@@ -337,11 +342,11 @@ export class Dispatcher {
   }
 
   #notify(key: string, body: unknown, from: Caller): Reply {
-    const subscription = this.#notified.get(key);
+    const subscription = this.#remoteSubscriptions.get(key);
     if (subscription === undefined || subscription.from !== from.peer) return failure('unknown-uri', 'No such subscription.');
     const parsed = parse(subscription.schema, body);
     if (!parsed.success) return failure('malformed', 'The publication does not match its schema.');
-    this.#tell(subscription.listen, parsed.output);
+    this.#deliverPublication(subscription.listen, parsed.output);
     return success({ body: {}, buffers: [] });
   }
 }

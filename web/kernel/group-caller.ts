@@ -1,5 +1,5 @@
 // Calls another group through any of its members. It sticks to the member that last responded, so that one link serves all calls.
-import { forgetOldest } from './lib/forget-oldest.ts';
+import { evictOldest } from './lib/collections/evict-oldest.ts';
 import type { GroupId, PeerId } from './lib/ids.ts';
 import { failure, type Outcome } from './lib/outcome.ts';
 import { trackerContract } from './protocol/contracts/tracker.ts';
@@ -17,7 +17,7 @@ export class GroupCaller {
   suggest(group: GroupId, peer: PeerId | undefined): void {
     if (peer === undefined || this.#contacts.has(group)) return;
     this.#contacts.set(group, peer);
-    forgetOldest(this.#contacts, cachedContactsMax);
+    evictOldest(this.#contacts, cachedContactsMax);
   }
 
   /** Returns the first success, or else the last fault. */

@@ -1,11 +1,11 @@
 // One tab's kernel: starts what the boot document lists, in order, and stops it in reverse order.
-import { hexOf } from './lib/bytes.ts';
+import { hexOf } from './lib/bytes/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
-import { networkIdOf, trackerSaltOf } from './lib/network-key.ts';
+import { networkIdOf, trackerSaltOf } from './lib/identity/network-key.ts';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
-import { parseBootDocument, type BootPlan } from './loader.ts';
+import { parseBootDocument, type BootPlan } from './boot-loader.ts';
 import type { Binding } from './network/binding.ts';
 import { msgpackBinding } from './network/binding-msgpack.ts';
 import { soapBinding } from './network/binding-soap.ts';
@@ -16,7 +16,7 @@ import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
-import { retired, serviceCatalogue, startedFirst, unlisted, type ServiceCatalogue } from './service-catalogue.ts';
+import { retiredServices, serviceCatalogue, servicesStartedFirst, unlistedServices, type ServiceCatalogue } from './service-catalogue.ts';
 import type { Bus, Self, Service } from './service.ts';
 
 export interface KernelOptions {
@@ -46,22 +46,23 @@ export interface Kernel {
 
 /** 'webrtc' stands for the platform's transport, however that is implemented. */
 const drivers = ['webrtc'];
-const bindingsOfTabs: readonly Binding[] = [msgpackBinding, soapBinding];
+const defaultBindings: readonly Binding[] = [msgpackBinding, soapBinding];
 
 /** Faults: 'malformed' or 'too-large' for the boot document, or the fault of the first service that fails to start. After a fault nothing is running. */
 export async function startKernel(platform: Platform, options: KernelOptions): Promise<Outcome<Kernel>> {
   const catalogue = options.catalogue ?? serviceCatalogue;
-  const bindings = options.bindings ?? bindingsOfTabs;
+  const bindings = options.bindings ?? defaultBindings;
   const plan = parseBootDocument(options.bootDocument, {
     drivers,
     bindings: bindings.map(({ name }) => name),
-    services: [...catalogue.keys(), ...retired],
+    services: [...catalogue.keys(), ...retiredServices],
   });
   if (!plan.ok) return plan;
   const { network, networkKey } = options;
   // A tab that used a private network's name without its key would admit anyone.
-  const due = networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
-  if (due === undefined ? isHex64(network) : due !== network) return failure('refused', 'The network key does not match the network.');
+  const expectedNetwork = networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
+  if (expectedNetwork === undefined ? isHex64(network) : expectedNetwork !== network)
+    return failure('refused', 'The network key does not match the network.');
   const trackerSalt = networkKey && (await trackerSaltOf(platform.digest.sha256, networkKey));
   return new Boot(platform, network, networkKey, trackerSalt, catalogue, bindings).run(plan.value);
 }
@@ -90,16 +91,16 @@ class Boot {
   async run(plan: BootPlan): Promise<Outcome<Kernel>> {
     const security = new SecurityManager(this.#self.identity);
     const local = plan.bindings.length === 0;
-    const dispatcher = new Dispatcher(local ? alone(this.platform) : this.platform, security, this.#self);
+    const dispatcher = new Dispatcher(local ? offlinePlatform(this.platform) : this.platform, security, this.#self);
     const network = await this.#startNetwork(plan, dispatcher, security);
     if (!network.ok) {
       await this.#stop();
       return network;
     }
     const started: string[] = [];
-    const more = unlisted.filter((name) => this.catalogue.has(name) && !plan.services.includes(name));
-    const first = startedFirst.filter((name) => this.catalogue.has(name));
-    for (const name of new Set([...first, ...plan.services.filter((listed) => !retired.includes(listed)), ...more])) {
+    const more = unlistedServices.filter((name) => this.catalogue.has(name) && !plan.services.includes(name));
+    const first = servicesStartedFirst.filter((name) => this.catalogue.has(name));
+    for (const name of new Set([...first, ...plan.services.filter((listed) => !retiredServices.includes(listed)), ...more])) {
       const outcome = await this.#startService(name, dispatcher);
       if (!outcome.ok) {
         await this.#stop();
@@ -108,7 +109,7 @@ class Boot {
       started.push(name);
     }
     const bus = dispatcher.bus('kernel');
-    this.#stops.push({ what: 'deny list', stop: shutOutDenied(bus, security) });
+    this.#stops.push({ what: 'deny list', stop: enforceDenyList(bus, security) });
     return success({
       bus,
       self: this.#self,
@@ -186,11 +187,11 @@ class Boot {
         registered.value.remove();
       },
     });
-    return this.#within(serviceStartMsMax, `The service "${name}" did not start`, async () => service.start());
+    return this.#withTimeout(serviceStartMsMax, `The service "${name}" did not start`, async () => service.start());
   }
 
   /** Runs `work`. An exception is reported as a bug; exceeding `ms` yields 'too-late'. */
-  #within(ms: number, what: string, work: () => Promise<void>): Promise<Outcome<void>> {
+  #withTimeout(ms: number, what: string, work: () => Promise<void>): Promise<Outcome<void>> {
     return new Promise((resolve) => {
       const cancel = this.platform.clock.after(ms, () => resolve(failure('too-late', `${what} within ${ms / 1_000} s.`)));
       work().then(
@@ -210,7 +211,7 @@ class Boot {
   #stop(): Promise<void> {
     this.#stopping ??= (async () => {
       for (const { what, stop } of this.#stops.toReversed()) {
-        const outcome = await this.#within(serviceStopMsMax, `"${what}" did not stop`, async () => stop());
+        const outcome = await this.#withTimeout(serviceStopMsMax, `"${what}" did not stop`, async () => stop());
         if (!outcome.ok) this.platform.report('warning', outcome.fault.message);
       }
     })();
@@ -219,9 +220,9 @@ class Boot {
 }
 
 /** Closes and refuses links to identities on the operator's deny list. */
-function shutOutDenied(bus: Bus, security: SecurityManager): Cancel {
+function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
   return bus.watch(abuseContract, 'denied', ({ entries }) => {
-    security.shutOut(entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])));
+    security.setDenied(entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])));
     void bus.ask(networkContract, 'links', 'query', {}).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])
         if (!security.may(identity, 'join')) void bus.ask(networkContract, 'links', 'delete', { peer });
@@ -232,7 +233,7 @@ function shutOutDenied(bus: Bus, security: SecurityManager): Cancel {
 const noBinding = failure('unreachable', 'This tab runs alone: no network binding is loaded.');
 
 /** The platform of a tab that runs alone: transport and directory are stubs. */
-function alone(platform: Platform): Platform {
+function offlinePlatform(platform: Platform): Platform {
   return {
     ...platform,
     transport: {

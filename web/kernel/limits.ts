@@ -20,17 +20,17 @@ export const connectTimeoutMs = 8_000;
 /** Members of a group that keep a link to each neighbouring group. */
 export const bridgesPerNeighbour = 2;
 /** Heartbeat interval between the two ends of a bridge. */
-export const bridgeBeatMs = 2_000;
+export const bridgeHeartbeatMs = 2_000;
 /** A bridge that has received nothing for this long is considered lost. */
-export const bridgeLostMs = 3 * bridgeBeatMs;
+export const bridgeLostMs = 3 * bridgeHeartbeatMs;
 /** If a member that should be a bridge has not become one after this time, the next member becomes one too. */
 export const bridgeGraceMs = 6_000;
 /** How often a bridge reports to its own group when nothing changes. */
-export const neighbourNewsEveryMs = 10_000;
+export const neighbourUpdateEveryMs = 10_000;
 /** With fewer reachable neighbours than this, neighbours of neighbours are used as well. */
 export const neighboursMin = 2;
 /** When to evict a neighbour that is silent and no longer listed by the directory. */
-export const neighbourForgottenMs = 60_000;
+export const neighbourEvictAfterMs = 60_000;
 /** When to close an unused link to another group. */
 export const foreignLinkIdleMs = 30_000;
 
@@ -58,7 +58,7 @@ export const outboundControlBytesMax = 32 * 1024 * 1024;
 export const callTimeoutMs = 5_000;
 export const callTimeoutMsMax = 600_000;
 /** The timeout for data that may cross a slow connection. A stalled transfer fails much sooner. */
-export const slowLineMsMax = callTimeoutMsMax;
+export const slowTransferMsMax = callTimeoutMsMax;
 export const dataChunkBytes = 64 * 1024;
 /** A chunk is as long as what the link sends in `dataChunkMs`, within these limits, starting with `dataChunkBytesStart`. */
 export const dataChunkMs = 50;
@@ -78,8 +78,8 @@ export const linksMax = groupPeersMax * 4;
 export const handshakesMax = 64;
 export const handshakeTimeoutMs = 5_000;
 /** What is buffered on a link before its handshake completes. */
-export const heldBytesMax = 4 * 1024 * 1024;
-export const heldMessagesMax = 1_024;
+export const preHandshakeBytesMax = 4 * 1024 * 1024;
+export const preHandshakeMessagesMax = 1_024;
 /** How long to wait before closing a link, so that the goodbye gets through. */
 export const byeGraceMs = 250;
 /** How often to check whether a second link to the same peer is idle and can be closed; after `retireMsMax` it is closed in any case. */
@@ -256,12 +256,12 @@ export const wrongMaxRange = [0.0001, 0.5] as const;
 /** How many donors the audit of one job excludes. */
 export const auditExcludedMax = 512;
 /** An item fails after this many results that all differ. */
-export const differingMax = 5;
+export const differingResultsMax = 5;
 /** A donor is trusted alone in a job after agreeing with others on this many parts, and how many of those may be with the same partner. */
-export const agreedMin = 10;
-export const agreedWithOneMax = 5;
+export const agreementsForTrustMin = 10;
+export const agreementsPerPartnerMax = 5;
 /** The share of unconfirmed results that is drawn at random and recomputed by another donor. */
-export const checkedShare = 0.1;
+export const spotCheckShare = 0.1;
 /** Sealed results that a tab holds while it waits for other donors. At this limit it computes no more parts of such jobs. */
 export const sealedAheadMax = 256;
 /** One donor's work on an item is cut into at most this many intervals, and at least half as many if it has enough checkpoints. */
@@ -271,7 +271,7 @@ export const intervalMs = 4_000;
 /** A submitter's module that compares results. It is part of the manifest. */
 export const comparatorCharsMax = 16_000;
 /** Identities that a manifest may list as `known`. */
-export const knownPeopleMax = 64;
+export const knownDonorsMax = 64;
 
 export const itemMsDefault = 60_000;
 export const itemMsMax = 24 * 3_600_000;
@@ -281,18 +281,18 @@ export const jobTotalMsMax = 100 * 365 * 24 * 3_600_000;
 export const wasmMiBDefault = 1_024;
 export const memoryMiBMax = 16_384;
 /** Code that has crashed this many sandboxes on one machine is no longer run there. */
-export const takedownsMax = 3;
+export const sandboxCrashesMax = 3;
 /** After this many interruptions an item goes only to members that usually stay idle for longer than it has run. */
 export const interruptionsMax = 3;
 export const resultItemBytesMax = 16 * 1024 * 1024;
 /** The full state of an unfinished item, or one increment. A larger state is not saved. */
 export const stateBytesMax = 256 * 1024 * 1024;
 /** Length of a checkpoint chain (one full state plus increments). The next checkpoint must then be a full state. */
-export const statePiecesMax = 64;
+export const checkpointChainMax = 64;
 export const logBytesPerPartMax = 64 * 1024;
 export const jobLifeMsDefault = 14 * 24 * 3_600_000;
 export const jobLifeMsMax = 90 * 24 * 3_600_000;
-export const afterLifeMs = 24 * 3_600_000;
+export const expiryGraceMs = 24 * 3_600_000;
 
 // Abuse
 /** Entries in the operator's deny list. */
@@ -304,4 +304,4 @@ export const reportBytesMax = 8 * 1024;
 export const reportsWaitingMax = 64;
 /** How often a tab requests the deny list from the server, and from another tab. */
 export const denyListFetchEveryMs = 300_000;
-export const denyListAskEveryMs = 60_000;
+export const denyListRequestEveryMs = 60_000;

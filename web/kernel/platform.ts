@@ -3,11 +3,19 @@ import type { Outcome } from './lib/outcome.ts';
 import type { GroupId, IdentityId, PeerId, StoreId } from './lib/ids.ts';
 import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
 import type { MachineSignals } from './protocol/contracts/resources.ts';
-import type { SignedDenyList, SignedReport } from './protocol/deny-list.ts';
-import type { ListKind } from './protocol/operator-lists.ts';
-import type { Layer } from './lib/layer.ts';
-import type { EngineKind, FileRange, ProbeReading, SavedPiece, SandboxEvent, SandboxJob, SandboxSpan } from './protocol/sandbox.ts';
-import type { TrackerFrame, TrackerRequest } from './protocol/tracker.ts';
+import type { SignedDenyList, SignedReport } from './protocol/operator/deny-list.ts';
+import type { ListKind } from './protocol/operator/signed-lists.ts';
+import type { Layer } from './lib/wasi/layer.ts';
+import type {
+  EngineKind,
+  FileRange,
+  ProbeMeasurement,
+  SavedStateChunk,
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+} from './protocol/sandbox/sandbox-types.ts';
+import type { TrackerFrame, TrackerRequest } from './protocol/signaling/tracker.ts';
 
 export type Cancel = () => void;
 
@@ -192,7 +200,7 @@ export interface SandboxInstance {
   /** A hint, between spans: the next one's `restored` will begin with these very arrays, so they can be copied in now. */
   preload?(pieces: readonly Uint8Array[]): void;
   /** Saves the state of the running item of a stoppable program. Undefined if the item has ended, its state is too large, or the job saves its own state. With `stay` the item remains paused; a sandbox that does not pause promptly is killed. */
-  save(stay: boolean): Promise<SavedPiece | undefined>;
+  save(stay: boolean): Promise<SavedStateChunk | undefined>;
   /** Replaces the layers between the job's programs and their machine, also for the running item. Only for compiled programs. */
   setLayers(layers: readonly Layer[]): void;
   /** After this returns, nothing runs and no event follows. Idempotent. */
@@ -203,7 +211,7 @@ export interface SandboxInstance {
 export interface SandboxHost {
   event(event: SandboxEvent): void;
   /** Processor measurements taken during spans. Untrusted code runs on the same thread and could fake them. */
-  probe?(reading: ProbeReading): void;
+  probe?(reading: ProbeMeasurement): void;
   /** Reads a range of one of the job's shared files, as chunks that must not be modified. Absent if the job has none. */
   read?(range: FileRange): Promise<Outcome<readonly Uint8Array[]>>;
 }
@@ -240,11 +248,11 @@ export interface Machine {
   /** Minutes by which the machine's own time is ahead of UTC. */
   utcOffsetMinutes?(): number;
   /** Computes for `ms` on a spare thread, to measure how much processor time one more worker would get. Undefined on failure. */
-  scout?(ms: number): Promise<ProbeReading | undefined>;
+  scout?(ms: number): Promise<ProbeMeasurement | undefined>;
 }
 
 /** A tab's client for the site's operator. The caller verifies what it returns. */
-export interface OperatorDesk {
+export interface OperatorClient {
   /** Signs the deny list and the access list. */
   readonly key: IdentityId;
   /** The site's current list; null if it has none. Faults: 'unreachable', 'malformed'. */
@@ -265,7 +273,7 @@ export interface Platform {
   readonly sandbox: Sandbox;
   readonly machine: Machine;
   /** Absent when the site has no operator: then nothing is denied, and there are no reports. */
-  readonly operator?: OperatorDesk;
+  readonly operator?: OperatorClient;
   /** 'speaker' is the leader tab of this profile's store. 'second' is any other tab of the profile, which neither stores nor donates. 'store' is a store node, which stores the data of every group without donating. */
   readonly profileRole?: 'speaker' | 'second' | 'store';
   /** Logs a bug or an unexpected external event. Never throws. */

@@ -11,7 +11,7 @@ const memberDefault: ReadonlySet<Capability> = new Set(['join', 'store', 'comput
 
 export class SecurityManager {
   readonly #granted = new Map<IdentityId, ReadonlySet<Capability>>();
-  #shutOut: ReadonlySet<IdentityId> = new Set();
+  #denied: ReadonlySet<IdentityId> = new Set();
 
   constructor(private readonly self: IdentityId) {}
 
@@ -21,13 +21,13 @@ export class SecurityManager {
   }
 
   /** Replaces the set of identities that the site's operator has denied. */
-  shutOut(identities: readonly IdentityId[]): void {
-    this.#shutOut = new Set(identities);
+  setDenied(identities: readonly IdentityId[]): void {
+    this.#denied = new Set(identities);
   }
 
   may(identity: IdentityId, capability: Capability): boolean {
     if (identity === this.self) return true;
-    if (this.#shutOut.has(identity)) return false;
+    if (this.#denied.has(identity)) return false;
     return (this.#granted.get(identity) ?? memberDefault).has(capability);
   }
 

@@ -21,14 +21,14 @@ export type AnyServiceFactory = ServiceFactory<any>;
 export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
 
 /** Started after the services that the boot document lists. An older page may get the current document from a restarted server, and rejects services that it does not know, so newer services are not listed there. */
-export const unlisted: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
+export const unlistedServices: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
 /** An older boot document may still name these, which is ignored. */
-export const retired: readonly string[] = ['lending'];
+export const retiredServices: readonly string[] = ['lending'];
 /** Started before all others: it must be listening when `membership` connects to the server. */
-export const startedFirst: readonly string[] = ['tracker'];
+export const servicesStartedFirst: readonly string[] = ['tracker'];
 
 /** The services that each one calls or subscribes to. A service reports to those below it, so there is no cycle. */
-export const serviceNeeds: Readonly<Record<string, readonly string[]>> = {
+export const serviceDependencies: Readonly<Record<string, readonly string[]>> = {
   membership: [],
   groups: ['membership'],
   resources: ['membership'],

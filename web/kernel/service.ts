@@ -3,7 +3,7 @@ import type { GroupId, IdentityId, PeerId } from './lib/ids.ts';
 import type { Outcome } from './lib/outcome.ts';
 import type { Cancel, Platform } from './platform.ts';
 import type { Contract, PublicationOf, ReplyOf, RequestOf } from './protocol/contract.ts';
-import type { Answer, Verb } from './protocol/message.ts';
+import type { Answer, Verb } from './protocol/transport/message.ts';
 
 export interface Call {
   readonly from: PeerId;

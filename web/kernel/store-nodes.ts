@@ -2,7 +2,7 @@
 import type { GroupId, PeerId } from './lib/ids.ts';
 import { membershipContract } from './protocol/contracts/membership.ts';
 import { trackerContract } from './protocol/contracts/tracker.ts';
-import { isStoreNode } from './protocol/offer.ts';
+import { isStoreNode } from './protocol/donors/offer.ts';
 import type { Bus } from './service.ts';
 
 /** What each store node announces to the tracker. */

@@ -1,6 +1,6 @@
 // The registry of service names: it maps each name to a port, and each port to its listener.
 import { failure, success, type Outcome } from './lib/outcome.ts';
-import type { Caller, Listener } from './dispatcher.ts';
+import type { Caller, PortListener } from './dispatcher.ts';
 import type { SecurityManager } from './security-manager.ts';
 
 export const servicesMax = 256;
@@ -13,13 +13,13 @@ export interface Registration {
 
 export class UriManager {
   readonly #portOfName = new Map<string, number>();
-  readonly #listenerOfPort = new Map<number, Listener>();
+  readonly #listenerOfPort = new Map<number, PortListener>();
   #nextPort = 1;
 
   constructor(private readonly security: SecurityManager) {}
 
   /** Registers a listener under `preferred`, or under a generated name. Faults: 'refused', 'conflict', 'overloaded'. */
-  register(by: Caller, preferred: string | undefined, listener: Listener): Outcome<Registration> {
+  register(by: Caller, preferred: string | undefined, listener: PortListener): Outcome<Registration> {
     if (this.#portOfName.size >= servicesMax) return failure('overloaded', `This tab already runs ${servicesMax} services.`);
     const approval = this.security.approveRegistration(by, preferred);
     if (!approval.ok) return approval;
@@ -39,7 +39,7 @@ export class UriManager {
     });
   }
 
-  resolve(name: string): Listener | undefined {
+  resolve(name: string): PortListener | undefined {
     const port = this.#portOfName.get(name);
     return port === undefined ? undefined : this.#listenerOfPort.get(port);
   }

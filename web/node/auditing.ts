@@ -1,9 +1,9 @@
 // Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when the first audit is due.
-import { auditReason } from '../kernel/lib/audit-reason.ts';
+import { auditReason } from '../kernel/lib/verification/audit-reason.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { LocalDonors } from './local-donors.ts';
 
-const lookEveryMs = 1_000;
+const pollIntervalMs = 1_000;
 
 /** Returns a function that stops auditing. If no donor can be started, the job waits and `onNotice` receives the reason. */
 export function auditLocally(
@@ -23,6 +23,6 @@ export function auditLocally(
         ),
       );
     }
-  }, lookEveryMs);
+  }, pollIntervalMs);
   return () => clearInterval(timer);
 }

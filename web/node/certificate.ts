@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:tls';
-import { usualCertificateFile } from '../../signaling/lan-certificate.ts';
+import { defaultCertificateFile } from '../../signaling/lan/lan-certificate.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
 
@@ -17,8 +17,8 @@ const normalised = (fingerprint: string) => fingerprint.replaceAll(':', '').toLo
  * @throws LullError 'unreachable' otherwise
  */
 export async function trustedCertificate(origin: string, pinned: string | undefined, env: Environment): Promise<string> {
-  const presented = await presentedBy(new URL(origin));
-  const own = await readFile(usualCertificateFile(env))
+  const presented = await fetchCertificate(new URL(origin));
+  const own = await readFile(defaultCertificateFile(env))
     .then((pem) => fingerprintOf(new X509Certificate(pem)))
     .catch(() => undefined);
   if (fingerprintOf(presented) === (pinned === undefined ? own : normalised(pinned))) return presented.toString();
@@ -31,7 +31,7 @@ export async function trustedCertificate(origin: string, pinned: string | undefi
 }
 
 /** Nothing is sent over this connection. */
-async function presentedBy({ hostname, port }: URL): Promise<X509Certificate> {
+async function fetchCertificate({ hostname, port }: URL): Promise<X509Certificate> {
   const socket = connect({ host: hostname.replaceAll(/[[\]]/g, ''), port: Number(port || 443), rejectUnauthorized: false });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(handshakeMsMax) });

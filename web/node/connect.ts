@@ -3,10 +3,10 @@ import { availableParallelism } from 'node:os';
 import { checkOptions } from '../sdk/argument-checks.ts';
 import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../sdk/remote/net.ts';
-import { netOver } from '../sdk/remote/remote-net.ts';
+import { createPortConnection } from '../sdk/remote/remote-net.ts';
 import type { JobSpec } from '../sdk/types.ts';
 import { auditLocally } from './auditing.ts';
-import { defaultIdentityFile, identityOf, secretForm } from './identity-file.ts';
+import { defaultIdentityFile, readOrCreateIdentity, secretPattern } from './identity-file.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
@@ -47,7 +47,7 @@ export async function connect(url?: string | URL, options?: NodeConnectOptions):
   checkOptions(options);
   const { identity, signal, timeoutMs = timeoutMsDefault } = options ?? {};
   if (!(timeoutMs > 0)) throw badInput('timeoutMs must be a positive number of milliseconds.');
-  if (identity !== undefined && !secretForm.test(identity)) throw badInput('identity must be a secret of 64 hex digits.');
+  if (identity !== undefined && !secretPattern.test(identity)) throw badInput('identity must be a secret of 64 hex digits.');
   throwIfAborted(signal);
   const cleanups: Cleanups = [];
   let cleaning: Promise<void> | undefined;
@@ -72,7 +72,7 @@ async function open(
 ): Promise<NodeNet> {
   const { env } = process;
   const { signal, timeoutMs } = options;
-  const identity = options.identity ?? (await identityOf(defaultIdentityFile(env)));
+  const identity = options.identity ?? (await readOrCreateIdentity(defaultIdentityFile(env)));
   const { embedded, ...opened } = await findSite(url, options, cleanups);
   const channel = await openChannel(opened, identity, env);
   cleanups.push(() => channel.close());
@@ -80,7 +80,7 @@ async function open(
   let ensureDonors: (spec: Pick<JobSpec, 'redundancy'>) => Promise<void> = () => Promise.resolve();
   let onEnd: () => void;
   const closed = new Promise<void>((resolve) => (onEnd = resolve)).then(cleanUp);
-  const { net, up, end } = netOver(channel.port, opened.address.origin, {
+  const { net, up, end } = createPortConnection(channel.port, opened.address.origin, {
     onEnd: () => onEnd(),
     runReduce: reduceRunner(() => net.self.identity),
     beforeStart: (spec) => ensureDonors(spec),
@@ -121,7 +121,7 @@ async function open(
     return closed;
   };
   const hasPythonPackage = async (name: string) => {
-    const { SitePackages } = await import('../sdk/site-packages.ts');
+    const { SitePackages } = await import('../sdk/runtimes/site-packages.ts');
     return (await SitePackages.open(siteFetch(opened.address))).has(name);
   };
   return Object.assign(net, { embedded, closed, close, hasPythonPackage });

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { optionsFromEnvironment } from '../../signaling/environment.ts';
 import { startServer } from '../../signaling/server.ts';
-import { networkKeyBytes } from '../kernel/lib/invite.ts';
+import { networkKeyBytes } from '../kernel/lib/identity/invite-link.ts';
 import { builtFile } from './built-files.ts';
 import { cacheFolder, type Environment } from './folders.ts';
 import { isOffline } from './offline.ts';

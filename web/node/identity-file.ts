@@ -5,27 +5,27 @@ import { dirname, join } from 'node:path';
 import { badInput } from '../sdk/errors.ts';
 import { configFolder, type Environment } from './folders.ts';
 
-export const secretForm = /^[0-9a-f]{64}$/;
+export const secretPattern = /^[0-9a-f]{64}$/;
 
 export const defaultIdentityFile = (env: Environment): string => env['LULL_IDENTITY'] || join(configFolder(env), 'identity');
 
 /** Creates the file if it is missing. @throws LullError 'bad-input' if it cannot be created, or has invalid content */
-export async function identityOf(file: string): Promise<string> {
+export async function readOrCreateIdentity(file: string): Promise<string> {
   try {
     await mkdir(dirname(file), { recursive: true });
     // link() is atomic and never overwrites, so processes that start together all read the same complete secret.
-    const fresh = `${file}.${randomBytes(8).toString('hex')}`;
-    await writeFile(fresh, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 });
+    const temporary = `${file}.${randomBytes(8).toString('hex')}`;
+    await writeFile(temporary, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 });
     try {
-      await link(fresh, file);
+      await link(temporary, file);
     } finally {
-      await rm(fresh, { force: true });
+      await rm(temporary, { force: true });
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
       throw badInput(`Cannot create the identity file ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
   const secret = (await readFile(file, 'utf8')).trim();
-  if (!secretForm.test(secret)) throw badInput(`${file} is not a valid identity file: it must contain 64 hex digits.`);
+  if (!secretPattern.test(secret)) throw badInput(`${file} is not a valid identity file: it must contain 64 hex digits.`);
   return secret;
 }

@@ -3,7 +3,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { redundancyMax } from '../kernel/limits.ts';
 import type { JobSpec, Limits } from '../sdk/types.ts';
-import { Donor } from './chromium/donor.ts';
+import { HeadlessDonor } from './chromium/headless-donor.ts';
 import type { SiteAddress } from './site.ts';
 
 const unlimitedMiB = 2 ** 30;
@@ -13,8 +13,8 @@ export const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): numbe
   typeof redundancy === 'number' ? Math.min(redundancy, redundancyMax) : redundancy === 'audited' ? 1 : 2;
 
 export class LocalDonors {
-  readonly #donors: Promise<Donor>[] = [];
-  #auditor: Promise<Donor> | undefined;
+  readonly #donors: Promise<HeadlessDonor>[] = [];
+  #auditor: Promise<HeadlessDonor> | undefined;
 
   constructor(
     private readonly address: SiteAddress,
@@ -26,19 +26,19 @@ export class LocalDonors {
   async ensure(count: number): Promise<void> {
     while (this.#donors.length < count)
       this.#donors.push(
-        Donor.start(this.address, this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count)))),
+        HeadlessDonor.start(this.address, this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count)))),
       );
     await Promise.all(this.#donors);
   }
 
   /** Only the submitter's identity can audit, so this donor uses it. @throws LullError 'unreachable' */
-  auditor(): Promise<Donor> {
-    return (this.#auditor ??= Donor.start(this.address, this.#limits(availableParallelism()), undefined, this.secret));
+  auditor(): Promise<HeadlessDonor> {
+    return (this.#auditor ??= HeadlessDonor.start(this.address, this.#limits(availableParallelism()), undefined, this.secret));
   }
 
   /** With `handsOver`, unfinished items are first handed over to other donors. */
   async close(handsOver: boolean): Promise<void> {
-    const close = async (donor: Donor) => {
+    const close = async (donor: HeadlessDonor) => {
       if (handsOver) await donor.handOver(() => undefined).catch(() => undefined);
       await donor.close();
     };

@@ -1,6 +1,6 @@
 // Replaces structured clone where it is unavailable (a WebSocket) or loses file names (Node's threads). A message is a text frame, preceded by the bytes of its files.
 import { parse, stringify } from 'devalue';
-import { isFile, isPicture } from '../kernel/lib/files.ts';
+import { isFile, isPicture } from '../kernel/lib/encoding/file-values.ts';
 
 const chunkBytes = 1024 * 1024;
 

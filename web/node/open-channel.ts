@@ -1,29 +1,29 @@
 // Starts a kernel for a site: in this process if possible, otherwise the site's own in a headless browser.
-import type { Site } from '../adapters/site-config.ts';
+import type { Site } from '../adapters/server/site-config.ts';
 import { protocolVersion } from '../kernel/limits.ts';
 import type { Channel } from './channel.ts';
 import type { Environment } from './folders.ts';
 import type { OpenedSite } from './open-site.ts';
-import { answersOverUdp } from './peer/udp-probe.ts';
+import { isReachableOverUdp } from './peer/udp-probe.ts';
 import { siteFetch } from './site.ts';
 
 /** @throws LullError 'unreachable' */
 export async function openChannel(opened: OpenedSite, identity: string, env: Environment): Promise<Channel> {
-  let obstacle = await obstacleTo(opened, env);
-  if (obstacle === undefined) {
+  let fallbackReason = await browserFallbackReason(opened, env);
+  if (fallbackReason === undefined) {
     const peer = await import('./peer/peer-channel.ts').catch(() => undefined);
     if (peer !== undefined) return peer.openPeerChannel({ ...opened, identity });
-    obstacle = 'node-datachannel does not load on this machine';
+    fallbackReason = 'node-datachannel does not load on this machine';
   }
-  if (env['LULL_DEBUG']) console.error(`lull: ${obstacle}, so Lull is falling back to a browser.`);
-  return (await import('./chromium/browser-channel.ts')).openBrowserChannel(opened.address, identity, obstacle);
+  if (env['LULL_DEBUG']) console.error(`lull: ${fallbackReason}, so Lull is falling back to a browser.`);
+  return (await import('./chromium/browser-channel.ts')).openBrowserChannel(opened.address, identity, fallbackReason);
 }
 
-async function obstacleTo(opened: OpenedSite, env: Environment): Promise<string | undefined> {
+async function browserFallbackReason(opened: OpenedSite, env: Environment): Promise<string | undefined> {
   if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
   if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
   // All that a browser adds is TURN over TCP, so without a relay the fallback would not help.
-  if (opened.site.hasRelay && !(await answersOverUdp(await iceUrlsOf(opened)))) return 'UDP is blocked';
+  if (opened.site.hasRelay && !(await isReachableOverUdp(await iceUrlsOf(opened)))) return 'UDP is blocked';
   return undefined;
 }
 

@@ -1,5 +1,5 @@
 // Contacts a site and loads its configuration.
-import { loadSite, type Site } from '../adapters/site-config.ts';
+import { loadSite, type Site } from '../adapters/server/site-config.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { Environment } from './folders.ts';
 import { siteFetch, type SiteAddress } from './site.ts';
@@ -9,7 +9,7 @@ export interface OpenedSite {
   readonly site: Site;
 }
 
-const answerMsMax = 20_000;
+const responseMsMax = 20_000;
 const selfSigned = 'DEPTH_ZERO_SELF_SIGNED_CERT';
 
 /** Nothing listens at the address. */
@@ -19,7 +19,7 @@ export class NoSiteError extends LullError {}
 export async function openSite(address: SiteAddress, env: Environment, signal?: AbortSignal): Promise<OpenedSite> {
   const { origin } = address;
   const request = siteFetch(address);
-  const deadline = AbortSignal.any([AbortSignal.timeout(answerMsMax), ...(signal ? [signal] : [])]);
+  const deadline = AbortSignal.any([AbortSignal.timeout(responseMsMax), ...(signal ? [signal] : [])]);
   let failure: NodeJS.ErrnoException | undefined;
   const fetch = (path: string) => request(path, { signal: deadline }).catch((error: Error) => Promise.reject((failure = error)));
   const site = await loadSite({ url: new URL(origin), fetch });

@@ -1,12 +1,12 @@
 // Runs a reduce step in a worker thread. The thread is not sandboxed, so only the user's own code is ever run.
 import { Worker } from 'node:worker_threads';
 import { badInput, LullError } from '../sdk/errors.ts';
-import { reduceMsMax } from '../sdk/remote/reduce.ts';
+import { reduceMsMax } from '../sdk/remote/reduce-worker.ts';
 import type { ReduceRunner } from '../sdk/remote/remote-job.ts';
 import { builtFile } from './built-files.ts';
 import { messageReader, messageWriter } from './message-codec.ts';
 
-type Answer = { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
+type ReduceResponse = { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 
 export const reduceRunner =
   (identity: () => string): ReduceRunner =>
@@ -23,10 +23,10 @@ export const reduceRunner =
         const fail = (why: string) => reject(badInput(`The reduce step failed: ${why}`));
         timer = setTimeout(() => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')), reduceMsMax);
         worker.once('error', (error) => fail(error.message)).once('exit', () => fail('its thread exited without a result.'));
-        const settle = (answer: Answer) => (answer.ok ? resolve(answer.value) : fail(answer.message));
+        const settle = (response: ReduceResponse) => (response.ok ? resolve(response.value) : fail(response.message));
         worker.on(
           'message',
-          messageReader((answer) => settle(answer as Answer)),
+          messageReader((response) => settle(response as ReduceResponse)),
         );
         const send = messageWriter(async (frame) => worker.postMessage(frame), reject);
         send({ code: `data:text/javascript,${encodeURIComponent(code)}`, values, args, seed });

@@ -1,7 +1,7 @@
 // Parses site addresses and invite links, and makes requests that can trust a self-signed certificate.
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { parseInvite } from '../kernel/lib/invite.ts';
+import { parseInvite } from '../kernel/lib/identity/invite-link.ts';
 import { badInput } from '../sdk/errors.ts';
 
 export const defaultSiteUrl = 'http://localhost:8787';
@@ -27,7 +27,7 @@ export function parseSiteUrl(url: string | URL): SiteAddress {
 }
 
 /** The link by which a browser joins the same network. */
-export const linkOf = ({ origin, networkKey }: SiteAddress): string => (networkKey === null ? origin : `${origin}/#join=${networkKey}`);
+export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string => (networkKey === null ? origin : `${origin}/#join=${networkKey}`);
 
 /** GET requests for paths of the site. Node's own `fetch` cannot be given a certificate. */
 export function siteFetch({ origin, certificate }: SiteAddress) {

@@ -1,5 +1,5 @@
 // Decodes a program's instructions. Unsupported features are refused here, by name, because asyncify would abort without a message.
-import { Reader } from './bytes.ts';
+import { WasmReader } from './wasm-bytes.ts';
 
 /** Why a program cannot be made stoppable. The message continues a sentence that starts with the program's name. */
 export class NotStoppable extends Error {
@@ -16,7 +16,7 @@ export const op = {
   ...{ notify: 0xfe00, wait32: 0xfe01, wait64: 0xfe02 },
 } as const;
 
-export const needs = {
+export const unsupportedFeatures = {
   tailCalls: 'uses tail calls. Build it without them: for clang, without -mtail-call.',
   exceptions: 'catches exceptions. Build it without them: for clang, with -fno-exceptions; for Rust, with panic=abort.',
   references: 'uses reference types (funcref or externref).',
@@ -26,23 +26,23 @@ export const needs = {
   memories: 'has several memories.',
 } as const;
 
-const refused: readonly (readonly [from: number, to: number, why: string])[] = [
-  [0x06, 0x0a, needs.exceptions],
-  [0x12, 0x13, needs.tailCalls],
-  [0x14, 0x14, needs.references],
-  [0x15, 0x15, needs.tailCalls],
-  [0x18, 0x19, needs.exceptions],
-  [0x1f, 0x1f, needs.exceptions],
-  [0x25, 0x26, needs.tables],
-  [0xd0, 0xd6, needs.references],
-  [0xfc0c, 0xfc11, needs.tables],
-  [0xfd100, 0xfdfff, needs.relaxed],
+const unsupportedOpcodes: readonly (readonly [from: number, to: number, why: string])[] = [
+  [0x06, 0x0a, unsupportedFeatures.exceptions],
+  [0x12, 0x13, unsupportedFeatures.tailCalls],
+  [0x14, 0x14, unsupportedFeatures.references],
+  [0x15, 0x15, unsupportedFeatures.tailCalls],
+  [0x18, 0x19, unsupportedFeatures.exceptions],
+  [0x1f, 0x1f, unsupportedFeatures.exceptions],
+  [0x25, 0x26, unsupportedFeatures.tables],
+  [0xd0, 0xd6, unsupportedFeatures.references],
+  [0xfc0c, 0xfc11, unsupportedFeatures.tables],
+  [0xfd100, 0xfdfff, unsupportedFeatures.relaxed],
 ];
 
 /** The memarg flag that announces a memory index. */
 const otherMemory = 64;
 
-export class Instructions extends Reader {
+export class InstructionReader extends WasmReader {
   /** The last instruction's offset, opcode and first immediate. */
   from = 0;
   code = 0;
@@ -134,7 +134,7 @@ export class Instructions extends Reader {
   }
 
   private access(): void {
-    if ((this.leb() & otherMemory) !== 0) throw new NotStoppable(needs.memories);
+    if ((this.leb() & otherMemory) !== 0) throw new NotStoppable(unsupportedFeatures.memories);
     this.offset = this.leb();
   }
 
@@ -146,8 +146,8 @@ export class Instructions extends Reader {
 
   private refuse(): never {
     const { code } = this;
-    if (code === 0xfb) throw new NotStoppable(needs.collected);
-    const why = refused.find(([from, to]) => code >= from && code <= to)?.[2];
+    if (code === 0xfb) throw new NotStoppable(unsupportedFeatures.collected);
+    const why = unsupportedOpcodes.find(([from, to]) => code >= from && code <= to)?.[2];
     throw new NotStoppable(why ?? `uses an unsupported instruction (0x${code.toString(16)}).`);
   }
 }

@@ -4,7 +4,7 @@
  * @param calls for each function, what it may call
  * @returns the functions on a cycle, by an iterative form of Tarjan's strongly connected components
  */
-export function onCircles(calls: readonly (readonly number[])[]): Set<number> {
+export function recursiveFunctions(calls: readonly (readonly number[])[]): Set<number> {
   const found = new Set<number>();
   const order: number[] = [];
   const lowest: number[] = [];
@@ -33,9 +33,9 @@ export function onCircles(calls: readonly (readonly number[])[]): Set<number> {
       const caller = path.at(-1)?.at;
       if (caller !== undefined) lowest[caller] = Math.min(lowest[caller]!, lowest[at]!);
       if (lowest[at] !== order[at]) continue;
-      const circle = open.splice(open.lastIndexOf(at));
-      for (const one of circle) isOpen[one] = false;
-      if (circle.length > 1 || calls[at]!.includes(at)) for (const one of circle) found.add(one);
+      const component = open.splice(open.lastIndexOf(at));
+      for (const one of component) isOpen[one] = false;
+      if (component.length > 1 || calls[at]!.includes(at)) for (const one of component) found.add(one);
     }
   }
   return found;

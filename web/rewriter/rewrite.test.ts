@@ -1,7 +1,7 @@
 import binaryen from 'binaryen';
 import { expect, test } from 'vitest';
 import { compiled } from '../../worker/machine/testing/programs.ts';
-import { factsIn, hiddenPages, stoppableSection } from '../kernel/lib/stoppable.ts';
+import { readStoppableMetadata, hiddenPages, stoppableSection } from '../kernel/lib/wasi/stoppable-format.ts';
 import { NotStoppable } from './instructions.ts';
 import { rewrite } from './rewrite.ts';
 import { runWithStops } from './testing/run-with-stops.ts';
@@ -14,7 +14,7 @@ const fromText = (text: string): Uint8Array<ArrayBuffer> => {
   return bytes;
 };
 const factsOf = (bytes: Uint8Array<ArrayBuffer>) =>
-  factsIn(WebAssembly.Module.customSections(new WebAssembly.Module(bytes), stoppableSection))!;
+  readStoppableMetadata(WebAssembly.Module.customSections(new WebAssembly.Module(bytes), stoppableSection))!;
 
 test('a program resumes in a new instance after every stop, with the same result', async () => {
   const program = rewrite(

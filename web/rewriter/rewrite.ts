@@ -1,6 +1,6 @@
 // Runs the rewriter with Binaryen's JavaScript build. Use a dedicated Worker, because Binaryen may be unusable after an error.
 import binaryen from 'binaryen';
-import { rewriteWith, type Passes } from './stages.ts';
+import { rewriteWith, type BinaryenPasses } from './pipeline.ts';
 
 const { Features } = binaryen;
 /** A subset: with some features Binaryen emits code that browsers do not support yet. */
@@ -17,17 +17,17 @@ const features =
   Features.CallIndirectOverlong |
   Features.ExtendedConst;
 
-const inJavaScript: Passes = {
+const inJavaScript: BinaryenPasses = {
   asyncify: (program) => passed(program, features, (module) => module.runPasses(['asyncify'])),
   optimize: (program) => passed(program, features | Features.TailCall, (module) => module.optimize()),
 };
 
-export const rewrite = (program: Uint8Array, told?: (share: number) => void): Uint8Array<ArrayBuffer> =>
-  rewriteWith(inJavaScript, program, told);
+export const rewrite = (program: Uint8Array, onProgress?: (share: number) => void): Uint8Array<ArrayBuffer> =>
+  rewriteWith(inJavaScript, program, onProgress);
 
-function passed(bytes: Uint8Array, known: number, passes: (module: binaryen.Module) => void): Uint8Array {
+function passed(bytes: Uint8Array, enabledFeatures: number, passes: (module: binaryen.Module) => void): Uint8Array {
   const module = binaryen.readBinary(bytes);
-  module.setFeatures(known);
+  module.setFeatures(enabledFeatures);
   binaryen.setOptimizeLevel(2);
   binaryen.setShrinkLevel(0);
   binaryen.addPassToSkip('inlining-optimizing');

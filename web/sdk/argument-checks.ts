@@ -3,17 +3,17 @@ import { jobLifeMsDefault, jobLifeMsMax } from '../kernel/limits.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec } from './types.ts';
 
-const isObject = (given: unknown): given is object => typeof given === 'object' && given !== null;
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
 /** From any realm, because a frame has an AbortSignal of its own. */
-const isSignal = (given: unknown): given is AbortSignal =>
-  isObject(given) && 'aborted' in given && 'addEventListener' in given && typeof given.addEventListener === 'function';
+const isSignal = (value: unknown): value is AbortSignal =>
+  isObject(value) && 'aborted' in value && 'addEventListener' in value && typeof value.addEventListener === 'function';
 
 /** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
-export function checkOptions(given: unknown): void {
-  if (given === undefined) return;
-  if (!isObject(given)) throw badInput('Options must be an object.');
-  const { signal, expiresAt } = given as { readonly signal?: unknown; readonly expiresAt?: unknown };
+export function checkOptions(value: unknown): void {
+  if (value === undefined) return;
+  if (!isObject(value)) throw badInput('Options must be an object.');
+  const { signal, expiresAt } = value as { readonly signal?: unknown; readonly expiresAt?: unknown };
   if (signal !== undefined && signal !== null && !isSignal(signal)) throw badInput('"signal" must be an AbortSignal.');
   if (expiresAt !== undefined && Object.prototype.toString.call(expiresAt) !== '[object Date]')
     throw badInput('"expiresAt" must be a Date.');
@@ -28,7 +28,7 @@ export function checkedExpiry(spec: Pick<JobSpec, 'expiresAt'>, now: number): nu
 }
 
 /** Validates the arguments of `peek` and `inputs`. @throws LullError 'bad-input' */
-export function checkStretch(from: number, max: number): void {
+export function checkItemRange(from: number, max: number): void {
   if ([from, max].every((value) => Number.isSafeInteger(value) && value >= 0)) return;
   throw badInput('"from" and "max" must be non-negative integers.');
 }

@@ -15,7 +15,7 @@ export class LullError extends Error {
   }
 }
 
-export const badInput = (sentence: string, options?: ErrorOptions): LullError => new LullError('bad-input', sentence, options);
+export const badInput = (message: string, options?: ErrorOptions): LullError => new LullError('bad-input', message, options);
 
 /** A permanently failed item. The message names the item, the stack comes from the donor, and the cause is the original failure. */
 export class ItemError extends Error {
@@ -31,9 +31,9 @@ export class ItemError extends Error {
 }
 
 /** Unwraps an outcome, or throws a LullError with the fault's code. `context` prefixes the message. */
-export function valueOf<T>(outcome: Outcome<T>, doing: string): T {
+export function valueOf<T>(outcome: Outcome<T>, context: string): T {
   if (outcome.ok) return unwrap(outcome);
-  throw new LullError(outcome.fault.code, `${doing}: ${outcome.fault.message}`);
+  throw new LullError(outcome.fault.code, `${context}: ${outcome.fault.message}`);
 }
 
 export const abortedError = (): LullError => new LullError('aborted', 'The operation was aborted.');

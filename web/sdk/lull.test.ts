@@ -4,7 +4,7 @@ import { success } from '../kernel/lib/outcome.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { Bus } from '../kernel/service.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
-import { moduleOf } from './module-of.ts';
+import { moduleSourceOf } from './submit/function-source.ts';
 import { lullOf } from './testing/lull-of.ts';
 import { withOutdatedPeer } from './testing/outdated-peer.ts';
 
@@ -244,12 +244,12 @@ describe('a function sent as a module', () => {
   ];
 
   it.each(functions)('%s behaves the same after serialisation', async (_, fn) => {
-    const module: unknown = await import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(moduleOf(fn))}`);
+    const module: unknown = await import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(moduleSourceOf(fn))}`);
     expect(await (module as { default: (n: number) => unknown }).default(41)).toBe(42);
   });
 
   it('rejects a built-in function', () => {
-    expect(() => moduleOf(Math.sqrt)).toThrow('A built-in function cannot be sent');
-    expect(() => moduleOf(((n: number) => n).bind(null))).toThrow('A built-in function cannot be sent');
+    expect(() => moduleSourceOf(Math.sqrt)).toThrow('A built-in function cannot be sent');
+    expect(() => moduleSourceOf(((n: number) => n).bind(null))).toThrow('A built-in function cannot be sent');
   });
 });

@@ -1,28 +1,28 @@
 // Assembles the public API, `globalThis.lull`. It survives kernel restarts, such as when this tab becomes the leader tab.
 import { isHex64, jobId } from '../kernel/lib/ids.ts';
-import { nameOf } from '../kernel/lib/names.ts';
+import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
-import { makeUri } from '../kernel/protocol/uri.ts';
-import { copyObjectToStores } from '../kernel/store-copies.ts';
-import { createApps } from './apps.ts';
-import { catchUpAll } from './catch-up-all.ts';
+import { makeUri } from '../kernel/protocol/transport/uri.ts';
+import { copyObjectToStores } from '../kernel/store-node-backups.ts';
+import { createApps } from './apps/apps.ts';
+import { catchUpAllJobs } from './jobs/catch-up-all.ts';
 import { badInput, valueOf } from './errors.ts';
-import { findJob } from './find-job.ts';
-import { groupInfos } from './groups.ts';
+import { findJob } from './jobs/find-job.ts';
+import { groupInfos } from './host/group-info.ts';
 import type { KernelHost } from './host/kernel-host.ts';
 import { KernelMonitor } from './host/kernel-monitor.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
-import { jobStarters, submitSpec } from './map-spec.ts';
-import { getObject, idIn, putObject } from './objects.ts';
-import { PendingCopies } from './pending-copies.ts';
-import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
-import { checkSpec } from './spec-checks.ts';
+import { jobStarters, submitSpec } from './submit/job-spec.ts';
+import { getObject, objectIdOf, putObject } from './storage/objects.ts';
+import { PendingCopies } from './storage/pending-copies.ts';
+import { copyToAnyOf, storingNeighbours } from './storage/remote-copies.ts';
+import { checkSpec } from './submit/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
-import { Turns } from './turns.ts';
+import { CallSemaphore } from './lib/call-semaphore.ts';
 import type { Job, Lull } from './types.ts';
-import { wrap } from './wrap.ts';
+import { wrap } from './submit/wrap.ts';
 
 const searchTimeoutMs = 30_000;
 /** A setting is written to disk before the reply, which takes a while on a busy machine. */
@@ -41,9 +41,9 @@ export function createLull(host: KernelHost): Lull {
   const bus = () => host.bus();
   const createdAt = host.clock.now();
   const isNewPage = () => host.clock.now() - createdAt <= newPageMs;
-  const puts = new Turns(concurrentTransfersMax);
-  const gets = new Turns(concurrentTransfersMax);
-  const finds = new Turns(concurrentFindsMax);
+  const puts = new CallSemaphore(concurrentTransfersMax);
+  const gets = new CallSemaphore(concurrentTransfersMax);
+  const finds = new CallSemaphore(concurrentFindsMax);
   const kernel = new KernelMonitor();
   const jobs = new JobRegistry(host, kernel);
   const pendingCopies = new PendingCopies(bus, host.clock);
@@ -111,7 +111,7 @@ export function createLull(host: KernelHost): Lull {
     async findJobs() {
       await waitForMembers();
       const request = { submitter: bus().self.identity };
-      await Promise.all([catchUpAll(bus()), bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs })]);
+      await Promise.all([catchUpAllJobs(bus()), bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs })]);
       // The ledger publishes the jobs only after a delay.
       jobs.replaceSummaries(valueOf(await bus().ask(ledgerContract, 'jobs', 'query', {}), 'The jobs could not be listed').body.jobs);
       return lull.jobs();
@@ -124,7 +124,7 @@ export function createLull(host: KernelHost): Lull {
         const stored = await kernel.retryOnRestart(() => putObject(bus(), data, host.clock.wall(), options));
         const isInStore = (await copyObjectToStores(bus(), host.clock, stored.object, stored.size)) === 'copied';
         const isCopied = stored.copies === 0 && (isInStore || (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
-        if (stored.copies === 0 && !isCopied) pendingCopies.add(idIn(stored));
+        if (stored.copies === 0 && !isCopied) pendingCopies.add(objectIdOf(stored));
         return isCopied ? { ...stored, copies: 1 } : stored;
       });
     },
@@ -135,8 +135,8 @@ export function createLull(host: KernelHost): Lull {
     async usage(options = {}) {
       const isNew = isNewPage();
       await waitForMembers();
-      if (isNew) await catchUpAll(bus());
-      return (await import('./usage.ts')).usageOf(bus(), host.rates ?? null, options);
+      if (isNew) await catchUpAllJobs(bus());
+      return (await import('./status/usage.ts')).usageOf(bus(), host.rates ?? null, options);
     },
     peers: () => kernel.members.map((member) => ({ ...member, name: nameOf(member.identity), self: member.peer === bus().self.peer })),
     groups: () => (kernel.group === undefined ? [] : groupInfos(kernel.group, kernel.groups)),

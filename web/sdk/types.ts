@@ -14,7 +14,7 @@ export type { Inputs, ObjectRef, SharedData } from '../api/data.ts';
 export type { JobSpec } from '../api/job-spec.ts';
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
-export type { TableOptions } from '../text/table-options.ts';
+export type { TableOptions } from '../text/table/options.ts';
 
 export type JobState = 'uploading' | 'queued' | 'running' | 'paused' | 'done' | 'failed' | 'cancelled';
 

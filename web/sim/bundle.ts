@@ -3,17 +3,17 @@ import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
 const folder = fileURLToPath(new URL('../../node_modules/.sim', import.meta.url));
-let made = 0;
+let bundleCount = 0;
 
-export interface Bundle {
+export interface SimulatorBundle {
   readonly path: string;
   drop(): Promise<void>;
 }
 
 /** Bundles web/sim/main.ts. */
-export async function bundled(): Promise<Bundle> {
+export async function bundleSimulator(): Promise<SimulatorBundle> {
   const { build } = await import('vite');
-  const name = `sim-${process.pid}-${made++}.mjs`;
+  const name = `sim-${process.pid}-${bundleCount++}.mjs`;
   await build({
     configFile: false,
     logLevel: 'error',

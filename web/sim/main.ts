@@ -4,15 +4,15 @@ import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
-import { bundled } from './bundle.ts';
+import { bundleSimulator } from './bundle.ts';
 import { runAudited, sybils } from './liars/audited-run.ts';
-import { liars } from './liars/liars.ts';
-import { runLiars, type LiarsResult } from './liars/liars-run.ts';
-import { run, type RunResult } from './run.ts';
-import { heapMiBMax, runShard, semiMiB, tellAtScale } from './scale/scale-main.ts';
+import { liarStrategies } from './liars/liar-strategies.ts';
+import { runLiars, type LiarsResult } from './liars/voting-run.ts';
+import { runSimulation, type SimRunResult } from './run-simulation.ts';
+import { heapMiBMax, runShard, semiSpaceMiB, reportScaleRun } from './scale/command.ts';
 import { reportSeeds } from './sharded/report.ts';
-import { hunt, lineOf } from './testing/hunt.ts';
-import { plants } from './testing/plants.ts';
+import { findPlantedBug, formatDetection } from './testing/find-planted-bug.ts';
+import { plantedBugs } from './testing/plants.ts';
 
 const usage = `Simulates groups of tabs under faults.
 
@@ -31,7 +31,7 @@ const usage = `Simulates groups of tabs under faults.
                100 peers; takes --peers (up to 100000), --churn (share of peers that leave, default 0.3),
                --seed (default scale) and --jobs (threads)`;
 
-const { values } = asGiven(() =>
+const { values } = parseOrExit(() =>
   parseArgs({
     options: {
       seeds: { type: 'string', default: '100' },
@@ -55,7 +55,7 @@ const { values } = asGiven(() =>
 );
 
 /** Calls `parse`, and exits with the usage text if it throws. */
-function asGiven<T>(parse: () => T): T {
+function parseOrExit<T>(parse: () => T): T {
   try {
     return parse();
   } catch (error) {
@@ -70,27 +70,27 @@ const plantPeers = 6;
 
 const scaleJobsPerGroup = 2;
 
-interface Told extends RunResult {
+interface SeedResult extends SimRunResult {
   readonly threw?: string;
   /** CPU time, which is more meaningful than wall time on a shared machine. */
   readonly cpuMs: number;
 }
 
-const number = (name: 'seeds' | 'first' | 'peers' | 'jobs' | 'groups', low: number, high: number): number => {
-  const given = Number(values[name]);
-  if (Number.isInteger(given) && given >= low && given <= high) return given;
+const integerOption = (name: 'seeds' | 'first' | 'peers' | 'jobs' | 'groups', low: number, high: number): number => {
+  const value = Number(values[name]);
+  if (Number.isInteger(value) && value >= low && value <= high) return value;
   process.stderr.write(`--${name} must be an integer from ${low} to ${high}.\n\n${usage}\n`);
   process.exit(2);
 };
 
-async function told(seed: string, peers: number, trace?: (line: string) => void): Promise<Told> {
+async function runSeed(seed: string, peers: number, trace?: (line: string) => void): Promise<SeedResult> {
   const before = process.cpuUsage();
   const cpuMs = () => {
     const { user, system } = process.cpuUsage(before);
     return (user + system) / 1_000;
   };
   try {
-    const result = await run(seed, { peers, ...(trace === undefined ? {} : { trace }) });
+    const result = await runSimulation(seed, { peers, ...(trace === undefined ? {} : { trace }) });
     return { ...result, cpuMs: cpuMs() };
   } catch (error) {
     const threw = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -111,9 +111,9 @@ async function told(seed: string, peers: number, trace?: (line: string) => void)
   }
 }
 
-const failed = (result: Told) => result.threw !== undefined || result.violations.length > 0;
+const failed = (result: SeedResult) => result.threw !== undefined || result.violations.length > 0;
 
-function printFailure(result: Told, peers: number): void {
+function printFailure(result: SeedResult, peers: number): void {
   const lines =
     result.threw === undefined
       ? result.violations.slice(0, 5).map(({ invariant, atMs, what }) => `    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}`)
@@ -123,8 +123,8 @@ function printFailure(result: Told, peers: number): void {
   );
 }
 
-async function one(seed: string, peers: number): Promise<number> {
-  const result = await told(seed, peers, values.trace ? (line) => process.stdout.write(`${line}\n`) : undefined);
+async function runSingleSeed(seed: string, peers: number): Promise<number> {
+  const result = await runSeed(seed, peers, values.trace ? (line) => process.stdout.write(`${line}\n`) : undefined);
   if (failed(result)) printFailure(result, peers);
   const { virtualMs, events, items, claims, hash, faults } = result;
   process.stdout.write(
@@ -134,15 +134,16 @@ async function one(seed: string, peers: number): Promise<number> {
 }
 
 /** The child process: reads seeds from stdin and writes results to stdout. */
-async function part(peers: number): Promise<number> {
-  for await (const seed of createInterface({ input: process.stdin })) process.stdout.write(`${JSON.stringify(await told(seed, peers))}\n`);
+async function serveSeeds(peers: number): Promise<number> {
+  for await (const seed of createInterface({ input: process.stdin }))
+    process.stdout.write(`${JSON.stringify(await runSeed(seed, peers))}\n`);
   return 0;
 }
 
-async function many(first: number, seeds: number, peers: number, processes: number): Promise<number> {
+async function runSeedsInParallel(first: number, seeds: number, peers: number, processes: number): Promise<number> {
   const began = Date.now();
-  const program = await bundled();
-  const results: Told[] = [];
+  const program = await bundleSimulator();
+  const results: SeedResult[] = [];
   let next = 0;
   await Promise.all(
     Array.from({ length: Math.min(processes, seeds) }, async () => {
@@ -150,21 +151,21 @@ async function many(first: number, seeds: number, peers: number, processes: numb
       const child = spawn(process.execPath, ['--max-semi-space-size=64', program.path, '--part', '--peers', String(peers)], {
         stdio: ['pipe', 'pipe', 'inherit'],
       });
-      const give = () => {
+      const sendNextSeed = () => {
         if (next < seeds) child.stdin.write(`${first + next++}\n`);
         else child.stdin.end();
       };
-      give();
+      sendNextSeed();
       for await (const line of createInterface({ input: child.stdout })) {
-        const result = JSON.parse(line) as Told;
+        const result = JSON.parse(line) as SeedResult;
         results.push(result);
         if (failed(result)) printFailure(result, peers);
-        give();
+        sendNextSeed();
       }
     }),
   );
   await program.drop();
-  const sum = (of: (result: Told) => number) => results.reduce((total, result) => total + of(result), 0);
+  const sum = (of: (result: SeedResult) => number) => results.reduce((total, result) => total + of(result), 0);
   const bad = results.filter(failed).length;
   const slowest = Math.max(0, ...results.map(({ finishMs }) => finishMs));
   const seconds = (Date.now() - began) / 1_000;
@@ -180,24 +181,24 @@ async function many(first: number, seeds: number, peers: number, processes: numb
 }
 
 /** Runs each planted bug in turn, and fails if one is not caught. */
-async function hunted(seedsMax: number): Promise<number> {
+async function reportPlantedBugs(seedsMax: number): Promise<number> {
   let missed = 0;
   process.stdout.write('planted bug, seeds needed, invariants\n');
-  for (const [name, plant] of Object.entries(plants)) {
-    const caught = await hunt(plant, plantPeers, seedsMax);
-    process.stdout.write(`${lineOf(name, caught)}\n`);
+  for (const [name, plant] of Object.entries(plantedBugs)) {
+    const caught = await findPlantedBug(plant, plantPeers, seedsMax);
+    process.stdout.write(`${formatDetection(name, caught)}\n`);
     if (caught === undefined) missed++;
   }
-  process.stdout.write(`${Object.keys(plants).length - missed} of ${Object.keys(plants).length} planted bugs caught\n`);
+  process.stdout.write(`${Object.keys(plantedBugs).length - missed} of ${Object.keys(plantedBugs).length} planted bugs caught\n`);
   return missed > 0 ? 1 : 0;
 }
 
-function tellLiars(): void {
+function reportLiars(): void {
   const [people, parts, share, jobs] = [30, 5_000, 0.2, 1];
   const printRow = (name: string, cells: readonly (string | number)[]) =>
     process.stdout.write(`${name.padEnd(40)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`);
   printRow('adaptive', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs done']);
-  for (const [name, some] of Object.entries(liars)) {
+  for (const [name, some] of Object.entries(liarStrategies)) {
     const results = Array.from({ length: jobs }, (_, job) =>
       runLiars({ seed: `${name} ${job}`, people, parts, share, liars: some, redundancy: 'adaptive' }),
     );
@@ -219,14 +220,14 @@ function tellLiars(): void {
 }
 
 /** Runs the large-scale simulation in a child process with a larger heap. */
-async function scaled(): Promise<number> {
-  const program = await bundled();
+async function spawnScaleRun(): Promise<number> {
+  const program = await bundleSimulator();
   const child = spawn(
     process.execPath,
     // Process flags take precedence over the resource limits of its threads.
     [
-      `--max-old-space-size=${Math.floor(heapMiBMax / number('jobs', 1, 64))}`,
-      `--max-semi-space-size=${semiMiB}`,
+      `--max-old-space-size=${Math.floor(heapMiBMax / integerOption('jobs', 1, 64))}`,
+      `--max-semi-space-size=${semiSpaceMiB}`,
       program.path,
       '--part',
       ...process.argv.slice(2),
@@ -243,25 +244,33 @@ async function scaled(): Promise<number> {
 if (!isMainThread) await runShard();
 else if (values.help) process.stdout.write(`${usage}\n`);
 else if (values.apps) {
-  const { tellApps } = await import('./apps/tell.ts');
-  process.exitCode = await tellApps(number('first', 0, 1e9), number('seeds', 1, 1e6), values.plants);
+  const { reportAppSeeds } = await import('./apps/report.ts');
+  process.exitCode = await reportAppSeeds(integerOption('first', 0, 1e9), integerOption('seeds', 1, 1e6), values.plants);
 } else if (values.sharded || values.checked) {
-  const seeds = Array.from({ length: number('seeds', 1, 1e6) }, (_, n) => String(number('first', 0, 1e9) + n));
+  const seeds = Array.from({ length: integerOption('seeds', 1, 1e6) }, (_, n) => String(integerOption('first', 0, 1e9) + n));
   process.exitCode = await reportSeeds(
     values.seed === undefined ? seeds : [values.seed],
     values.trace,
     values.checked ? 'checked' : 'sharded',
   );
 } else if (values.groups !== undefined) {
-  const [peers, groups, churn] = [number('peers', 10, 100_000), number('groups', 1, 5_000), Number(values.churn)];
+  const [peers, groups, churn] = [integerOption('peers', 10, 100_000), integerOption('groups', 1, 5_000), Number(values.churn)];
   if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn must be a number from 0 to 1.');
   const options = { seed: values.seed ?? 'scale', peers, groups, churn, jobs: groups * scaleJobsPerGroup };
-  process.exitCode = values.part ? await tellAtScale(options, number('jobs', 1, 64), new URL(import.meta.url)) : await scaled();
+  process.exitCode = values.part
+    ? await reportScaleRun(options, integerOption('jobs', 1, 64), new URL(import.meta.url))
+    : await spawnScaleRun();
 } else {
-  const peers = number('peers', 5, 30);
-  if (values.liars) tellLiars();
-  else if (values.plants) process.exitCode = await hunted(number('seeds', 1, 1e6));
-  else if (values.part) process.exitCode = await part(peers);
-  else if (values.seed !== undefined) process.exitCode = await one(values.seed, peers);
-  else process.exitCode = await many(number('first', 0, 1e9), number('seeds', 1, 1e6), peers, number('jobs', 1, 64));
+  const peers = integerOption('peers', 5, 30);
+  if (values.liars) reportLiars();
+  else if (values.plants) process.exitCode = await reportPlantedBugs(integerOption('seeds', 1, 1e6));
+  else if (values.part) process.exitCode = await serveSeeds(peers);
+  else if (values.seed !== undefined) process.exitCode = await runSingleSeed(values.seed, peers);
+  else
+    process.exitCode = await runSeedsInParallel(
+      integerOption('first', 0, 1e9),
+      integerOption('seeds', 1, 1e6),
+      peers,
+      integerOption('jobs', 1, 64),
+    );
 }

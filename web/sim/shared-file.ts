@@ -2,14 +2,14 @@
 //   node e2e/run.mjs --plain ../web/sim/shared-file.ts --donors 300 --mib 12
 import { parseArgs } from 'node:util';
 import { groupPeersMax, segmentBytes } from '../kernel/limits.ts';
-import { DataNetwork, groupOf } from '../kernel/testing/data-network.ts';
+import { MultiGroupNetwork, groupOf } from '../kernel/testing/multi-group-network.ts';
 import { seededRandom } from '../kernel/testing/seeded-random.ts';
 
 const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
 const { values } = parseArgs({ options: { donors: option(60), mib: option(12), group: option(groupPeersMax) } });
 const segments = Array.from({ length: Number(values.mib) }, (_, i) => seededRandom(`segment ${i}`).bytes(segmentBytes));
 
-const network = new DataNetwork(Number(values.group));
+const network = new MultiGroupNetwork(Number(values.group));
 const submitter = (await network.open(1, { donates: false }))[0]!;
 // The other groups open after the upload, which takes long to simulate.
 const near = await network.open(Math.min(Number(values.donors), Number(values.group) - 1));

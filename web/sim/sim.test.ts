@@ -1,14 +1,14 @@
 // Runs a few seeds of the simulator; `npm run sim` runs hundreds. Seeds that exposed a bug are regression tests, named after it.
 import { describe, expect, it } from 'vitest';
-import { planOf } from './plan.ts';
-import { run } from './run.ts';
+import { simPlanOf } from './scenario/plan.ts';
+import { runSimulation } from './run-simulation.ts';
 
 describe('a group of tabs under faults', () => {
   const seeds = Array.from({ length: 20 }, (_, i) => `test ${i}`);
   it.each(seeds)(
     'finishes its jobs and becomes quiescent (seed %s)',
     async (seed) => {
-      const { violations } = await run(seed, { peers: 5 + (Number(seed.slice(5)) % 3) });
+      const { violations } = await runSimulation(seed, { peers: 5 + (Number(seed.slice(5)) % 3) });
       expect(violations).toEqual([]);
     },
     30_000,
@@ -27,7 +27,7 @@ describe('a group of tabs under faults', () => {
   ])(
     '%s',
     async (_name, seed, peers) => {
-      expect((await run(seed, { peers })).violations).toEqual([]);
+      expect((await runSimulation(seed, { peers })).violations).toEqual([]);
     },
     30_000,
   );
@@ -35,14 +35,14 @@ describe('a group of tabs under faults', () => {
 
 describe('a run', () => {
   it('is deterministic for a seed', async () => {
-    const [first, second] = [await run('twice', { peers: 7 }), await run('twice', { peers: 7 })];
+    const [first, second] = [await runSimulation('twice', { peers: 7 }), await runSimulation('twice', { peers: 7 })];
     expect(second).toEqual(first);
     expect(first.events).toBeGreaterThan(1_000);
-    expect((await run('once', { peers: 7 })).hash).not.toBe(first.hash);
+    expect((await runSimulation('once', { peers: 7 })).hash).not.toBe(first.hash);
   }, 30_000);
 
   it('covers every kind of fault within a hundred seeds', () => {
-    const met = new Set(Array.from({ length: 100 }, (_, i) => planOf(String(i), 10).faults.map(([, { kind }]) => kind)).flat());
+    const met = new Set(Array.from({ length: 100 }, (_, i) => simPlanOf(String(i), 10).faults.map(([, { kind }]) => kind)).flat());
     expect(met.size).toBe(23);
   });
 });

@@ -1,19 +1,19 @@
 // The command line's main module: handles signals, dispatches the command and sets the exit code. Built to dist/terminal/main.js, and started by lull.mjs.
 import { closeSync } from 'node:fs';
 import { LullError } from '../sdk/errors.ts';
-import { commandOf, type Command } from './arguments.ts';
+import { parseArguments, type Command } from './parse-arguments.ts';
 import { UsageError } from './commands/definition.ts';
-import { Output, OutputError } from './output.ts';
-import { exitCodes, sayTo, type Surroundings } from './surroundings.ts';
+import { StdoutWriter, OutputError } from './output/stdout-writer.ts';
+import { exitCodes, stderrReporter, type CommandContext } from './command-context.ts';
 
 /** One Ctrl-C may arrive twice: from the terminal, and forwarded by npm or another parent process. */
 const sameInterruptMs = 500;
 const flushMsMax = 1_000;
 
-const over = new AbortController();
+const shutdown = new AbortController();
 const exitCode = await main();
 // Flush standard output before exiting. After a signal, a stalled reader must not keep the process alive.
-if (over.signal.aborted) setTimeout(() => process.exit(exitCode), flushMsMax);
+if (shutdown.signal.aborted) setTimeout(() => process.exit(exitCode), flushMsMax);
 await new Promise((resolve) => process.stdout.write('', resolve));
 process.exit(exitCode);
 
@@ -22,13 +22,13 @@ async function main(): Promise<number> {
   const interrupt = (code: number) => {
     if (performance.now() - interruptedAt < sameInterruptMs) return;
     interruptedAt = performance.now();
-    if (over.signal.aborted) process.exit(code);
-    over.abort(code);
+    if (shutdown.signal.aborted) process.exit(code);
+    shutdown.abort(code);
   };
   process.on('SIGINT', () => interrupt(exitCodes.interrupted));
   process.on('SIGTERM', () => interrupt(exitCodes.terminated));
   // Closing the terminal stops the command only if its output goes there. With a file or a pipe it continues, as under nohup.
-  process.on('SIGHUP', () => process.stdout.isTTY && over.abort(exitCodes.hungUp));
+  process.on('SIGHUP', () => process.stdout.isTTY && shutdown.abort(exitCodes.hungUp));
   // At exit Node restores the terminal's settings, and crashes if it has hung up. It skips descriptors that are closed.
   process.once('SIGHUP', () =>
     process.on('exit', () => {
@@ -38,19 +38,22 @@ async function main(): Promise<number> {
   // A failed write to standard error cannot be reported, and is not worth a crash.
   process.stderr.on('error', () => undefined);
   const { stdin, stdout, stderr, env } = process;
-  const say = sayTo(process);
-  const connect: Surroundings['connect'] = async (...given) => (await import('../node/connect.ts')).connect(...given);
+  const report = stderrReporter(process);
+  const connect: CommandContext['connect'] = async (...args) => (await import('../node/connect.ts')).connect(...args);
   try {
-    const command = commandOf(process.argv.slice(2), env, (message) => say(`warning: ${message}`));
+    const command = parseArguments(process.argv.slice(2), env, (message) => report(`warning: ${message}`));
     if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
-      say('npm has added two lines of its own to standard output. To avoid that, use "npx lull", or "npm run -s lull --".');
-    return (await carryOut(command, { stdin, stdout: new Output(stdout), stderr, env, signal: over.signal, connect })) ?? exitCodes.success;
+      report('npm has added two lines of its own to standard output. To avoid that, use "npx lull", or "npm run -s lull --".');
+    return (
+      (await dispatch(command, { stdin, stdout: new StdoutWriter(stdout), stderr, env, signal: shutdown.signal, connect })) ??
+      exitCodes.success
+    );
   } catch (error) {
     if (error instanceof OutputError && error.isBrokenPipe) return exitCodes.brokenPipe;
-    if (error instanceof LullError && over.signal.aborted) return over.signal.reason as number;
+    if (error instanceof LullError && shutdown.signal.aborted) return shutdown.signal.reason as number;
     const code = exitCodeOf(error);
     if (code === undefined) throw error;
-    say((error as Error).message);
+    report((error as Error).message);
     return code;
   }
 }
@@ -65,28 +68,28 @@ function exitCodeOf(error: unknown): number | undefined {
 }
 
 /** Each command loads only its own code, which keeps startup fast. */
-async function carryOut(command: Command, around: Surroundings): Promise<number | void> {
+async function dispatch(command: Command, context: CommandContext): Promise<number | void> {
   switch (command.kind) {
     case 'print':
-      return around.stdout.write(command.text);
+      return context.stdout.write(command.text);
     case 'start':
-      return (await import('./keep-site.ts')).keepSite(command, around);
+      return (await import('./handlers/start.ts')).runSite(command, context);
     case 'store':
-      return (await import('./keep-store.ts')).keepStore(command, around);
+      return (await import('./handlers/store.ts')).runStore(command, context);
     case 'donors':
-      return (await import('./keep-donors.ts')).keepDonors(command, around);
+      return (await import('./handlers/donors.ts')).runDonors(command, context);
     case 'gateway':
-      return (await import('./gateway/gateway.ts')).keepGateway(command, around, process.stdin);
+      return (await import('./gateway/run-gateway.ts')).runGateway(command, context, process.stdin);
     case 'prepare':
-      return (await import('./prepare-program.ts')).prepareProgram(command, around.env, console.error);
+      return (await import('./handlers/prepare-program.ts')).prepareProgram(command, context.env, console.error);
     case 'host':
     case 'call':
     case 'apps':
-      return (await import('./app-commands.ts')).runAppCommand(command, around);
+      return (await import('./handlers/apps.ts')).runAppCommand(command, context);
     case 'usage':
-      return (await import('./usage-command.ts')).printUsage(command, around);
+      return (await import('./handlers/usage.ts')).printUsage(command, context);
     case 'jobs':
-      return (await import('./list-jobs.ts')).listJobs(command, around);
+      return (await import('./handlers/list-jobs.ts')).listJobs(command, context);
     case 'map':
     case 'run':
     case 'status':
@@ -96,6 +99,6 @@ async function carryOut(command: Command, around: Surroundings): Promise<number 
     case 'resume':
     case 'cancel':
     case 'retry':
-      return (await import('./run.ts')).run(command, around);
+      return (await import('./handlers/job-runner.ts')).runJobCommand(command, context);
   }
 }

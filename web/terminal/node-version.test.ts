@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isWithin } from './node-version.mjs';
+import { satisfiesRange } from './node-version.mjs';
 
 test.each([
   ['20.15.1', false],
@@ -10,5 +10,5 @@ test.each([
   ['22.12.0', true],
   ['25.0.0', true],
 ])('Node %s: %s', (version, isEnough) => {
-  expect(isWithin(version, '^20.19.0 || >=22.12.0')).toBe(isEnough);
+  expect(satisfiesRange(version, '^20.19.0 || >=22.12.0')).toBe(isEnough);
 });

@@ -21,7 +21,7 @@ const lockPath = join(root, 'node_modules', '.cache', 'lull-build.lock');
  */
 export async function ensureInstalled() {
   checkNode();
-  if (await installed()) return;
+  if (await isInstalled()) return;
   console.error('Installing dependencies. This happens only once.');
   const env = { ...process.env, PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD: '1' };
   // Not `npm ci`, which deletes node_modules first.
@@ -40,9 +40,9 @@ export async function ensureInstalled() {
  */
 export async function ensureBuilt() {
   const sources = inputsHash(root);
-  if (await built(sources)) return;
+  if (await isBuilt(sources)) return;
   await withLock(async () => {
-    if (await built(sources)) return;
+    if (await isBuilt(sources)) return;
     console.error('Building the site and the server.');
     // Without a stamp the last build failed, and was never served.
     if (existsSync(stampPath)) await archiveSite(join(root, 'dist'));
@@ -57,20 +57,20 @@ export async function ensureBuilt() {
 }
 
 /** @param {string} sources */
-async function built(sources) {
+async function isBuilt(sources) {
   const outputs = ['dist/site/index.html', 'dist/server/main.js', 'dist/terminal/main.js'].every((path) => existsSync(join(root, path)));
   return outputs && (await readFile(stampPath, 'utf8').catch(() => '')) === sources;
 }
 
 /** Whether every non-optional package of the lock file is in npm's record of node_modules. */
-async function installed() {
+async function isInstalled() {
   const packages = async (/** @type {string} */ path) => {
     const text = await readFile(join(root, path), 'utf8').catch(() => '{}');
     return /** @type {Record<string, { version?: string; optional?: boolean; peer?: boolean }>} */ (JSON.parse(text).packages ?? {});
   };
-  const wanted = await packages('package-lock.json');
+  const required = await packages('package-lock.json');
   const present = await packages('node_modules/.package-lock.json');
-  return Object.entries(wanted).every(
+  return Object.entries(required).every(
     ([path, { version, optional }]) =>
       path === '' || optional === true || (present[path]?.version === version && existsSync(join(root, path))),
   );
@@ -140,6 +140,6 @@ export async function ensureReady() {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   // npm also runs "prepare" after every install in a checkout. It sets npm_package_resolved only when it builds a package.
-  const isForNothing = process.env['npm_lifecycle_event'] === 'prepare' && process.env['npm_package_resolved'] === undefined;
-  if (!isForNothing) await ensureReady();
+  const isCheckoutInstall = process.env['npm_lifecycle_event'] === 'prepare' && process.env['npm_package_resolved'] === undefined;
+  if (!isCheckoutInstall) await ensureReady();
 }

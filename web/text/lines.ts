@@ -1,5 +1,5 @@
 // Splits text into lines, for any encoding and line ending. The form, trial runs, jobs and the CLI all read lines through this file.
-import { concatBytes } from '../kernel/lib/bytes.ts';
+import { concatBytes } from '../kernel/lib/bytes/bytes.ts';
 
 /** LF, CR LF, or CR alone, as spreadsheets save it for the Mac. */
 const lineEnd = /\r\n?|\n/;
@@ -38,7 +38,7 @@ export class LineReader {
   #rest = '';
   #read = 0;
 
-  constructor(private readonly given?: string) {}
+  constructor(private readonly encoding?: string) {}
 
   /** Returns the lines that this chunk completes. @throws NotTextError */
   push(bytes: Uint8Array): string[] {
@@ -69,23 +69,23 @@ export class LineReader {
         this.#head = bytes;
         return '';
       }
-      const encoding = this.given ?? encodingOf(bytes);
+      const encoding = this.encoding ?? encodingOf(bytes);
       this.#decoders = { strict: new TextDecoder(encoding, { fatal: true }), lenient: new TextDecoder(encoding) };
     }
     // The strict decoder detects an error, and the lenient one locates it.
     const text = this.#decoders.lenient.decode(bytes, { stream: more });
     const nul = text.indexOf('\0');
-    if (nul >= 0) throw this.#wrongAt(text, nul, 'contains a NUL byte, which suggests UTF-16 without a byte-order mark');
+    if (nul >= 0) throw this.#errorAt(text, nul, 'contains a NUL byte, which suggests UTF-16 without a byte-order mark');
     try {
       this.#decoders.strict.decode(bytes, { stream: more });
     } catch {
       const encoding = this.#decoders.strict.encoding.toUpperCase();
-      throw this.#wrongAt(text, text.indexOf('\uFFFD'), `is not valid ${encoding}, and may be Windows-1252`);
+      throw this.#errorAt(text, text.indexOf('\uFFFD'), `is not valid ${encoding}, and may be Windows-1252`);
     }
     return text;
   }
 
-  #wrongAt(text: string, at: number, what: string): NotTextError {
+  #errorAt(text: string, at: number, what: string): NotTextError {
     const line = this.#read + (this.#held + text.slice(0, at)).split(lineEnd).length;
     return new NotTextError(`Line ${line.toLocaleString('en')} ${what}. ${remedy}`);
   }

@@ -1,8 +1,8 @@
 // The state of a JavaScript app as a snapshot. Encoded values are trees, so a state with shared references, cycles or keys that the decoder
 // refuses is flattened into a table of nodes first. Older releases refuse that form, instead of restoring something else.
 import { decode, ExtData } from '@msgpack/msgpack';
-import { refusalOf } from '../../web/kernel/lib/unsendable.ts';
-import { decodeUnbounded, encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { unsendableKindOf } from '../../web/kernel/lib/encoding/unsendable-values.ts';
+import { decodeUnbounded, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { appStateBytesMax } from '../../web/kernel/protocol/app.ts';
 import { isBytes, overlapping, placementsOf, viewOn, type Bytes } from './overlapping-views.ts';
 
@@ -45,7 +45,7 @@ function isDense(array: unknown[]): boolean {
 const isUnsaveable = (value: unknown) =>
   typeof value === 'function' ||
   typeof value === 'symbol' ||
-  (isObject(value) && kindOf(value) === 'leaf' && refusalOf(value) !== undefined);
+  (isObject(value) && kindOf(value) === 'leaf' && unsendableKindOf(value) !== undefined);
 
 function childrenOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'array') return value as unknown[];
@@ -99,7 +99,7 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
           if (kind === 'object' && !revives && hasMethods(value))
             return failed(`an instance of the class ${value.constructor.name}, which would lose its methods`);
           const needsGraph = kind === 'sparse' || kind === 'dictionary' || (kind === 'object' && Object.hasOwn(value, '__proto__'));
-          const refusal = needsGraph ? void (isTree = false) : refusalOf(value);
+          const refusal = needsGraph ? void (isTree = false) : unsendableKindOf(value);
           if (refusal !== undefined) return failed(refusal);
           if (kind !== 'leaf') next.push(childrenOf(value, kind));
           else if (isBytes(value)) bytes += binary[binary.push(value) - 1]!.byteLength;

@@ -1,18 +1,18 @@
 import { beforeAll, expect, test } from 'vitest';
-import { equalBytes } from '../../web/kernel/lib/bytes.ts';
-import { parseCommandLine } from '../../web/kernel/lib/command-line.ts';
-import { factsIn, stoppableSection } from '../../web/kernel/lib/stoppable.ts';
-import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import { readStoppableMetadata, stoppableSection } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
-import type { Program } from '../machine/scheduler.ts';
+import type { MachineProgram } from '../machine/scheduler.ts';
 import { CommandApp } from './command-app.ts';
 import { contendersProgram, notesProgram } from './testing/line-programs.ts';
 
-const programs = new Map<string, Program>();
+const programs = new Map<string, MachineProgram>();
 beforeAll(async () => {
   for (const [name, bytes] of Object.entries({ notes: await notesProgram(), contenders: contendersProgram() })) {
     const module = new WebAssembly.Module(rewrite(bytes));
-    programs.set(name, { module, facts: factsIn(WebAssembly.Module.customSections(module, stoppableSection)) });
+    programs.set(name, { module, facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)) });
   }
 }, 60_000);
 

@@ -1,32 +1,32 @@
 // Runs a command line as an app, as on a terminal: a call is written to the first program's standard input, and the reply is everything printed until it waits for input again. The machine is paused between calls, so its state depends only on the calls.
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
-import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import type { AppItem, Moment } from '../../web/kernel/protocol/app.ts';
-import { itemRandom } from '../item-random.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app.ts';
+import { itemRandom } from '../item/random.ts';
 import { contentOf, entryAt, writeAt, writePipe, type Folder, type Pipe } from '../machine/files.ts';
 import {
   addEntry,
   addFolder,
-  goOn,
+  resumeThread,
   newFile,
   newPipe,
-  opened,
+  openEntry,
   pipeKey,
   wake,
   type Machine,
-  type Outside,
+  type MachineHost,
   type Process,
 } from '../machine/machine.ts';
-import { Scheduler, type Program as MachineProgram } from '../machine/scheduler.ts';
-import { restored, Snapshots } from '../machine/snapshot.ts';
-import { Meter } from '../meter.ts';
-import { givenTo } from './command-item.ts';
+import { Scheduler, type MachineProgram } from '../machine/scheduler.ts';
+import { restoreSnapshot, Snapshots } from '../machine/snapshot.ts';
+import { Meter } from '../item/usage-meter.ts';
+import { commandInputOf } from './command-item.ts';
 import { machineFor, type SharedData } from './command-machine.ts';
 import { errorOf, outputMax, ProgramError } from './command-result.ts';
-import type { Program, Surroundings } from './engine.ts';
-import { ErrorText } from './error-text.ts';
-import { SharedBytes } from './shared-bytes.ts';
+import type { Program, EngineContext } from './engine.ts';
+import { StderrBuffer } from './error-text.ts';
+import { SharedFileCache } from './shared-bytes.ts';
 
 /** By path; null is a folder. */
 type Files = readonly (readonly [path: string, content: Uint8Array | null])[];
@@ -42,21 +42,21 @@ const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
 export class CommandApp implements Program {
   readonly meter = new Meter({ files: true, memory: true, system: true });
-  readonly #bytes: SharedBytes;
-  readonly #outside: Outside;
+  readonly #bytes: SharedFileCache;
+  readonly #host: MachineHost;
   #scheduler: Scheduler | undefined;
   /** Milliseconds, excluding the time that the machine has slept. */
   #clock = 0;
   #random: () => number = () => 0;
 
   constructor(
-    private readonly around: Pick<Surroundings, 'read' | 'shared' | 'memoryMiB'>,
+    private readonly context: Pick<EngineContext, 'read' | 'shared' | 'memoryMiB'>,
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
   ) {
-    this.#bytes = new SharedBytes(around.read, around.shared);
-    this.#outside = {
+    this.#bytes = new SharedFileCache(context.read, context.shared);
+    this.#host = {
       terminal: true,
       meter: this.meter,
       now: () => this.#clock++,
@@ -101,7 +101,7 @@ export class CommandApp implements Program {
     return typeof input === 'object' && input.kind === 'pipe' && input.readers > 0 ? input : undefined;
   }
 
-  #enter({ at, chance }: Moment, place: number): void {
+  #enter({ at, chance }: ClockAndSeed, place: number): void {
     this.#random = itemRandom(chance, place);
     this.#clock = Math.max(this.#clock, Math.floor(at) - this.#sleptMs());
   }
@@ -117,7 +117,8 @@ export class CommandApp implements Program {
     const [machine, input] = [this.#machine, this.#input];
     if (input !== undefined) {
       const now = BigInt(this.#clock) * millisecond + machine.slept;
-      for (const thread of machine.threads.values()) if (thread.until !== undefined && thread.until <= now) goOn(machine, thread, 'late');
+      for (const thread of machine.threads.values())
+        if (thread.until !== undefined && thread.until <= now) resumeThread(machine, thread, 'late');
       // A start-up banner is not part of the reply.
       machine.output.size = 0;
       writePipe(machine.room, input, encoder.encode(text.endsWith('\n') ? text : `${text}\n`));
@@ -128,8 +129,8 @@ export class CommandApp implements Program {
   }
 
   async #boot(files: Files): Promise<void> {
-    const options = { outputMax, filesMax: this.around.memoryMiB * 2 ** 20, sideBySide: true };
-    const machine = machineFor(this.line, await givenTo(this.line, ''), this.shared, options);
+    const options = { outputMax, filesMax: this.context.memoryMiB * 2 ** 20, sideBySide: true };
+    const machine = machineFor(this.line, await commandInputOf(this.line, ''), this.shared, options);
     for (const [path, content] of files) {
       // The new version's own files take precedence.
       if (typeof entryAt(machine.root, path) === 'object') continue;
@@ -138,19 +139,19 @@ export class CommandApp implements Program {
     }
     const input = { ...newPipe(machine, Infinity), writers: 1 };
     addEntry(machine, inputPath, input);
-    machine.processes[0]!.open[0] = opened(input, '/dev/stdin');
+    machine.processes[0]!.open[0] = openEntry(input, '/dev/stdin');
     this.meter.processes += machine.processes.length;
     this.#clock += this.#sleptMs();
-    this.#scheduler = new Scheduler(machine, this.programs, this.#outside);
+    this.#scheduler = new Scheduler(machine, this.programs, this.#host);
     await this.#untilIdle(input);
   }
 
   #restore(snapshot: Uint8Array | undefined): void {
     if (!snapshot) return;
-    const { machine, memories, beside } = restored([snapshot]);
-    const room = { ...machine.room, max: this.around.memoryMiB * 2 ** 20 };
+    const { machine, memories, beside } = restoreSnapshot([snapshot]);
+    const room = { ...machine.room, max: this.context.memoryMiB * 2 ** 20 };
     this.#clock = beside as number;
-    this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#outside, memories);
+    this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#host, memories);
   }
 
   /** Closes the input, as Ctrl-D does, and returns the files that remain, however the programs react. */
@@ -160,7 +161,7 @@ export class CommandApp implements Program {
       input.writers = 0;
       wake(this.#machine, pipeKey(input));
       const polls = this.#machine.polls + retirePollsMax;
-      while (this.#scheduler!.run({ polls }) === 'outside') await this.#bytes.bring();
+      while (this.#scheduler!.run({ polls }) === 'outside') await this.#bytes.fetchMissing();
     }
     return this.#files();
   }
@@ -175,9 +176,9 @@ export class CommandApp implements Program {
     const quietAt = machine.slept + quietNs;
     const waitsForInput = () => machine.waiting.some((id) => machine.threads.get(id)!.waitsFor === pipeKey(input));
     const mayPassTime = (aheadNs: bigint) => !waitsForInput() || (machine.output.size === 0 && machine.slept + aheadNs <= quietAt);
-    while (this.#scheduler!.run({ mayPassTime }) === 'outside') await this.#bytes.bring();
+    while (this.#scheduler!.run({ mayPassTime }) === 'outside') await this.#bytes.fetchMissing();
     const failed = machine.processes.find(hasFailed);
-    if (failed !== undefined) throw errorOf(machine, failed, new ErrorText(() => undefined), this.around.memoryMiB);
+    if (failed !== undefined) throw errorOf(machine, failed, new StderrBuffer(() => undefined), this.context.memoryMiB);
     if (machine.threads.size === 0 || waitsForInput()) return;
     // Makes the next call restart the programs.
     input.readers = 0;

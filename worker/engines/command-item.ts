@@ -1,13 +1,13 @@
 // Turns an item into a command line's input: arguments, standard input, and files in the working directory.
-import { bytesIn } from '../../web/kernel/lib/bytes-in.ts';
-import { equalBytes } from '../../web/kernel/lib/bytes.ts';
-import { noColumn } from '../../web/kernel/lib/command-check.ts';
-import { filled, wordsIn, type CommandLine, type Word } from '../../web/kernel/lib/command-line.ts';
-import { isFile } from '../../web/kernel/lib/files.ts';
-import type { TableCell } from '../../web/kernel/lib/table-cell.ts';
-import { cellsOf } from '../../web/kernel/lib/table-row.ts';
+import { bytesIn } from '../../web/kernel/lib/bytes/buffer-views.ts';
+import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { missingColumnMessage } from '../../web/kernel/lib/wasi/command-check.ts';
+import { expandWord, wordsIn, type CommandLine, type ShellWord } from '../../web/kernel/lib/wasi/command-line.ts';
+import { isFile } from '../../web/kernel/lib/encoding/file-values.ts';
+import type { TableCell } from '../../web/kernel/lib/encoding/table-cell.ts';
+import { cellsOf } from '../../web/kernel/lib/encoding/table-row.ts';
 
-export interface Given {
+export interface CommandInput {
   readonly commands: readonly { readonly args: readonly string[]; readonly environment: readonly string[] }[];
   /** Redirection targets, as written in the command line. */
   readonly from: string | undefined;
@@ -21,14 +21,14 @@ const encoder = new TextEncoder();
 const unnamed = 'item';
 
 /** @throws Error if the item lacks what the command line refers to */
-export async function givenTo(line: CommandLine, item: unknown, version?: number): Promise<Given> {
+export async function commandInputOf(line: CommandLine, item: unknown, version?: number): Promise<CommandInput> {
   const { commands, from, to, takesItem } = line;
   const files = new Map<string, Uint8Array>();
   const texts = new Map<string | null, string>();
   for (const piece of wordsIn(line).flat())
     if (typeof piece !== 'string' && !texts.has(piece.column))
       texts.set(piece.column, await textOf(valueIn(item, piece.column), files, version));
-  const text = (word: Word) => filled(word, (column) => texts.get(column)!);
+  const text = (word: ShellWord) => expandWord(word, (column) => texts.get(column)!);
   return {
     commands: commands.map(({ program, environment, args }) => ({
       args: [program, ...args.map(text)],
@@ -47,7 +47,7 @@ function valueIn(item: unknown, column: string | null): unknown {
     throw new Error(
       `The command asks for {${column}}, and the item is no row of a table. Braces that are plain text stand in single quotes.`,
     );
-  if (!Object.hasOwn(item, column)) throw new Error(noColumn(column, Object.keys(item)));
+  if (!Object.hasOwn(item, column)) throw new Error(missingColumnMessage(column, Object.keys(item)));
   const cell = cellsOf(item)?.find((each) => each.column === column);
   return cell === undefined ? (item as Record<string, unknown>)[column] : argumentOf(cell);
 }

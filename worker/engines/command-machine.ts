@@ -1,7 +1,7 @@
 // Builds the machine that runs a command line on one item: its files, processes, pipes and redirections.
-import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
+import type { CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
 import { errors } from '../machine/calls.ts';
-import { entryAt, fromRoot } from '../machine/files.ts';
+import { entryAt, absolutePath } from '../machine/files.ts';
 import { openAt } from '../machine/directories.ts';
 import {
   addEntry,
@@ -10,13 +10,13 @@ import {
   makeMachine,
   newFile,
   newPipe,
-  opened,
+  openEntry,
   standardError,
   type Machine,
   type MachineOptions,
-  type Open,
+  type OpenFile,
 } from '../machine/machine.ts';
-import type { Given } from './command-item.ts';
+import type { CommandInput } from './command-item.ts';
 import { ProgramError, resultFolder } from './command-result.ts';
 
 /** A shared file of the job. */
@@ -33,7 +33,7 @@ const pipeBytes = 64 * 1024;
 /** @throws ProgramError if a file that the command line names cannot be opened */
 export function machineFor(
   line: CommandLine,
-  { commands, stdin, files, from, to }: Given,
+  { commands, stdin, files, from, to }: CommandInput,
   shared: readonly SharedData[],
   options: MachineOptions,
 ): Machine {
@@ -49,29 +49,29 @@ export function machineFor(
     addEntry(machine, `/${name}`, newFile(machine, bytes));
   }
   // Both are opened before anything runs, as a shell does.
-  const standardInput = () => opened(newFile(machine, stdin, true), '/dev/stdin');
-  const standardOutput = () => opened(machine.output, '/dev/stdout', { writes: true });
+  const standardInput = () => openEntry(newFile(machine, stdin, true), '/dev/stdin');
+  const standardOutput = () => openEntry(machine.output, '/dev/stdout', { writes: true });
   const redirect = (name: string, how: { readonly append: boolean } | null) => {
-    const entry = entryAt(machine.root, fromRoot(name));
+    const entry = entryAt(machine.root, absolutePath(name));
     const isStream = machine.posix && typeof entry === 'object' && entry.kind === 'device';
     return isStream ? [standardInput, standardOutput, standardError][entry.fd]!() : openedAt(machine, name, how);
   };
   let input = from === undefined ? standardInput() : redirect(from, null);
   const target = to === undefined ? standardOutput() : redirect(to.file, to);
-  for (const [place, command] of commands.entries()) {
-    const pipe = place === commands.length - 1 ? undefined : newPipe(machine, machine.sideBySide ? pipeBytes : Infinity);
-    const stdout = pipe === undefined ? target : opened(pipe, '/dev/stdout', { writes: true });
-    addProcess(machine, { ...command, program: line.commands[place]!.program, stdin: input, stdout });
-    if (pipe !== undefined) input = opened(pipe, '/dev/stdin');
+  for (const [position, command] of commands.entries()) {
+    const pipe = position === commands.length - 1 ? undefined : newPipe(machine, machine.sideBySide ? pipeBytes : Infinity);
+    const stdout = pipe === undefined ? target : openEntry(pipe, '/dev/stdout', { writes: true });
+    addProcess(machine, { ...command, program: line.commands[position]!.program, stdin: input, stdout });
+    if (pipe !== undefined) input = openEntry(pipe, '/dev/stdin');
   }
   return machine;
 }
 
 /** Opens the target of `<`, or with `to` that of `>` or `>>`. @throws ProgramError */
-function openedAt(machine: Machine, name: string, to: { readonly append: boolean } | null): Open {
+function openedAt(machine: Machine, name: string, to: { readonly append: boolean } | null): OpenFile {
   const [write, append] = [to !== null, to?.append === true];
   const how = { folder: false, exclusive: false, create: write, write, truncate: write && !append, append };
-  const file = openAt(machine, [], { path: fromRoot(name), ...how });
+  const file = openAt(machine, [], { path: absolutePath(name), ...how });
   if (typeof file === 'number')
     throw new ProgramError('Error', `"${name}" behind "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`);
   return file;

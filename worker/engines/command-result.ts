@@ -1,11 +1,11 @@
 // Builds an item's result or error from a finished command line.
 import { resultItemBytesMax } from '../../web/kernel/limits.ts';
-import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox-frame.ts';
-import { contentOf, entryAt, type Folder, type HeldFile } from '../machine/files.ts';
+import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/files.ts';
 import { encodeRecording } from '../machine/layers.ts';
 import { filesBelow, type Machine, type Process } from '../machine/machine.ts';
 import { resolveIn } from '../machine/paths.ts';
-import type { ErrorText } from './error-text.ts';
+import type { StderrBuffer } from './error-text.ts';
 
 export interface CommandResult {
   /** Bytes if the output is not valid UTF-8. */
@@ -34,7 +34,7 @@ export const outputMax = resultItemBytesMax - 64 * 1024;
 const decoder = new TextDecoder();
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-export function errorOf(machine: Machine, process: Process, said: ErrorText, memoryMiB: number): ProgramError {
+export function errorOf(machine: Machine, process: Process, stderr: StderrBuffer, memoryMiB: number): ProgramError {
   const { exitCode, reason, memoryBytes } = process.ended!;
   const { length } = machine.processes;
   const name = length === 1 ? '' : `${process.program}, program ${machine.processes.indexOf(process) + 1} of ${length}: `;
@@ -43,12 +43,12 @@ export function errorOf(machine: Machine, process: Process, said: ErrorText, mem
       ? `Its memory had grown to ${mebibytes(memoryBytes)} of the ${memoryMiB} MiB that limits.memoryMiB of the job lets it have.`
       : '';
   const end = [reason, ofMemory].filter((part) => part !== '').join(' ');
-  const words = said.end(errorMessageCharsMax - name.length - end.length - 1) || (reason === '' ? endOf(machine.output) : '');
-  return new ProgramError(exitCode === null ? 'Stopped' : `Exit code ${exitCode}`, name + `${words}\n${end}`.trim());
+  const output = stderr.end(errorMessageCharsMax - name.length - end.length - 1) || (reason === '' ? endOf(machine.output) : '');
+  return new ProgramError(exitCode === null ? 'Stopped' : `Exit code ${exitCode}`, name + `${output}\n${end}`.trim());
 }
 
 /** A program that wrote nothing to standard error may have reported its failure on standard output. */
-const endOf = (output: HeldFile) =>
+const endOf = (output: MemoryFile) =>
   decoder.decode(contentOf(output).slice(-errorMessageCharsMax / 4)).trim() || 'The program said nothing about it.';
 
 /** @throws ProgramError if the output exceeds the size limit of a result */
@@ -68,7 +68,7 @@ export function resultOf({ root, output, posix, memory: { recording } }: Machine
 }
 
 /** A symbolic link is returned as a copy of its target. @throws ProgramError for anything that a result cannot hold */
-function outputFiles(root: Folder, path: string): [path: string, file: HeldFile][] {
+function outputFiles(root: Folder, path: string): [path: string, file: MemoryFile][] {
   const entry = entryAt(root, path);
   if (typeof entry === 'number') return [];
   if (entry.kind === 'folder') return [...entry.entries.keys()].flatMap((name) => outputFiles(root, `${path}/${name}`));

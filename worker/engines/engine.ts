@@ -1,13 +1,13 @@
 // The interface between the task runtime and the engines, one for each runtime. The JavaScript engine is part of the sandbox page. The others are separate scripts, which a page fetches when a job needs them.
-import type { Layer } from '../../web/kernel/lib/layer.ts';
-import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox.ts';
-import type { Meter } from '../meter.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
+import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { Meter } from '../item/usage-meter.ts';
 
 export interface Program {
   /** Returns the item's result, or a promise of it, and throws what the code throws. `from`: a full state from `save`, followed by its increments. */
   run(item: unknown, task: object, from?: readonly Uint8Array[]): unknown;
   /** Captures the running item's state between two instructions. With `stay`, the item does not continue. Resolves to undefined if the item has ended meanwhile. Absent if the code saves its own state (`task.checkpoint`). */
-  save?(stay: boolean): Promise<SavedPiece | undefined>;
+  save?(stay: boolean): Promise<EngineSnapshot | undefined>;
   /** For stoppable programs: whether running from one saved state reaches the other. An empty `from` is the item's start. */
   reaches?(item: unknown, task: object, from: readonly Uint8Array[], to: readonly Uint8Array[]): Promise<boolean>;
   /** For compiled programs: replaces the system call layers. */
@@ -24,14 +24,14 @@ export interface Program {
   memoryBytes?(): number;
 }
 
-export interface SavedPiece {
+export interface EngineSnapshot {
   readonly parts: readonly Uint8Array<ArrayBuffer>[];
   /** True for an increment on the previous snapshot. */
   readonly follows: boolean;
 }
 
-/** Everything available to an engine. It has no network, no storage, and none of the globals that `scrub.ts` removes. */
-export interface Surroundings extends Semantics {
+/** Everything available to an engine. It has no network, no storage, and none of the globals that `scrub-globals.ts` removes. */
+export interface EngineContext extends Semantics {
   /** The URL from which a JavaScript job's module is imported. */
   readonly url: string;
   /** The source code. */
@@ -59,7 +59,7 @@ export interface Surroundings extends Semantics {
 
 export interface Engine {
   /** Does the part of `open` that does not depend on the job. The job must not be able to detect it. */
-  prestart?(around: Pick<Surroundings, 'asset' | 'log'>): Promise<void>;
+  prestart?(context: Pick<EngineContext, 'asset' | 'log'>): Promise<void>;
   /** Loads the code. @throws LoadError if it is not a valid program for this runtime, or whatever the code throws */
-  open(around: Surroundings): Promise<Program>;
+  open(context: EngineContext): Promise<Program>;
 }

@@ -1,20 +1,20 @@
 // Collects a program's standard error: logs it line by line, and retains the tail for a failed item's message.
-import { logCharsMax } from '../../web/kernel/protocol/sandbox-frame.ts';
+import { logCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 
-const keptCharsMax = 4_000;
+const tailCharsMax = 4_000;
 
-export class ErrorText {
+export class StderrBuffer {
   readonly #decoder = new TextDecoder();
   #line = '';
-  #kept = '';
+  #tail = '';
 
   constructor(private readonly log: (line: string) => void) {}
 
   add(bytes: Uint8Array): void {
     const text = this.#decoder.decode(bytes, { stream: true });
     // Programs often write one character at a time, so trim in batches.
-    this.#kept += text;
-    if (this.#kept.length > 2 * keptCharsMax) this.#kept = this.#kept.slice(-keptCharsMax);
+    this.#tail += text;
+    if (this.#tail.length > 2 * tailCharsMax) this.#tail = this.#tail.slice(-tailCharsMax);
     this.#line += text;
     if (!/[\r\n]/.test(text) && this.#line.length < logCharsMax) return;
     const lines = this.#line.split(/\r\n|[\r\n]/);
@@ -23,8 +23,8 @@ export class ErrorText {
   }
 
   /** The retained tail. */
-  get kept(): string {
-    return this.#kept;
+  get tail(): string {
+    return this.#tail;
   }
 
   /** Flushes the last line, and returns the final lines, at most `charsMax` long. */
@@ -32,7 +32,7 @@ export class ErrorText {
     if (this.#line !== '') this.log(this.#line);
     this.#line = '';
     // A progress bar writes over its own line.
-    const text = this.#kept.replaceAll(/[^\r\n]*\r(?!\n)/g, '').trim();
+    const text = this.#tail.replaceAll(/[^\r\n]*\r(?!\n)/g, '').trim();
     if (text.length <= charsMax) return text;
     const end = text.slice(-charsMax);
     return end.slice(end.indexOf('\n') + 1);

@@ -73,7 +73,10 @@ export class GraphHasher {
     if (!this.#resolved.has(promise)) {
       this.#resolved.set(promise, undefined);
       this.#hasNewPromises = true;
-      promise.then((value) => this.#resolved.set(promise, value), () => undefined);
+      promise.then(
+        (value) => this.#resolved.set(promise, value),
+        () => undefined,
+      );
     }
     return this.#resolved.get(promise);
   }

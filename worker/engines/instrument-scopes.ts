@@ -16,7 +16,9 @@ export function instrumentScopes(code: string): string {
     return code;
   }
   insertions.sort(([a], [b]) => a - b);
-  const parts = insertions.map(([offset, text], i) => code.slice(insertions[i - 1]?.[0] ?? 0, offset) + (text && `/*lull{*/${text}/*}lull*/`));
+  const parts = insertions.map(
+    ([offset, text], i) => code.slice(insertions[i - 1]?.[0] ?? 0, offset) + (text && `/*lull{*/${text}/*}lull*/`),
+  );
   return parts.join('') + code.slice(insertions.at(-1)?.[0] ?? 0);
 }
 

@@ -1,6 +1,6 @@
 // Replays the interval between two saved states of a pipeline, as a checker does.
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import engine from './wasi.ts';

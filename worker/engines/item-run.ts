@@ -1,28 +1,28 @@
 // Drives one item's machine. The machine is synchronous, so between time slices this handles the page's messages and fetches shared files.
-import { ItemClock, type ClockState } from '../item-clock.ts';
-import { itemRandom, type ChanceState, type ItemRandom } from '../item-random.ts';
+import { ItemClock, type ClockState } from '../item/clock.ts';
+import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
 import { canonicalBytes } from '../machine/canonical.ts';
 import type { Machine, Process } from '../machine/machine.ts';
 import type { Interceptors } from '../machine/module-layer.ts';
-import { Scheduler, type Program, type RunEnd } from '../machine/scheduler.ts';
-import { restored, Snapshots } from '../machine/snapshot.ts';
+import { Scheduler, type MachineProgram, type RunEnd } from '../machine/scheduler.ts';
+import { restoreSnapshot, Snapshots } from '../machine/snapshot.ts';
 import { ProgramError } from './command-result.ts';
-import type { SavedPiece, Surroundings } from './engine.ts';
-import { ErrorText } from './error-text.ts';
-import type { SharedBytes } from './shared-bytes.ts';
-import type { Meter } from '../meter.ts';
+import type { EngineSnapshot, EngineContext } from './engine.ts';
+import { StderrBuffer } from './error-text.ts';
+import type { SharedFileCache } from './shared-bytes.ts';
+import type { Meter } from '../item/usage-meter.ts';
 
 /** Bounds how long the page waits for a response, and how long a machine continues after a stop request. */
-const turnMs = 40;
+const sliceMs = 40;
 
 export interface ItemTask {
   readonly index: number;
 }
 
-export interface RunNeeds {
-  readonly context: Surroundings;
-  readonly programs: ReadonlyMap<string, Program>;
-  readonly bytes: SharedBytes;
+export interface ItemRunDeps {
+  readonly context: EngineContext;
+  readonly programs: ReadonlyMap<string, MachineProgram>;
+  readonly bytes: SharedFileCache;
   readonly task: ItemTask;
   readonly meter: Meter;
   readonly interceptors: Interceptors;
@@ -33,10 +33,10 @@ export interface RunNeeds {
 }
 
 /** State that is saved along with the machine. */
-interface Beside {
+interface ExtraState {
   readonly ticks: number;
   readonly clock?: ClockState;
-  readonly chance: ChanceState;
+  readonly chance: RandomState;
   readonly said: readonly (readonly [process: number, text: string])[];
 }
 
@@ -45,98 +45,101 @@ const encoder = new TextEncoder();
 export class ItemRun {
   readonly #scheduler: Scheduler;
   readonly #snapshots: Snapshots;
-  readonly #said = new Map<number, ErrorText>();
-  readonly #chance: ItemRandom;
+  readonly #stderr = new Map<number, StderrBuffer>();
+  readonly #random: ItemRandom;
   /** Replaces `#ticks` from manifest version 3 on. */
   readonly #clock: ItemClock | undefined;
   #ticks: number;
-  #stays = false;
+  #stopped = false;
 
-  static async begin(needs: RunNeeds): Promise<ItemRun> {
-    if (needs.from === undefined) return new ItemRun(needs, await needs.fresh(), new Map(), undefined);
-    const { machine, memories, beside, base } = restored(needs.from);
-    return new ItemRun(needs, machine, memories, beside as Beside, new Snapshots(base));
+  static async begin(deps: ItemRunDeps): Promise<ItemRun> {
+    if (deps.from === undefined) return new ItemRun(deps, await deps.fresh(), new Map(), undefined);
+    const { machine, memories, beside: extra, base } = restoreSnapshot(deps.from);
+    return new ItemRun(deps, machine, memories, extra as ExtraState, new Snapshots(base));
   }
 
   private constructor(
-    private readonly needs: RunNeeds,
+    private readonly deps: ItemRunDeps,
     readonly machine: Machine,
     memories: ReadonlyMap<number, Uint8Array>,
-    beside: Beside | undefined,
+    extra: ExtraState | undefined,
     snapshots = new Snapshots(),
   ) {
     this.#snapshots = snapshots;
-    const { context, programs, bytes, task } = needs;
-    this.#ticks = beside?.ticks ?? 0;
-    this.#chance = itemRandom(context.seed, task.index, beside?.chance);
-    this.#clock = context.version && new ItemClock(context, task.index, beside?.clock);
+    const { context, programs, bytes, task } = deps;
+    this.#ticks = extra?.ticks ?? 0;
+    this.#random = itemRandom(context.seed, task.index, extra?.chance);
+    this.#clock = context.version && new ItemClock(context, task.index, extra?.clock);
     const outside = {
       clock: this.#clock,
       now: () => context.epochMs + this.#ticks++,
-      random: this.#chance,
+      random: this.#random,
       told: ({ id }: Process, said: Uint8Array) => this.#textOf(id).add(said),
       shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
-      meter: needs.meter,
-      interceptors: needs.interceptors,
+      meter: deps.meter,
+      interceptors: deps.interceptors,
     };
-    needs.meter.processes += machine.processes.length;
+    deps.meter.processes += machine.processes.length;
     this.#scheduler = new Scheduler(machine, programs, outside, memories);
     // The log travels with the result, so replay it here.
-    for (const [id, text] of beside?.said ?? []) this.#textOf(id).add(encoder.encode(text));
+    for (const [id, text] of extra?.said ?? []) this.#textOf(id).add(encoder.encode(text));
   }
 
   /** Returns the process that failed; undefined if all succeeded, or the machine has reached `polls`. */
-  async toItsEnd(polls = Infinity): Promise<Process | undefined> {
-    const { context, bytes } = this.needs;
+  async runToEnd(polls = Infinity): Promise<Process | undefined> {
+    const { context, bytes } = this.deps;
     for (;;) {
-      const end = this.#turn(polls);
+      const end = this.#runSlice(polls);
       if (end === 'done' || (end === 'paused' && this.machine.polls >= polls)) return undefined;
       if (end === 'failed') return this.machine.processes.find(({ ended }) => ended !== undefined && ended.exitCode !== 0);
       if (end === 'stuck') throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
-      await (end === 'outside' ? bytes.bring() : context.pause());
+      await (end === 'outside' ? bytes.fetchMissing() : context.pause());
       // The page has taken the state, and will terminate this Worker.
-      if (this.#stays) await new Promise(() => undefined);
+      if (this.#stopped) await new Promise(() => undefined);
     }
   }
 
   /** Runs until `polls`, and returns everything that determines what the machine does next. Equal states have equal bytes. */
   async stateAt(polls: number): Promise<Uint8Array> {
-    await this.toItsEnd(polls);
-    return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#clock?.state() ?? this.#ticks, this.#chance.state()]);
+    await this.runToEnd(polls);
+    return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#clock?.state() ?? this.#ticks, this.#random.state()]);
   }
 
   /** The machine is paused here, because the page's messages are only handled between time slices. */
-  save(stay: boolean): SavedPiece {
-    this.#stays ||= stay;
-    const beside: Beside = {
+  save(stay: boolean): EngineSnapshot {
+    this.#stopped ||= stay;
+    const extra: ExtraState = {
       ticks: this.#ticks,
       ...(this.#clock && { clock: this.#clock.state() }),
-      chance: this.#chance.state(),
-      said: [...this.#said].map(([id, text]) => [id, text.kept]),
+      chance: this.#random.state(),
+      said: [...this.#stderr].map(([id, text]) => [id, text.tail]),
     };
-    return this.#snapshots.take(this.machine, this.#scheduler.memories(), beside, stay);
+    return this.#snapshots.take(this.machine, this.#scheduler.memories(), extra, stay);
   }
 
-  saidBy = ({ id }: Process): ErrorText => this.#textOf(id);
+  stderrOf = ({ id }: Process): StderrBuffer => this.#textOf(id);
 
-  endTexts(): void {
-    for (const text of this.#said.values()) text.end(0);
+  flushStderr(): void {
+    for (const text of this.#stderr.values()) text.end(0);
   }
 
-  #turn(polls: number): RunEnd {
-    const { context, meter } = this.needs;
+  #runSlice(polls: number): RunEnd {
+    const { context, meter } = this.deps;
     const { processes, room, sideBySide } = this.machine;
     const live = processes.filter(({ ended }) => ended === undefined);
     const began = context.elapsed();
-    const end = this.#scheduler.run({ polls, mayGoOn: () => context.elapsed() < began + turnMs });
+    const end = this.#scheduler.run({ polls, mayGoOn: () => context.elapsed() < began + sliceMs });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
-    meter.held(room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0), context.elapsed() - began);
+    meter.recordMemory(
+      room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0),
+      context.elapsed() - began,
+    );
     return end;
   }
 
-  #textOf(process: number): ErrorText {
-    const text = this.#said.get(process) ?? new ErrorText(this.needs.context.log);
-    this.#said.set(process, text);
+  #textOf(process: number): StderrBuffer {
+    const text = this.#stderr.get(process) ?? new StderrBuffer(this.deps.context.log);
+    this.#stderr.set(process, text);
     return text;
   }
 }

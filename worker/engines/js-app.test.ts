@@ -1,5 +1,5 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { unsaveableStateError } from '../../web/kernel/protocol/app.ts';
 import { inspectState } from './app-state.ts';
 import { instrumentScopes } from './instrument-scopes.ts';

@@ -1,9 +1,15 @@
 // Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between calls.
-import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { unsaveableStateError, variableNameCharsMax, type AppItem, type Moment, type Variables } from '../../web/kernel/protocol/app.ts';
-import { LoadError } from '../item-errors.ts';
-import { itemRandom } from '../item-random.ts';
-import { seedGlobals } from '../seeded-globals.ts';
+import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import {
+  unsaveableStateError,
+  variableNameCharsMax,
+  type AppItem,
+  type ClockAndSeed,
+  type Variables,
+} from '../../web/kernel/protocol/app.ts';
+import { LoadError } from '../item/errors.ts';
+import { itemRandom } from '../item/random.ts';
+import { seedGlobals } from '../item/seeded-globals.ts';
 import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
 import type { Program } from './engine.ts';
 import { hideInstrumentation } from './instrument-scopes.ts';
@@ -22,7 +28,7 @@ const inspectedValuesMax = 20_000;
 type TaskOfItem = Readonly<Record<'args' | 'read' | 'text' | 'log', unknown>>;
 
 /** `origin`: the clock and the random numbers outside of any call. */
-export async function appOf(load: () => Promise<AppModule>, origin: Moment): Promise<Program> {
+export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed): Promise<Program> {
   let current = sourcesOf(origin, 0);
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
@@ -49,11 +55,11 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
     const before = isNew && save === undefined ? (inspection ??= inspect()) : undefined;
     if (before !== undefined && before.count > inspectedValuesMax) return call();
     inspection = undefined;
-    const answer = (async () => call())();
-    if (before === undefined || before.problem !== undefined) return answer;
-    await answer.catch(() => undefined);
+    const reply = (async () => call())();
+    if (before === undefined || before.problem !== undefined) return reply;
+    await reply.catch(() => undefined);
     inspection = inspect();
-    if (inspection.problem === undefined) return answer;
+    if (inspection.problem === undefined) return reply;
     throw Object.assign(new Error(`The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`), {
       name: unsaveableStateError,
     });
@@ -97,7 +103,7 @@ interface Sources {
   readonly random: () => number;
 }
 
-function sourcesOf({ at, chance }: Moment, place: number): Sources {
+function sourcesOf({ at, chance }: ClockAndSeed, place: number): Sources {
   let ticks = 0;
   return { now: () => at + ticks++, random: itemRandom(chance, place) };
 }

@@ -1,8 +1,8 @@
 // The JavaScript engine. Calls an ES module's default export for each item, or an app's `onCall` for each call.
-import { LoadError } from '../item-errors.ts';
+import { LoadError } from '../item/errors.ts';
 import { appOf, type AppModule } from './js-app.ts';
 import { fixedSeedLine } from './js-fixed-seed.ts';
-import type { Engine, Program, Surroundings } from './engine.ts';
+import type { Engine, Program, EngineContext } from './engine.ts';
 
 const fixedSeedWarning = (line: string) =>
   `Lull: \`${line.trim().slice(0, 80)}\` runs once in each worker, so items on different workers may draw the same numbers. Create the ` +
@@ -19,22 +19,22 @@ function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
 }
 
 /** For the `fetch` that the command line bundles with a job (web/terminal/stand-ins). Unlike `task.read`, it works while the code loads. */
-function provideSharedFiles({ shared, read }: Surroundings): void {
+function provideSharedFiles({ shared, read }: EngineContext): void {
   const readSharedFile = (path: unknown) => {
-    const place = shared.findIndex((file) => file.role === 'data' && file.path === path);
-    if (place < 0) return undefined;
-    const { bytes } = shared[place]!;
-    return bytes === 0 ? Promise.resolve(new Uint8Array(0)) : read(place, 0, bytes);
+    const index = shared.findIndex((file) => file.role === 'data' && file.path === path);
+    if (index < 0) return undefined;
+    const { bytes } = shared[index]!;
+    return bytes === 0 ? Promise.resolve(new Uint8Array(0)) : read(index, 0, bytes);
   };
   Object.defineProperty(globalThis, Symbol.for('lull.readSharedFile'), { value: readSharedFile, configurable: true });
 }
 
 export const js: Engine = {
-  async open(around) {
-    const { url, code, app, epochMs, seed, log } = around;
+  async open(context) {
+    const { url, code, app, epochMs, seed, log } = context;
     const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown; allowRandomAtLoad?: unknown } & AppModule>;
     if (app) return appOf(load, { at: epochMs, chance: seed });
-    provideSharedFiles(around);
+    provideSharedFiles(context);
     const module = await load();
     if (typeof module.default !== 'function')
       throw new LoadError('The code has no default function: it must have `export default (item, task) => ...`.');

@@ -1,10 +1,10 @@
 // A user's own layers, around a whole program.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import type { Layer } from '../../web/kernel/lib/layer.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
-import type { Surroundings } from './engine.ts';
+import type { EngineContext } from './engine.ts';
 import { openCommand } from './testing/open-command.ts';
 
 /** Copies its input byte by byte, and works a while after each. */
@@ -22,7 +22,7 @@ beforeAll(async () => {
 const task = { index: 0 };
 const layer: Layer = { kind: 'module', path: 'own.js', options: { from: 1 } };
 
-async function opened(source: string, overrides: Partial<Surroundings> = {}, layers: Layer[] = [layer]) {
+async function opened(source: string, overrides: Partial<EngineContext> = {}, layers: Layer[] = [layer]) {
   const moduleUrls = new Map([['own.js', `data:text/javascript,${encodeURIComponent(source)}`]]);
   const program = await openCommand(copier, { version: 3, checked: true, moduleUrls, ...overrides }, 'stoppable');
   program.setLayers!(layers);

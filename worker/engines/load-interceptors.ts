@@ -1,5 +1,5 @@
 // Preloads a job's layer modules. They are untrusted, and load into the scrubbed realm like the code of a JavaScript job.
-import { LoadError } from '../item-errors.ts';
+import { LoadError } from '../item/errors.ts';
 import { messageOf, type Interceptor, type Interceptors } from '../machine/module-layer.ts';
 
 /** @throws LoadError that names the module */

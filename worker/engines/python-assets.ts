@@ -21,9 +21,9 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
     lull_program: await readFile(new URL('python/program.py', import.meta.url), 'utf8'),
   });
   const [wasm, library, snapshot] = await Promise.all([
-    kept(version, async () => compressed(await readFile(resolve('pyodide/pyodide.asm.wasm')))),
+    cachedOnDisk(version, async () => compressed(await readFile(resolve('pyodide/pyodide.asm.wasm')))),
     readFile(resolve('pyodide/python_stdlib.zip')),
-    kept(`${version}\0${modules}\0${JSON.stringify(pythonOptions)}`, async () => compressed(await snapshotWith(modules))),
+    cachedOnDisk(`${version}\0${modules}\0${JSON.stringify(pythonOptions)}`, async () => compressed(await snapshotWith(modules))),
   ]);
   return { 'python.wasm.gz': wasm, 'python-library.zip': library, 'python.snapshot.gz': snapshot };
 }
@@ -34,7 +34,7 @@ export const pythonLockFile = async (): Promise<Record<string, Uint8Array>> => (
 });
 
 /** Caches the output of `make` on disk, keyed by `from`. */
-async function kept(from: string, make: () => Promise<Uint8Array>): Promise<Uint8Array> {
+async function cachedOnDisk(from: string, make: () => Promise<Uint8Array>): Promise<Uint8Array> {
   const path = `${cache}${createHash('sha256').update(from).digest('hex').slice(0, 20)}.gz`;
   try {
     return await readFile(path);

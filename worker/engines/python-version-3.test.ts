@@ -1,21 +1,21 @@
 // What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are tested in web/python.
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pack, unpack } from '../../web/kernel/lib/packed.ts';
-import { parseJsonForPython } from '../../web/text/python-json.ts';
-import { rounded } from '../../web/kernel/lib/rounded.ts';
-import { encodeRow } from '../../web/kernel/lib/table-row.ts';
-import { decodeForPython, decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { pack, unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { parseJsonForPython } from '../../web/text/json/python-json.ts';
+import { roundValues } from '../../web/kernel/lib/verification/rounded-values.ts';
+import { encodeRow } from '../../web/kernel/lib/encoding/table-row.ts';
+import { decodeForPython, decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { pythonAssets } from './python-assets.ts';
-import { EngineInNode, unpacked, type Opened } from './testing/node-worker.ts';
+import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 
-let assets: Opened['assets'];
+let assets: TestEngineJob['assets'];
 let python: EngineInNode;
 beforeAll(async () => {
   [assets, python] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
 }, 120_000);
 afterAll(() => python.end());
 
-const open = (code: string, semantics: Opened['semantics'] = {}) =>
+const open = (code: string, semantics: TestEngineJob['semantics'] = {}) =>
   python.open({ code, shared: [], assets, semantics: { version: 3, epochMs: Date.UTC(2026, 0), ...semantics } });
 const evaluating = `
 from array import array
@@ -94,7 +94,7 @@ test('JSON input arrives as json.loads reads it, and pages still read it', async
 
 test('checks with a tolerance round the floats inside Python values', async () => {
   await open(evaluating);
-  const near = async (x: string) => rounded(unpack(pack([await encoded(`(${x}, [${x}] * 20, ${x}j)`)]))!, 1e-9).bytes;
+  const near = async (x: string) => roundValues(unpack(pack([await encoded(`(${x}, [${x}] * 20, ${x}j)`)]))!, 1e-9).bytes;
   expect(await near('3.0000000000000004')).toEqual(await near('3.0'));
   expect(await near('3.001')).not.toEqual(await near('3.0'));
 });

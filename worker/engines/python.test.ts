@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pythonAssets } from './python-assets.ts';
-import { compiledWheel, madeWheel } from '../../web/sdk/testing/made-wheel.ts';
-import { readFiles } from '../../web/kernel/lib/files.ts';
-import { EngineInNode, unpacked, type Opened } from './testing/node-worker.ts';
+import { compiledWheel, fakeWheel } from '../../web/sdk/testing/fake-wheel.ts';
+import { readFiles } from '../../web/kernel/lib/encoding/file-values.ts';
+import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 
-let assets: Opened['assets'];
+let assets: TestEngineJob['assets'];
 let python: EngineInNode;
 beforeAll(async () => {
   [assets, python] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
@@ -154,7 +154,7 @@ async def run(item, task):
   });
 
   test('imports its wheels, compiled ones too', async () => {
-    const wheels = [compiledWheel(), madeWheel('pure-1.0-py3-none-any.whl', { 'pure/__init__.py': 'def twice(x): return 2 * x' })];
+    const wheels = [compiledWheel(), fakeWheel('pure-1.0-py3-none-any.whl', { 'pure/__init__.py': 'def twice(x): return 2 * x' })];
     const shared = await Promise.all(
       wheels.map(async (wheel) => ({ role: 'package' as const, path: wheel.name, content: new Uint8Array(await wheel.arrayBuffer()) })),
     );
@@ -164,7 +164,7 @@ async def run(item, task):
 
   test('draws with a headless backend, and starts a new figure after `plt.show()`', async () => {
     // What the backend uses of Matplotlib, whose wheel needs a download.
-    const wheel = madeWheel('matplotlib-3.10-py3-none-any.whl', {
+    const wheel = fakeWheel('matplotlib-3.10-py3-none-any.whl', {
       'matplotlib/_pylab_helpers.py': 'figures = []\nclass Gcf: get_active, destroy_all = lambda: figures[-1], figures.clear',
       'matplotlib/backend_bases.py': 'class FigureManagerBase: pass',
       'matplotlib/backends/backend_agg.py': 'class FigureCanvasAgg: pass',

@@ -1,23 +1,23 @@
 // The Python engine, for a module with `def run(item, task):`. It runs in Pyodide, which starts from a memory snapshot (python-assets.ts). One interpreter computes all items of a Worker, so globals persist between items, as in any Python process.
-import { amongFiles, place, takeAway } from './python/stand-ins.ts';
+import { withShimmedFetch, filesUrl, removeShims } from './python/stand-ins.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide, type PyodideAPI } from 'pyodide';
-import type { Engine, Surroundings } from './engine.ts';
+import type { Engine, EngineContext } from './engine.ts';
 import { redirectGlobals } from './python/environment.ts';
 import { pythonOptions } from './python/options.ts';
 import { openProgram } from './python/program.ts';
 
-takeAway();
+removeShims();
 redirectGlobals();
 
-async function start({ asset, log }: Pick<Surroundings, 'asset' | 'log'>) {
+async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
   const bytes = async (name: string) => new Uint8Array(await asset(name));
   const [wasm, library, snapshot] = await Promise.all([bytes('python.wasm'), bytes('python-library.zip'), bytes('python.snapshot')]);
-  return amongFiles({ 'pyodide.asm.wasm': wasm, 'python_stdlib.zip': library }, () =>
+  return withShimmedFetch({ 'pyodide.asm.wasm': wasm, 'python_stdlib.zip': library }, () =>
     loadPyodide({
       ...pythonOptions,
-      indexURL: place,
-      packageBaseUrl: place,
+      indexURL: filesUrl,
+      packageBaseUrl: filesUrl,
       createPyodideModule,
       _loadSnapshot: snapshot,
       stdout: log,
@@ -30,6 +30,6 @@ async function start({ asset, log }: Pick<Surroundings, 'asset' | 'log'>) {
 const unused: PyodideAPI[] = [];
 
 export default {
-  prestart: async (around) => void unused.push(await start(around)),
-  open: (around) => openProgram(around, async () => unused.pop() ?? start(around)),
+  prestart: async (context) => void unused.push(await start(context)),
+  open: (context) => openProgram(context, async () => unused.pop() ?? start(context)),
 } satisfies Engine;

@@ -1,11 +1,11 @@
 // Edge cases of resuming from a saved state: a program either resumes or is refused with the reason.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import { stoppableVersion } from '../../web/kernel/lib/stoppable.ts';
-import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { stoppableVersion } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
-import { cappedModule, pagesOf } from '../wasm-cap.ts';
+import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';
 import type { Program } from './engine.ts';
 import engine from './wasi.ts';
 

@@ -2,10 +2,10 @@
 // The hashes were recorded by running this file at commit f0c8a37. Record new ones only there.
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
-import { itemRandom } from '../item-random.ts';
+import { itemRandom } from '../item/random.ts';
 import { assemble } from '../machine/testing/wat.ts';
 import { openCommand } from './testing/open-command.ts';
 

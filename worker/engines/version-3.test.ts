@@ -1,10 +1,10 @@
 // Streams, devices and clocks as whole programs see them.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
 import { assemble } from '../machine/testing/wat.ts';
-import type { Program, Surroundings } from './engine.ts';
+import type { Program, EngineContext } from './engine.ts';
 import { openCommand } from './testing/open-command.ts';
 import type { CommandResult } from './wasi.ts';
 
@@ -71,7 +71,7 @@ const watchdog = (ms: number) =>
   );
 
 /** On a donor whose clock advances `stepMs` per reading, with a checkpoint at every pause. */
-async function timed(bytes: Uint8Array, job: Partial<Surroundings>, stepMs: number, from?: Uint8Array[]) {
+async function timed(bytes: Uint8Array, job: Partial<EngineContext>, stepMs: number, from?: Uint8Array[]) {
   const states = [from ?? []];
   let now = 0;
   const pause = async (): Promise<void> => {

@@ -1,10 +1,10 @@
 import { beforeAll, expect, test } from 'vitest';
 import { compiledProgram } from '../../web/samples/programs-plugin.ts';
-import { ranInNode } from '../machine/testing/node-run.ts';
+import { runInNodeWasi } from '../machine/testing/node-run.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
-import { cappedModule, pagesOf } from '../wasm-cap.ts';
-import type { Layer } from '../../web/kernel/lib/layer.ts';
-import type { Program, Surroundings } from './engine.ts';
+import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
+import type { Program, EngineContext } from './engine.ts';
 import engine, { type CommandResult } from './wasi.ts';
 
 const memoryMiB = 64;
@@ -36,7 +36,7 @@ async function opened(
       bytes: typeof text === 'string' ? encoder.encode(text) : text,
     })),
   ];
-  const around: Surroundings = {
+  const around: EngineContext = {
     url: '',
     code,
     shared: files.map(({ role, path, bytes }) => ({ role, path, bytes: bytes.length })),
@@ -131,8 +131,8 @@ test('a pipeline gives the same output as its programs run in sequence in Node',
   const { stdout, files } = await run(program, { names: 'cat,dog,ant', file: new File([primates], 'all.fa') });
 
   const [python, nj] = await Promise.all([programs['python']!, programs['nj']!].map((bytes) => WebAssembly.compile(bytes)));
-  const some = await ranInNode(python!, ['python', '-S', '-c', upTo, 'cat,dog,ant', 'all.fa'], { files: { 'all.fa': primates } });
-  const tree = await ranInNode(nj!, ['nj'], { stdin: some.stdout });
+  const some = await runInNodeWasi(python!, ['python', '-S', '-c', upTo, 'cat,dog,ant', 'all.fa'], { files: { 'all.fa': primates } });
+  const tree = await runInNodeWasi(nj!, ['nj'], { stdin: some.stdout });
   expect(tree.stdout).toMatch(/^\(.*cat:.*;/);
   expect([stdout, files]).toEqual([`${tree.stdout.toUpperCase()} False`, {}]);
 });

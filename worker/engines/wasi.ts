@@ -1,27 +1,27 @@
 // The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
-import { equalBytes } from '../../web/kernel/lib/bytes.ts';
-import { commandProblem } from '../../web/kernel/lib/command-check.ts';
-import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/command-line.ts';
-import { factsIn, stoppableSection, stoppableVersion } from '../../web/kernel/lib/stoppable.ts';
-import type { Layer } from '../../web/kernel/lib/layer.ts';
-import { decodeItem } from '../../web/kernel/lib/table-row.ts';
-import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { isThreaded, threadsNeedStops } from '../../web/kernel/lib/wasm-program.ts';
-import { LoadError } from '../item-errors.ts';
-import { fromRoot } from '../machine/files.ts';
-import { usedInWords } from '../machine/layers.ts';
+import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { commandProblem } from '../../web/kernel/lib/wasi/command-check.ts';
+import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import { readStoppableMetadata, stoppableSection, stoppableVersion } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
+import { decodeItem } from '../../web/kernel/lib/encoding/table-row.ts';
+import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { isThreaded, threadsNeedStoppableMessage } from '../../web/kernel/lib/wasi/program-check.ts';
+import { LoadError } from '../item/errors.ts';
+import { absolutePath } from '../machine/files.ts';
+import { formatFileUsage } from '../machine/layers.ts';
 import { filesBelow } from '../machine/machine.ts';
 import type { Interceptors } from '../machine/module-layer.ts';
-import type { Program as MachineProgram } from '../machine/scheduler.ts';
+import type { MachineProgram } from '../machine/scheduler.ts';
 import { CommandApp } from './command-app.ts';
-import { givenTo } from './command-item.ts';
+import { commandInputOf } from './command-item.ts';
 import { machineFor, type SharedData } from './command-machine.ts';
 import { errorOf, outputMax, resultOf, type CommandResult } from './command-result.ts';
-import type { Engine, Program, SavedPiece, Surroundings } from './engine.ts';
+import type { Engine, Program, EngineSnapshot, EngineContext } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
 import { loadInterceptors } from './load-interceptors.ts';
-import { SharedBytes } from './shared-bytes.ts';
-import { Meter } from '../meter.ts';
+import { SharedFileCache } from './shared-bytes.ts';
+import { Meter } from '../item/usage-meter.ts';
 
 export type { CommandResult };
 
@@ -38,7 +38,7 @@ const engine: Engine = {
     const problem = commandProblem(context.code, Object.fromEntries(unchecked) as Record<string, Uint8Array | null>);
     if (problem !== undefined) throw new LoadError(problem);
     const threaded = programs.find(([, content, isPlain]) => isPlain && isThreaded(content));
-    if (threaded !== undefined) throw new LoadError(`${threaded[0]} ${threadsNeedStops}`);
+    if (threaded !== undefined) throw new LoadError(`${threaded[0]} ${threadsNeedStoppableMessage}`);
     const line = parseCommandLine(context.code);
     const used = programs.filter(([path]) => line.commands.some(({ program }) => program === path));
     const compiled = await Promise.all(used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const));
@@ -51,7 +51,7 @@ export default engine;
 
 async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram> {
   const module = await WebAssembly.compile(bytes);
-  const facts = factsIn(WebAssembly.Module.customSections(module, stoppableSection));
+  const facts = readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection));
   if (facts !== undefined && facts.version !== stoppableVersion)
     throw new LoadError(
       'The program was made stoppable by another version of Lull. Reload the page and submit the job again, or repeat "lull prepare".',
@@ -63,38 +63,38 @@ class CommandProgram implements Program {
   readonly meter = new Meter({ files: true, memory: true, system: true });
   /** From manifest version 3 on, a table row keeps its cells as written. */
   readonly decode = (bytes: Uint8Array) => (this.context.version === undefined ? decodeValue(bytes) : decodeItem(bytes));
-  readonly #bytes: SharedBytes;
-  readonly #sideBySide: boolean;
-  #runs: ItemRun | undefined;
+  readonly #bytes: SharedFileCache;
+  readonly #concurrent: boolean;
+  #currentRun: ItemRun | undefined;
   #layers: readonly Layer[] = [];
 
   constructor(
-    private readonly context: Surroundings,
+    private readonly context: EngineContext,
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
     private readonly interceptors: Interceptors,
   ) {
-    this.#bytes = new SharedBytes(context.read, context.shared);
-    this.#sideBySide = [...programs.values()].every(({ facts }) => facts !== undefined);
+    this.#bytes = new SharedFileCache(context.read, context.shared);
+    this.#concurrent = [...programs.values()].every(({ facts }) => facts !== undefined);
   }
 
   async run(item: unknown, task: object, from?: readonly Uint8Array[]): Promise<CommandResult> {
     const { context } = this;
     const run = await this.#begin(item, task, from);
-    this.#runs = run;
+    this.#currentRun = run;
     // The layers may have changed since the state was saved.
     run.machine.layers = this.#layers;
     try {
-      const failed = await run.toItsEnd();
+      const failed = await run.runToEnd();
       const { machine } = run;
-      if (failed !== undefined) throw errorOf(machine, failed, run.saidBy(failed), context.memoryMiB);
-      run.endTexts();
-      this.#tellWhatIsLeft(machine);
-      if (machine.memory.used.size > 0) context.log(usedInWords(machine.memory.used));
+      if (failed !== undefined) throw errorOf(machine, failed, run.stderrOf(failed), context.memoryMiB);
+      run.flushStderr();
+      this.#logUnreturnedFiles(machine);
+      if (machine.memory.used.size > 0) context.log(formatFileUsage(machine.memory.used));
       return resultOf(machine);
     } finally {
-      this.#runs = undefined;
+      this.#currentRun = undefined;
     }
   }
 
@@ -107,23 +107,23 @@ class CommandProgram implements Program {
     return equalBytes(await repeated.stateAt(polls), expected);
   }
 
-  async save(stay: boolean): Promise<SavedPiece | undefined> {
-    return this.#sideBySide ? this.#runs?.save(stay) : undefined;
+  async save(stay: boolean): Promise<EngineSnapshot | undefined> {
+    return this.#concurrent ? this.#currentRun?.save(stay) : undefined;
   }
 
   setLayers(layers: readonly Layer[]): void {
     this.#layers = layers;
-    if (this.#runs !== undefined) this.#runs.machine.layers = layers;
+    if (this.#currentRun !== undefined) this.#currentRun.machine.layers = layers;
   }
 
   async #begin(item: unknown, task: object, from: readonly Uint8Array[] | undefined): Promise<ItemRun> {
     const { context, line } = this;
     // A program that is not stoppable cannot wait for a fetch.
-    if (!this.#sideBySide) await this.#bytes.all(this.shared.map(({ file }) => file));
+    if (!this.#concurrent) await this.#bytes.prefetch(this.shared.map(({ file }) => file));
     const fresh = async () => {
       const recording = await this.#recording();
-      return machineFor(line, await givenTo(line, item, context.version), this.shared, {
-        ...{ outputMax, filesMax: context.memoryMiB * 2 ** 20, sideBySide: this.#sideBySide, layers: this.#layers },
+      return machineFor(line, await commandInputOf(line, item, context.version), this.shared, {
+        ...{ outputMax, filesMax: context.memoryMiB * 2 ** 20, sideBySide: this.#concurrent, layers: this.#layers },
         posix: context.version !== undefined,
         ...(recording && { recording }),
       });
@@ -144,12 +144,12 @@ class CommandProgram implements Program {
   async #recording(): Promise<Uint8Array | undefined> {
     const replay = this.#layers.find((layer) => layer.kind === 'replay');
     if (replay === undefined) return undefined;
-    const file = this.shared.find(({ path }) => fromRoot(path) === fromRoot(replay.recording));
+    const file = this.shared.find(({ path }) => absolutePath(path) === absolutePath(replay.recording));
     if (file === undefined) throw new Error(`Cannot replay "${replay.recording}": the job has no shared file of that name.`);
     return this.context.read(file.file, 0, file.bytes);
   }
 
-  #tellWhatIsLeft({ root, processes }: ItemRun['machine']): void {
+  #logUnreturnedFiles({ root, processes }: ItemRun['machine']): void {
     const given = (id: number) => id < processes[0]!.id;
     const left = filesBelow(root).filter(([path, { id }]) => !given(id) && !/^(?:out|tmp|dev)\//.test(path));
     const names = left.slice(0, 5).map(([path]) => path);

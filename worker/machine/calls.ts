@@ -1,5 +1,5 @@
 // The machine's system calls, as plain data without pointers. A layer, which observes, refuses or records calls, is a function from one `SyscallHandler` to another.
-import type { ClockName } from '../item-clock.ts';
+import type { ClockName } from '../item/clock.ts';
 
 /** WASI's error numbers. */
 export const errors = {
@@ -41,10 +41,10 @@ export type NewTimes = Readonly<Record<'accessed' | 'modified', bigint | 'now' |
 /** Success without a result. */
 export const done = 0;
 
-interface Asked {
+interface ByDescriptor {
   readonly fd: number;
 }
-interface Named {
+interface ByPath {
   /** Absolute, without `.` and `..`. Only its last component may be a symbolic link, which is not followed. */
   readonly path: string;
 }
@@ -69,7 +69,7 @@ export interface Stat {
 /** The arguments and the successful result of each operation. */
 interface Operations {
   open: [
-    Named & {
+    ByPath & {
       readonly folder: boolean;
       readonly create: boolean;
       readonly exclusive: boolean;
@@ -79,32 +79,32 @@ interface Operations {
     },
     { readonly fd: number },
   ];
-  close: [Asked, never];
+  close: [ByDescriptor, never];
   /** Moves an open file to another number. */
-  renumber: [Asked & { readonly to: number }, never];
+  renumber: [ByDescriptor & { readonly to: number }, never];
   /** `at`: an offset that leaves the file position unchanged, or null to use the position. `data` is valid until the next call. */
-  read: [Asked & { readonly most: number; readonly at: number | null }, { readonly data: Uint8Array }];
-  write: [Asked & { readonly data: Uint8Array; readonly at: number | null }, { readonly written: number }];
-  seek: [Asked & { readonly by: number; readonly from: 'start' | 'here' | 'end' }, { readonly position: number }];
+  read: [ByDescriptor & { readonly most: number; readonly at: number | null }, { readonly data: Uint8Array }];
+  write: [ByDescriptor & { readonly data: Uint8Array; readonly at: number | null }, { readonly written: number }];
+  seek: [ByDescriptor & { readonly by: number; readonly from: 'start' | 'here' | 'end' }, { readonly position: number }];
   /** With `atLeast`, the file may only grow. */
-  resize: [Asked & { readonly size: number; readonly atLeast: boolean }, never];
+  resize: [ByDescriptor & { readonly size: number; readonly atLeast: boolean }, never];
   /** Sets or clears append mode. */
-  append: [Asked & { readonly on: boolean }, never];
-  describe: [Asked, Stat & { readonly append: boolean; readonly terminal: boolean }];
+  append: [ByDescriptor & { readonly on: boolean }, never];
+  describe: [ByDescriptor, Stat & { readonly append: boolean; readonly terminal: boolean }];
   /** At most `most` entries from number `from` on. */
   list: [
-    Asked & { readonly from: number; readonly most: number },
+    ByDescriptor & { readonly from: number; readonly most: number },
     { readonly entries: readonly { readonly name: string; readonly id: number; readonly type: FileType; readonly next: number }[] },
   ];
-  stat: [Named, Stat];
-  makeFolder: [Named, never];
-  remove: [Named & { readonly folder: boolean }, never];
-  rename: [Named & { readonly to: string }, never];
+  stat: [ByPath, Stat];
+  makeFolder: [ByPath, never];
+  remove: [ByPath & { readonly folder: boolean }, never];
+  rename: [ByPath & { readonly to: string }, never];
   /** One step of path resolution. `target`: of a symbolic link. */
-  lookup: [Named, { readonly type: FileType; readonly target: string | undefined }];
-  link: [Named & { readonly to: string }, never];
-  symlink: [Named & { readonly target: string }, never];
-  setTimes: [(Named | Asked) & NewTimes, never];
+  lookup: [ByPath, { readonly type: FileType; readonly target: string | undefined }];
+  link: [ByPath & { readonly to: string }, never];
+  symlink: [ByPath & { readonly target: string }, never];
+  setTimes: [(ByPath | ByDescriptor) & NewTimes, never];
   /** In nanoseconds. Without a name: `machineTime`. */
   clock: [{ readonly name?: ClockName | undefined }, { readonly now: bigint }];
   /** Converts a time on one of the program's clocks to `machineTime`. */
@@ -123,17 +123,17 @@ interface Operations {
 }
 export type Operation = keyof Operations;
 
-export type Call<Op extends Operation = Operation> = { [One in Op]: { readonly op: One } & Operations[One][0] }[Op];
+export type Syscall<Op extends Operation = Operation> = { [One in Op]: { readonly op: One } & Operations[One][0] }[Op];
 /** A number is one of `errors`, or `done`. */
-export type Answer<Op extends Operation> = Operations[Op][1] | number | Blocked;
-export type Handlers = { readonly [Op in Operation]: (call: Call<Op>) => Answer<Op> };
-export type Host = <Op extends Operation>(call: Call<Op>) => Answer<Op>;
+export type SyscallResult<Op extends Operation> = Operations[Op][1] | number | Blocked;
+export type Handlers = { readonly [Op in Operation]: (call: Syscall<Op>) => SyscallResult<Op> };
+export type SyscallHandler = <Op extends Operation>(call: Syscall<Op>) => SyscallResult<Op>;
 
 /** The return values of WebAssembly's `memory.atomic.wait`. */
 export const waitEnds = { woken: 0, changed: 1, late: 2 } as const;
 
 /** True for an error number, `done` or `Blocked`: there is no result to read. */
-export const isOver = (answer: object | number): answer is number | Blocked => typeof answer === 'number' || 'waitsFor' in answer;
+export const isErrnoOrBlocked = (result: object | number): result is number | Blocked => typeof result === 'number' || 'waitsFor' in result;
 
 /** Thrown to unwind a program that exits. */
 export class Exit {

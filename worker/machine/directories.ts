@@ -1,8 +1,8 @@
 // The kernel's operations on names: opening, listing, linking, renaming and removing.
-import type { ItemClock } from '../item-clock.ts';
-import { done, errors, type Call, type Handlers } from './calls.ts';
-import { entryAt, hasMetadata, isBelow, nameCost, placeOf, release, requireRoom, resize, type Entry, type Folder } from './files.ts';
-import { newFile, opened, setEntry, type Machine, type Open, type Process } from './machine.ts';
+import type { ItemClock } from '../item/clock.ts';
+import { done, errors, type Syscall, type Handlers } from './calls.ts';
+import { entryAt, hasMetadata, isBelow, nameCost, locationOf, release, requireQuota, resize, type Entry, type Folder } from './files.ts';
+import { newFile, openEntry, setEntry, type Machine, type OpenFile, type Process } from './machine.ts';
 import { setTimes, statOf, touch, typeOf } from './metadata.ts';
 
 interface Location {
@@ -12,7 +12,7 @@ interface Location {
 
 /** @throws Stopped if the quota is exceeded */
 function attach(machine: Machine, { folder, name }: Location, entry: Entry, clock: ItemClock | undefined): void {
-  if (machine.posix) requireRoom(machine.room, nameCost(name, entry));
+  if (machine.posix) requireQuota(machine.room, nameCost(name, entry));
   setEntry(machine, folder, name, entry);
   touch(folder, clock);
 }
@@ -36,16 +36,16 @@ function find({ root }: Machine, open: Process['open'], path: string): Entry | n
 }
 
 /** Returns one of `errors` on failure. */
-export function openAt(machine: Machine, open: Process['open'], how: Omit<Call<'open'>, 'op'>, clock?: ItemClock): Open | number {
+export function openAt(machine: Machine, open: Process['open'], how: Omit<Syscall<'open'>, 'op'>, clock?: ItemClock): OpenFile | number {
   const { path, folder, create, exclusive, truncate, append, write } = how;
   let entry = find(machine, open, path);
   if (entry === errors.noEntry && create) {
-    const place = placeOf(machine.root, path);
-    if (typeof place === 'number') return place;
+    const parentEntry = locationOf(machine.root, path);
+    if (typeof parentEntry === 'number') return parentEntry;
     // A standard stream that has been closed.
-    if (machine.posix && place.folder.entries.has(place.name)) return errors.noEntry;
+    if (machine.posix && parentEntry.folder.entries.has(parentEntry.name)) return errors.noEntry;
     entry = newFile(machine, new Uint8Array(0));
-    attach(machine, place, entry, clock);
+    attach(machine, parentEntry, entry, clock);
     touch(entry, clock);
   } else if (typeof entry === 'number') return entry;
   else if (create && exclusive) return errors.exists;
@@ -58,17 +58,17 @@ export function openAt(machine: Machine, open: Process['open'], how: Omit<Call<'
     resize(machine.room, entry, 0);
     touch(entry, clock);
   }
-  return opened(entry, path, { append, writes: write });
+  return openEntry(entry, path, { append, writes: write });
 }
 
 export function directoryOperations(machine: Machine, { open }: Process, clock: ItemClock | undefined) {
   const { root, posix } = machine;
-  const vacancy = (path: string) => (typeof entryAt(root, path) === 'number' ? placeOf(root, path) : errors.exists);
+  const vacancy = (path: string) => (typeof entryAt(root, path) === 'number' ? locationOf(root, path) : errors.exists);
   const create = (path: string, make: (id: number) => Entry): number => {
-    const place = vacancy(path);
-    if (typeof place === 'number') return place;
+    const parentEntry = vacancy(path);
+    if (typeof parentEntry === 'number') return parentEntry;
     const entry = make(machine.nextId++);
-    attach(machine, place, entry, clock);
+    attach(machine, parentEntry, entry, clock);
     touch(entry, clock);
     return done;
   };
@@ -82,7 +82,7 @@ export function directoryOperations(machine: Machine, { open }: Process, clock: 
       if (from < 0 && posix) return errors.invalid;
       const dots = new Map<string, Entry>();
       if (posix) {
-        const parent = placeOf(root, file.path);
+        const parent = locationOf(root, file.path);
         dots.set('.', entry).set('..', typeof parent === 'number' ? entry : parent.folder);
       }
       if (from === 0) file.listed = [...dots.keys(), ...entry.entries.keys()];
@@ -115,34 +115,34 @@ export function directoryOperations(machine: Machine, { open }: Process, clock: 
     makeFolder: ({ path }) => create(path, (id) => ({ kind: 'folder', id, entries: new Map() })),
     symlink: ({ path, target }) => create(path, (id) => ({ kind: 'symlink', id, target })),
     link({ path, to }) {
-      const [entry, place] = [entryAt(root, path), vacancy(to)];
+      const [entry, parentEntry] = [entryAt(root, path), vacancy(to)];
       if (typeof entry === 'number') return entry;
-      if (typeof place === 'number') return place;
+      if (typeof parentEntry === 'number') return parentEntry;
       if (entry.kind === 'folder') return errors.notPermitted;
-      attach(machine, place, entry, clock);
+      attach(machine, parentEntry, entry, clock);
       countLinks(machine, entry, 1);
       return done;
     },
     remove({ path, folder }) {
       const entry = entryAt(root, path);
-      const place = placeOf(root, path);
+      const parentEntry = locationOf(root, path);
       if (typeof entry === 'number') return entry;
-      if (typeof place === 'number') return place;
+      if (typeof parentEntry === 'number') return parentEntry;
       if (entry.kind !== 'folder' && folder) return errors.notFolder;
       if (entry.kind === 'folder' && !folder) return errors.isFolder;
       if (entry.kind === 'folder' && entry.entries.size > 0) return errors.notEmpty;
-      place.folder.entries.delete(place.name);
-      detach(machine, place, entry, clock);
+      parentEntry.folder.entries.delete(parentEntry.name);
+      detach(machine, parentEntry, entry, clock);
       return done;
     },
     rename({ path, to }) {
       const entry = entryAt(root, path);
-      const from = placeOf(root, path);
-      const place = placeOf(root, to);
+      const from = locationOf(root, path);
+      const parentEntry = locationOf(root, to);
       if (typeof entry === 'number') return entry;
       if (typeof from === 'number') return from;
-      if (typeof place === 'number') return place;
-      const before = place.folder.entries.get(place.name);
+      if (typeof parentEntry === 'number') return parentEntry;
+      const before = parentEntry.folder.entries.get(parentEntry.name);
       if (before === entry) return done;
       if (entry === root || `${to}/`.startsWith(`${path}/`)) return errors.invalid;
       if (posix && isBelow(path, to)) return errors.notEmpty;
@@ -150,9 +150,9 @@ export function directoryOperations(machine: Machine, { open }: Process, clock: 
         if (entry.kind !== 'folder') return errors.isFolder;
         if (before.entries.size > 0) return errors.notEmpty;
       } else if (before !== undefined && entry.kind === 'folder') return errors.notFolder;
-      attach(machine, place, entry, clock);
+      attach(machine, parentEntry, entry, clock);
       countLinks(machine, entry, 1);
-      if (before !== undefined) detach(machine, place, before, clock);
+      if (before !== undefined) detach(machine, parentEntry, before, clock);
       from.folder.entries.delete(from.name);
       detach(machine, from, entry, clock);
       if (posix) moveOpenFolders(machine, path, to);

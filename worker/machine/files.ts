@@ -7,7 +7,7 @@ interface Metadata {
   times?: FileTimes;
 }
 
-export interface HeldFile extends Metadata {
+export interface MemoryFile extends Metadata {
   readonly kind: 'file';
   readonly id: number;
   /** May be longer than `size`, so that small writes do not copy the file each time. */
@@ -69,9 +69,9 @@ export interface Folder extends Metadata {
   readonly id: number;
   readonly entries: Map<string, Entry>;
 }
-export type Entry = HeldFile | Sink | Folder | Pipe | SharedFile | Device | Source | Symlink;
+export type Entry = MemoryFile | Sink | Folder | Pipe | SharedFile | Device | Source | Symlink;
 
-export const hasMetadata = (entry: Entry): entry is HeldFile | SharedFile | Folder | Symlink =>
+export const hasMetadata = (entry: Entry): entry is MemoryFile | SharedFile | Folder | Symlink =>
   entry.kind === 'file' || entry.kind === 'shared' || entry.kind === 'folder' || entry.kind === 'symlink';
 
 /** What a directory entry counts against the quota, so that empty files and links are limited too. */
@@ -80,7 +80,7 @@ export const nameCost = (name: string, entry: Entry): number => 256 + name.lengt
 export const isBelow = (path: string, folder: string) => path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`);
 
 /** The bytes that all files use together, and their limit. */
-export interface Room {
+export interface FileQuota {
   held: number;
   readonly max: number;
 }
@@ -88,7 +88,7 @@ export interface Room {
 const nothing = new Uint8Array(0);
 
 /** Normalises a path to an absolute one without `.` and `..`. */
-export function fromRoot(path: string): string {
+export function absolutePath(path: string): string {
   const names: string[] = [];
   for (const name of path.split('/')) {
     if (name === '..') names.pop();
@@ -111,50 +111,50 @@ export function entryAt(root: Folder, path: string): Entry | number {
 }
 
 /** The parent folder and the last component of `path`, which need not exist; or one of `errors`. */
-export function placeOf(root: Folder, path: string): { readonly folder: Folder; readonly name: string } | number {
+export function locationOf(root: Folder, path: string): { readonly folder: Folder; readonly name: string } | number {
   const cut = path.lastIndexOf('/');
   const folder = entryAt(root, path.slice(0, cut));
   if (typeof folder === 'number') return folder;
   return folder.kind === 'folder' ? { folder, name: path.slice(cut + 1) } : errors.notFolder;
 }
 
-export const contentOf = ({ bytes, size }: HeldFile): Uint8Array => bytes.subarray(0, size);
+export const contentOf = ({ bytes, size }: MemoryFile): Uint8Array => bytes.subarray(0, size);
 
 /** @throws Stopped if the quota is exceeded */
-export function writeAt(room: Room, file: HeldFile, data: Uint8Array, at: number): void {
+export function writeAt(quota: FileQuota, file: MemoryFile, data: Uint8Array, at: number): void {
   const end = at + data.length;
-  reserve(room, file, end);
+  reserve(quota, file, end);
   if (at > file.size) file.bytes.fill(0, file.size, at);
   file.bytes.set(data, at);
   if (end > file.size) file.size = end;
 }
 
 /** @throws Stopped if the quota is exceeded */
-export function resize(room: Room, file: HeldFile, size: number): void {
-  reserve(room, file, size);
+export function resize(quota: FileQuota, file: MemoryFile, size: number): void {
+  reserve(quota, file, size);
   if (size > file.size) file.bytes.fill(0, file.size, size);
   file.size = size;
 }
 
 /** Drops the reference of a name or a descriptor. */
-export function release(room: Room, entry: Entry): void {
+export function release(quota: FileQuota, entry: Entry): void {
   if (entry.kind !== 'file' || --entry.uses > 0) return;
-  if (!entry.readOnly) room.held -= entry.bytes.length;
+  if (!entry.readOnly) quota.held -= entry.bytes.length;
   entry.bytes = nothing;
   entry.size = 0;
 }
 
 /** Returns the number of bytes that fitted. @throws Stopped if the quota is exceeded */
-export function writePipe(room: Room, pipe: Pipe, data: Uint8Array): number {
+export function writePipe(quota: FileQuota, pipe: Pipe, data: Uint8Array): number {
   const held = pipe.to - pipe.from;
   const written = Math.min(data.length, pipe.max - held);
   if (pipe.to + written > pipe.bytes.length) {
     const { length } = pipe.bytes;
     // Compact in place only if that frees half the buffer, so that small writes do not move the rest each time.
     const bytes = pipe.from > length / 2 ? pipe.bytes : new Uint8Array(Math.max(2 * (held + written), 4_096));
-    if (bytes.length - length > room.max - room.held)
-      throw tooMuch(room, 'What the program prints for the next one, together with all files,');
-    room.held += bytes.length - length;
+    if (bytes.length - length > quota.max - quota.held)
+      throw quotaError(quota, 'What the program prints for the next one, together with all files,');
+    quota.held += bytes.length - length;
     bytes.set(pipe.bytes.subarray(pipe.from, pipe.to));
     [pipe.bytes, pipe.from, pipe.to] = [bytes, 0, held];
   }
@@ -164,31 +164,31 @@ export function writePipe(room: Room, pipe: Pipe, data: Uint8Array): number {
 }
 
 /** The result is valid until the next write. */
-export function readPipe(pipe: Pipe, most: number): Uint8Array {
-  const data = pipe.bytes.subarray(pipe.from, Math.min(pipe.to, pipe.from + most));
+export function readPipe(pipe: Pipe, limit: number): Uint8Array {
+  const data = pipe.bytes.subarray(pipe.from, Math.min(pipe.to, pipe.from + limit));
   pipe.from += data.length;
   return data;
 }
 
 /** @throws Stopped if the quota is exceeded */
-export function requireRoom(room: Room, bytes: number): void {
-  if (bytes > room.max - room.held) throw tooMuch(room, "The program's files");
+export function requireQuota(quota: FileQuota, bytes: number): void {
+  if (bytes > quota.max - quota.held) throw quotaError(quota, "The program's files");
 }
 
-function reserve(room: Room, file: HeldFile, end: number): void {
+function reserve(quota: FileQuota, file: MemoryFile, end: number): void {
   const { length } = file.bytes;
   if (end <= length) return;
   if (file.outputMax !== undefined && end > file.outputMax)
     throw new Stopped(`The program printed more than ${mebibytes(file.outputMax)} MiB, which is the most that one item may give.`);
-  requireRoom(room, end - length);
-  const free = room.max - room.held;
+  requireQuota(quota, end - length);
+  const free = quota.max - quota.held;
   const bytes = new Uint8Array(Math.max(end, length + Math.min(length, free)));
   bytes.set(file.bytes.subarray(0, file.size));
-  room.held += bytes.length - length;
+  quota.held += bytes.length - length;
   file.bytes = bytes;
 }
 
-const tooMuch = ({ max }: Room, what: string) =>
+const quotaError = ({ max }: FileQuota, what: string) =>
   new Stopped(`${what} would have more than ${mebibytes(max)} MiB. There may be as much as its memory has: limits.memoryMiB of the job.`);
 
 const mebibytes = (bytes: number) => (bytes / 2 ** 20).toLocaleString('en');

@@ -5,13 +5,13 @@ export type Pointer = number;
 const decoder = new TextDecoder();
 
 /** The program's memory. Pointers above 2 GiB arrive as negative numbers. */
-export class Guest {
+export class GuestMemory {
   #bytes = new Uint8Array(0);
   #view = new DataView(this.#bytes.buffer);
   constructor(private readonly memory: () => WebAssembly.Memory) {}
 
   /** Growing the memory detaches the old views. */
-  #renewed(): boolean {
+  #refreshViews(): boolean {
     if (this.#bytes.length > 0) return false;
     const { buffer } = this.memory();
     this.#bytes = new Uint8Array(buffer);
@@ -19,17 +19,17 @@ export class Guest {
     return true;
   }
   get view(): DataView {
-    return (this.#renewed(), this.#view);
+    return (this.#refreshViews(), this.#view);
   }
   /** @throws RangeError if the range is out of bounds, as the other methods do */
   bytes(at: Pointer, length: number): Uint8Array {
-    this.#renewed();
+    this.#refreshViews();
     const end = (at >>> 0) + (length >>> 0);
     if (end > this.#bytes.length) throw new RangeError('out of bounds');
     return this.#bytes.subarray(at >>> 0, end);
   }
   put(at: Pointer, bytes: Uint8Array): void {
-    this.#renewed();
+    this.#refreshViews();
     this.#bytes.set(bytes, at >>> 0);
   }
   text(at: Pointer, length: number): string {

@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { posixFunctions } from './wasi-posix.ts';
-import { wasiFunctionNames } from '../../web/kernel/lib/wasm-program.ts';
+import { wasiFunctionNames } from '../../web/kernel/lib/wasi/program-check.ts';
 import { done, errors, Exit, Stopped } from './calls.ts';
 import { kernel } from './kernel.ts';
-import { addEntry, addProcess, filesBelow, makeMachine, newFile, opened, type Machine } from './machine.ts';
+import { addEntry, addProcess, filesBelow, makeMachine, newFile, openEntry, type Machine } from './machine.ts';
 import { wasiFunctions } from './wasi.ts';
 
 const outside = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
@@ -13,8 +13,8 @@ const filesMax = 2 ** 20;
 const makeOne = (posix: boolean) => {
   const machine = makeMachine({ posix, outputMax: filesMax, filesMax, sideBySide: false });
   addEntry(machine, '/given', newFile(machine, new Uint8Array(100), true));
-  const stdout = opened(machine.output, '/dev/stdout', { writes: true });
-  const stdin = opened(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
+  const stdout = openEntry(machine.output, '/dev/stdout', { writes: true });
+  const stdin = openEntry(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
   addProcess(machine, { program: 'x', args: ['x'], environment: [], stdin, stdout });
   return machine;
 };

@@ -1,5 +1,15 @@
 // Implements the system calls: files, pipes, time, randomness and threads. All state is in `Machine`; a call that would block returns `Blocked`.
-import { done, errors, Exit, waitEnds, type Answer, type Call, type Handlers, type Host, type Operation } from './calls.ts';
+import {
+  done,
+  errors,
+  Exit,
+  waitEnds,
+  type SyscallResult,
+  type Syscall,
+  type Handlers,
+  type SyscallHandler,
+  type Operation,
+} from './calls.ts';
 import { directoryOperations, openAt } from './directories.ts';
 import { readPipe, resize, writeAt, writePipe } from './files.ts';
 import {
@@ -10,22 +20,22 @@ import {
   skipTime,
   wake,
   type Machine,
-  type Outside,
+  type MachineHost,
   type Process,
   type Thread,
 } from './machine.ts';
 import { statOf, touch } from './metadata.ts';
 
 /** The wait key of a thread that needs bytes of a shared file that are not fetched yet. */
-export const outsideKey = 'outside';
+export const sharedFileKey = 'outside';
 /** The wait key of a thread that yields. */
-export const turnKey = 'turn';
+export const yieldKey = 'turn';
 const addressKey = ({ id }: Process, address: number) => `address ${id} ${address}`;
 const nothing = new Uint8Array(0);
 const openFilesMax = 16_384;
 
 /** The system call handler for one thread. */
-export function kernel(machine: Machine, process: Process, thread: Thread, outside: Outside): Host {
+export function kernel(machine: Machine, process: Process, thread: Thread, outside: MachineHost): SyscallHandler {
   const { room, posix } = machine;
   const { clock } = outside;
   const { open } = process;
@@ -79,7 +89,7 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
           const end = Math.min(entry.size, from + most);
           const data =
             from >= end ? nothing : entry.kind === 'file' ? entry.bytes.subarray(from, end) : outside.shared(entry.file, from, end);
-          if (data === undefined) return { waitsFor: outsideKey };
+          if (data === undefined) return { waitsFor: sharedFileKey };
           if (at === null) file.position += data.length;
           return { data };
         }
@@ -170,7 +180,7 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       for (let i = 0; i < bytes; i++) data[i] = Math.floor(outside.random() * 256);
       return { data };
     },
-    yield: () => (thread.woken === undefined && machine.ready.length > 0 && machine.sideBySide ? { waitsFor: turnKey } : done),
+    yield: () => (thread.woken === undefined && machine.ready.length > 0 && machine.sideBySide ? { waitsFor: yieldKey } : done),
     startThread: ({ argument }) => ({ thread: addThread(machine, process, 'wasi_thread_start', [argument]).id }),
     wait({ address, expected, until }) {
       if (thread.woken !== undefined) return { end: thread.woken === 'late' ? waitEnds.late : waitEnds.woken };
@@ -179,5 +189,5 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
     },
     notify: ({ address, most }) => ({ woken: wake(machine, addressKey(process, address), most) }),
   };
-  return <Op extends Operation>(call: Call<Op>) => (operations[call.op] as (call: Call<Op>) => Answer<Op>)(call);
+  return <Op extends Operation>(call: Syscall<Op>) => (operations[call.op] as (call: Syscall<Op>) => SyscallResult<Op>)(call);
 }

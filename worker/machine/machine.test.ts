@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest';
-import { ranInNode } from './testing/node-run.ts';
+import { runInNodeWasi } from './testing/node-run.ts';
 import { compiled, pythonBytes } from './testing/programs.ts';
-import { ran } from './testing/ran.ts';
+import { runInMachine } from './testing/ran.ts';
 
 let python: WebAssembly.Module;
 beforeAll(async () => {
@@ -55,9 +55,9 @@ test('a program sees the same files, errors and exit code as on a real disk', as
   const args = ['python', '-c', withFiles, 'one', 'zwei drei', ''];
   const input = 'first\nsecond ä\n';
   const files = { 'data.txt': 'shared' };
-  const here = ran(python, args, { input, files, environment: ['NAME=value'] });
+  const here = runInMachine(python, args, { input, files, environment: ['NAME=value'] });
   expect(here).toMatchObject({ exitCode: 7, stderr: 'bye\n' });
-  const there = await ranInNode(python, args, { stdin: input, files, env: { NAME: 'value' } });
+  const there = await runInNodeWasi(python, args, { stdin: input, files, env: { NAME: 'value' } });
   expect(here).toMatchObject(there);
   expect(Object.keys(there.files).toSorted()).toEqual(['copy', 'letters']);
 });
@@ -66,14 +66,14 @@ test('time and randomness are deterministic, and sleeping skips ahead', () => {
   const script =
     'import time, random, os; a = time.time(); time.sleep(3600); print(a, time.time() - a >= 3600, random.random(), os.urandom(3))';
   const began = performance.now();
-  const first = ran(python, ['python', '-c', script]);
+  const first = runInMachine(python, ['python', '-c', script]);
   expect(first.stdout).toMatch(/^1700000000\.\d+ True /);
-  expect(ran(python, ['python', '-c', script])).toEqual(first);
+  expect(runInMachine(python, ['python', '-c', script])).toEqual(first);
   expect(performance.now() - began).toBeLessThan(60_000);
 });
 
 test('shared files are read-only, and exceeding a limit stops the program with a reason', () => {
-  const run = (script: string) => ran(python, ['python', '-c', script], { files: { 'data.txt': 'shared' } });
+  const run = (script: string) => runInMachine(python, ['python', '-c', script], { files: { 'data.txt': 'shared' } });
   expect(run('open("data.txt", "a")')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('Permission denied') as string });
   expect(run('while True: print("more" * 1000)').reason).toContain('The program printed more than 1 MiB');
   expect(run('f = open("/tmp/x", "w")\nwhile True: f.write("more" * 1000)').reason).toContain('more than 1 MiB');
@@ -96,7 +96,7 @@ test.each([
   ['sock_accept(3, 0, piece);', '', 'uses the network'],
 ])('explains a trap: %s', async (body, before, meaning) => {
   const module = await WebAssembly.compile(await compiled(body, before));
-  expect(ran(module, ['broken']).reason).toContain(meaning);
+  expect(runInMachine(module, ['broken']).reason).toContain(meaning);
 });
 
 test('many small writes take linear time', async () => {
@@ -106,5 +106,5 @@ test('many small writes take linear time', async () => {
       'store<usize>(piece, 16); store<u32>(piece + 4, 4);',
     ),
   );
-  expect(ran(module, ['small'], { outputMax: 2 ** 23, filesMax: 2 ** 23 }).stdout).toHaveLength(4_000_000);
+  expect(runInMachine(module, ['small'], { outputMax: 2 ** 23, filesMax: 2 ** 23 }).stdout).toHaveLength(4_000_000);
 });

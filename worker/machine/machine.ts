@@ -1,12 +1,12 @@
 // The complete state of a machine as plain data: files, processes and threads. Only the processes' memories are held separately. Between time slices it can be saved, and resumed on another donor.
-import type { Layer } from '../../web/kernel/lib/layer.ts';
-import { noMemory, type LayerMemory } from './layers.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
+import { emptyLayerState, type LayerState } from './layers.ts';
 import type { Interceptors } from './module-layer.ts';
-import { nameCost, release, type Device, type Entry, type Folder, type HeldFile, type Pipe, type Room } from './files.ts';
-import type { ItemClock } from '../item-clock.ts';
-import type { Meter } from '../meter.ts';
+import { nameCost, release, type Device, type Entry, type Folder, type MemoryFile, type Pipe, type FileQuota } from './files.ts';
+import type { ItemClock } from '../item/clock.ts';
+import type { Meter } from '../item/usage-meter.ts';
 
-export interface Open {
+export interface OpenFile {
   readonly entry: Entry;
   /** The path that was opened. Names inside a folder are resolved against it. */
   path: string;
@@ -28,11 +28,11 @@ export interface Process {
   /** As `NAME=value`. */
   readonly environment: readonly string[];
   /** By descriptor. 0 to 2 are standard input, output and error, 3 is the root. */
-  readonly open: (Open | undefined)[];
-  ended: Ended | undefined;
+  readonly open: (OpenFile | undefined)[];
+  ended: ExitStatus | undefined;
 }
 
-export interface Ended {
+export interface ExitStatus {
   /** Null if the process was aborted. */
   readonly exitCode: number | null;
   /** Why the process was aborted, or ''. */
@@ -64,9 +64,9 @@ export interface Machine {
   /** Links, timestamps, rights and devices, from manifest version 3 on. Older jobs and apps must keep their results and snapshots byte for byte. */
   readonly posix?: true;
   readonly root: Folder;
-  readonly room: Room;
+  readonly room: FileQuota;
   /** What the last program prints. */
-  readonly output: HeldFile;
+  readonly output: MemoryFile;
   readonly processes: Process[];
   readonly threads: Map<number, Thread>;
   /** The run queue. */
@@ -81,12 +81,12 @@ export interface Machine {
   slept: bigint;
   /** The system call layers, outermost first. */
   layers: readonly Layer[];
-  readonly memory: LayerMemory;
+  readonly memory: LayerState;
   nextId: number;
 }
 
 /** What the host provides to a machine. All of it is synchronous. */
-export interface Outside {
+export interface MachineHost {
   /** Standard output looks like a terminal, so that programs print line by line instead of filling a buffer first. */
   readonly terminal?: boolean;
   /** From manifest version 3 on. */
@@ -120,10 +120,10 @@ export interface MachineOptions {
 
 export function makeMachine({ posix = false, outputMax, filesMax, sideBySide, layers = [], recording }: MachineOptions): Machine {
   const root: Folder = { kind: 'folder', id: 1, entries: new Map() };
-  const output: HeldFile = { kind: 'file', id: 7, bytes: nothing, size: 0, uses: 1, readOnly: false, outputMax };
+  const output: MemoryFile = { kind: 'file', id: 7, bytes: nothing, size: 0, uses: 1, readOnly: false, outputMax };
   const machine: Machine = {
     ...{ root, room: { held: 0, max: filesMax }, output, processes: [], threads: new Map(), ready: [], waiting: [], sideBySide },
-    ...{ polls: 0, slept: 0n, nextId: 10, layers, memory: noMemory(recording) },
+    ...{ polls: 0, slept: 0n, nextId: 10, layers, memory: emptyLayerState(recording) },
     ...(posix && { posix }),
   };
   addFolder(machine, '/tmp');
@@ -138,23 +138,28 @@ export function makeMachine({ posix = false, outputMax, filesMax, sideBySide, la
 }
 
 /** The time that deadlines refer to, in nanoseconds. Reading it advances a virtual clock. */
-export const machineTime = ({ slept }: Machine, outside: Outside): bigint =>
+export const machineTime = ({ slept }: Machine, outside: MachineHost): bigint =>
   outside.clock?.elapsed() ?? BigInt(Math.floor(outside.now())) * 1_000_000n + slept;
 
-export function skipTime(machine: Machine, { clock }: Outside, duration: bigint): void {
+export function skipTime(machine: Machine, { clock }: MachineHost, duration: bigint): void {
   machine.slept += duration;
   clock?.sleep(duration);
 }
 
-export const standardError = (): Open => opened({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
+export const standardError = (): OpenFile => openEntry({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
 
 /** Starts a program, at the end of the run queue. */
 export function addProcess(
   machine: Machine,
-  { stdin, stdout, ...given }: Pick<Process, 'program' | 'args' | 'environment'> & { readonly stdin: Open; readonly stdout: Open },
+  { stdin, stdout, ...given }: Pick<Process, 'program' | 'args' | 'environment'> & { readonly stdin: OpenFile; readonly stdout: OpenFile },
 ): Process {
   const stderr = standardError();
-  const process: Process = { id: machine.nextId++, ...given, open: [stdin, stdout, stderr, opened(machine.root, '/')], ended: undefined };
+  const process: Process = {
+    id: machine.nextId++,
+    ...given,
+    open: [stdin, stdout, stderr, openEntry(machine.root, '/')],
+    ended: undefined,
+  };
   machine.processes.push(process);
   addThread(machine, process, '_start', []);
   return process;
@@ -181,31 +186,31 @@ export function addThread(machine: Machine, process: Process, entry: string, arg
 }
 
 /** Wakes at most `limit` threads that wait for this key, oldest first, and returns their number. */
-export function wake(machine: Machine, waitsFor: string, most = Infinity): number {
+export function wake(machine: Machine, waitsFor: string, limit = Infinity): number {
   let woken = 0;
   for (const id of [...machine.waiting]) {
     const thread = machine.threads.get(id)!;
-    if (thread.waitsFor !== waitsFor || woken >= most) continue;
-    goOn(machine, thread, 'in time');
+    if (thread.waitsFor !== waitsFor || woken >= limit) continue;
+    resumeThread(machine, thread, 'in time');
     woken++;
   }
   return woken;
 }
 
 /** Queues a blocked thread, which repeats its call when it runs. */
-export function goOn(machine: Machine, thread: Thread, woken: Thread['woken']): void {
+export function resumeThread(machine: Machine, thread: Thread, woken: Thread['woken']): void {
   machine.waiting.splice(machine.waiting.indexOf(thread.id), 1);
   Object.assign(thread, { waitsFor: undefined, until: undefined, woken });
   machine.ready.push(thread.id);
 }
 
-export function opened(entry: Entry, path: string, { append = false, writes = false } = {}): Open {
+export function openEntry(entry: Entry, path: string, { append = false, writes = false } = {}): OpenFile {
   if (entry.kind === 'file') entry.uses++;
   if (entry.kind === 'pipe') entry[writes ? 'writers' : 'readers']++;
   return { entry, path, writes, position: 0, append, listed: [] };
 }
 
-export function close(machine: Machine, { entry, writes }: Open): void {
+export function close(machine: Machine, { entry, writes }: OpenFile): void {
   if (entry.kind !== 'pipe') return release(machine.room, entry);
   entry[writes ? 'writers' : 'readers']--;
   // Wake the other end, so that it notices.
@@ -222,7 +227,7 @@ export function newPipe(machine: Machine, max: number): Pipe {
 }
 
 /** The machine takes ownership of `bytes`, unless they are read-only. */
-export function newFile(machine: Machine, bytes: Uint8Array, readOnly = false): HeldFile {
+export function newFile(machine: Machine, bytes: Uint8Array, readOnly = false): MemoryFile {
   if (!readOnly) machine.room.held += bytes.length;
   return { kind: 'file', id: machine.nextId++, bytes, size: bytes.length, uses: 0, readOnly };
 }
@@ -253,8 +258,8 @@ export function setEntry({ posix, room }: Machine, folder: Folder, name: string,
 }
 
 /** All files under the folder, by relative path. */
-export function filesBelow(folder: Folder, before = ''): [path: string, file: HeldFile][] {
-  return [...folder.entries].flatMap(([name, entry]): [string, HeldFile][] => {
+export function filesBelow(folder: Folder, before = ''): [path: string, file: MemoryFile][] {
+  return [...folder.entries].flatMap(([name, entry]): [string, MemoryFile][] => {
     if (entry.kind === 'folder') return filesBelow(entry, `${before}${name}/`);
     return entry.kind === 'file' ? [[before + name, entry]] : [];
   });

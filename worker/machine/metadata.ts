@@ -1,5 +1,5 @@
 // What `stat` reports. Without an item clock (before manifest version 3) all timestamps are zero.
-import type { ItemClock } from '../item-clock.ts';
+import type { ItemClock } from '../item/clock.ts';
 import type { FileTimes, FileType, NewTimes, Stat } from './calls.ts';
 import { hasMetadata, type Entry } from './files.ts';
 import type { Machine } from './machine.ts';

@@ -1,11 +1,11 @@
 // Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept encoded in the machine: so checkpoints
 // include it, and a call that blocks, and is therefore made again, leaves no trace.
-import type { Layer, LayerOptions } from '../../web/kernel/lib/layer.ts';
-import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { errors, Exit, Stopped, type Answer, type Blocked, type Call, type Operation } from './calls.ts';
+import type { Layer, LayerOptions } from '../../web/kernel/lib/wasi/layer.ts';
+import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { errors, Exit, Stopped, type SyscallResult, type Blocked, type Syscall, type Operation } from './calls.ts';
 import type { Machine, Process } from './machine.ts';
 
-type Next = (call: Call) => Answer<Operation>;
+type Next = (call: Syscall) => SyscallResult<Operation>;
 
 export interface LayerContext {
   readonly options: LayerOptions;
@@ -15,7 +15,7 @@ export interface LayerContext {
   readonly state: Record<string, unknown>;
   readonly errors: typeof errors;
 }
-export type Interceptor = (call: Call, next: Next, layer: LayerContext) => unknown;
+export type Interceptor = (call: Syscall, next: Next, layer: LayerContext) => unknown;
 export type Interceptors = ReadonlyMap<string, Interceptor>;
 
 /** It is decoded and encoded in every call that uses it. */
@@ -39,7 +39,7 @@ export function moduleLayer(
 
   return (call) => {
     let state: LayerContext['state'] | undefined;
-    let passed: { readonly answer: Answer<Operation> } | undefined;
+    let passed: { readonly answer: SyscallResult<Operation> } | undefined;
     let blocked: Blocked | undefined;
     let misuse: Stopped | undefined;
     const pass: Next = (changed) => {
@@ -73,7 +73,7 @@ export function moduleLayer(
     if (!fits(call, answer, passed?.answer))
       throw fail(`gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`);
     if (state !== undefined) (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
-    return answer as Answer<Operation>;
+    return answer as SyscallResult<Operation>;
   };
 }
 
@@ -89,7 +89,7 @@ function encodeState(state: object, fail: (problem: string) => Stopped): Uint8Ar
 }
 
 /** Whether the program can receive this result without overrunning its buffers or blocking forever. */
-function fits(call: Call, answer: unknown, below: Answer<Operation> | undefined): boolean {
+function fits(call: Syscall, answer: unknown, below: SyscallResult<Operation> | undefined): boolean {
   if (typeof answer === 'number')
     return Number.isInteger(answer) && answer <= errnoMax && (answer > 0 || answer === below || (answer === 0 && !hasResult(call)));
   if (typeof answer !== 'object' || answer === null || 'waitsFor' in answer || !hasResult(call)) return false;
@@ -116,4 +116,4 @@ const withoutResult: ReadonlySet<Operation> = new Set([
   'sleep',
   'yield',
 ] as const);
-const hasResult = ({ op }: Call): boolean => !withoutResult.has(op);
+const hasResult = ({ op }: Syscall): boolean => !withoutResult.has(op);

@@ -1,6 +1,6 @@
 // WASI's rights. As in POSIX, a descriptor starts with all that its file type and access mode allow; the program can then drop some.
 import { errors, type FileType } from './calls.ts';
-import type { Machine, Open } from './machine.ts';
+import type { Machine, OpenFile } from './machine.ts';
 import { typeOf } from './metadata.ts';
 
 export const rights = {
@@ -49,14 +49,14 @@ const rightsByType: Readonly<Record<FileType, number>> = {
   symlink: 0,
 };
 
-export function rightsOf(machine: Machine, file: Open): NonNullable<Open['rights']> {
+export function rightsOf(machine: Machine, file: OpenFile): NonNullable<OpenFile['rights']> {
   if (file.rights !== undefined) return file.rights;
   // What a process starts with goes one way only.
   const writes = file.writes || (file.entry.kind === 'sink' && file.entry.told);
   return initialRights(machine, file, allRights & ~(writes ? rights.read : writeRights), allRights);
 }
 
-export function initialRights(machine: Machine, { entry }: Open, base: number, inheriting: number): NonNullable<Open['rights']> {
+export function initialRights(machine: Machine, { entry }: OpenFile, base: number, inheriting: number): NonNullable<OpenFile['rights']> {
   return { base: base & rightsByType[typeOf(machine, entry)], inheriting: entry.kind === 'folder' ? inheriting : 0 };
 }
 

@@ -3,24 +3,34 @@
 // An unmodified program runs from `main` to its end in one slice. A stoppable one (stoppable.ts) polls in every loop and may block in any call: its stack is then unwound, and rewound in its next slice.
 //
 // Each thread is a separate instance over its process's memory. Between calls of `run` all threads are suspended, so the state is consistent.
-import { hiddenPages, machineModule, type StoppableFacts } from '../../web/kernel/lib/stoppable.ts';
-import { wasiModule } from '../../web/kernel/lib/wasm-program.ts';
-import { Exit, isOver, Stopped, type Answer, type Blocked, type Host, type Operation } from './calls.ts';
-import { kernel, outsideKey, turnKey } from './kernel.ts';
+import { hiddenPages, machineModule, type StoppableMetadata } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import { wasiModule } from '../../web/kernel/lib/wasi/program-check.ts';
+import { Exit, isErrnoOrBlocked, Stopped, type SyscallResult, type Blocked, type SyscallHandler, type Operation } from './calls.ts';
+import { kernel, sharedFileKey, yieldKey } from './kernel.ts';
 import { layered } from './layers.ts';
-import { close, goOn, machineTime, skipTime, type Ended, type Machine, type Outside, type Process, type Thread } from './machine.ts';
-import { meaningOf } from './traps.ts';
+import {
+  close,
+  resumeThread,
+  machineTime,
+  skipTime,
+  type ExitStatus,
+  type Machine,
+  type MachineHost,
+  type Process,
+  type Thread,
+} from './machine.ts';
+import { describeTrap } from './traps.ts';
 import { wasiFunctions } from './wasi.ts';
 import { posixFunctions } from './wasi-posix.ts';
 import { metered } from './metered.ts';
 
-export interface Program {
+export interface MachineProgram {
   readonly module: WebAssembly.Module;
-  readonly facts: StoppableFacts | undefined;
+  readonly facts: StoppableMetadata | undefined;
 }
 
 /** The number of polls in a time slice. */
-const turnPolls = 20_000;
+const timeSlicePolls = 20_000;
 const hiddenBytes = hiddenPages * 65_536;
 /** The size of asyncify's header before the stack: its current end and its limit. */
 const headBytes = 8;
@@ -51,21 +61,21 @@ export class Scheduler {
   readonly #memories = new Map<number, WebAssembly.Memory>();
   #stack: 'stays' | 'leaves' | 'returns' = 'stays';
   #starting = false;
-  #mayGoOn: () => boolean = () => true;
+  #mayContinue: () => boolean = () => true;
   #pollsMax = Infinity;
 
   /** `memories`: those of a restored machine, by process. */
   constructor(
     readonly machine: Machine,
-    private readonly programs: ReadonlyMap<string, Program>,
-    private readonly outside: Outside,
+    private readonly programs: ReadonlyMap<string, MachineProgram>,
+    private readonly outside: MachineHost,
     memories: ReadonlyMap<number, Uint8Array> = new Map(),
   ) {
-    if (memories.size > 0) this.#goOnWith(memories);
+    if (memories.size > 0) this.#restore(memories);
   }
 
   run({ mayGoOn = () => true, polls = Infinity, mayPassTime }: RunLimits = {}): RunEnd {
-    this.#mayGoOn = mayGoOn;
+    this.#mayContinue = mayGoOn;
     this.#pollsMax = polls;
     const { machine } = this;
     while (machine.polls < polls) {
@@ -73,9 +83,9 @@ export class Scheduler {
       const thread = machine.threads.get(machine.ready.shift()!)!;
       const process = this.#processOf(thread);
       if (thread.left === 0) this.#newTimeSlice(thread);
-      this.#turn(thread, process);
+      this.#runThread(thread, process);
       if (process.ended !== undefined && process.ended.exitCode !== 0) return 'failed';
-      if (thread.waitsFor === outsideKey) {
+      if (thread.waitsFor === sharedFileKey) {
         // It resumes first, so that the schedule does not depend on when the bytes arrive.
         thread.waitsFor = undefined;
         machine.ready.unshift(thread.id);
@@ -106,12 +116,12 @@ export class Scheduler {
   }
 
   #newTimeSlice(thread: Thread): void {
-    thread.left = turnPolls;
+    thread.left = timeSlicePolls;
     const { clock } = this.outside;
     if (clock === undefined) return;
     // Timers must fire while other threads compute, not only when all of them wait.
     let now: bigint | undefined;
-    for (const sleeper of this.#sleepers()) if (sleeper.until! <= (now ??= clock.elapsed())) goOn(this.machine, sleeper, 'late');
+    for (const sleeper of this.#sleepers()) if (sleeper.until! <= (now ??= clock.elapsed())) resumeThread(this.machine, sleeper, 'late');
   }
 
   /** Threads with a deadline, earliest first. */
@@ -131,33 +141,33 @@ export class Scheduler {
     const ahead = first.until! - machineTime(machine, this.outside);
     if (may?.(ahead) === false) return false;
     if (ahead > 0n) skipTime(machine, this.outside, ahead);
-    goOn(machine, first, 'late');
+    resumeThread(machine, first, 'late');
     return true;
   }
 
-  #turn(thread: Thread, process: Process): void {
+  #runThread(thread: Thread, process: Process): void {
     try {
       const instance = this.#instance(thread, process);
-      if (thread.began) this.#return(thread, instance);
+      if (thread.began) this.#startRewind(thread, instance);
       else {
         thread.began = true;
         this.#arm(thread, instance);
       }
       (instance.exports[thread.entry] as (...args: readonly number[]) => void)(...thread.args);
-      if (this.#stack === 'leaves') return this.#left(thread, instance);
+      if (this.#stack === 'leaves') return this.#finishUnwind(thread, instance);
       this.#count(thread, instance);
       return this.#end(thread, process, thread.entry === '_start' ? { exitCode: 0, reason: '' } : undefined);
     } catch (thrown) {
       const tooDeep = this.#stack !== 'stays';
       this.#stack = 'stays';
       if (thrown instanceof Exit) return this.#end(thread, process, { exitCode: thrown.code, reason: '' });
-      const reason = tooDeep ? tooDeepToStop : thrown instanceof Stopped ? thrown.message : meaningOf(thrown);
+      const reason = tooDeep ? tooDeepToStop : thrown instanceof Stopped ? thrown.message : describeTrap(thrown);
       return this.#end(thread, process, { exitCode: null, reason });
     }
   }
 
   /** Ends a thread, and with `ended` its whole process. */
-  #end(thread: Thread, process: Process, ended: Omit<Ended, 'memoryBytes'> | undefined): void {
+  #end(thread: Thread, process: Process, ended: Omit<ExitStatus, 'memoryBytes'> | undefined): void {
     const { machine } = this;
     for (const { id } of [...machine.threads.values()].filter((one) => one === thread || (ended && one.process === process.id))) {
       machine.threads.delete(id);
@@ -176,8 +186,8 @@ export class Scheduler {
   // ---- instances
 
   #instance(thread: Thread, process: Process): Instance {
-    const known = this.#instances.get(thread.id);
-    if (known !== undefined) return known;
+    const existing = this.#instances.get(thread.id);
+    if (existing !== undefined) return existing;
     const { module, facts } = this.programs.get(process.program)!;
     const host = layered(
       this.machine,
@@ -212,44 +222,44 @@ export class Scheduler {
   }
 
   /** The memory that a process's threads share. */
-  #sharedMemory({ id }: Process, { memory }: StoppableFacts): WebAssembly.Memory {
-    const known = this.#memories.get(id) ?? new WebAssembly.Memory({ initial: memory!.min, maximum: memory!.max });
-    this.#memories.set(id, known);
-    return known;
+  #sharedMemory({ id }: Process, { memory }: StoppableMetadata): WebAssembly.Memory {
+    const existing = this.#memories.get(id) ?? new WebAssembly.Memory({ initial: memory!.min, maximum: memory!.max });
+    this.#memories.set(id, existing);
+    return existing;
   }
 
-  #import(thread: Thread, facts: StoppableFacts | undefined, run: Import): Import {
+  #import(thread: Thread, facts: StoppableMetadata | undefined, run: Import): Import {
     if (facts === undefined) return run;
     return (...given) => {
       // A module's start function runs again on every resume, and the memory is restored afterwards.
       if (this.#starting) return 0;
-      if (this.#stack === 'returns') this.#returned(thread);
+      if (this.#stack === 'returns') this.#finishRewind(thread);
       const args = thread.call ?? given;
-      const answer = run(...args);
-      if (typeof answer === 'number') {
+      const result = run(...args);
+      if (typeof result === 'number') {
         thread.call = undefined;
         thread.woken = undefined;
-        return answer;
+        return result;
       }
       thread.call = args;
-      this.#rest(thread, answer);
+      this.#block(thread, result);
       return 0;
     };
   }
 
-  #rest(thread: Thread, { waitsFor, until }: Blocked): void {
+  #block(thread: Thread, { waitsFor, until }: Blocked): void {
     const { machine } = this;
     this.#count(thread);
-    if (waitsFor === turnKey) {
+    if (waitsFor === yieldKey) {
       thread.woken = 'in time';
       machine.ready.push(thread.id);
     } else {
       thread.waitsFor = waitsFor;
       thread.until = until;
-      if (waitsFor !== outsideKey) machine.waiting.push(thread.id);
+      if (waitsFor !== sharedFileKey) machine.waiting.push(thread.id);
     }
-    if (waitsFor !== outsideKey) thread.left = 0;
-    this.#leave(thread);
+    if (waitsFor !== sharedFileKey) thread.left = 0;
+    this.#startUnwind(thread);
   }
 
   // ---- poll counting: the program decrements a counter, and calls `poll` when it runs out
@@ -270,17 +280,17 @@ export class Scheduler {
   }
 
   #poll(thread: Thread): void {
-    if (this.#stack === 'returns') return this.#returned(thread);
+    if (this.#stack === 'returns') return this.#finishRewind(thread);
     this.#count(thread);
     const { machine } = this;
     if (thread.left > 0) machine.ready.unshift(thread.id);
-    else if (machine.ready.length > 0 || machine.polls >= this.#pollsMax || !this.#mayGoOn()) machine.ready.push(thread.id);
+    else if (machine.ready.length > 0 || machine.polls >= this.#pollsMax || !this.#mayContinue()) machine.ready.push(thread.id);
     else {
       // No other thread is ready.
       this.#newTimeSlice(thread);
       return this.#arm(thread);
     }
-    return this.#leave(thread);
+    return this.#startUnwind(thread);
   }
 
   // ---- unwinding and rewinding: stacks pass through the hidden pages at the end of memory
@@ -290,7 +300,7 @@ export class Scheduler {
     return { memory, from: memory.length - hiddenBytes };
   }
 
-  #open(thread: Thread, used: number): number {
+  #writeStackHeader(thread: Thread, used: number): number {
     const { memory, from } = this.#window(thread);
     const view = new DataView(memory.buffer);
     view.setUint32(from, from + headBytes + used, true);
@@ -298,12 +308,12 @@ export class Scheduler {
     return from;
   }
 
-  #leave(thread: Thread): void {
+  #startUnwind(thread: Thread): void {
     this.#stack = 'leaves';
-    this.#asyncify(thread, 'asyncify_start_unwind')(this.#open(thread, 0));
+    this.#asyncify(thread, 'asyncify_start_unwind')(this.#writeStackHeader(thread, 0));
   }
 
-  #left(thread: Thread, instance: Instance): void {
+  #finishUnwind(thread: Thread, instance: Instance): void {
     (instance.exports['asyncify_stop_unwind'] as () => void)();
     this.#stack = 'stays';
     const { memory, from } = this.#window(thread);
@@ -313,14 +323,14 @@ export class Scheduler {
     memory.fill(0, from, end);
   }
 
-  #return(thread: Thread, instance: Instance): void {
-    const from = this.#open(thread, thread.stack.length);
+  #startRewind(thread: Thread, instance: Instance): void {
+    const from = this.#writeStackHeader(thread, thread.stack.length);
     this.#window(thread).memory.set(thread.stack, from + headBytes);
     this.#stack = 'returns';
     (instance.exports['asyncify_start_rewind'] as (at: number) => void)(from);
   }
 
-  #returned(thread: Thread): void {
+  #finishRewind(thread: Thread): void {
     this.#asyncify(thread, 'asyncify_stop_rewind')();
     this.#stack = 'stays';
     const { memory, from } = this.#window(thread);
@@ -336,7 +346,7 @@ export class Scheduler {
   // ---- resuming from a snapshot
 
   /** Instantiates first, because start functions change memory; then restores the memories and the globals. */
-  #goOnWith(memories: ReadonlyMap<number, Uint8Array>): void {
+  #restore(memories: ReadonlyMap<number, Uint8Array>): void {
     const begun = [...this.machine.threads.values()].filter(({ began }) => began);
     for (const thread of begun) this.#instance(thread, this.#processOf(thread));
     for (const [id, bytes] of memories) {
@@ -352,7 +362,7 @@ export class Scheduler {
       new Uint8Array(memory.buffer).set(bytes);
     }
     for (const thread of begun)
-      for (const [place, global] of this.#instances.get(thread.id)!.globals.entries()) global.value = thread.globals[place];
+      for (const [position, global] of this.#instances.get(thread.id)!.globals.entries()) global.value = thread.globals[position];
   }
 }
 
@@ -363,11 +373,11 @@ const tooDeepToStop =
   'The program calls itself too deeply to be stopped and moved. Submit the job with checkpoints: false: then it runs as it is, and begins anew if its donor leaves.';
 
 /** Replacements for the atomic wait and notify instructions, which need shared memory that a page may not have. */
-function threadFunctions(host: Host, memory: () => WebAssembly.Memory): Record<string, Import> {
+function threadFunctions(host: SyscallHandler, memory: () => WebAssembly.Memory): Record<string, Import> {
   const wait = (address: number, expected: boolean, timeout: bigint) => {
-    const now = () => (host({ op: 'clock' }) as Exclude<Answer<'clock'>, number | Blocked>).now;
-    const answer = host({ op: 'wait', address, expected, until: timeout < 0n ? undefined : now() + timeout });
-    return isOver(answer) ? answer : answer.end;
+    const now = () => (host({ op: 'clock' }) as Exclude<SyscallResult<'clock'>, number | Blocked>).now;
+    const result = host({ op: 'wait', address, expected, until: timeout < 0n ? undefined : now() + timeout });
+    return isErrnoOrBlocked(result) ? result : result.end;
   };
   const at = (address: number) => new DataView(memory().buffer, address >>> 0);
   return {
@@ -378,10 +388,10 @@ function threadFunctions(host: Host, memory: () => WebAssembly.Memory): Record<s
 }
 
 const startThread =
-  (host: Host): Import =>
+  (host: SyscallHandler): Import =>
   (argument) =>
     numberOf(host({ op: 'startThread', argument: argument as number }), 'thread');
 
-function numberOf<Op extends Operation, Name extends string>(answer: Answer<Op>, name: Name): number | Blocked {
-  return isOver(answer as object) ? (answer as number) : (answer as Readonly<Record<Name, number>>)[name];
+function numberOf<Op extends Operation, Name extends string>(result: SyscallResult<Op>, name: Name): number | Blocked {
+  return isErrnoOrBlocked(result as object) ? (result as number) : (result as Readonly<Record<Name, number>>)[name];
 }

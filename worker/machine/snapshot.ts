@@ -1,11 +1,11 @@
 // Serialises a machine, as a full snapshot or an increment. Memories and files are compared page by page with a copy.
 //
 //   snapshot = header length, header (all plain data, and the list of pages), pages
-import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { statePiecesMax } from '../../web/kernel/limits.ts';
-import type { SavedPiece } from '../engines/engine.ts';
-import type { Entry, Folder, HeldFile, Pipe } from './files.ts';
-import type { Machine, Open, Process } from './machine.ts';
+import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { checkpointChainMax } from '../../web/kernel/limits.ts';
+import type { EngineSnapshot } from '../engines/engine.ts';
+import type { Entry, Folder, MemoryFile, Pipe } from './files.ts';
+import type { Machine, OpenFile, Process } from './machine.ts';
 
 /** Covers this format, and everything that determines what a machine does next. */
 const version = 1;
@@ -18,15 +18,15 @@ type Spaces = ReadonlyMap<number, Uint8Array>;
 /** Entries refer to each other by id. */
 type PackedEntry =
   | { readonly kind: 'folder'; readonly id: number; readonly entries: ReadonlyMap<string, number> }
-  | (Omit<HeldFile, 'bytes'> & { readonly length: number })
+  | (Omit<MemoryFile, 'bytes'> & { readonly length: number })
   | (Pipe & { readonly length: number })
-  | Exclude<Entry, Folder | HeldFile | Pipe>;
+  | Exclude<Entry, Folder | MemoryFile | Pipe>;
 
 interface Packed extends Omit<Machine, 'root' | 'output' | 'processes'> {
   readonly root: number;
   readonly output: number;
   readonly processes: readonly (Omit<Process, 'open'> & {
-    readonly open: readonly ((Omit<Open, 'entry'> & { readonly entry: number }) | undefined)[];
+    readonly open: readonly ((Omit<OpenFile, 'entry'> & { readonly entry: number }) | undefined)[];
   })[];
 }
 
@@ -48,27 +48,27 @@ interface Base {
 export class Snapshots {
   /** The contents at the previous snapshot. */
   readonly #before = new Map<number, Uint8Array<ArrayBuffer>>();
-  #whole = 0;
-  #since = Infinity;
-  #pieces = 0;
+  #fullBytes = 0;
+  #incrementBytes = Infinity;
+  #chainLength = 0;
 
   /** `base`: what the machine was restored from. The first snapshot is then an increment on that. */
   constructor(base?: Base) {
     if (base === undefined) return;
-    const [whole, ...increments] = base.pieceBytes;
+    const [full, ...increments] = base.pieceBytes;
     for (const [id, bytes] of base.spaces) this.#before.set(id, bytes);
-    this.#whole = whole!;
-    this.#since = increments.reduce((sum, bytes) => sum + bytes, 0);
-    this.#pieces = base.pieceBytes.length;
+    this.#fullBytes = full!;
+    this.#incrementBytes = increments.reduce((sum, bytes) => sum + bytes, 0);
+    this.#chainLength = base.pieceBytes.length;
   }
 
   /** Takes a full snapshot the first time, and once the increments are too many or together as large as the full one. The `last` one is an increment if at all possible, because a donor waits for it. The parts are valid until the next call. */
-  take(machine: Machine, memories: Spaces, beside: unknown, last = false): SavedPiece {
+  take(machine: Machine, memories: Spaces, extra: unknown, last = false): EngineSnapshot {
     const follows = last
-      ? this.#since < 2 * this.#whole && this.#pieces < statePiecesMax
-      : this.#since < this.#whole && this.#pieces < statePiecesMax - 1;
+      ? this.#incrementBytes < 2 * this.#fullBytes && this.#chainLength < checkpointChainMax
+      : this.#incrementBytes < this.#fullBytes && this.#chainLength < checkpointChainMax - 1;
     if (!follows) this.#before.clear();
-    this.#pieces = follows ? this.#pieces + 1 : 1;
+    this.#chainLength = follows ? this.#chainLength + 1 : 1;
     const { packed, entries, contents } = pack(machine);
     const spaces = new Map([...memories, ...contents]);
     for (const id of this.#before.keys()) if (!spaces.has(id)) this.#before.delete(id);
@@ -80,13 +80,13 @@ export class Snapshots {
       data.push(...(isNew ? runsOf(this.#before.get(id)!, changed) : [pagesOf(now, changed)]));
       return { id, size: now.length, pages: Uint32Array.from(changed) };
     });
-    const head = encodeValue({ version, follows, machine: packed, entries, beside, spaces: changes } satisfies Head);
+    const head = encodeValue({ version, follows, machine: packed, entries, beside: extra, spaces: changes } satisfies Head);
     const length = new Uint8Array(lengthBytes);
     new DataView(length.buffer).setUint32(0, head.length, true);
     const parts = [length, head, ...data];
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    if (follows) this.#since += bytes;
-    else [this.#whole, this.#since] = [bytes, 0];
+    if (follows) this.#incrementBytes += bytes;
+    else [this.#fullBytes, this.#incrementBytes] = [bytes, 0];
     return { parts, follows };
   }
 
@@ -104,9 +104,9 @@ export class Snapshots {
 
   /** Returns the pages that differ from the copy, and updates it. */
   #changed(id: number, now: Uint8Array): number[] {
-    const known = this.#before.get(id)!;
-    const before = known.length >= now.length ? known : new Uint8Array(now.length);
-    if (known !== before) before.set(known);
+    const existing = this.#before.get(id)!;
+    const before = existing.length >= now.length ? existing : new Uint8Array(now.length);
+    if (existing !== before) before.set(existing);
     this.#before.set(id, before);
     const changed: number[] = [];
     const [ours, theirs] = [wordsOf(now), wordsOf(before)];
@@ -156,7 +156,7 @@ function isSame(a: Int32Array | Uint8Array, b: Int32Array | Uint8Array, from: nu
   return true;
 }
 
-export interface Restored {
+export interface RestoredSnapshot {
   readonly machine: Machine;
   /** By process. */
   readonly memories: ReadonlyMap<number, Uint8Array>;
@@ -166,7 +166,7 @@ export interface Restored {
 }
 
 /** Restores a full snapshot followed by its increments. @throws Error if they have another format version */
-export function restored(pieces: readonly Uint8Array[]): Restored {
+export function restoreSnapshot(pieces: readonly Uint8Array[]): RestoredSnapshot {
   let spaces = new Map<number, Uint8Array<ArrayBuffer>>();
   let last: Head | undefined;
   for (const piece of pieces) {
@@ -229,8 +229,8 @@ function unpack({ machine, entries: packed }: Head, contents: Spaces): Machine {
   const byId = new Map(packed.map((entry) => [entry.id, entry]));
   const entries = new Map<number, Entry>();
   const entryOf = (id: number): Entry => {
-    const known = entries.get(id);
-    if (known !== undefined) return known;
+    const existing = entries.get(id);
+    if (existing !== undefined) return existing;
     const entry = byId.get(id)!;
     if (entry.kind === 'folder') {
       const folder: Folder = { kind: 'folder', id, entries: new Map() };
@@ -248,7 +248,7 @@ function unpack({ machine, entries: packed }: Head, contents: Spaces): Machine {
   return {
     ...machine,
     root: entryOf(machine.root) as Folder,
-    output: entryOf(machine.output) as HeldFile,
+    output: entryOf(machine.output) as MemoryFile,
     processes: machine.processes.map((process) => ({
       ...process,
       // An empty array slot decodes as null.

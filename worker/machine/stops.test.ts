@@ -1,16 +1,16 @@
 // Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had never been stopped.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import { parseCommandLine } from '../../web/kernel/lib/command-line.ts';
-import { factsIn, stoppableSection } from '../../web/kernel/lib/stoppable.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import { readStoppableMetadata, stoppableSection } from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
-import { givenTo } from '../engines/command-item.ts';
+import { commandInputOf } from '../engines/command-item.ts';
 import { machineFor } from '../engines/command-machine.ts';
 import { errors } from './calls.ts';
 import { contentOf } from './files.ts';
-import type { Machine, Outside } from './machine.ts';
-import { Scheduler, type Program } from './scheduler.ts';
-import { restored, Snapshots } from './snapshot.ts';
+import type { Machine, MachineHost } from './machine.ts';
+import { Scheduler, type MachineProgram } from './scheduler.ts';
+import { restoreSnapshot, Snapshots } from './snapshot.ts';
 import { bytesOf } from './testing/bytes-of.ts';
 import { compiled } from './testing/programs.ts';
 import { twoThreads } from './testing/two-threads.ts';
@@ -30,10 +30,10 @@ const reading = `
     return text;
   }`;
 
-const programs = new Map<string, Program>();
+const programs = new Map<string, MachineProgram>();
 const add = (name: string, bytes: Uint8Array<ArrayBuffer>) => {
   const module = new WebAssembly.Module(rewrite(bytes));
-  programs.set(name, { module, facts: factsIn(WebAssembly.Module.customSections(module, stoppableSection)) });
+  programs.set(name, { module, facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)) });
 };
 beforeAll(async () => {
   add('threads', twoThreads());
@@ -55,9 +55,9 @@ beforeAll(async () => {
 
 const made = async (text: string): Promise<Machine> => {
   const line = parseCommandLine(text);
-  return machineFor(line, await givenTo(line, '01'.repeat(200)), [], { outputMax: 2 ** 20, filesMax: 2 ** 22, sideBySide: true });
+  return machineFor(line, await commandInputOf(line, '01'.repeat(200)), [], { outputMax: 2 ** 20, filesMax: 2 ** 22, sideBySide: true });
 };
-const outside: Outside = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
+const outside: MachineHost = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
 const endOf = (scheduler: Scheduler) => {
   const { machine } = scheduler;
   return {
@@ -85,7 +85,7 @@ test.each([
     pieces = [...(piece.follows ? pieces : []), concatBytes(piece.parts as Uint8Array[])];
     // Every other time, only an increment is saved and the same machine continues.
     if (stop % 2 === 1) continue;
-    const { machine, memories, base } = restored(pieces);
+    const { machine, memories, base } = restoreSnapshot(pieces);
     scheduler = new Scheduler(machine, programs, outside, memories);
     snapshots = new Snapshots(base);
   }

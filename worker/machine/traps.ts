@@ -16,7 +16,7 @@ const traps: readonly (readonly [RegExp, string])[] = [
   [/integer overflow|unrepresentable|invalid conversion/i, 'The program turned a number into a whole number that cannot hold it.'],
 ];
 
-export function meaningOf(thrown: unknown): string {
+export function describeTrap(thrown: unknown): string {
   if (typeof WebAssembly.Exception === 'function' && thrown instanceof WebAssembly.Exception)
     return 'The program threw an exception that nothing in it caught.';
   const message = thrown instanceof Error ? thrown.message : String(thrown);

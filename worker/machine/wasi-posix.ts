@@ -1,14 +1,14 @@
 // WASI preview 1 from manifest version 3 on: adds rights, links, timestamps and POSIX path resolution to the functions of wasi.ts.
 // Where WASI leaves an error open, it is that of Linux.
-import type { WasiFunction } from '../../web/kernel/lib/wasm-program.ts';
-import { done, errors, isOver, type Answer, type Blocked, type Host, type NewTimes } from './calls.ts';
-import { entryAt, fromRoot } from './files.ts';
-import { Guest, type Pointer } from './guest.ts';
-import type { Machine, Open, Process, Thread } from './machine.ts';
+import type { WasiFunction } from '../../web/kernel/lib/wasi/program-check.ts';
+import { done, errors, isErrnoOrBlocked, type SyscallResult, type Blocked, type SyscallHandler, type NewTimes } from './calls.ts';
+import { entryAt, absolutePath } from './files.ts';
+import { GuestMemory, type Pointer } from './guest.ts';
+import type { Machine, OpenFile, Process, Thread } from './machine.ts';
 import { typeOf } from './metadata.ts';
 import { escapes, pathBytesMax, resolve, type Resolved } from './paths.ts';
 import { denial, initialRights, rights, rightsOf, writeRights } from './rights.ts';
-import { clockNames, openMode, putStat, rootFd, wasiFunctions, type End } from './wasi.ts';
+import { clockNames, openMode, putStat, rootFd, wasiFunctions, type WasiResult } from './wasi.ts';
 
 const followSymlinks = 1;
 const allFlags = 0x1f;
@@ -30,19 +30,19 @@ export function posixFunctions(
   machine: Machine,
   process: Process,
   thread: Pick<Thread, 'written'>,
-  host: Host,
+  host: SyscallHandler,
   memory: () => WebAssembly.Memory,
 ) {
   const base = wasiFunctions(process, thread, host, memory);
-  const guest = new Guest(memory);
+  const guest = new GuestMemory(memory);
 
-  const descriptor = (fd: number, required = 0): Open => {
+  const descriptor = (fd: number, required = 0): OpenFile => {
     const file = process.open[fd] ?? fail(errors.badFile);
     const missing = required & ~rightsOf(machine, file).base;
     return missing === 0 ? file : fail(denial(typeOf(machine, file.entry), missing));
   };
   const requiring =
-    <Args extends unknown[]>(required: number, call: (fd: number, ...args: Args) => End) =>
+    <Args extends unknown[]>(required: number, call: (fd: number, ...args: Args) => WasiResult) =>
     (fd: number, ...args: Args) => {
       descriptor(fd, required);
       return call(fd, ...args);
@@ -60,7 +60,7 @@ export function posixFunctions(
       return fail(errors.illegalSequence);
     }
   };
-  const lookup = (path: string) => host({ op: 'lookup', path }) as Exclude<Answer<'lookup'>, Blocked>;
+  const lookup = (path: string) => host({ op: 'lookup', path }) as Exclude<SyscallResult<'lookup'>, Blocked>;
   /** Without `lookupFlags` the call is about the name itself, and not even a trailing slash follows a link. */
   const resolveAt = (fd: number, required: number, at: Pointer, length: number, lookupFlags?: number): Resolved => {
     const folder = descriptor(fd, required);
@@ -162,18 +162,18 @@ export function posixFunctions(
       const required = rights.open | (mode.create ? rights.createFile : 0) | (mode.truncate ? rights.truncatePath : 0);
       const resolved = resolveAt(fd, required, at, length, mode.create && mode.exclusive ? undefined : lookupFlags);
       if (mode.create && resolved.trailingSlash) {
-        const parent = lookup(fromRoot(`${resolved.path}/..`));
+        const parent = lookup(absolutePath(`${resolved.path}/..`));
         if (typeof parent === 'number') return parent;
         return parent.type === 'folder' ? errors.isFolder : errors.notFolder;
       }
-      const answer = host({ op: 'open', path: existingPath(resolved), ...mode });
-      if (isOver(answer)) return answer;
+      const result = host({ op: 'open', path: existingPath(resolved), ...mode });
+      if (isErrnoOrBlocked(result)) return result;
       const { inheriting } = rightsOf(machine, descriptor(fd));
       const withheld = mode.write ? Number(~requested & BigInt(rights.read)) : writeRights;
-      const file = descriptor(answer.fd);
+      const file = descriptor(result.fd);
       file.rights = initialRights(machine, file, inheriting & ~withheld, inheriting);
       file.flags = flags & allFlags;
-      guest.putU32(opened, answer.fd);
+      guest.putU32(opened, result.fd);
       return done;
     },
     path_readlink(fd: number, at: Pointer, length: number, buffer: Pointer, capacity: number, used: Pointer) {
@@ -207,7 +207,7 @@ export function posixFunctions(
   });
 }
 
-function returningErrno<Functions extends Record<WasiFunction, (...args: never[]) => End>>(functions: Functions): Functions {
+function returningErrno<Functions extends Record<WasiFunction, (...args: never[]) => WasiResult>>(functions: Functions): Functions {
   const wrapped = Object.entries(functions).map(([name, call]) => [
     name,
     (...args: never[]) => {

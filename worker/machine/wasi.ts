@@ -1,10 +1,10 @@
 // WASI preview 1: the functions that a compiled program imports. They translate pointers into system calls, and write results to the program's memory.
 // Apps and jobs before manifest version 3 use them as they are; wasi-posix.ts builds on them for newer jobs.
-import type { WasiFunction } from '../../web/kernel/lib/wasm-program.ts';
-import type { ClockName } from '../item-clock.ts';
-import { done, errors, Exit, fileTypes, isOver, Stopped, type Blocked, type Host, type Stat } from './calls.ts';
-import { fromRoot } from './files.ts';
-import { Guest, type Pointer } from './guest.ts';
+import type { WasiFunction } from '../../web/kernel/lib/wasi/program-check.ts';
+import type { ClockName } from '../item/clock.ts';
+import { done, errors, Exit, fileTypes, isErrnoOrBlocked, Stopped, type Blocked, type SyscallHandler, type Stat } from './calls.ts';
+import { absolutePath } from './files.ts';
+import { GuestMemory, type Pointer } from './guest.ts';
 import type { Process, Thread } from './machine.ts';
 import { allRights, rights } from './rights.ts';
 
@@ -27,11 +27,11 @@ export const rootFd = 3;
 const encoder = new TextEncoder();
 
 /** One of `errors`, `done` or `Blocked`. A blocked call is repeated with the same arguments. */
-export type End = number | Blocked;
+export type WasiResult = number | Blocked;
 
-export function putStat(guest: Guest, at: Pointer, answer: Stat | End): End {
-  if (isOver(answer)) return answer;
-  const { id, type, links, size, times } = answer;
+export function putStat(guest: GuestMemory, at: Pointer, result: Stat | WasiResult): WasiResult {
+  if (isErrnoOrBlocked(result)) return result;
+  const { id, type, links, size, times } = result;
   guest.bytes(at, statBytes).fill(0);
   for (const [i, field] of [id, fileTypes[type], links, size, times.accessed, times.modified, times.changed].entries())
     guest.putU64(at + 8 + 8 * i, BigInt(field));
@@ -51,12 +51,12 @@ export const openMode = (how: number, requested: bigint, flags: number) => ({
 export function wasiFunctions(
   { args, environment, open }: Process,
   thread: Pick<Thread, 'written'>,
-  host: Host,
+  host: SyscallHandler,
   memory: () => WebAssembly.Memory,
 ) {
-  const guest = new Guest(memory);
+  const guest = new GuestMemory(memory);
 
-  const pathIn = (folder: number, at: Pointer, length: number) => fromRoot(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
+  const pathIn = (folder: number, at: Pointer, length: number) => absolutePath(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
 
   const sizesOf = (texts: readonly string[], count: Pointer, size: Pointer): number => {
     guest.putU32(count, texts.length);
@@ -77,16 +77,16 @@ export function wasiFunctions(
   };
 
   /** `list` points to `count` I/O vectors, each a pointer and a length. */
-  const read = (fd: number, list: Pointer, count: number, at: number | null, readBytes: Pointer): End => {
+  const read = (fd: number, list: Pointer, count: number, at: number | null, readBytes: Pointer): WasiResult => {
     let most = 0;
     for (let i = 0; i < count; i++) most += guest.u32(list + 8 * i + 4);
     const entry = open[fd]?.entry;
     const device = entry?.kind === 'source' ? entry.device : undefined;
     if (device !== undefined) most = Math.min(most, deviceReadMax);
     // The layers record and replay /dev/urandom like any other randomness.
-    const answer = device === 'random' ? host({ op: 'random', bytes: most }) : host({ op: 'read', fd, most, at });
-    if (isOver(answer)) return answer;
-    const { data } = answer;
+    const result = device === 'random' ? host({ op: 'random', bytes: most }) : host({ op: 'read', fd, most, at });
+    if (isErrnoOrBlocked(result)) return result;
+    const { data } = result;
     for (let i = 0, from = 0; from < data.length; i++) {
       const end = from + guest.u32(list + 8 * i + 4);
       guest.put(guest.u32(list + 8 * i), data.subarray(from, end));
@@ -96,18 +96,18 @@ export function wasiFunctions(
     return done;
   };
   /** Programs expect complete writes, so one that blocks midway resumes at `thread.written`. */
-  const write = (fd: number, list: Pointer, count: number, at: number | null, written: Pointer): End => {
+  const write = (fd: number, list: Pointer, count: number, at: number | null, written: Pointer): WasiResult => {
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const length = guest.u32(list + 8 * i + 4);
       for (let from = Math.max(0, thread.written - sum); from < length; from = thread.written - sum) {
         const data = guest.bytes(guest.u32(list + 8 * i) + from, length - from);
-        const answer = host({ op: 'write', fd, data, at: at === null ? null : at + thread.written });
-        if (isOver(answer)) {
-          if (typeof answer === 'number') thread.written = 0;
-          return answer;
+        const result = host({ op: 'write', fd, data, at: at === null ? null : at + thread.written });
+        if (isErrnoOrBlocked(result)) {
+          if (typeof result === 'number') thread.written = 0;
+          return result;
         }
-        thread.written += answer.written;
+        thread.written += result.written;
       }
       sum += length;
     }
@@ -116,11 +116,11 @@ export function wasiFunctions(
     return done;
   };
 
-  const seek = (fd: number, by: number, from: 'start' | 'here' | 'end' | undefined, position: Pointer): End => {
+  const seek = (fd: number, by: number, from: 'start' | 'here' | 'end' | undefined, position: Pointer): WasiResult => {
     if (from === undefined) return errors.invalid;
-    const answer = host({ op: 'seek', fd, by, from });
-    if (isOver(answer)) return answer;
-    guest.putU64(position, BigInt(answer.position));
+    const result = host({ op: 'seek', fd, by, from });
+    if (isErrnoOrBlocked(result)) return result;
+    guest.putU64(position, BigInt(result.position));
     return done;
   };
   const now = (name?: ClockName) => (host({ op: 'clock', name }) as { readonly now: bigint }).now;
@@ -128,20 +128,20 @@ export function wasiFunctions(
     (host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as { readonly until: bigint }).until;
 
   /** Only clocks can block: files are always ready. */
-  const poll = (subscriptions: Pointer, events: Pointer, count: number, happened: Pointer): End => {
-    const asked = Array.from({ length: count }, (_, i) => {
+  const poll = (subscriptions: Pointer, events: Pointer, count: number, happened: Pointer): WasiResult => {
+    const subscribed = Array.from({ length: count }, (_, i) => {
       const at = (subscriptions + subscriptionBytes * i) >>> 0;
       const type = guest.view.getUint8(at + 8);
       if (type !== 0) return { at, type, until: 0n };
       const time = guest.view.getBigUint64(at + 24, true);
       return { at, type, until: (guest.view.getUint16(at + 40, true) & 1) === 1 ? deadline(guest.u32(at + 16), time) : now() + time };
     });
-    let first = asked[0]?.until;
+    let first = subscribed[0]?.until;
     if (first === undefined) return errors.invalid;
-    for (const { until } of asked) if (until < first) first = until;
+    for (const { until } of subscribed) if (until < first) first = until;
     const slept = first > 0n ? host({ op: 'sleep', until: first }) : done;
     if (typeof slept === 'object') return slept;
-    const ready = asked.filter(({ until }) => until <= first || until <= 0n);
+    const ready = subscribed.filter(({ until }) => until <= first || until <= 0n);
     for (const [place, { at, type }] of ready.entries()) {
       const event = events + eventBytes * place;
       guest.bytes(event, eventBytes).fill(0);
@@ -169,12 +169,12 @@ export function wasiFunctions(
     fd_close: (fd: number) => host({ op: 'close', fd }),
     fd_datasync: () => done,
     fd_fdstat_get(fd: number, at: number) {
-      const answer = host({ op: 'describe', fd });
-      if (isOver(answer)) return answer;
+      const result = host({ op: 'describe', fd });
+      if (isErrnoOrBlocked(result)) return result;
       guest.bytes(at, 24).fill(0);
-      guest.view.setUint8(at >>> 0, fileTypes[answer.terminal ? 'characterDevice' : answer.type]);
-      guest.view.setUint16((at + 2) >>> 0, answer.append ? appending : 0, true);
-      guest.putU64(at + 8, BigInt(answer.terminal ? terminalRights : allRights));
+      guest.view.setUint8(at >>> 0, fileTypes[result.terminal ? 'characterDevice' : result.type]);
+      guest.view.setUint16((at + 2) >>> 0, result.append ? appending : 0, true);
+      guest.putU64(at + 8, BigInt(result.terminal ? terminalRights : allRights));
       guest.putU64(at + 16, BigInt(allRights));
       return done;
     },
@@ -195,11 +195,11 @@ export function wasiFunctions(
     fd_read: (fd: number, list: number, count: number, readBytes: number) => read(fd, list, count, null, readBytes),
     fd_readdir(fd: number, at: number, length: number, cookie: bigint, used: number) {
       const from = Number(cookie);
-      const answer = host({ op: 'list', fd, from, most: Math.ceil((length >>> 0) / entryBytes) });
-      if (isOver(answer)) return answer;
+      const result = host({ op: 'list', fd, from, most: Math.ceil((length >>> 0) / entryBytes) });
+      if (isErrnoOrBlocked(result)) return result;
       const buffer = guest.bytes(at, length);
       let end = 0;
-      for (const { name, id, type, next } of answer.entries) {
+      for (const { name, id, type, next } of result.entries) {
         if (end >= buffer.length) break;
         const text = encoder.encode(name);
         const entry = new Uint8Array(entryBytes + text.length);
@@ -238,9 +238,9 @@ export function wasiFunctions(
       flags: number,
       fd: number,
     ) {
-      const answer = host({ op: 'open', path: pathIn(folder, at, length), ...openMode(how, requested, flags) });
-      if (isOver(answer)) return answer;
-      guest.putU32(fd, answer.fd);
+      const result = host({ op: 'open', path: pathIn(folder, at, length), ...openMode(how, requested, flags) });
+      if (isErrnoOrBlocked(result)) return result;
+      guest.putU32(fd, result.fd);
       return done;
     },
     // There are no links here, and this is the error for reading anything else as one.
@@ -261,9 +261,9 @@ export function wasiFunctions(
     },
     random_get(at: number, length: number) {
       const place = guest.bytes(at, length);
-      const answer = host({ op: 'random', bytes: place.length });
-      if (isOver(answer)) return answer;
-      place.set(answer.data);
+      const result = host({ op: 'random', bytes: place.length });
+      if (isErrnoOrBlocked(result)) return result;
+      place.set(result.data);
       return done;
     },
     sched_yield: () => host({ op: 'yield' }),
@@ -271,5 +271,5 @@ export function wasiFunctions(
     sock_recv: noNetwork,
     sock_send: noNetwork,
     sock_shutdown: noNetwork,
-  } satisfies Record<WasiFunction, (...given: never[]) => End>;
+  } satisfies Record<WasiFunction, (...given: never[]) => WasiResult>;
 }

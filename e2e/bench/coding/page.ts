@@ -1,8 +1,8 @@
 // The page of the erasure coding benchmark: its Worker, and the kernel's Coder port.
 import { wrap } from 'comlink';
-import { browserClock } from '../../../web/adapters/browser-clock.ts';
-import { codecClient } from '../../../web/adapters/codec-client.ts';
-import { trustOwnScripts } from '../../../web/adapters/trusted-types.ts';
+import { browserClock } from '../../../web/adapters/browser/browser-clock.ts';
+import { codecClient } from '../../../web/adapters/workers/codec-client.ts';
+import { trustOwnScripts } from '../../../web/adapters/browser/trusted-types.ts';
 import type { Bench, Direction, Subject } from './worker.ts';
 
 trustOwnScripts();

@@ -1,10 +1,10 @@
 // The Worker that measures the erasure code, an npm package and a plain copy. Buffers are allocated once and reused.
 import { ReedSolomonErasure } from '@digitaldefiance/reed-solomon-erasure.wasm/browser';
 import { expose } from 'comlink';
-import { kernelFor, kernelMemoryPages } from '../../../web/kernel/lib/erasure/kernel.ts';
+import { kernelFor, kernelMemoryPages } from '../../../web/kernel/lib/erasure/simd-kernel.ts';
 import { productFor } from '../../../web/kernel/lib/erasure/matrix.ts';
 import { sliceBytes } from '../../../web/kernel/lib/erasure/slices.ts';
-import { ErasureCoder } from '../../../worker/erasure.ts';
+import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
 
 /**
  * What is measured: slices in one buffer from slices in another, by us or the package; our XORs alone, over blocks that lie in the

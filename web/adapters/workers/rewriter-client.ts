@@ -1,43 +1,47 @@
 // Rewrites compiled programs into their stoppable form, in a Worker. That takes seconds to minutes, so results are cached in IndexedDB.
 import { proxy, wrap } from 'comlink';
 import { openDB, type DBSchema } from 'idb';
-import { hexOf } from '../../kernel/lib/bytes.ts';
-import type { Rewriter, Rewritten } from '../../rewriter/rewriter.ts';
+import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import type { Rewriter, RewriteResult } from '../../rewriter/rewriter-worker.ts';
 // The URL changes with the rewriter and with Binaryen, so it serves as the cache's version.
 // oxlint-disable-next-line import/default -- Vite gives it one
 import script from '../../rewriter/rewriter-worker.ts?worker&url';
-import { databases } from '../site-data.ts';
-import { webDigest } from '../web-crypto.ts';
+import { databases } from '../storage/site-data.ts';
+import { webDigest } from '../profile/web-crypto.ts';
 
 /** The key includes the size and time, so that eviction need not read the programs. */
 type Key = readonly [program: string, rewriter: string, bytes: number, at: number];
 interface Schema extends DBSchema {
   programs: { key: [...Key]; value: Uint8Array<ArrayBuffer> };
 }
-const keptBytesMax = 256 * 2 ** 20;
+const cacheBytesMax = 256 * 2 ** 20;
 
 /** `onProgress` receives the fraction of work done. Rejects with the signal's reason. */
-export async function rewritten(program: Uint8Array, told: (share: number) => void, signal: AbortSignal): Promise<Rewritten> {
+export async function rewriteProgram(
+  program: Uint8Array,
+  onProgress: (share: number) => void,
+  signal: AbortSignal,
+): Promise<RewriteResult> {
   const hash = hexOf(await webDigest.sha256(program));
-  const kept = await programBefore(hash).catch(() => undefined);
-  if (kept !== undefined) return { ok: true, program: kept };
-  const made = await inWorker(program, told, signal);
+  const cached = await readCache(hash).catch(() => undefined);
+  if (cached !== undefined) return { ok: true, program: cached };
+  const made = await rewriteInWorker(program, onProgress, signal);
   // If caching fails, the program is rewritten again next time.
-  if (made.ok) await keep(hash, made.program).catch(() => undefined);
+  if (made.ok) await writeCache(hash, made.program).catch(() => undefined);
   return made;
 }
 
-async function inWorker(program: Uint8Array, told: (share: number) => void, signal: AbortSignal): Promise<Rewritten> {
+async function rewriteInWorker(program: Uint8Array, onProgress: (share: number) => void, signal: AbortSignal): Promise<RewriteResult> {
   signal.throwIfAborted();
   const worker = new Worker(script, { type: 'module', name: 'lull-rewriter' });
   try {
-    return await new Promise<Rewritten>((resolve, reject) => {
+    return await new Promise<RewriteResult>((resolve, reject) => {
       signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
       worker.addEventListener('error', (event) => {
         event.preventDefault();
         resolve({ ok: false, problem: `could not be rewritten: ${event.message || 'the rewriter did not load'}.` });
       });
-      wrap<Rewriter>(worker).rewrite(program, proxy(told)).then(resolve, reject);
+      wrap<Rewriter>(worker).rewrite(program, proxy(onProgress)).then(resolve, reject);
     });
   } finally {
     worker.terminate();
@@ -49,7 +53,7 @@ const open = async () => {
   return openDB<Schema>('lull-stoppable', 1, { upgrade: (database) => void database.createObjectStore('programs') });
 };
 
-async function programBefore(hash: string): Promise<Uint8Array<ArrayBuffer> | undefined> {
+async function readCache(hash: string): Promise<Uint8Array<ArrayBuffer> | undefined> {
   const database = await open();
   try {
     return await database.get('programs', IDBKeyRange.bound([hash, script], [hash, script, Infinity]));
@@ -58,14 +62,14 @@ async function programBefore(hash: string): Promise<Uint8Array<ArrayBuffer> | un
   }
 }
 
-async function keep(hash: string, program: Uint8Array<ArrayBuffer>): Promise<void> {
+async function writeCache(hash: string, program: Uint8Array<ArrayBuffer>): Promise<void> {
   const database = await open();
   try {
-    const kept = await database.getAllKeys('programs');
-    let left = keptBytesMax - program.length;
-    for (const key of kept.toSorted((a, b) => b[3] - a[3]))
+    const cached = await database.getAllKeys('programs');
+    let left = cacheBytesMax - program.length;
+    for (const key of cached.toSorted((a, b) => b[3] - a[3]))
       if ((left -= key[2]) < 0 || key[1] !== script) await database.delete('programs', key);
-    if (program.length <= keptBytesMax) await database.put('programs', program, [hash, script, program.length, Date.now()]);
+    if (program.length <= cacheBytesMax) await database.put('programs', program, [hash, script, program.length, Date.now()]);
   } finally {
     database.close();
   }

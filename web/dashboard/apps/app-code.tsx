@@ -2,12 +2,12 @@
 import { useEffect, useState, type FormEvent } from 'react';
 import { splitLibrary } from '../../samples/apps/app-sample.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import { Problem } from '../pieces/form-pieces.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
-import { sentenceOf, useCommand, useDeps } from '../shell/deps.ts';
+import { Problem } from '../components/form-fields.tsx';
+import { Skeleton } from '../components/widgets.tsx';
+import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes } from '../view/format.ts';
-import { ProgramFields, type Program } from './program-fields.tsx';
+import { bytes } from '../formatting/format.ts';
+import { ProgramFields, type AppProgram } from './program-fields.tsx';
 
 const shownCharsMax = 100_000;
 
@@ -20,7 +20,7 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
     lull
       .get(info.code)
       .then((blob) => blob.text())
-      .then(setText, (error: unknown) => setProblem(sentenceOf(error)));
+      .then(setText, (error: unknown) => setProblem(userMessageOf(error)));
   }, [lull, info.code]);
   if (text === undefined) return problem === '' ? <Skeleton label="Loading the code" /> : <Problem>{problem}</Problem>;
   if (owned !== undefined) return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
@@ -39,7 +39,7 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
 
 function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; text: string }) {
   const { code, library } = splitLibrary(text);
-  const [program, setProgram] = useState<Program>({ code });
+  const [program, setProgram] = useState<AppProgram>({ code });
   const [status, setStatus] = useState('No calls are lost. If the new version fails to start, the old one keeps running.');
   const { run, busy, problem } = useCommand();
   const upgrade = (event: FormEvent) => {

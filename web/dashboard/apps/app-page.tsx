@@ -3,30 +3,30 @@ import { useMemo, useState, useSyncExternalStore } from 'react';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { credentialIn } from '../../text/app-link.ts';
 import { CopyButton } from '../data/copy-button.tsx';
-import { expiresIn } from '../data/health.ts';
+import { formatExpiresIn } from '../data/health.ts';
 import { usePolled } from '../data/use-polled.ts';
-import { useWall } from '../data/use-wall.ts';
-import { Skeleton } from '../pieces/pieces.tsx';
-import { elsewhereWords } from '../settings/wording.ts';
+import { useWallClock } from '../data/use-wall-clock.ts';
+import { Skeleton } from '../components/widgets.tsx';
+import { otherNetworkHint } from '../settings/messages.ts';
 import { PageLinkDialog } from '../share/share-dialog.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { StandsOut } from '../usage/stands-out.tsx';
-import { StatementCard } from '../usage/statement.tsx';
+import { AnomaliesCard } from '../usage/anomalies-card.tsx';
+import { StatementCard } from '../usage/statement-card.tsx';
 import { AppCode } from './app-code.tsx';
-import { AppState, Owner } from './app-table.tsx';
-import { AppsCrumb } from './apps-crumb.tsx';
-import { Fold } from './fold.tsx';
+import { AppStatusPill, AppOwnerName } from './app-table.tsx';
+import { AppsBreadcrumb } from './apps-breadcrumb.tsx';
+import { CollapsibleCard } from './collapsible-card.tsx';
 import { KeepersCard } from './keepers-card.tsx';
 import { LinePrompt } from './line-prompt.tsx';
-import { NobodyFree } from './nobody-free.tsx';
-import { OwnerButtons, OwnerFolds } from './owner-folds.tsx';
+import { NoDonorNotice } from './no-donor-notice.tsx';
+import { OwnerButtons, OwnerSections } from './owner-controls.tsx';
 import { SqlPrompt } from './sql-prompt.tsx';
 import { useApps } from './use-apps.ts';
 import { Whiteboard } from './whiteboard.tsx';
 
-const lookEveryMs = 5_000;
+const pollEveryMs = 5_000;
 
 function onHashChange(listener: () => void): () => void {
   addEventListener('hashchange', listener);
@@ -44,29 +44,30 @@ export function AppPage({ id }: { id: string }) {
     }
   }, [lull, id, credential]);
   const info = useApps(lull).find((each) => each.id === id) ?? app?.info;
-  if (app === undefined) return <Absent heading="This is not a valid app link" why="The link may have been cut off when it was copied." />;
-  if (info === undefined) return <Unknown app={app} />;
-  if (info.ended) return <Absent heading={`“${info.name}” has ended`} why="The owner ended this app, and its data was deleted." />;
-  return <Found app={app} info={info} />;
+  if (app === undefined)
+    return <AppPlaceholder heading="This is not a valid app link" why="The link may have been cut off when it was copied." />;
+  if (info === undefined) return <AppLookup app={app} />;
+  if (info.ended) return <AppPlaceholder heading={`“${info.name}” has ended`} why="The owner ended this app, and its data was deleted." />;
+  return <AppDetails app={app} info={info} />;
 }
 
-function Unknown({ app }: { app: App }) {
+function AppLookup({ app }: { app: App }) {
   const { network } = useDeps().profile;
-  const { problem } = usePolled(app.find, lookEveryMs);
-  if (problem === '') return <Absent heading="Looking for this app" />;
+  const { problem } = usePolled(app.find, pollEveryMs);
+  if (problem === '') return <AppPlaceholder heading="Looking for this app" />;
   return (
-    <Absent
+    <AppPlaceholder
       heading="App not found"
-      why={`The app may have ended, or none of its keepers is online. This page keeps looking. ${elsewhereWords(network)}`}
+      why={`The app may have ended, or none of its keepers is online. This page keeps looking. ${otherNetworkHint(network)}`}
     />
   );
 }
 
-const Absent = ({ heading, why }: { heading: string; why?: string }) => (
+const AppPlaceholder = ({ heading, why }: { heading: string; why?: string }) => (
   <>
     <div className="page-head">
       <div>
-        <AppsCrumb />
+        <AppsBreadcrumb />
         <Heading>{heading}</Heading>
       </div>
     </div>
@@ -74,25 +75,25 @@ const Absent = ({ heading, why }: { heading: string; why?: string }) => (
   </>
 );
 
-function Found({ app, info }: { app: App; info: AppInfo }) {
+function AppDetails({ app, info }: { app: App; info: AppInfo }) {
   // Changes are pushed only within the app's own group.
-  usePolled(app.find, lookEveryMs);
+  usePolled(app.find, pollEveryMs);
   const mine = useSnapshot((snapshot) => snapshot.self?.identity === info.owner);
   const [sharing, setSharing] = useState(false);
-  const now = useWall();
+  const now = useWallClock();
   const page = (info.args as { page?: unknown } | null | undefined)?.page;
   return (
     <>
       <div className="page-head">
         <div>
-          <AppsCrumb />
+          <AppsBreadcrumb />
           <div className="title-line">
             <Heading>{info.name}</Heading>
-            <AppState info={info} />
+            <AppStatusPill info={info} />
           </div>
           <p className="mute">
-            Hosted by <Owner info={info} />
-            {info.access === 'invited' ? ' for invited people' : ''}, expires {expiresIn(info.expiresAt - now)}
+            Hosted by <AppOwnerName info={info} />
+            {info.access === 'invited' ? ' for invited people' : ''}, expires {formatExpiresIn(info.expiresAt - now)}
           </p>
         </div>
         <div className="actions">
@@ -104,7 +105,7 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
       </div>
       {info.problem === '' ? null : <Notice tone="dusk">{info.problem}</Notice>}
       {mine && info.warning !== '' ? <Notice tone="dusk">{info.warning}</Notice> : null}
-      {info.here || (mine && info.problem !== '') ? <NobodyFree /> : null}
+      {info.here || (mine && info.problem !== '') ? <NoDonorNotice /> : null}
       <div className="app-columns">
         {page === 'sql' ? (
           <SqlPrompt app={app} />
@@ -115,16 +116,16 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
         )}
         <div className="app-side">
           <KeepersCard app={app} info={info} />
-          <StandsOut of={app} everyMs={lookEveryMs} />
-          <OtherWays id={app.id} />
+          <AnomaliesCard of={app} everyMs={pollEveryMs} />
+          <CodeSnippets id={app.id} />
         </div>
       </div>
       {mine ? (
-        <OwnerFolds app={app} info={info} />
+        <OwnerSections app={app} info={info} />
       ) : (
-        <Fold title="Code" note={`version ${info.version}`}>
+        <CollapsibleCard title="Code" note={`version ${info.version}`}>
           <AppCode info={info} />
-        </Fold>
+        </CollapsibleCard>
       )}
       <StatementCard of={app.id} />
       {sharing ? <PageLinkDialog what="app" id={app.id} name={info.name} onClose={() => setSharing(false)} /> : null}
@@ -132,16 +133,16 @@ function Found({ app, info }: { app: App; info: AppInfo }) {
   );
 }
 
-const ways: readonly (readonly [name: string, code: (id: string, site: string) => string])[] = [
+const snippets: readonly (readonly [name: string, code: (id: string, site: string) => string])[] = [
   ['Terminal', (id, site) => `npx lull call ${site}/apps/${id}`],
   ['JavaScript', (id) => `net.app('${id}').call(x)`],
   ['Python', (id) => `lull.app("${id}").call(x)`],
 ];
 
-const OtherWays = ({ id }: { id: string }) => (
+const CodeSnippets = ({ id }: { id: string }) => (
   <section className="card stack" aria-label="From your own code">
     <h2>From your own code</h2>
-    {ways.map(([name, code]) => (
+    {snippets.map(([name, code]) => (
       <div key={name} className="app-way">
         <span id={`way-${name}`} className="hint">
           {name}

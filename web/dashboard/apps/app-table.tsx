@@ -1,14 +1,14 @@
 // A table of apps, with the status pill and owner name that other app pages share.
 import type { ReactNode } from 'react';
 import type { AppInfo } from '../../sdk/app-types.ts';
-import { useWall } from '../data/use-wall.ts';
-import { PeerName, Pill } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { useWallClock } from '../data/use-wall-clock.ts';
+import { PeerName, Pill } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { when } from '../view/when.ts';
+import { formatDateTime } from '../formatting/date-time.ts';
 
-export function AppState({ info: { ended, problem, warning, asleep } }: { info: AppInfo }) {
+export function AppStatusPill({ info: { ended, problem, warning, asleep } }: { info: AppInfo }) {
   if (ended) return <Pill tone="mute">ended</Pill>;
   // Not every problem stops calls: an app whose state cannot be saved still responds.
   if (problem !== '') return <Pill tone="dusk">unhealthy</Pill>;
@@ -16,7 +16,7 @@ export function AppState({ info: { ended, problem, warning, asleep } }: { info: 
   return asleep ? <Pill tone="mute">asleep</Pill> : <Pill tone="tide">running</Pill>;
 }
 
-export function Owner({ info: { owner } }: { info: AppInfo }) {
+export function AppOwnerName({ info: { owner } }: { info: AppInfo }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const operator = useSnapshot((snapshot) => snapshot.denied?.operator);
   return owner === own ? 'you' : owner === operator ? 'the operator' : <PeerName identity={owner} />;
@@ -24,7 +24,7 @@ export function Owner({ info: { owner } }: { info: AppInfo }) {
 
 /** Lists the newest app first. `action` renders the last cell of each row. */
 export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: (info: AppInfo) => ReactNode }) {
-  const now = useWall();
+  const now = useWallClock();
   return (
     <table className="apps">
       <TableHead
@@ -41,10 +41,10 @@ export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: 
                 </Link>
               </td>
               <td>
-                <AppState info={info} />
+                <AppStatusPill info={info} />
               </td>
               <td className="mute wide">
-                <Owner info={info} />
+                <AppOwnerName info={info} />
               </td>
               <td className="mute wide">
                 {info.members.length} of {info.replicas}
@@ -52,7 +52,7 @@ export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: 
               {action ? (
                 <td className="num">{action(info)}</td>
               ) : (
-                <td className="mute wide">{when(info.createdAt, Math.max(now, info.createdAt))}</td>
+                <td className="mute wide">{formatDateTime(info.createdAt, Math.max(now, info.createdAt))}</td>
               )}
             </tr>
           ))}

@@ -1,10 +1,10 @@
 // The Apps page: the list of apps, and templates for a new one.
-import { Skeleton } from '../pieces/pieces.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, navigate } from '../shell/router.tsx';
-import { plural } from '../view/format.ts';
+import { plural } from '../formatting/format.ts';
 import { AppTable } from './app-table.tsx';
-import { StartTiles } from './start-tiles.tsx';
+import { AppTemplateTiles } from './template-tiles.tsx';
 import { useApps } from './use-apps.ts';
 
 export function AppsPage() {
@@ -29,7 +29,7 @@ export function AppsPage() {
       )}
       <section className="stack" aria-label="Host an app">
         <h2>Host an app</h2>
-        <StartTiles onStart={({ id }) => navigate(`/apps/new?from=${id}`)} />
+        <AppTemplateTiles onStart={({ id }) => navigate(`/apps/new?from=${id}`)} />
       </section>
     </>
   );

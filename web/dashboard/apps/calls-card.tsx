@@ -1,7 +1,7 @@
 // A prompt for calling an app, with a log of this page's calls and their responses.
 import { useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
-import { sentenceOf } from '../shell/deps.ts';
-import { count } from '../view/format.ts';
+import { userMessageOf } from '../shell/deps.ts';
+import { count } from '../formatting/format.ts';
 
 const shownMax = 50;
 
@@ -12,7 +12,7 @@ interface Exchange {
   readonly outcome?: { readonly shown: ReactNode; readonly tookMs: number };
 }
 
-export interface Suggestion {
+export interface CallSuggestion {
   readonly label: string;
   readonly line: string;
 }
@@ -21,7 +21,7 @@ interface Props {
   readonly label: string;
   /** Shown before the first call. */
   readonly help: ReactNode;
-  readonly suggestions?: readonly Suggestion[];
+  readonly suggestions?: readonly CallSuggestion[];
   /** Resolves with the rendered response. */
   readonly send: (line: string) => Promise<ReactNode>;
 }
@@ -40,9 +40,9 @@ export function CallsCard({ label, help, suggestions = [], send }: Props) {
     const asked = { number: (exchanges.at(-1)?.number ?? 0) + 1, line };
     setExchanges((before) => [...before, asked].slice(-shownMax));
     setLine('');
-    const began = performance.now();
-    const shown = await send(line).catch((error: unknown) => <p className="wrong">{sentenceOf(error)}</p>);
-    const outcome = { shown, tookMs: performance.now() - began };
+    const startedAt = performance.now();
+    const shown = await send(line).catch((error: unknown) => <p className="wrong">{userMessageOf(error)}</p>);
+    const outcome = { shown, tookMs: performance.now() - startedAt };
     setExchanges((before) => before.map((each) => (each === asked ? { ...asked, outcome } : each)));
   };
 

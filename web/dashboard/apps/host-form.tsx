@@ -1,16 +1,16 @@
 // The form for hosting a new app.
 import { useState, type FormEvent } from 'react';
 import type { Apps } from '../../sdk/app-types.ts';
-import { enteredIn, Problem } from '../pieces/form-pieces.tsx';
+import { formValuesOf, Problem } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { NobodyFree } from './nobody-free.tsx';
-import { ProgramFields, type Program } from './program-fields.tsx';
-import { SettingsFields, settingsOf } from './settings-fields.tsx';
-import { filesOf, type Start } from './starts.ts';
+import { NoDonorNotice } from './no-donor-notice.tsx';
+import { ProgramFields, type AppProgram } from './program-fields.tsx';
+import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';
+import { fetchTemplateFiles, type AppTemplate } from './templates.ts';
 
 /** The app belongs to the identity behind `apps`. */
-export function HostForm({ apps, start, onHosted }: { apps: Apps; start: Start; onHosted: (id: string) => void }) {
-  const [program, setProgram] = useState<Program>({ code: start.code });
+export function HostForm({ apps, start, onHosted }: { apps: Apps; start: AppTemplate; onHosted: (id: string) => void }) {
+  const [program, setProgram] = useState<AppProgram>({ code: start.code });
   const [status, setStatus] = useState('');
   const { run, busy, problem } = useCommand();
   const compiled = start.kind === 'program';
@@ -24,14 +24,14 @@ export function HostForm({ apps, start, onHosted }: { apps: Apps; start: Start; 
   } as const;
   const host = (event: FormEvent<HTMLFormElement>) => {
     event.preventDefault();
-    const entered = enteredIn(event.currentTarget);
+    const entered = formValuesOf(event.currentTarget);
     run(async () => {
       const { code, programs } = program;
       if (compiled && programs === undefined) throw new Error('Choose the program first: a .wasm file.');
       setStatus('Looking for donors to run the app.');
-      const { library, shared } = await filesOf(start);
+      const { library, shared } = await fetchTemplateFiles(start);
       const app = await apps.host(code + library, {
-        ...settingsOf(entered, defaults),
+        ...parseAppSettings(entered, defaults),
         shared: { ...shared, ...program.shared },
         ...(programs && { programs }),
         onStatus: setStatus,
@@ -41,13 +41,13 @@ export function HostForm({ apps, start, onHosted }: { apps: Apps; start: Start; 
   };
   return (
     <>
-      <NobodyFree />
+      <NoDonorNotice />
       <form className="app-columns" onSubmit={host}>
         <div className="card stack">
           <ProgramFields compiled={compiled} program={program} onChange={setProgram} />
         </div>
         <div className="card stack">
-          <SettingsFields settings={defaults} hasArgs={!compiled} />
+          <AppSettingsFields settings={defaults} hasArgs={!compiled} />
           <button type="submit" className="btn" disabled={busy}>
             Host app
           </button>

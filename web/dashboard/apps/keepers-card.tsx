@@ -1,29 +1,29 @@
 // Lists an app's keepers and their roles, and lets the owner switch the primary.
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { isStoreNode } from '../../kernel/protocol/offer.ts';
+import { isStoreNode } from '../../kernel/protocol/donors/offer.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import { Problem } from '../pieces/form-pieces.tsx';
-import { PeerName, type Tone } from '../pieces/pieces.tsx';
+import { Problem } from '../components/form-fields.tsx';
+import { PeerName, type Tone } from '../components/widgets.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
 
 export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
-  const people = useSnapshot((snapshot) => snapshot.group?.members);
+  const groupMembers = useSnapshot((snapshot) => snapshot.group?.members);
   const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const { run, busy, problem } = useCommand();
   const { members, replicas } = info;
-  const isRemote = info.problem === '' && !people?.some(({ peer }) => members.includes(peer));
+  const isRemote = info.problem === '' && !groupMembers?.some(({ peer }) => members.includes(peer));
   return (
     <section className="card stack" aria-label="Keepers">
       <h2>Keepers</h2>
       <ul className="keepers">
-        {members.map((peer, place) => {
-          const person = people?.find((one) => one.peer === peer);
-          const abroad = neighbours?.flatMap((group) => (group.up ? group.members : [])).find((one) => one.peer === peer);
-          const identity = (person ?? abroad)?.identity;
+        {members.map((peer, index) => {
+          const member = groupMembers?.find((one) => one.peer === peer);
+          const remote = neighbours?.flatMap((group) => (group.up ? group.members : [])).find((one) => one.peer === peer);
+          const identity = (member ?? remote)?.identity;
           const [tone, role] =
-            abroad === undefined && !isRemote ? roleOf(person, place === 0 && info.problem === '') : ['tide', 'in another group'];
+            remote === undefined && !isRemote ? roleOf(member, index === 0 && info.problem === '') : ['tide', 'in another group'];
           return (
             <li key={peer} className="between">
               <span>
@@ -54,9 +54,9 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
   );
 }
 
-function roleOf(keeper: Member | undefined, answers: boolean): [Tone, string] {
+function roleOf(keeper: Member | undefined, isPrimary: boolean): [Tone, string] {
   if (keeper?.status !== 'alive') return ['coral', 'unreachable'];
   if (isStoreNode(keeper.offer)) return ['tide', 'stores the log'];
   if ((keeper.offer?.sandbox.workersAllowed ?? 0) === 0) return ['dusk', 'busy'];
-  return ['tide', answers ? 'primary' : 'replica'];
+  return ['tide', isPrimary ? 'primary' : 'replica'];
 }

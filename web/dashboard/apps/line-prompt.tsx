@@ -1,10 +1,14 @@
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import { typedCall } from '../../text/typed-call.ts';
-import { pretty } from '../view/format.ts';
+import { parseAppCall } from '../../text/parse-app-call.ts';
+import { formatMultiline } from '../formatting/format.ts';
 import { CallsCard } from './calls-card.tsx';
 
-export const PlainAnswer = ({ answer }: { answer: unknown }) =>
-  answer === undefined || answer === '' ? <p className="mute">Done.</p> : <pre>{typeof answer === 'string' ? answer : pretty(answer)}</pre>;
+export const PlainResponse = ({ answer }: { answer: unknown }) =>
+  answer === undefined || answer === '' ? (
+    <p className="mute">Done.</p>
+  ) : (
+    <pre>{typeof answer === 'string' ? answer : formatMultiline(answer)}</pre>
+  );
 
 /** The default prompt, for apps that have no page of their own. */
 export const LinePrompt = ({ app, runtime }: { app: App; runtime: AppInfo['runtime'] }) => (
@@ -15,6 +19,6 @@ export const LinePrompt = ({ app, runtime }: { app: App; runtime: AppInfo['runti
         ? 'Type a call below. JSON is sent as its value, anything else as text.'
         : 'Type a line below. The program reads it, and what it prints appears here.'
     }
-    send={async (line) => <PlainAnswer answer={await app.call(typedCall(line, runtime))} />}
+    send={async (line) => <PlainResponse answer={await app.call(parseAppCall(line, runtime))} />}
   />
 );

@@ -1,18 +1,18 @@
 import { useDeps } from '../shell/deps.ts';
 import { Heading, navigate } from '../shell/router.tsx';
-import { AppsCrumb } from './apps-crumb.tsx';
+import { AppsBreadcrumb } from './apps-breadcrumb.tsx';
 import { HostForm } from './host-form.tsx';
-import { starts } from './starts.ts';
+import { appTemplates } from './templates.ts';
 
 export function NewAppPage() {
   const { lull } = useDeps();
   const from = new URLSearchParams(location.search).get('from');
-  const start = starts.find(({ id }) => id === from) ?? starts.find(({ kind }) => kind === 'code')!;
+  const start = appTemplates.find(({ id }) => id === from) ?? appTemplates.find(({ kind }) => kind === 'code')!;
   return (
     <>
       <div className="page-head">
         <div>
-          <AppsCrumb />
+          <AppsBreadcrumb />
           <Heading>Host an app</Heading>
           <p className="mute">{start.about}.</p>
         </div>

@@ -1,12 +1,12 @@
 // Form fields for an app's code: JavaScript, or a command line with its programs.
-import { CodeField } from '../new-job/code-field.tsx';
-import { ChooseFiles } from '../new-job/file-list.tsx';
-import { Field } from '../pieces/form-pieces.tsx';
-import { bytes } from '../view/format.ts';
+import { CodeField } from '../new-job/editor/code-field.tsx';
+import { ChooseFiles } from '../new-job/files/file-list.tsx';
+import { Field } from '../components/form-fields.tsx';
+import { bytes } from '../formatting/format.ts';
 
 type Files = Readonly<Record<string, File>>;
 
-export interface Program {
+export interface AppProgram {
   readonly code: string;
   readonly programs?: Files | undefined;
   readonly shared?: Files | undefined;
@@ -20,8 +20,8 @@ export function ProgramFields({
 }: {
   compiled: boolean;
   upgrading?: boolean;
-  program: Program;
-  onChange: (program: Program) => void;
+  program: AppProgram;
+  onChange: (program: AppProgram) => void;
 }) {
   const { code } = program;
   return (

@@ -1,15 +1,15 @@
 // Form fields for the settings that an owner chooses when hosting an app, and may change later.
 import { appMembersMax, callMsMax } from '../../kernel/protocol/app.ts';
 import type { AppInfo } from '../../sdk/app-types.ts';
-import { plain } from '../../text/plain.ts';
-import { jsonOf } from '../new-job/json-of.ts';
-import { Field, type Entered } from '../pieces/form-pieces.tsx';
+import { plainJsonReplacer } from '../../text/json/plain-json.ts';
+import { parseJsonField } from '../new-job/draft/parse-json-field.ts';
+import { Field, type FormValues } from '../components/form-fields.tsx';
 
 type Settings = Pick<AppInfo, 'name' | 'replicas' | 'callMs' | 'access' | 'args'>;
 
-const argsText = (args: unknown) => (args === undefined || args === null ? '' : JSON.stringify(args, plain));
+const argsText = (args: unknown) => (args === undefined || args === null ? '' : JSON.stringify(args, plainJsonReplacer));
 
-export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasArgs: boolean }) => (
+export const AppSettingsFields = ({ settings, hasArgs }: { settings: Settings; hasArgs: boolean }) => (
   <div className="app-settings">
     <Field label="Name" name="name" required maxLength={200} defaultValue={settings.name} />
     <Field
@@ -48,8 +48,8 @@ export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasA
 );
 
 /** Unedited arguments retain their value, because JSON cannot represent every value. @throws Error with a message for the user */
-export function settingsOf(entered: Entered, before: Settings): Settings {
-  const args = entered('args') === argsText(before.args) ? { value: before.args } : jsonOf(entered('args'));
+export function parseAppSettings(entered: FormValues, before: Settings): Settings {
+  const args = entered('args') === argsText(before.args) ? { value: before.args } : parseJsonField(entered('args'));
   if ('sentence' in args) throw new Error(`The arguments are not valid JSON: ${args.sentence}`);
   return {
     name: entered('name'),

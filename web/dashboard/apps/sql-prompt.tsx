@@ -1,15 +1,15 @@
 // The UI of the SQL sample. Any app may select this UI, so responses are validated.
 import * as v from 'valibot';
 import type { App } from '../../sdk/app-types.ts';
-import { plural, short } from '../view/format.ts';
-import { CallsCard, type Suggestion } from './calls-card.tsx';
-import { PlainAnswer } from './line-prompt.tsx';
+import { plural, formatInline } from '../formatting/format.ts';
+import { CallsCard, type CallSuggestion } from './calls-card.tsx';
+import { PlainResponse } from './line-prompt.tsx';
 
 const rowsShownMax = 200;
 const columnsShownMax = 100;
-const answerSchema = v.object({ columns: v.array(v.string()), rows: v.array(v.array(v.unknown())), changes: v.number() });
+const responseSchema = v.object({ columns: v.array(v.string()), rows: v.array(v.array(v.unknown())), changes: v.number() });
 
-const suggestions: readonly Suggestion[] = [
+const suggestions: readonly CallSuggestion[] = [
   { label: 'Create a table', line: 'create table notes (id integer primary key, text, at default current_timestamp)' },
   { label: 'Add a row', line: "insert into notes (text) values ('Hello, everybody')" },
   { label: 'Read the table', line: 'select * from notes' },
@@ -26,7 +26,7 @@ export const SqlPrompt = ({ app }: { app: App }) => (
 );
 
 function Rows({ answer }: { answer: unknown }) {
-  if (!v.is(answerSchema, answer)) return <PlainAnswer answer={answer} />;
+  if (!v.is(responseSchema, answer)) return <PlainResponse answer={answer} />;
   const { rows, changes } = answer;
   const columns = answer.columns.slice(0, columnsShownMax);
   if (columns.length === 0) return <p className="mute">{changes === 0 ? 'Done.' : `${plural(changes, 'row')} changed.`}</p>;
@@ -62,5 +62,5 @@ function Rows({ answer }: { answer: unknown }) {
 
 function Cell({ value }: { value: unknown }) {
   if (value === null) return <td className="mute">NULL</td>;
-  return <td>{typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint' ? value : short(value)}</td>;
+  return <td>{typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint' ? value : formatInline(value)}</td>;
 }

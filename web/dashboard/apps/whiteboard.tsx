@@ -2,13 +2,13 @@
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../sdk/app-types.ts';
 import { usePolled } from '../data/use-polled.ts';
-import { Confirm } from '../pieces/confirm.tsx';
-import { Problem } from '../pieces/form-pieces.tsx';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { Problem } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { plural } from '../view/format.ts';
-import { coordinatesMax, emptyBoard, pens, withAnswer, type Stroke } from './board.ts';
+import { plural } from '../formatting/format.ts';
+import { coordinatesMax, emptyBoard, pens, applyBoardResponse, type Stroke } from './whiteboard-state.ts';
 
-const askEveryMs = 400;
+const pollEveryMs = 400;
 
 export function Whiteboard({ app }: { app: App }) {
   const latest = useRef(emptyBoard);
@@ -21,12 +21,12 @@ export function Whiteboard({ app }: { app: App }) {
   const { run, problem } = useCommand();
   const call = useCallback(
     async (change?: { stroke: Stroke } | { wipe: true }) => {
-      const answer = await app.call({ ...change, seen: latest.current.seen });
-      setBoard((latest.current = withAnswer(latest.current, answer)));
+      const response = await app.call({ ...change, seen: latest.current.seen });
+      setBoard((latest.current = applyBoardResponse(latest.current, response)));
     },
     [app],
   );
-  const polled = usePolled(call, askEveryMs);
+  const polled = usePolled(call, pollEveryMs);
 
   const begin = (event: PointerEvent<SVGSVGElement>) => {
     if (event.button !== 0 || !event.isPrimary) return;
@@ -84,14 +84,14 @@ export function Whiteboard({ app }: { app: App }) {
       </svg>
       <Problem>{problem || polled.problem}</Problem>
       {wiping ? (
-        <Confirm
+        <ConfirmDialog
           title="Wipe the board?"
           action="Wipe board"
           yes={() => call({ wipe: true }).then(() => setWiping(false))}
           onNo={() => setWiping(false)}
         >
           <p>The drawing is erased for everyone.</p>
-        </Confirm>
+        </ConfirmDialog>
       ) : null}
     </section>
   );

@@ -12,16 +12,16 @@ export function CopyButton({
   describedBy?: string;
   small?: boolean;
 }) {
-  const [said, setSaid] = useState('');
+  const [feedback, setFeedback] = useState('');
   useEffect(() => {
-    if (said === '') return;
-    const timer = setTimeout(() => setSaid(''), 2_000);
+    if (feedback === '') return;
+    const timer = setTimeout(() => setFeedback(''), 2_000);
     return () => clearTimeout(timer);
-  }, [said]);
+  }, [feedback]);
   const copy = () => {
     navigator.clipboard.writeText(text).then(
-      () => setSaid('Copied'),
-      () => setSaid('Not allowed'),
+      () => setFeedback('Copied'),
+      () => setFeedback('Not allowed'),
     );
   };
   return (
@@ -33,9 +33,9 @@ export function CopyButton({
       onClick={copy}
     >
       {/* Both labels take up space at all times, so that the layout does not shift. */}
-      <span className={said === '' ? '' : 'away'}>{label}</span>
-      <span className={said === '' ? 'said away' : 'said'} role="status">
-        {said}
+      <span className={feedback === '' ? '' : 'away'}>{label}</span>
+      <span className={feedback === '' ? 'said away' : 'said'} role="status">
+        {feedback}
       </span>
     </button>
   );

@@ -1,73 +1,81 @@
 // The Data page: storage use, uploads, the user's objects, and the objects stored for others.
 import { useCallback, useMemo } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
-import { Ring } from '../donate/ring.tsx';
-import { Empty, PeerName, Skeleton } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { RingGauge } from './ring-gauge.tsx';
+import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { bytes, count, plural } from '../view/format.ts';
-import { useDurability } from './durable.ts';
-import { CellLegend, standingOfKept } from './health-cells.tsx';
-import { headingOf } from './health.ts';
-import type { Listed, ObjectInfo } from './objects.ts';
+import { bytes, count, plural } from '../formatting/format.ts';
+import { usePersistenceState } from './persistent-storage.ts';
+import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
+import { dataPageHeading } from './health.ts';
+import type { ObjectListing, ObjectInfo } from './object-source.ts';
 import { ObjectTable } from './object-table.tsx';
-import { DropTarget, PutButton, PutCard } from './put-card.tsx';
+import { DropTarget, UploadButton, UploadCard } from './upload-card.tsx';
 import { useUploads } from './uploads.ts';
 import { usePolled, type Polled } from './use-polled.ts';
-import { useWall } from './use-wall.ts';
-import { durabilityWords, forgedWords, keptWords, remedyOf, repairWords, sumByOwner, type StoreKind } from './wording.ts';
+import { useWallClock } from './use-wall-clock.ts';
+import {
+  formatPersistence,
+  formatForgery,
+  formatStoredSummary,
+  storageRemedyOf,
+  formatRepair,
+  sumByOwner,
+  type StoreKind,
+} from './storage-messages.ts';
 
-const mineMax = 1_000;
-const keptMax = 5_000;
+const ownObjectsMax = 1_000;
+const storedObjectsMax = 5_000;
 /** There may be thousands of results, and their totals need not be exact at every moment. */
-const keptEveryMs = 8_000;
+const storedPollMs = 8_000;
 const ownersShown = 8;
 
 const levelRank = { unreadable: 0, bare: 1, thin: 2, whole: 3 } as const;
 
 export function DataPage() {
-  const mine = useMine();
-  const levels = mine.value === null ? null : mine.value.objects.map((object) => standingOfKept(object).level);
+  const mine = useOwnObjects();
+  const levels = mine.value === null ? null : mine.value.objects.map((object) => healthStatusOfObject(object).level);
   return (
     <>
       <DropTarget />
       <div className="page-head">
         <div>
-          <Heading title="Data">{headingOf(levels)}</Heading>
+          <Heading title="Data">{dataPageHeading(levels)}</Heading>
           <p className="mute">
             Files are split into slices and stored in other people’s browsers. Anyone with the link can read a file, so upload nothing
             secret.
           </p>
         </div>
-        <PutButton />
+        <UploadButton />
       </div>
       <StoreNotice />
       <ForgerNotice />
       <div className="data-top">
         <SpaceCard />
-        <PutCard />
+        <UploadCard />
       </div>
       <MyObjects mine={mine} />
-      <KeptForOthers />
+      <StoredForOthers />
     </>
   );
 }
 
 /** The user's named objects, unreadable ones first, then the newest. Job results have no name and are totalled separately. */
-function useMine(): Polled<Listed> {
+function useOwnObjects(): Polled<ObjectListing> {
   const { objects, lull } = useDeps();
   const put = useUploads().filter(({ step }) => step.kind === 'put').length;
-  const ask = useCallback(async () => {
+  const load = useCallback(async () => {
     await lull.ready;
-    const listed = await objects.list('mine', mineMax, true);
-    const rank = (object: ObjectInfo) => (standingOfKept(object).level === 'unreadable' ? 0 : 1);
+    const listed = await objects.list('mine', ownObjectsMax, true);
+    const rank = (object: ObjectInfo) => (healthStatusOfObject(object).level === 'unreadable' ? 0 : 1);
     // Nearly all objects have the same lifetime, so the latest expiry is the latest upload.
     return { ...listed, objects: listed.objects.toSorted((a, b) => rank(a) - rank(b) || b.expires - a.expires || (a.id < b.id ? -1 : 1)) };
     // oxlint-disable-next-line react/exhaustive-deps -- a finished upload triggers a refresh
   }, [objects, lull, put]);
-  return usePolled(ask, 1_500);
+  return usePolled(load, 1_500);
 }
 
 function useStoreKind(): StoreKind {
@@ -83,7 +91,7 @@ function StoreNotice() {
   // The shell already reports a closed store.
   const closed = useSnapshot((snapshot) => snapshot.storageClosed !== '');
   if (kept === null || kept.problem === '' || closed) return null;
-  const remedy = remedyOf(kept, limitMiB * 2 ** 20);
+  const remedy = storageRemedyOf(kept, limitMiB * 2 ** 20);
   return (
     <Notice tone="dusk">
       {kept.problem} {remedy === 'disk' ? 'Free some disk space: the browser allows Lull no more storage.' : null}
@@ -99,7 +107,7 @@ function StoreNotice() {
 function ForgerNotice() {
   const forgers = useSnapshot((snapshot) => snapshot.kept?.forgers);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const now = useWall();
+  const now = useWallClock();
   const last = forgers?.at(-1);
   if (forgers === undefined || last === undefined) return null;
   const others = new Set(forgers.map(({ identity }) => identity)).size - 1;
@@ -108,8 +116,8 @@ function ForgerNotice() {
       <b>
         <PeerName identity={last.identity} self={own} />
       </b>{' '}
-      sent forged data ({forgedWords(last.what, now - last.at)}). The data was discarded and fetched from others, and that peer is no longer
-      tried first.
+      sent forged data ({formatForgery(last.what, now - last.at)}). The data was discarded and fetched from others, and that peer is no
+      longer tried first.
       {others > 0 ? ` ${plural(others, 'other holder did', 'other holders did')} the same.` : ''}
     </Notice>
   );
@@ -118,7 +126,7 @@ function ForgerNotice() {
 function SpaceCard() {
   const kept = useSnapshot((snapshot) => snapshot.kept);
   const { durable } = useDeps();
-  const durability = useDurability();
+  const durability = usePersistenceState();
   const store = useStoreKind();
   if (kept === null) {
     return (
@@ -129,10 +137,10 @@ function SpaceCard() {
   }
   const { usedBytes, allowedBytes } = kept;
   const share = allowedBytes === 0 ? 0 : usedBytes / allowedBytes;
-  const repair = repairWords(kept.repair);
+  const repair = formatRepair(kept.repair);
   return (
     <section className="card space-card" aria-label="Space">
-      <Ring
+      <RingGauge
         share={share}
         text={bytes(usedBytes)}
         below={store === 'own' ? `of ${bytes(allowedBytes)} allowed` : 'while this tab is open'}
@@ -142,7 +150,7 @@ function SpaceCard() {
         <div>
           <dt>Space</dt>
           <dd>
-            {durabilityWords(durability, store)}{' '}
+            {formatPersistence(durability, store)}{' '}
             {store === 'own' && (durability === 'not-asked' || durability === 'refused') ? (
               <button type="button" className="link" onClick={() => void durable.ask(true)}>
                 {durability === 'refused' ? 'Ask again' : 'Ask to keep it'}
@@ -170,7 +178,7 @@ function SpaceCard() {
 const isOfJob = ({ name, type }: ObjectInfo) =>
   name === 'input' || type === 'application/x-lull-items' || (type === 'text/javascript' && name.endsWith('.mjs'));
 
-function MyObjects({ mine: { value, problem } }: { mine: Polled<Listed> }) {
+function MyObjects({ mine: { value, problem } }: { mine: Polled<ObjectListing> }) {
   const ofJobs = value?.objects.filter(isOfJob) ?? [];
   const files = value?.objects.filter((object) => !isOfJob(object)) ?? [];
   return (
@@ -185,13 +193,13 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<Listed> }) {
           <Skeleton lines={3} label="Loading your objects" />
         ) : null
       ) : value.objects.length === 0 ? (
-        <Empty title="Drop a file on this page, or press “Upload a file”.">
+        <EmptyState title="Drop a file on this page, or press “Upload a file”.">
           <p className="mute sm">It appears here with its health and a link that you can share.</p>
-        </Empty>
+        </EmptyState>
       ) : (
         <>
           {files.length === 0 ? null : <ObjectTable objects={files} label="My objects" />}
-          {value.more ? <p className="mute sm">The first {count(mineMax)} are shown.</p> : null}
+          {value.more ? <p className="mute sm">The first {count(ownObjectsMax)} are shown.</p> : null}
           {ofJobs.length === 0 ? null : (
             <details className="fold">
               <summary>
@@ -210,30 +218,30 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<Listed> }) {
 /** Totals for the results that this browser computed; a result belongs to the donor that computed it. */
 function MyResults() {
   const { objects, lull } = useDeps();
-  const ask = useCallback(async () => {
+  const load = useCallback(async () => {
     await lull.ready;
-    return objects.list('mine', keptMax);
+    return objects.list('mine', storedObjectsMax);
   }, [objects, lull]);
-  const { value } = usePolled(ask, keptEveryMs);
+  const { value } = usePolled(load, storedPollMs);
   const sums = useMemo(() => sumByOwner(value?.objects.filter(({ name }) => name === '') ?? []), [value]);
-  return sums.length === 0 ? null : <Results sums={sums} />;
+  return sums.length === 0 ? null : <ResultTotals sums={sums} />;
 }
 
-function KeptForOthers() {
+function StoredForOthers() {
   const { objects, lull } = useDeps();
   const store = useStoreKind();
-  const ask = useCallback(async () => {
+  const load = useCallback(async () => {
     await lull.ready;
-    return objects.list('kept', keptMax);
+    return objects.list('kept', storedObjectsMax);
   }, [objects, lull]);
-  const { value, problem } = usePolled(ask, keptEveryMs);
-  const parts = useMemo(() => (value === null ? null : partsOf(value.objects)), [value]);
+  const { value, problem } = usePolled(load, storedPollMs);
+  const parts = useMemo(() => (value === null ? null : summarize(value.objects)), [value]);
   return (
     <section className="card stack" aria-label="Stored for others">
       <div className="between">
         <h2>Stored for others</h2>
         {parts === null || parts.all === 0 ? null : (
-          <span className="sm mute">{keptWords(parts.all, value?.more === true, parts.owners, parts.heldHereBytes)}</span>
+          <span className="sm mute">{formatStoredSummary(parts.all, value?.more === true, parts.owners, parts.heldHereBytes)}</span>
         )}
       </div>
       {problem === '' ? null : <p className="sm wrong">Could not list the objects: {problem}</p>}
@@ -242,18 +250,18 @@ function KeptForOthers() {
           <Skeleton lines={2} label="Loading stored objects" />
         ) : null
       ) : parts.all === 0 ? (
-        <NothingKept store={store} />
+        <NothingStored store={store} />
       ) : (
         <>
           {parts.named.length === 0 ? null : <ObjectTable objects={parts.named} label="Files stored for others" from />}
-          {parts.results.length === 0 ? null : <Results sums={parts.results} />}
+          {parts.results.length === 0 ? null : <ResultTotals sums={parts.results} />}
         </>
       )}
     </section>
   );
 }
 
-function partsOf(kept: readonly ObjectInfo[]) {
+function summarize(kept: readonly ObjectInfo[]) {
   return {
     all: kept.length,
     owners: new Set(kept.map(({ by }) => by)).size,
@@ -262,32 +270,36 @@ function partsOf(kept: readonly ObjectInfo[]) {
       .filter(({ name }) => name !== '')
       .toSorted(
         (a, b) =>
-          levelRank[standingOfKept(a).level] - levelRank[standingOfKept(b).level] || b.expires - a.expires || (a.id < b.id ? -1 : 1),
+          levelRank[healthStatusOfObject(a).level] - levelRank[healthStatusOfObject(b).level] ||
+          b.expires - a.expires ||
+          (a.id < b.id ? -1 : 1),
       ),
     results: sumByOwner(kept.filter(({ name }) => name === '')),
   };
 }
 
-function NothingKept({ store }: { store: StoreKind }) {
+function NothingStored({ store }: { store: StoreKind }) {
   const donating = useSnapshot((snapshot) => snapshot.resources?.value.donating ?? false);
   if (store !== 'own') {
-    return <Empty title={store === 'second' ? 'Another tab of this browser stores the data.' : 'This window stores nothing for others.'} />;
+    return (
+      <EmptyState title={store === 'second' ? 'Another tab of this browser stores the data.' : 'This window stores nothing for others.'} />
+    );
   }
   return donating ? (
-    <Empty title="Nothing yet.">
+    <EmptyState title="Nothing yet.">
       <p className="mute sm">Slices of other people’s files and results are stored here as needed.</p>
-    </Empty>
+    </EmptyState>
   ) : (
-    <Empty title="This tab stores nothing for others while it is not donating.">
+    <EmptyState title="This tab stores nothing for others while it is not donating.">
       <p className="mute sm">
         <Link to="/">Start donating</Link> to store slices of other people’s files and results.
       </p>
-    </Empty>
+    </EmptyState>
   );
 }
 
 /** Job results have no name and number in the thousands, so they get one row per user. */
-function Results({ sums }: { sums: ReturnType<typeof sumByOwner> }) {
+function ResultTotals({ sums }: { sums: ReturnType<typeof sumByOwner> }) {
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
   const shown = sums.slice(0, ownersShown);
   const rest = sums.slice(ownersShown);

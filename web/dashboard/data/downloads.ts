@@ -2,8 +2,8 @@
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
-import { save } from '../view/save.ts';
-import { previewCharactersMax, previewKind, savedName } from './reference.ts';
+import { save } from '../downloads/save-blob.ts';
+import { previewCharactersMax, previewKind, objectFileName } from './object-names.ts';
 
 export type Preview =
   | { readonly kind: 'image'; readonly url: string }
@@ -14,7 +14,7 @@ export type Download =
   | { readonly kind: 'failed'; readonly sentence: string }
   | { readonly kind: 'got'; readonly preview: Preview | null };
 
-export interface Wanted {
+export interface DownloadTarget {
   readonly id: string;
   readonly name: string;
   readonly type: string;
@@ -22,7 +22,7 @@ export interface Wanted {
 }
 
 const store = createStore<Readonly<Record<string, Download>>>(() => ({}));
-const stops = new Map<string, AbortController>();
+const controllers = new Map<string, AbortController>();
 
 const set = (id: string, download: Download | null) =>
   store.setState((all) => {
@@ -32,26 +32,26 @@ const set = (id: string, download: Download | null) =>
   }, true);
 
 export const downloads = {
-  async start(lull: Pick<Lull, 'get'>, { id, name, type, size }: Wanted): Promise<void> {
-    if (stops.has(id)) return;
-    const stop = new AbortController();
-    stops.set(id, stop);
+  async start(lull: Pick<Lull, 'get'>, { id, name, type, size }: DownloadTarget): Promise<void> {
+    if (controllers.has(id)) return;
+    const controller = new AbortController();
+    controllers.set(id, controller);
     set(id, { kind: 'getting', doneBytes: 0 });
     try {
-      const blob = await lull.get(id, { signal: stop.signal, onProgress: (doneBytes) => set(id, { kind: 'getting', doneBytes }) });
+      const blob = await lull.get(id, { signal: controller.signal, onProgress: (doneBytes) => set(id, { kind: 'getting', doneBytes }) });
       // Saved as an opaque type: a browser that opens the file instead of saving it must not render it as a page of our origin.
-      save(new Blob([blob], { type: 'application/octet-stream' }), savedName(name, id));
+      save(new Blob([blob], { type: 'application/octet-stream' }), objectFileName(name, id));
       // Only the latest preview is retained.
       for (const [other, download] of Object.entries(store.getState())) if (download.kind === 'got') set(other, null);
       set(id, { kind: 'got', preview: await previewOf(blob, type, size) });
     } catch (error) {
-      if (stop.signal.aborted) set(id, null);
+      if (controller.signal.aborted) set(id, null);
       else set(id, { kind: 'failed', sentence: error instanceof Error && error.message !== '' ? error.message : String(error) });
     } finally {
-      stops.delete(id);
+      controllers.delete(id);
     }
   },
-  stop: (id: string) => stops.get(id)?.abort(),
+  stop: (id: string) => controllers.get(id)?.abort(),
   forget: (id: string) => set(id, null),
 };
 

@@ -1,20 +1,20 @@
 // Draws an object's health as a row of cells, one per slice.
-import { cellsOf, cellWords, riskWords, standingOf, type Health, type Standing } from './health.ts';
+import { cellsOf, sliceCellLabels, formatRisk, healthStatusOf, type SliceHealth, type HealthStatus } from './health.ts';
 
-export interface Kept extends Health {
+export interface StoredObjectHealth extends SliceHealth {
   readonly size: number;
   readonly heldHereBytes?: number;
   readonly repairing?: boolean;
   readonly lossEstimate: number;
 }
 
-const wholeHere = ({ size, heldHereBytes = 0 }: Kept): boolean => heldHereBytes > 0 && heldHereBytes >= size;
+const isCompleteHere = ({ size, heldHereBytes = 0 }: StoredObjectHealth): boolean => heldHereBytes > 0 && heldHereBytes >= size;
 
-export const standingOfKept = (kept: Kept): Standing =>
-  standingOf(kept, { whole: wholeHere(kept), some: (kept.heldHereBytes ?? 0) > 0 }, kept.repairing ?? false);
+export const healthStatusOfObject = (kept: StoredObjectHealth): HealthStatus =>
+  healthStatusOf(kept, { whole: isCompleteHere(kept), some: (kept.heldHereBytes ?? 0) > 0 }, kept.repairing ?? false);
 
 /** Cells differ in shape as well as colour. */
-export function Cells({ health }: { health: Health }) {
+export function SliceCells({ health }: { health: SliceHealth }) {
   const cells = cellsOf(health);
   return (
     <span className={cells.length > 8 ? 'cells many' : 'cells'} aria-hidden="true">
@@ -26,12 +26,12 @@ export function Cells({ health }: { health: Health }) {
 }
 
 /** Cells and a short label. The full description appears on hover, focus or touch, and for screen readers. */
-export function HealthCells({ kept }: { kept: Kept }) {
-  const standing = standingOfKept(kept);
-  const { short, tone, level } = standing;
+export function HealthCells({ kept }: { kept: StoredObjectHealth }) {
+  const status = healthStatusOfObject(kept);
+  const { short, tone, level } = status;
   // A healthy object's risk is too small to be worth showing.
-  const risk = level === 'thin' || level === 'bare' ? ` Risk: ${riskWords(standing, kept.lossEstimate)}.` : '';
-  const sentence = `${standing.sentence}${risk}`;
+  const risk = level === 'thin' || level === 'bare' ? ` Risk: ${formatRisk(status, kept.lossEstimate)}.` : '';
+  const sentence = `${status.sentence}${risk}`;
   return (
     <button
       type="button"
@@ -39,7 +39,7 @@ export function HealthCells({ kept }: { kept: Kept }) {
       aria-label={`Health: ${sentence}`}
       onKeyDown={(event) => event.key === 'Escape' && event.currentTarget.blur()}
     >
-      <Cells health={kept} />
+      <SliceCells health={kept} />
       <span className={`health-short ${tone}`}>{short}</span>
       {kept.repairing === true ? <span className="health-repair">repairing</span> : null}
       <span className="tip" aria-hidden="true">
@@ -56,7 +56,7 @@ export const CellLegend = () => (
         <span className="cells" aria-hidden="true">
           <b className={cell} />
         </span>{' '}
-        {cellWords[cell]}
+        {sliceCellLabels[cell]}
       </span>
     ))}
   </p>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { cellsOf, expiresIn, headingOf, levelOf, oneIn, riskWords, standingOf } from './health.ts';
+import { cellsOf, formatExpiresIn, dataPageHeading, healthLevelOf, formatOdds, formatRisk, healthStatusOf } from './health.ts';
 
 const nothingHere = { whole: false, some: false };
 const coded = { k: 2, n: 6, held: 6, online: 6 };
@@ -27,7 +27,7 @@ describe('object health', () => {
     [{ k: 1, n: 1, held: 2, online: 2 }, 'whole'],
     [{ k: 1, n: 3, held: 3, online: 3 }, 'whole'],
     [{ k: 1, n: 3, held: 3, online: 0 }, 'unreadable'],
-  ] as const)('%o is %s', (health, level) => expect(levelOf(health)).toBe(level));
+  ] as const)('%o is %s', (health, level) => expect(healthLevelOf(health)).toBe(level));
 
   it.each([
     [coded, 'All 6 slices are online; any 2 restore it.'],
@@ -42,20 +42,20 @@ describe('object health', () => {
     ],
     [{ ...coded, online: 1 }, 'Only 1 of 6 slices is online, and 2 are needed: it cannot be read until more holders are back online.'],
     [{ k: 1, n: 3, held: 2, online: 0 }, 'No copy is online: it cannot be read until more holders are back online.'],
-  ] as const)('describes %o', (health, sentence) => expect(standingOf(health, nothingHere, false).sentence).toBe(sentence));
+  ] as const)('describes %o', (health, sentence) => expect(healthStatusOf(health, nothingHere, false).sentence).toBe(sentence));
 
   it('takes a local copy into account', () => {
     const alone = { k: 1, n: 1, held: 1, online: 1 };
-    expect(standingOf(alone, { whole: true, some: true }, false).sentence).toBe(
+    expect(healthStatusOf(alone, { whole: true, some: true }, false).sentence).toBe(
       'Stored only in this browser. Other donors will store it as soon as they join.',
     );
-    const gone = standingOf({ ...coded, online: 1 }, { whole: true, some: true }, false);
+    const gone = healthStatusOf({ ...coded, online: 1 }, { whole: true, some: true }, false);
     expect(gone.sentence).toBe('Only 1 of 6 slices is online, and 2 are needed, but all of it is in this browser.');
     expect(gone).toMatchObject({ tone: 'dusk', level: 'bare', readable: 'here' });
   });
 
   it('mentions a repair, and gives a short count of online slices', () => {
-    const standing = standingOf({ ...coded, held: 5, online: 4 }, nothingHere, true);
+    const standing = healthStatusOf({ ...coded, held: 5, online: 4 }, nothingHere, true);
     expect(standing.sentence).toMatch(/ It is being repaired now\.$/);
     expect(standing).toMatchObject({ short: '4 of 6', tone: 'dusk', level: 'thin' });
   });
@@ -74,13 +74,13 @@ describe('the risk', () => {
     [0.7, 'more likely than not'],
     [1, 'certain'],
     [Number.NaN, '–'],
-  ])('%d is %s', (probability, said) => expect(oneIn(probability)).toBe(said));
+  ])('%d is %s', (probability, said) => expect(formatOdds(probability)).toBe(said));
 });
 
 it('shows the current state instead of odds when the object is unreadable', () => {
-  expect(riskWords({ readable: 'no' }, 1)).toBe('cannot be read');
-  expect(riskWords({ readable: 'here' }, 1)).toBe('only from here');
-  expect(riskWords({ readable: 'yes' }, 0.26)).toBe('1 in 4');
+  expect(formatRisk({ readable: 'no' }, 1)).toBe('cannot be read');
+  expect(formatRisk({ readable: 'here' }, 1)).toBe('only from here');
+  expect(formatRisk({ readable: 'yes' }, 0.26)).toBe('1 in 4');
 });
 
 describe('the heading', () => {
@@ -94,9 +94,9 @@ describe('the heading', () => {
     [['bare', 'whole', 'whole'], '1 of your 3 objects needs more donors to store it'],
     [['unreadable', 'bare', 'whole'], '1 of your 3 objects cannot be read right now'],
     [['unreadable'], 'Your object cannot be read right now'],
-  ] as const)('of %o is "%s"', (levels, heading) => expect(headingOf(levels)).toBe(heading));
+  ] as const)('of %o is "%s"', (levels, heading) => expect(dataPageHeading(levels)).toBe(heading));
 });
 
 it('formats the time to expiry in whole units', () => {
-  expect([0, 61_000, 31 * 3_600_000, 13.2 * 86_400_000].map(expiresIn)).toEqual(['now', 'in 2 min', 'in 31 h', 'in 13 days']);
+  expect([0, 61_000, 31 * 3_600_000, 13.2 * 86_400_000].map(formatExpiresIn)).toEqual(['now', 'in 2 min', 'in 31 h', 'in 13 days']);
 });

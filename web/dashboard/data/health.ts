@@ -1,7 +1,7 @@
 // Derives an object's health level and its description from the counts of its slices.
-import { count, plural } from '../view/format.ts';
+import { count, plural } from '../formatting/format.ts';
 
-export interface Health {
+export interface SliceHealth {
   /** Any k slices restore a segment; k = 1 means full copies. */
   readonly k: number;
   /** The target number of slices. */
@@ -12,34 +12,34 @@ export interface Health {
   readonly online: number;
 }
 
-export type Cell = 'online' | 'away' | 'missing';
+export type SliceCell = 'online' | 'away' | 'missing';
 
-export const cellWords: Record<Cell, string> = { online: 'online now', away: 'holder offline', missing: 'not stored yet' };
+export const sliceCellLabels: Record<SliceCell, string> = { online: 'online now', away: 'holder offline', missing: 'not stored yet' };
 
 /** unreadable: fewer than k are online. bare: exactly k. thin: some are missing. whole: all are online. */
-export type Level = 'unreadable' | 'bare' | 'thin' | 'whole';
+export type HealthLevel = 'unreadable' | 'bare' | 'thin' | 'whole';
 
 /** More cells could not be read at a glance, and no erasure code has more slices. */
 const cellsMax = 16;
 
 /** One cell per slice: online first, then offline, then missing. */
-export function cellsOf({ n, held, online }: Health): readonly Cell[] {
+export function cellsOf({ n, held, online }: SliceHealth): readonly SliceCell[] {
   const here = Math.max(0, online);
   const known = Math.max(here, held);
   const all = Math.min(cellsMax, Math.max(n, known));
   return Array.from({ length: all }, (_, i) => (i < here ? 'online' : i < known ? 'away' : 'missing'));
 }
 
-export function levelOf({ k, n, online }: Health): Level {
+export function healthLevelOf({ k, n, online }: SliceHealth): HealthLevel {
   if (online < k) return 'unreadable';
   // There may be more holders than there were users at upload time.
   if (online >= n && online > k) return 'whole';
   return online === k ? 'bare' : 'thin';
 }
 
-export interface Standing {
+export interface HealthStatus {
   /** An object stored completely in this browser is at worst `bare`. */
-  readonly level: Level;
+  readonly level: HealthLevel;
   /** From the network, from this browser only, or not at present. */
   readonly readable: 'yes' | 'here' | 'no';
   readonly tone: 'tide' | 'dusk' | 'coral';
@@ -50,39 +50,41 @@ export interface Standing {
 
 const tones = { unreadable: 'coral', bare: 'dusk', thin: 'dusk', whole: 'tide' } as const;
 
-export interface KeptHere {
+export interface LocalCopy {
   /** The whole object is in this browser, so it is readable here even if all other holders are offline. */
   readonly whole: boolean;
   readonly some: boolean;
 }
 
-export function standingOf(health: Health, here: KeptHere, repairing: boolean): Standing {
-  const among = levelOf(health);
-  const level = among === 'unreadable' && here.whole ? 'bare' : among;
+export function healthStatusOf(health: SliceHealth, here: LocalCopy, repairing: boolean): HealthStatus {
+  const networkLevel = healthLevelOf(health);
+  const level = networkLevel === 'unreadable' && here.whole ? 'bare' : networkLevel;
   const { n, held, online } = health;
   return {
     level,
-    readable: among !== 'unreadable' ? 'yes' : here.whole ? 'here' : 'no',
+    readable: networkLevel !== 'unreadable' ? 'yes' : here.whole ? 'here' : 'no',
     tone: tones[level],
     short: `${online} of ${Math.max(n, held)}`,
-    sentence: [sentenceOf(among, health, here), repairing ? 'It is being repaired now.' : ''].filter((each) => each !== '').join(' '),
+    sentence: [describeHealth(networkLevel, health, here), repairing ? 'It is being repaired now.' : '']
+      .filter((each) => each !== '')
+      .join(' '),
   };
 }
 
-function sentenceOf(level: Level, { k, n, held, online }: Health, here: KeptHere): string {
-  const piece = k === 1 ? 'copy' : 'slice';
-  const pieces = k === 1 ? 'copies' : 'slices';
+function describeHealth(level: HealthLevel, { k, n, held, online }: SliceHealth, here: LocalCopy): string {
+  const unit = k === 1 ? 'copy' : 'slice';
+  const units = k === 1 ? 'copies' : 'slices';
   const all = Math.max(n, held);
   const are = online === 1 ? 'is' : 'are';
   if (level === 'unreadable') {
-    const said = online === 0 ? `No ${piece} is online` : `Only ${online} of ${all} ${pieces} ${are} online, and ${k} are needed`;
-    if (here.whole) return `${said}, but all of it is in this browser.`;
-    return `${said}: it cannot be read until more holders are back online.`;
+    const summary = online === 0 ? `No ${unit} is online` : `Only ${online} of ${all} ${units} ${are} online, and ${k} are needed`;
+    if (here.whole) return `${summary}, but all of it is in this browser.`;
+    return `${summary}: it cannot be read until more holders are back online.`;
   }
   if (held === 1 && here.some) return 'Stored only in this browser. Other donors will store it as soon as they join.';
-  if (all === 1) return `The only ${piece} is online: no other donor stores one yet.`;
+  if (all === 1) return `The only ${unit} is online: no other donor stores one yet.`;
   const enough = k === 1 ? 'one is enough' : `any ${k} restore it`;
-  if (online >= all) return `${all === 2 ? 'Both' : `All ${all}`} ${pieces} are online; ${enough}.`;
+  if (online >= all) return `${all === 2 ? 'Both' : `All ${all}`} ${units} are online; ${enough}.`;
   const away = held - online;
   const missing = all - held;
   const rest = [
@@ -90,28 +92,28 @@ function sentenceOf(level: Level, { k, n, held, online }: Health, here: KeptHere
     missing > 0 ? `${missing} ${missing === 1 ? 'is' : 'are'} missing` : '',
   ].filter((each) => each !== '');
   const warning = level === 'bare' ? ' If one more holder leaves, it becomes unreadable.' : '';
-  return `${online} of ${all} ${pieces} ${are} online, ${rest.join(', ')}; ${enough}.${warning}`;
+  return `${online} of ${all} ${units} ${are} online, ${rest.join(', ')}; ${enough}.${warning}`;
 }
 
 /** Explains the loss estimate; shown once beside the numbers. */
-export const riskExplained = 'Risk: the probability that it cannot be read when 3 in 10 holders are offline.';
+export const riskExplanation = 'Risk: the probability that it cannot be read when 3 in 10 holders are offline.';
 
 /** Formats a probability as '1 in 30 000', to one significant digit, since the estimate is no more precise. */
-export function oneIn(probability: number): string {
+export function formatOdds(probability: number): string {
   if (!Number.isFinite(probability)) return '–';
   if (probability >= 0.995) return 'certain';
   if (probability > 0.5) return 'more likely than not';
   if (probability < 1e-6) return 'under 1 in a million';
-  const in_ = 1 / probability;
-  const step = 10 ** Math.floor(Math.log10(in_));
-  return `1 in ${count(Math.round(in_ / step) * step)}`;
+  const odds = 1 / probability;
+  const step = 10 ** Math.floor(Math.log10(odds));
+  return `1 in ${count(Math.round(odds / step) * step)}`;
 }
 
 /** The risk as a short label, or the current state if the object is already unreadable from the network. */
-export function riskWords({ readable }: Pick<Standing, 'readable'>, lossEstimate: number): string {
+export function formatRisk({ readable }: Pick<HealthStatus, 'readable'>, lossEstimate: number): string {
   switch (readable) {
     case 'yes':
-      return oneIn(lossEstimate);
+      return formatOdds(lossEstimate);
     case 'here':
       return 'only from here';
     case 'no':
@@ -120,7 +122,7 @@ export function riskWords({ readable }: Pick<Standing, 'readable'>, lossEstimate
 }
 
 /** The page heading, which reports the worst state among the user's objects. */
-export function headingOf(levels: readonly Level[] | null): string {
+export function dataPageHeading(levels: readonly HealthLevel[] | null): string {
   if (levels === null) return 'Your data';
   if (levels.length === 0) return 'You have not uploaded anything yet';
   const of = (n: number) =>
@@ -137,7 +139,7 @@ export function headingOf(levels: readonly Level[] | null): string {
 }
 
 /** 'in 20 min', 'in 31 h', 'in 13 days'. */
-export function expiresIn(leftMs: number): string {
+export function formatExpiresIn(leftMs: number): string {
   if (leftMs <= 0) return 'now';
   const minutes = Math.ceil(leftMs / 60_000);
   if (minutes < 60) return `in ${minutes} min`;

@@ -1,32 +1,32 @@
 import { useCallback } from 'react';
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { Empty, PeerName, Skeleton } from '../pieces/pieces.tsx';
+import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
-import { elsewhereWords } from '../settings/wording.ts';
+import { otherNetworkHint } from '../settings/messages.ts';
 import { Heading, Link } from '../shell/router.tsx';
-import { bytes } from '../view/format.ts';
+import { bytes } from '../formatting/format.ts';
 import { CopyButton } from './copy-button.tsx';
 import { useDownload } from './downloads.ts';
-import { GetButton, GetOutcome, hasOutcome } from './get-object.tsx';
-import { CellLegend, Cells, standingOfKept } from './health-cells.tsx';
-import { expiresIn, riskExplained, riskWords } from './health.ts';
-import type { Seen } from './objects.ts';
-import { OpenReference } from './put-card.tsx';
-import { pathOfObject, shownName } from './reference.ts';
+import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
+import { CellLegend, SliceCells, healthStatusOfObject } from './health-cells.tsx';
+import { formatExpiresIn, riskExplanation, formatRisk } from './health.ts';
+import type { ObjectLookup } from './object-source.ts';
+import { OpenReference } from './upload-card.tsx';
+import { pathOfObject, objectDisplayName } from './object-names.ts';
 import { usePolled } from './use-polled.ts';
-import { useWall } from './use-wall.ts';
-import { kindWord } from './wording.ts';
+import { useWallClock } from './use-wall-clock.ts';
+import { mediaTypeLabel } from './storage-messages.ts';
 
 /** The page of one object, which need not be stored in this browser. */
 export function ObjectPage({ id }: { id: string }) {
   const { objects, lull, profile } = useDeps();
-  const ask = useCallback(async () => {
+  const load = useCallback(async () => {
     await lull.ready;
     return objects.look(id);
   }, [objects, lull, id]);
-  const { value, problem } = usePolled(ask, 2_000);
+  const { value, problem } = usePolled(load, 2_000);
   const isId = isHex64(id);
-  if (value !== null) return <Found object={value} />;
+  if (value !== null) return <ObjectDetails object={value} />;
   return (
     <>
       <div className="page-head">
@@ -42,13 +42,13 @@ export function ObjectPage({ id }: { id: string }) {
           <Skeleton lines={4} label="Searching the network" />
         ) : (
           <>
-            <Empty title={problem}>
+            <EmptyState title={problem}>
               <p className="mute sm">
                 {isId
-                  ? `The object may have expired, or none of its holders is online. This page keeps looking. ${elsewhereWords(profile.network)}`
+                  ? `The object may have expired, or none of its holders is online. This page keeps looking. ${otherNetworkHint(profile.network)}`
                   : 'The link may have been cut off when it was copied.'}
               </p>
-            </Empty>
+            </EmptyState>
             <OpenReference />
           </>
         )}
@@ -57,13 +57,13 @@ export function ObjectPage({ id }: { id: string }) {
   );
 }
 
-function Found({ object }: { object: Seen }) {
+function ObjectDetails({ object }: { object: ObjectLookup }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const now = useWall();
-  const name = shownName(object.name, object.id);
-  const standing = standingOfKept(object);
-  const { sentence, tone, short } = standing;
-  const wanted = { id: object.id, name, type: object.type, size: object.size };
+  const now = useWallClock();
+  const name = objectDisplayName(object.name, object.id);
+  const status = healthStatusOfObject(object);
+  const { sentence, tone, short } = status;
+  const target = { id: object.id, name, type: object.type, size: object.size };
   const download = useDownload(object.id);
   const link = location.origin + pathOfObject(object.id);
   return (
@@ -72,20 +72,20 @@ function Found({ object }: { object: Seen }) {
         <div>
           <Heading title={name}>{name}</Heading>
           <p className="mute">
-            {kindWord(object.type)}, {bytes(object.size)}, uploaded by <PeerName identity={object.by} self={own} />, expires{' '}
-            {expiresIn(object.expires - now)}
+            {mediaTypeLabel(object.type)}, {bytes(object.size)}, uploaded by <PeerName identity={object.by} self={own} />, expires{' '}
+            {formatExpiresIn(object.expires - now)}
           </p>
         </div>
         <div className="actions">
           <Link to="/data" className="btn ghost">
             All data
           </Link>
-          <GetButton object={wanted} small={false} />
+          <DownloadButton object={target} small={false} />
         </div>
       </div>
-      {hasOutcome(download) ? (
+      {hasDownloadOutcome(download) ? (
         <section className="card" aria-label="Download result">
-          <GetOutcome object={wanted} />
+          <DownloadOutcome object={target} />
         </section>
       ) : null}
       <section className="card stack" aria-label="Health">
@@ -94,12 +94,12 @@ function Found({ object }: { object: Seen }) {
           <CellLegend />
         </div>
         <p className="object-health">
-          <Cells health={object} />
+          <SliceCells health={object} />
           <b className={`health-short ${tone}`}>{short}</b>
         </p>
         <p>{sentence}</p>
         <p className="mute sm">
-          {riskExplained} Now: {riskWords(standing, object.lossEstimate)}.
+          {riskExplanation} Now: {formatRisk(status, object.lossEstimate)}.
         </p>
       </section>
       <section className="card stack" aria-label="Share">

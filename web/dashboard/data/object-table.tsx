@@ -1,27 +1,27 @@
 import { useId, useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes } from '../view/format.ts';
+import { bytes } from '../formatting/format.ts';
 import { CopyButton } from './copy-button.tsx';
 import { useDownload } from './downloads.ts';
-import { GetButton, GetOutcome, hasOutcome } from './get-object.tsx';
+import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
 import { HealthCells } from './health-cells.tsx';
-import { expiresIn } from './health.ts';
-import type { ObjectInfo } from './objects.ts';
-import { pathOfObject, shownName } from './reference.ts';
-import { useWall } from './use-wall.ts';
-import { kindWord } from './wording.ts';
-import { Pager, pageThere } from '../pieces/pager.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { formatExpiresIn } from './health.ts';
+import type { ObjectInfo } from './object-source.ts';
+import { pathOfObject, objectDisplayName } from './object-names.ts';
+import { useWallClock } from './use-wall-clock.ts';
+import { mediaTypeLabel } from './storage-messages.ts';
+import { Pager, clampPage } from '../components/pager.tsx';
+import { TableHead } from '../components/table-head.tsx';
 
 const pageRows = 10;
 
 /** A paged table of objects. `from` adds the uploader and the bytes stored here. */
 export function ObjectTable({ objects, from = false, label }: { objects: readonly ObjectInfo[]; from?: boolean; label: string }) {
-  const now = useWall();
+  const now = useWallClock();
   const [requestedPage, setPage] = useState(0);
   // Objects expire while the page is open, so the last page may be gone.
-  const page = pageThere(objects.length, pageRows, requestedPage);
+  const page = clampPage(objects.length, pageRows, requestedPage);
   return (
     <>
       <table className="objects" aria-label={label}>
@@ -49,8 +49,8 @@ export function ObjectTable({ objects, from = false, label }: { objects: readonl
 function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: number }) {
   const id = useId();
   const download = useDownload(object.id);
-  const name = shownName(object.name, object.id);
-  const wanted = { id: object.id, name, type: object.type, size: object.size };
+  const name = objectDisplayName(object.name, object.id);
+  const target = { id: object.id, name, type: object.type, size: object.size };
   return (
     <>
       <tr>
@@ -59,11 +59,11 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
             {name}
           </Link>
           <span className="mute sm">
-            {kindWord(object.type)}
+            {mediaTypeLabel(object.type)}
             <span className="narrow-only">
               {' · '}
               {bytes(object.size)}
-              {from ? ` · from ${nameOf(object.by)}` : ''} · expires {expiresIn(object.expires - now)}
+              {from ? ` · from ${nameOf(object.by)}` : ''} · expires {formatExpiresIn(object.expires - now)}
             </span>
           </span>
         </td>
@@ -72,19 +72,19 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
         <td className="health-cell">
           <HealthCells kept={object} />
         </td>
-        <td className="mute nowrap wide">{expiresIn(object.expires - now)}</td>
+        <td className="mute nowrap wide">{formatExpiresIn(object.expires - now)}</td>
         <td className="object-actions">
-          <GetButton object={wanted} describedBy={id} />
+          <DownloadButton object={target} describedBy={id} />
           {/* The progress bar replaces both buttons, so that the columns do not shift. */}
           {download?.kind === 'getting' ? null : (
             <CopyButton label="Copy link" text={location.origin + pathOfObject(object.id)} describedBy={id} />
           )}
         </td>
       </tr>
-      {hasOutcome(download) ? (
+      {hasDownloadOutcome(download) ? (
         <tr className="outcome">
           <td colSpan={from ? 6 : 5}>
-            <GetOutcome object={wanted} />
+            <DownloadOutcome object={target} />
           </td>
         </tr>
       ) : null}

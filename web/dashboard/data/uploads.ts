@@ -3,7 +3,7 @@ import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
 import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
-import { sizeProblem } from './wording.ts';
+import { uploadSizeProblem } from './storage-messages.ts';
 
 export type UploadStep =
   | { readonly kind: 'waiting' }
@@ -20,24 +20,24 @@ export interface Upload {
 
 const objectBytesMax = objectSegmentsMax * segmentBytes;
 /** More concurrent uploads would only share the same links. */
-const atOnce = 2;
+const concurrency = 2;
 /** Files per drop, which also bounds the rows shown. */
-export const filesMax = 200;
+export const uploadFilesMax = 200;
 
 export type Uploads = ReturnType<typeof createUploads>;
 
 /** Runs `concurrency` uploads at a time, in the order they were added. */
 export function createUploads() {
   const store = createStore<readonly Upload[]>(() => []);
-  const stops = new Map<number, AbortController>();
+  const controllers = new Map<number, AbortController>();
   const files = new Map<number, File>();
   let nextKey = 1;
   const update = (key: number, step: UploadStep) =>
     store.setState((all) => all.map((each) => (each.key === key ? { ...each, step } : each)), true);
-  const drop = (wanted: (upload: Upload) => boolean) => store.setState((all) => all.filter((each) => !wanted(each)), true);
+  const drop = (matches: (upload: Upload) => boolean) => store.setState((all) => all.filter((each) => !matches(each)), true);
 
   const next = (lull: Pick<Lull, 'put'>) => {
-    if (stops.size >= atOnce) return;
+    if (controllers.size >= concurrency) return;
     const upload = store.getState().find(({ step }) => step.kind === 'waiting');
     if (upload === undefined) return;
     void put(lull, upload.key, files.get(upload.key)!).finally(() => next(lull));
@@ -45,23 +45,23 @@ export function createUploads() {
   };
 
   const put = async (lull: Pick<Lull, 'put'>, key: number, file: File) => {
-    const stop = new AbortController();
-    stops.set(key, stop);
+    const controller = new AbortController();
+    controllers.set(key, controller);
     update(key, { kind: 'putting', doneBytes: 0 });
     try {
-      await readable(file);
+      await assertReadable(file);
       const { object } = await lull.put(file, {
         name: file.name,
         type: file.type,
-        signal: stop.signal,
+        signal: controller.signal,
         onProgress: (doneBytes) => update(key, { kind: 'putting', doneBytes }),
       });
       update(key, { kind: 'put', id: object });
     } catch (error) {
-      if (stop.signal.aborted) drop((each) => each.key === key);
+      if (controller.signal.aborted) drop((each) => each.key === key);
       else update(key, { kind: 'failed', sentence: error instanceof Error && error.message !== '' ? error.message : String(error) });
     } finally {
-      stops.delete(key);
+      controllers.delete(key);
       files.delete(key);
     }
   };
@@ -70,9 +70,9 @@ export function createUploads() {
     store,
     /** `allowedBytes` is this browser's storage limit; null until it is known. */
     add(lull: Pick<Lull, 'put'>, dropped: readonly File[], allowedBytes: number | null): void {
-      const added = dropped.slice(0, filesMax).map((file): Upload => {
+      const added = dropped.slice(0, uploadFilesMax).map((file): Upload => {
         const key = nextKey++;
-        const problem = sizeProblem(file.name, file.size, allowedBytes, objectBytesMax);
+        const problem = uploadSizeProblem(file.name, file.size, allowedBytes, objectBytesMax);
         if (problem === null) files.set(key, file);
         return {
           key,
@@ -81,8 +81,8 @@ export function createUploads() {
           step: problem === null ? { kind: 'waiting' } : { kind: 'failed', sentence: problem },
         };
       });
-      if (dropped.length > filesMax) {
-        const sentence = `At most ${filesMax} files can be uploaded at a time: the other ${dropped.length - filesMax} were skipped.`;
+      if (dropped.length > uploadFilesMax) {
+        const sentence = `At most ${uploadFilesMax} files can be uploaded at a time: the other ${dropped.length - uploadFilesMax} were skipped.`;
         added.push({ key: nextKey++, name: '', size: 0, step: { kind: 'failed', sentence } });
       }
       // Finished uploads are listed only until the next drop.
@@ -91,7 +91,7 @@ export function createUploads() {
     },
     cancel(key: number): void {
       files.delete(key);
-      stops.get(key)?.abort();
+      controllers.get(key)?.abort();
       drop((each) => each.key === key && each.step.kind === 'waiting');
     },
     /** Removes finished and failed uploads from the list. */
@@ -100,7 +100,7 @@ export function createUploads() {
 }
 
 /** A dropped folder appears as an unreadable file, as does a file that was moved after it was chosen. */
-async function readable(file: File): Promise<void> {
+async function assertReadable(file: File): Promise<void> {
   try {
     await file.slice(0, 1).arrayBuffer();
   } catch {
@@ -113,8 +113,8 @@ export const uploads = createUploads();
 /** Leaving now would lose what only this tab has. */
 const warn = (event: BeforeUnloadEvent) => event.preventDefault();
 uploads.store.subscribe((all) => {
-  const under = all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting');
-  if (under) globalThis.addEventListener('beforeunload', warn);
+  const isUploading = all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting');
+  if (isUploading) globalThis.addEventListener('beforeunload', warn);
   else globalThis.removeEventListener('beforeunload', warn);
 });
 

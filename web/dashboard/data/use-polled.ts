@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react';
-import { sentenceOf } from '../shell/deps.ts';
+import { userMessageOf } from '../shell/deps.ts';
 
 export interface Polled<T> {
   /** null until the first result; retained when a later poll fails. */
@@ -9,32 +9,32 @@ export interface Polled<T> {
 }
 
 /** Calls `load` immediately, `everyMs` after each result, and whenever `load` changes (so memoise it). A hidden page does not poll. */
-export function usePolled<T>(ask: () => Promise<T>, everyMs: number): Polled<T> {
+export function usePolled<T>(load: () => Promise<T>, everyMs: number): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ value: null, problem: '' });
   useEffect(() => {
-    let wanted = true;
+    let active = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const turn = async () => {
+    const poll = async () => {
       timer = undefined;
       if (document.hidden) return;
       try {
-        const value = await ask();
-        if (wanted) setPolled({ value, problem: '' });
+        const value = await load();
+        if (active) setPolled({ value, problem: '' });
       } catch (error) {
-        if (wanted) setPolled((before) => ({ ...before, problem: sentenceOf(error) }));
+        if (active) setPolled((before) => ({ ...before, problem: userMessageOf(error) }));
       }
-      if (wanted) timer = setTimeout(() => void turn(), everyMs);
+      if (active) timer = setTimeout(() => void poll(), everyMs);
     };
-    const shown = () => {
-      if (!document.hidden && timer === undefined) void turn();
+    const onVisibilityChange = () => {
+      if (!document.hidden && timer === undefined) void poll();
     };
-    void turn();
-    document.addEventListener('visibilitychange', shown);
+    void poll();
+    document.addEventListener('visibilitychange', onVisibilityChange);
     return () => {
-      wanted = false;
+      active = false;
       clearTimeout(timer);
-      document.removeEventListener('visibilitychange', shown);
+      document.removeEventListener('visibilitychange', onVisibilityChange);
     };
-  }, [ask, everyMs]);
+  }, [load, everyMs]);
   return polled;
 }

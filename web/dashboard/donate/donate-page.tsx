@@ -1,28 +1,28 @@
 // The Donate page: what this tab is doing, its running parts, its history and its limits.
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { KeptApps } from '../apps/kept-apps.tsx';
-import { ComputeAnyway, ComputedAnyway } from '../job/compute-anyway.tsx';
-import { mayInsist } from '../job/situation-words.ts';
-import { Bar, Empty, Skeleton } from '../pieces/pieces.tsx';
-import { Purpose } from '../pieces/purpose.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { LocalAppsCard } from '../apps/local-apps-card.tsx';
+import { ComputeAnywayButton, ComputeAnywayNotice } from '../job/actions/compute-anyway.tsx';
+import { canComputeAnyway } from '../job/status/waiting-reason.ts';
+import { SegmentedBar, EmptyState, Skeleton } from '../components/widgets.tsx';
+import { Purpose } from '../components/job-purpose.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { useCommand, useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshots.ts';
-import { bytes, duration, items, plural } from '../view/format.ts';
-import { ChoiceCard } from './choice-card.tsx';
-import { HandOverNotice } from './hand-over.tsx';
-import { HistoryCard } from './history-card.tsx';
-import { LastHour } from './hour-card.tsx';
-import { JobDialog } from './job-dialog.tsx';
-import { LimitsCard } from './limits-card.tsx';
+import { bytes, duration, formatItemRange, plural } from '../formatting/format.ts';
+import { JobFilterCard } from './moderation/job-filter-card.tsx';
+import { HandoverNotice } from './handover-notice.tsx';
+import { HistoryCard } from './history/history-card.tsx';
+import { LastHourChart } from './history/last-hour-chart.tsx';
+import { JobDialog } from './moderation/job-dialog.tsx';
+import { LimitsCard } from './limits/limits-card.tsx';
 import { MemorySaverHint } from './memory-saver.tsx';
-import { startDonating } from './start.ts';
-import { donating, secondTabHeading } from './wording.ts';
+import { startDonating } from './start-donating.ts';
+import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 
 const pauseMs = 3_600_000;
 
@@ -47,23 +47,23 @@ export function DonatePage() {
       </>
     );
   }
-  const said = donating(resources.value, running, Math.max(0, now - resources.atMs), waitingFor);
+  const status = donationStatusOf(resources.value, running, Math.max(0, now - resources.atMs), waitingFor);
   const on = resources.value.donating;
   const paused = resources.value.reason.code === 'paused';
   const working = running.some(({ phase }) => phase === 'running');
   // Otherwise reaching for the button has already stopped the parts that it would finish.
-  const goesOnBeside = resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
+  const runsWhileInUse = resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Donate">{secondTab && !on ? secondTabHeading : said.heading}</Heading>
+          <Heading title="Donate">{secondTab && !on ? secondTabHeading : status.heading}</Heading>
           <p className="mute">
             {secondTab && !on
               ? 'That tab donates and stores data for this browser. This one can submit and watch jobs, and takes over if the other closes.'
-              : said.sentence}
+              : status.sentence}
           </p>
-          {on ? <Reasons reasons={said.otherReasons} /> : null}
+          {on ? <Reasons reasons={status.otherReasons} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
         </div>
         {on ? (
@@ -80,7 +80,7 @@ export function DonatePage() {
                 Pause for an hour
               </button>
             )}
-            {working && goesOnBeside && !resources.value.finishing ? (
+            {working && runsWhileInUse && !resources.value.finishing ? (
               <button
                 className="link sm"
                 type="button"
@@ -94,30 +94,30 @@ export function DonatePage() {
         ) : null}
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
-      <HandOverNotice now={now} />
-      <KeptNotice />
-      {on || secondTab ? null : <Again resources={resources.value} busy={busy} onStart={start} />}
+      <HandoverNotice now={now} />
+      <StorageProblemNotice />
+      {on || secondTab ? null : <RestartCard resources={resources.value} busy={busy} onStart={start} />}
       <section className="card now-card" aria-label="Now">
         <div className="now">
-          <b className={`big ${said.tone}`}>{said.ring.text}</b>
-          <span className="mute sm">{secondTab && !on ? 'the other tab may donate' : said.ring.below}</span>
+          <b className={`big ${status.tone}`}>{status.ring.text}</b>
+          <span className="mute sm">{secondTab && !on ? 'the other tab may donate' : status.ring.below}</span>
         </div>
-        <LastHour cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)} />
+        <LastHourChart cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)} />
       </section>
       {on ? <MemorySaverHint /> : null}
-      <KeptApps />
+      <LocalAppsCard />
       <section className="card stack" aria-label="Running now">
         <h2>Running now</h2>
         <div className="running">
           <RunningTable />
         </div>
-        <Sums secondTab={secondTab} />
+        <SessionTotals secondTab={secondTab} />
       </section>
       {secondTab ? null : (
         <>
           <HistoryCard />
           <LimitsCard resources={resources.value} />
-          <ChoiceCard resources={resources.value} />
+          <JobFilterCard resources={resources.value} />
         </>
       )}
     </>
@@ -139,35 +139,35 @@ function Reasons({ reasons }: { reasons: readonly string[] }) {
 /** Offers to compute the user's own job although they are using the machine. */
 function OwnJob({ resources }: { resources: ResourceState }) {
   const job = useSnapshot(({ jobs, self }) => {
-    const isWanted = ({ id, state, manifest }: JobSummary) =>
+    const isRelevant = ({ id, state, manifest }: JobSummary) =>
       resources.anyway === null
         ? manifest.submitter === self?.identity && (state === 'queued' || state === 'running')
         : id === resources.anyway.job;
-    return jobs?.find(isWanted);
+    return jobs?.find(isRelevant);
   });
   if (job === undefined) return null;
   const { name } = job.manifest;
-  if (resources.anyway === null && (resources.workersAllowed > 0 || !mayInsist(resources))) return null;
+  if (resources.anyway === null && (resources.workersAllowed > 0 || !canComputeAnyway(resources))) return null;
   return (
     <p className="sm">
       {resources.anyway === null ? (
-        <ComputeAnyway job={job.id} label={`Compute my “${name}” anyway`} />
+        <ComputeAnywayButton job={job.id} label={`Compute my “${name}” anyway`} />
       ) : (
-        <ComputedAnyway name={`“${name}”`} />
+        <ComputeAnywayNotice name={`“${name}”`} />
       )}
     </p>
   );
 }
 
 /** Reports a full disk or storage that the browser refuses: the tab still computes, but stores nothing more for others. */
-function KeptNotice() {
+function StorageProblemNotice() {
   // The shell already reports a closed store.
   const problem = useSnapshot((snapshot) => (snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : ''));
   return problem === '' ? null : <Notice tone="dusk">{problem}</Notice>;
 }
 
 /** For a donor who has consented before and then stopped. */
-function Again({ resources: { limits }, busy, onStart }: { resources: ResourceState; busy: boolean; onStart: () => void }) {
+function RestartCard({ resources: { limits }, busy, onStart }: { resources: ResourceState; busy: boolean; onStart: () => void }) {
   return (
     <section className="card consent short" aria-label="Start again">
       <p>
@@ -186,16 +186,16 @@ function RunningTable() {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const now = useNow(1_000, running.value.length > 0);
-  const [looked, setLooked] = useState<string | null>(null);
-  const lookedAt = jobs?.find((each) => each.id === looked);
-  const dialog = lookedAt === undefined ? null : <JobDialog key={lookedAt.id} job={lookedAt} onClose={() => setLooked(null)} />;
+  const [viewedId, setViewedId] = useState<string | null>(null);
+  const viewedJob = jobs?.find((each) => each.id === viewedId);
+  const dialog = viewedJob === undefined ? null : <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />;
   if (running.value.length === 0 && dialog === null) {
     return (
-      <Empty title="No job is running in this tab.">
+      <EmptyState title="No job is running in this tab.">
         <p className="mute sm">
           Have work to do? <Link to="/jobs/new">Submit a job</Link> of your own.
         </p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
@@ -215,7 +215,7 @@ function RunningTable() {
                 <td className="mute nowrap wide">
                   {job === undefined ? '' : job.manifest.submitter === own ? 'you' : nameOf(job.manifest.submitter)}
                 </td>
-                <td className="nowrap wide">{items(run.range)}</td>
+                <td className="nowrap wide">{formatItemRange(run.range)}</td>
                 <td>
                   {run.phase === 'running' ? (
                     duration(run.startedAgoMs + Math.max(0, now - running.atMs))
@@ -224,11 +224,15 @@ function RunningTable() {
                   )}
                 </td>
                 <td className="bar-cell wide">
-                  <Bar label={`${job?.manifest.name ?? 'job'}, ${items(run.range)}`} value={share} shares={[{ tone: 'tide', share }]} />
+                  <SegmentedBar
+                    label={`${job?.manifest.name ?? 'job'}, ${formatItemRange(run.range)}`}
+                    value={share}
+                    shares={[{ tone: 'tide', share }]}
+                  />
                 </td>
                 <td className="num">
                   {job === undefined ? null : (
-                    <button type="button" className="link sm" onClick={() => setLooked(job.id)}>
+                    <button type="button" className="link sm" onClick={() => setViewedId(job.id)}>
                       View
                     </button>
                   )}
@@ -245,7 +249,7 @@ function RunningTable() {
 }
 
 /** Totals since this tab was opened. */
-function Sums({ secondTab }: { secondTab: boolean }) {
+function SessionTotals({ secondTab }: { secondTab: boolean }) {
   const given = useSnapshot((snapshot) => snapshot.given);
   const kept = useSnapshot((snapshot) => snapshot.kept);
   return (

@@ -4,7 +4,7 @@ import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerContract, type Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
-import type { ReportReason } from '../../kernel/protocol/deny-list.ts';
+import type { ReportReason } from '../../kernel/protocol/operator/deny-list.ts';
 import type { Bus } from '../../kernel/service.ts';
 
 export type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
@@ -23,10 +23,10 @@ export interface DonorSource {
   /** This machine's receipts, the latest job first. */
   receipts(): Promise<readonly Receipt[]>;
   /** Blocks the job here and reports it to the operator. Resolves with '' once the report is delivered, or with why it is pending. */
-  report(job: JobId, words: ReportWords): Promise<string>;
+  report(job: JobId, report: JobReportInput): Promise<string>;
 }
 
-export interface ReportWords {
+export interface JobReportInput {
   readonly reason: ReportReason;
   readonly words: string;
   /** Also block everything from the job's submitter. */
@@ -37,30 +37,30 @@ export interface ReportWords {
 export function donorSource(bus: () => Bus): DonorSource {
   return {
     async limit(change) {
-      const answer = await bus().ask(resourcesContract, 'limits', 'update', change);
-      if (!answer.ok) throw new Error(answer.fault.message);
+      const reply = await bus().ask(resourcesContract, 'limits', 'update', change);
+      if (!reply.ok) throw new Error(reply.fault.message);
     },
     async pause(ms) {
-      const answer = await bus().ask(resourcesContract, 'pause', 'replace', { ms });
-      if (!answer.ok) throw new Error(answer.fault.message);
+      const reply = await bus().ask(resourcesContract, 'pause', 'replace', { ms });
+      if (!reply.ok) throw new Error(reply.fault.message);
     },
     async anyway(job) {
-      const answer = await bus().ask(resourcesContract, 'anyway', 'replace', { job });
-      if (!answer.ok) throw new Error(answer.fault.message);
+      const reply = await bus().ask(resourcesContract, 'anyway', 'replace', { job });
+      if (!reply.ok) throw new Error(reply.fault.message);
     },
     async receipts() {
-      const answer = await bus().ask(schedulerContract, 'receipts', 'query', {});
-      if (!answer.ok) throw new Error(answer.fault.message);
-      return answer.value.body.receipts;
+      const reply = await bus().ask(schedulerContract, 'receipts', 'query', {});
+      if (!reply.ok) throw new Error(reply.fault.message);
+      return reply.value.body.receipts;
     },
-    async report(job, words) {
-      const known = await bus().ask(ledgerContract, 'jobs', 'query', {});
-      if (!known.ok) throw new Error(known.fault.message);
-      const manifest = known.value.body.jobs.find(({ id }) => id === job)?.manifest;
+    async report(job, report) {
+      const jobsReply = await bus().ask(ledgerContract, 'jobs', 'query', {});
+      if (!jobsReply.ok) throw new Error(jobsReply.fault.message);
+      const manifest = jobsReply.value.body.jobs.find(({ id }) => id === job)?.manifest;
       if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
-      const answer = await bus().ask(abuseContract, 'reports', 'create', { job, manifest, ...words }, { timeoutMs: reportTimeoutMs });
-      if (!answer.ok) throw new Error(answer.fault.message);
-      return answer.value.body.why;
+      const reply = await bus().ask(abuseContract, 'reports', 'create', { job, manifest, ...report }, { timeoutMs: reportTimeoutMs });
+      if (!reply.ok) throw new Error(reply.fault.message);
+      return reply.value.body.why;
     },
   };
 }

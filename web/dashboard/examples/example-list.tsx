@@ -2,14 +2,14 @@ import { sdkExamples } from 'virtual:sdk-examples';
 import { CopyButton } from '../data/copy-button.tsx';
 
 /** The origin that the examples use. It is replaced by this site's. */
-const named = 'https://lull.example';
+const placeholderOrigin = 'https://lull.example';
 
 export function ExampleList() {
   return (
     <ul className="examples">
-      {sdkExamples.map(({ title, code }, place) => {
-        const text = code.replaceAll(named, location.origin).trimEnd();
-        const id = `example-${place}`;
+      {sdkExamples.map(({ title, code }, index) => {
+        const text = code.replaceAll(placeholderOrigin, location.origin).trimEnd();
+        const id = `example-${index}`;
         return (
           <li key={id} className="card stack">
             <div className="between">

@@ -1,6 +1,6 @@
 import { lazy, Suspense } from 'react';
-import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
+import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { Heading } from '../shell/router.tsx';
 
 // Few visitors open this page, so the examples are loaded lazily.
@@ -12,7 +12,7 @@ export function ExamplesPage() {
     <>
       <div className="page-head">
         <div>
-          <JobsCrumb />
+          <JobsBreadcrumb />
           <Heading title="Examples">Use the network from your own code</Heading>
           <p className="mute">
             Any page, notebook or terminal can import this site’s <a href="/sdk.js">sdk.js</a> (<a href="/sdk.d.ts">types</a>). Each example

@@ -1,31 +1,31 @@
 // The first-job tutorial: a banner on each page that it leads through. It is opt-in, per tab.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import { tabTexts } from '../../adapters/site-data.ts';
+import { sessionStorageIfAllowed } from '../../adapters/storage/site-data.ts';
 import { Link } from '../shell/router.tsx';
 
 const key = 'lull-guide';
 
-const store = createStore<{ readonly on: boolean }>(() => ({ on: tabTexts()?.getItem(key) === 'on' }));
+const store = createStore<{ readonly on: boolean }>(() => ({ on: sessionStorageIfAllowed()?.getItem(key) === 'on' }));
 
 export const guide = {
-  begin: () => put(true),
-  end: () => put(false),
+  begin: () => setActive(true),
+  end: () => setActive(false),
 };
 
-function put(on: boolean): void {
+function setActive(on: boolean): void {
   store.setState({ on });
   try {
-    if (on) tabTexts()?.setItem(key, 'on');
-    else tabTexts()?.removeItem(key);
+    if (on) sessionStorageIfAllowed()?.setItem(key, 'on');
+    else sessionStorageIfAllowed()?.removeItem(key);
   } catch {
     // Without session storage the state lasts until the page is reloaded.
   }
 }
 
-export type GuideAt = 'new-job' | 'waiting' | 'running' | 'done';
+export type GuideStage = 'new-job' | 'waiting' | 'running' | 'done';
 
-const steps: Record<GuideAt, { readonly step: number; readonly title: string; readonly text: string }> = {
+const steps: Record<GuideStage, { readonly step: number; readonly title: string; readonly text: string }> = {
   'new-job': {
     step: 1,
     title: 'This is a complete job',
@@ -52,7 +52,7 @@ const steps: Record<GuideAt, { readonly step: number; readonly title: string; re
 export const useGuided = (): boolean => useStore(store, (state) => state.on);
 
 /** The banner for the current step; renders nothing unless the tutorial is active. */
-export function GuideStep({ at }: { at: GuideAt }) {
+export function GuideStep({ at }: { at: GuideStage }) {
   if (!useGuided()) return null;
   const { step, title, text } = steps[at];
   return (

@@ -1,42 +1,42 @@
 // The page of one job. Its cards are in the subfolders.
 import { useMemo } from 'react';
-import { hasEnded } from '../../kernel/lib/job-ends.ts';
-import { isChecked, isVoted } from '../../kernel/protocol/job-manifest.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job, Span } from '../../sdk/types.ts';
 import { GuideStep } from '../guide/guide.tsx';
-import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
-import { Empty, JobStateBadge, Skeleton } from '../pieces/pieces.tsx';
-import { Purpose } from '../pieces/purpose.tsx';
-import { whyDenied } from '../donate/denied-words.ts';
-import { elsewhereWords } from '../settings/wording.ts';
+import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
+import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
+import { Purpose } from '../components/job-purpose.tsx';
+import { jobDenialMessage } from '../donate/moderation/deny-list-messages.ts';
+import { otherNetworkHint } from '../settings/messages.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
-import { Actions } from './actions.tsx';
-import { Failures } from './failures.tsx';
-import { HowItRan } from './how-it-ran.tsx';
-import { JobFacts } from './job-facts.tsx';
-import { KeepingCard } from './keeping-card.tsx';
-import { LogsCard } from './logs-card.tsx';
-import { LongItemsCard } from './long-items-card.tsx';
-import { MembersCard } from './members-card.tsx';
-import { MoreInput } from './more-input.tsx';
-import { ReducedCard, usePictureSize } from './outcome.tsx';
-import { OverTime, useHistory } from './over-time.tsx';
-import { PartsGrid } from './parts-grid.tsx';
-import { Picture } from './picture.tsx';
-import { ProgressCard } from './progress-card.tsx';
-import { ResultsCard } from './results-card.tsx';
-import { shownState } from './shown-state.ts';
-import { Situation } from './situation.tsx';
-import { SourceCard } from './source-card.tsx';
+import { JobActions } from './actions/job-actions.tsx';
+import { FailuresCard } from './details/failures-card.tsx';
+import { RunDetails } from './progress/run-details.tsx';
+import { JobFacts } from './status/job-facts.tsx';
+import { StorageCard } from './details/storage-card.tsx';
+import { LogsCard } from './details/logs-card.tsx';
+import { LongItemsCard } from './status/long-items-card.tsx';
+import { MembersCard } from './status/members-card.tsx';
+import { AppendInputCard } from './actions/append-input-card.tsx';
+import { ReduceCard, usePictureSize } from './results/reduce-card.tsx';
+import { ThroughputChart, useThroughputHistory } from './progress/throughput-chart.tsx';
+import { PartsGrid } from './progress/parts-grid.tsx';
+import { TiledPicture } from './results/tiled-picture.tsx';
+import { ProgressCard } from './progress/progress-card.tsx';
+import { ResultsCard } from './results/results-card.tsx';
+import { displayStateOf } from './status/display-state.ts';
+import { StatusNotice } from './status/status-notice.tsx';
+import { SourceCard } from './details/source-card.tsx';
 import { useJob, useOverview } from './use-job.ts';
-import { useStanding } from './use-standing.ts';
-import { AuditCard } from './audit-card.tsx';
-import { ChecksCard } from './checks-card.tsx';
-import { WhereItRuns } from './where-it-runs.tsx';
+import { useGroupStatus } from './status/use-group-status.ts';
+import { AuditCard } from './details/audit-card.tsx';
+import { ChecksCard } from './details/checks-card.tsx';
+import { JobDonorTable } from './progress/donor-table.tsx';
 import { TimelineCard } from '../timeline/timeline-card.tsx';
-import { StandsOut } from '../usage/stands-out.tsx';
-import { StatementCard } from '../usage/statement.tsx';
+import { AnomaliesCard } from '../usage/anomalies-card.tsx';
+import { StatementCard } from '../usage/statement-card.tsx';
 
 const jobId = /^[0-9a-f]{64}$/;
 
@@ -47,7 +47,7 @@ export function JobPage({ id }: { id: string }) {
       return (
         <>
           <div>
-            <JobsCrumb />
+            <JobsBreadcrumb />
             <Heading title="Job">Looking for this job</Heading>
           </div>
           <div className="card">
@@ -62,23 +62,23 @@ export function JobPage({ id }: { id: string }) {
   }
 }
 
-function MissingJob({ id, sentence }: { id: string; sentence: string }) {
-  const denied = useSnapshot((snapshot) => whyDenied(snapshot.denied, id));
+function MissingJob({ id, sentence: message }: { id: string; sentence: string }) {
+  const denied = useSnapshot((snapshot) => jobDenialMessage(snapshot.denied, id));
   const { network } = useDeps().profile;
   const isId = jobId.test(id);
   return (
     <>
       <div>
-        <JobsCrumb />
+        <JobsBreadcrumb />
         <Heading title="Job">{denied !== undefined ? 'This job is denied' : isId ? 'Job not found' : 'Invalid job address'}</Heading>
       </div>
       <div className="card">
-        <Empty title={denied ?? (isId ? sentence : 'Part of the address may have been lost when it was copied.')}>
+        <EmptyState title={denied ?? (isId ? message : 'Part of the address may have been lost when it was copied.')}>
           <p className="mute sm">
-            {isId && denied === undefined ? `If the job’s holders are offline, it returns when they do. ${elsewhereWords(network)} ` : ''}
+            {isId && denied === undefined ? `If the job’s holders are offline, it returns when they do. ${otherNetworkHint(network)} ` : ''}
             <Link to="/jobs">See your jobs.</Link>
           </p>
-        </Empty>
+        </EmptyState>
       </div>
     </>
   );
@@ -91,8 +91,8 @@ function FoundJob({ job }: { job: Job }) {
   const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
   const manifest = summary?.manifest;
   const overview = useOverview(job);
-  const { standing, idle } = useStanding(job);
-  const history = useHistory(job.id, overview);
+  const { standing, idle } = useGroupStatus(job);
+  const history = useThroughputHistory(job.id, overview);
   // Shards arrive in bursts, which would show as rates that no donor has.
   const isSharded = summary?.sharding !== undefined;
   const picture = usePictureSize(job, overview);
@@ -101,39 +101,39 @@ function FoundJob({ job }: { job: Job }) {
   const shown =
     job.state === 'uploading'
       ? null
-      : shownState({ state: job.state, ...job.progress }, idle ? false : job.progress.running > 0 ? true : null);
+      : displayStateOf({ state: job.state, ...job.progress }, idle ? false : job.progress.running > 0 ? true : null);
   // If no donor is working on the job, any remaining claim has been released or its tab has closed.
   const spans = useMemo(
     () => (idle ? (overview?.spans ?? []).map((span) => (span.state === 'claimed' ? unclaimed(span) : span)) : (overview?.spans ?? [])),
     [overview, idle],
   );
   const tiles = picture === null || overview === null ? null : { overview, size: picture };
-  const whole = job.state === 'done';
+  const isDone = job.state === 'done';
   // Checks can replace results, so they are refetched when a donor is caught, when an audit fails, and at the end.
-  const reading =
+  const resultsKey =
     manifest === undefined || !isChecked(manifest) ? '' : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
-  const order = (
+  const itemsCard = (
     <section className="card stack" aria-label="Items in order">
       <h2>Items, in order</h2>
       {overview === null ? <Skeleton lines={5} /> : <PartsGrid items={job.progress.items} spans={spans} />}
     </section>
   );
-  const whoRanIt = (
+  const donorsCard = (
     <section className="card stack" aria-label="Throughput and peers">
       {isSharded ? (
         <h2>Donors</h2>
-      ) : whole && history.length < 4 ? null : (
+      ) : isDone && history.length < 4 ? null : (
         <>
           <h2>Items per second, by donor</h2>
           <div className="over-time">
-            <OverTime history={history} ended={ended} />
+            <ThroughputChart history={history} ended={ended} />
           </div>
         </>
       )}
       {overview === null || (overview.contributors.length === 0 && job.progress.committed > 0) ? (
         <Skeleton lines={3} />
       ) : (
-        <WhereItRuns overview={overview} own={own} ended={ended} />
+        <JobDonorTable overview={overview} own={own} ended={ended} />
       )}
     </section>
   );
@@ -141,7 +141,7 @@ function FoundJob({ job }: { job: Job }) {
     <>
       <div className="page-head">
         <div>
-          <JobsCrumb />
+          <JobsBreadcrumb />
           <div className="title-line">
             <Heading>{job.name}</Heading>
             {shown === null ? null : <JobStateBadge shown={shown} />}
@@ -149,42 +149,42 @@ function FoundJob({ job }: { job: Job }) {
           <JobFacts job={job} summary={summary} mine={mine} />
           <Purpose manifest={manifest} />
         </div>
-        <Actions job={job} mine={mine} />
+        <JobActions job={job} mine={mine} />
       </div>
       {mine ? <GuideStep at={ended ? 'done' : job.progress.committed > 0 && shown?.state === 'running' ? 'running' : 'waiting'} /> : null}
-      <Situation job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
-      {whole ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
+      <StatusNotice job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
+      {isDone ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
       <LongItemsCard job={job} standing={standing} mayMove={mine && manifest !== undefined && !isVoted(manifest)} />
       {overview === null || manifest === undefined ? null : <ChecksCard job={job} manifest={manifest} overview={overview} own={own} />}
       {summary === undefined ? null : <AuditCard summary={summary} />}
-      {mine && job.open && job.state !== 'uploading' ? <MoreInput job={job} /> : null}
-      {picture === null && job.hasReduce && whole ? <ReducedCard job={job} mine={mine} /> : null}
-      {tiles === null && whole ? null : (
+      {mine && job.open && job.state !== 'uploading' ? <AppendInputCard job={job} /> : null}
+      {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
+      {tiles === null && isDone ? null : (
         <div className="job-middle">
           <div className="job-column">
-            {tiles === null ? order : <Picture key={reading} job={job} overview={tiles.overview} {...tiles.size} />}
+            {tiles === null ? itemsCard : <TiledPicture key={resultsKey} job={job} overview={tiles.overview} {...tiles.size} />}
           </div>
           <div className="job-column">
-            {whoRanIt}
-            {tiles === null || whole ? null : order}
+            {donorsCard}
+            {tiles === null || isDone ? null : itemsCard}
           </div>
         </div>
       )}
-      {overview === null ? null : <Failures job={job} overview={overview} mine={mine} />}
-      <StandsOut of={job} />
-      <ResultsCard key={reading} job={job} overview={overview} />
+      {overview === null ? null : <FailuresCard job={job} overview={overview} mine={mine} />}
+      <AnomaliesCard of={job} />
+      <ResultsCard key={resultsKey} job={job} overview={overview} />
       {job.state === 'uploading' ? null : <TimelineCard key={job.id} job={job.id} ended={ended} />}
       <LogsCard job={job} overview={overview} />
-      {tiles === null && whole && overview !== null ? (
-        <HowItRan overview={overview}>
-          {order}
-          {whoRanIt}
-        </HowItRan>
+      {tiles === null && isDone && overview !== null ? (
+        <RunDetails overview={overview}>
+          {itemsCard}
+          {donorsCard}
+        </RunDetails>
       ) : null}
       {ended || job.state === 'uploading' ? null : <MembersCard standing={standing} own={own} paused={job.state === 'paused'} />}
       {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
       <SourceCard job={job} manifest={manifest} />
-      <KeepingCard job={job} mine={mine} />
+      <StorageCard job={job} mine={mine} />
     </>
   );
 }

@@ -1,29 +1,29 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
 import type { Job, Overview } from '../../sdk/types.ts';
-import { sentenceOf, useDeps, useSnapshot } from '../shell/deps.ts';
+import { userMessageOf, useDeps, useSnapshot } from '../shell/deps.ts';
 
-export type Found =
+export type JobLookup =
   | { readonly kind: 'looking' }
   | { readonly kind: 'found'; readonly job: Job }
   | { readonly kind: 'missing'; readonly sentence: string };
 
 /** Finds a job locally or in the network, and re-renders when it changes. */
-export function useJob(id: string): Found {
+export function useJob(id: string): JobLookup {
   const { lull } = useDeps();
-  const [found, setFound] = useState<Found>({ kind: 'looking' });
+  const [found, setFound] = useState<JobLookup>({ kind: 'looking' });
   const [, redraw] = useReducer((n: number) => n + 1, 0);
   // Retry when the job appears in the ledger: a new member may have brought it.
-  const known = useSnapshot((snapshot) => snapshot.jobs?.some((job) => job.id === id) ?? false);
+  const isInLedger = useSnapshot((snapshot) => snapshot.jobs?.some((job) => job.id === id) ?? false);
   useEffect(() => {
-    let wanted = true;
+    let isActive = true;
     lull.ready
       .then(() => lull.job(id) ?? lull.find(id))
-      .then((job) => wanted && setFound({ kind: 'found', job }))
-      .catch((error: unknown) => wanted && setFound({ kind: 'missing', sentence: sentenceOf(error) }));
+      .then((job) => isActive && setFound({ kind: 'found', job }))
+      .catch((error: unknown) => isActive && setFound({ kind: 'missing', sentence: userMessageOf(error) }));
     return () => {
-      wanted = false;
+      isActive = false;
     };
-  }, [lull, id, known]);
+  }, [lull, id, isInLedger]);
   const job = found.kind === 'found' ? found.job : null;
   useEffect(() => job?.subscribe(redraw), [job]);
   return found;
@@ -31,7 +31,7 @@ export function useJob(id: string): Found {
 
 const refetchMs = 700;
 /** The kernel shares the page's thread, so wait this many times as long as the last request took. */
-const refetchShare = 12;
+const refetchFactor = 12;
 /** A slower request was waiting for other groups, which costs the page nothing. */
 const refetchMsMax = 4_000;
 
@@ -40,10 +40,10 @@ export function useOverview(job: Job): Overview | null {
   const [overview, setOverview] = useState<Overview | null>(null);
   const { items, committed, failed, running } = job.progress;
   const stamp = `${job.state}/${items}/${committed}/${failed}/${running}/${job.reason}`;
-  const asked = useRef({ stamp: '', atMs: Number.NEGATIVE_INFINITY, tookMs: 0, busy: false });
-  const [again, tick] = useReducer((n: number) => n + 1, 0);
+  const lastRequest = useRef({ stamp: '', atMs: Number.NEGATIVE_INFINITY, tookMs: 0, busy: false });
+  const [ticks, tick] = useReducer((n: number) => n + 1, 0);
   useEffect(() => {
-    const last = asked.current;
+    const last = lastRequest.current;
     if (last.stamp === stamp || last.busy) return;
     const timer = setTimeout(
       () => {
@@ -67,9 +67,9 @@ export function useOverview(job: Job): Overview | null {
             tick();
           });
       },
-      Math.max(0, last.atMs + Math.max(refetchMs, Math.min(refetchMsMax, refetchShare * last.tookMs)) - performance.now()),
+      Math.max(0, last.atMs + Math.max(refetchMs, Math.min(refetchMsMax, refetchFactor * last.tookMs)) - performance.now()),
     );
     return () => clearTimeout(timer);
-  }, [job, stamp, again]);
+  }, [job, stamp, ticks]);
   return overview;
 }

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { headingOf } from './heading.ts';
+import { jobsHeadingOf } from './heading.ts';
 
 it('counts running and waiting jobs, and is neutral while loading', () =>
   expect(
-    [null, [], ['done'], ['running', 'queued'], ['queued'], ['queued', 'queued', 'paused']].map((mine) => headingOf(mine as never)),
+    [null, [], ['done'], ['running', 'queued'], ['queued'], ['queued', 'queued', 'paused']].map((mine) => jobsHeadingOf(mine as never)),
   ).toEqual([
     'Your jobs',
     'You have no jobs yet',

@@ -1,11 +1,11 @@
 // The heading of the Jobs page. Pure.
-import type { ShownState } from '../pieces/pieces.tsx';
+import type { DisplayState } from '../components/widgets.tsx';
 
 /** `mine` is null while the jobs are loading. */
-export function headingOf(mine: readonly ShownState['state'][] | null): string {
+export function jobsHeadingOf(mine: readonly DisplayState['state'][] | null): string {
   if (mine === null) return 'Your jobs';
   if (mine.length === 0) return 'You have no jobs yet';
-  const of = (state: ShownState['state']) => mine.filter((each) => each === state).length;
+  const of = (state: DisplayState['state']) => mine.filter((each) => each === state).length;
   const [running, queued] = [of('running'), of('queued')];
   if (running > 0) return running === 1 ? 'One of your jobs is running' : `${running} of your jobs are running`;
   if (queued > 0)

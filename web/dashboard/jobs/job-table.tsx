@@ -1,27 +1,27 @@
 import { memo, useMemo, useState } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { useWall } from '../data/use-wall.ts';
-import { FilterField } from '../pieces/filter-field.tsx';
-import { Pager, pageThere } from '../pieces/pager.tsx';
-import { Bar, JobStateBadge, PeerName, Pill } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { useWallClock } from '../data/use-wall-clock.ts';
+import { FilterField } from '../components/filter-field.tsx';
+import { Pager, clampPage } from '../components/pager.tsx';
+import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
-import { count, duration, rate, timeLeft } from '../view/format.ts';
-import { when } from '../view/when.ts';
-import { hasWorkersOf, shownState } from '../job/shown-state.ts';
+import { count, duration, rate, formatTimeLeft } from '../formatting/format.ts';
+import { formatDateTime } from '../formatting/date-time.ts';
+import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
 import { useSnapshot } from '../shell/deps.ts';
-import { membersMet } from '../snapshots.ts';
-import { listed, named } from './order.ts';
+import { joinedMembers } from '../snapshots.ts';
+import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
 
 const pageRows = 25;
 
 /** A paged table of jobs, active ones first, with a name filter if there are many. `from` adds a submitter column. */
 export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; from?: boolean }) {
   const [filter, setFilter] = useState('');
-  const [wanted, setPage] = useState(0);
-  const now = useWall();
-  const found = useMemo(() => listed(named(jobs, filter)), [jobs, filter]);
-  const page = pageThere(found.length, pageRows, wanted);
+  const [requestedPage, setPage] = useState(0);
+  const now = useWallClock();
+  const found = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter]);
+  const page = clampPage(found.length, pageRows, requestedPage);
   return (
     <div className="stack">
       {jobs.length > pageRows || filter !== '' ? (
@@ -71,12 +71,12 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
 
 /** Memoised: the list is published up to ten times a second, and an unchanged summary keeps its identity. */
 const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boolean; now: number }) {
-  const submitted = when(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
+  const submitted = formatDateTime(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
   const done = job.committed + job.failed;
   const share = job.items === 0 ? 0 : done / job.items;
   const left = job.items - done;
-  const hasWorkers = useSnapshot((snapshot) => hasWorkersOf(job, membersMet(snapshot), snapshot.groups?.value));
-  const shown = shownState(job, hasWorkers);
+  const hasWorkers = useSnapshot((snapshot) => hasWorkersOf(job, joinedMembers(snapshot), snapshot.groups?.value));
+  const shown = displayStateOf(job, hasWorkers);
   return (
     <tr>
       <td>
@@ -102,7 +102,7 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
       <td className="bar-cell">
         {/* A job that succeeded needs no progress bar. */}
         {shown.state === 'done' && job.failed === 0 ? null : (
-          <Bar
+          <SegmentedBar
             label={`${job.manifest.name}, progress`}
             value={share}
             shares={[
@@ -119,7 +119,7 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
       </td>
       <td className="mute wide nowrap">
         {shown.state === 'running'
-          ? `${timeLeft(job.ratePerSecond > 0 ? left / job.ratePerSecond : null)}${job.ratePerSecond > 0 ? `, ${rate(job.ratePerSecond)} per second` : ''}`
+          ? `${formatTimeLeft(job.ratePerSecond > 0 ? left / job.ratePerSecond : null)}${job.ratePerSecond > 0 ? `, ${rate(job.ratePerSecond)} per second` : ''}`
           : job.endedAt === null || job.endedAt < job.manifest.createdAt
             ? ''
             : duration(job.endedAt - job.manifest.createdAt)}

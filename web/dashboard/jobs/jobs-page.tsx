@@ -1,12 +1,12 @@
 import { gallery } from '../../samples/gallery.ts';
-import { submissions, useSubmissions } from '../new-job/submission.ts';
-import { Empty, Skeleton } from '../pieces/pieces.tsx';
+import { submissions, useSubmissions } from '../new-job/submit/submission.ts';
+import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { membersMet } from '../snapshots.ts';
+import { joinedMembers } from '../snapshots.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { hasWorkersOf, shownState } from '../job/shown-state.ts';
-import { headingOf } from './heading.ts';
+import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
+import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
 
 export function JobsPage() {
@@ -16,16 +16,16 @@ export function JobsPage() {
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
   const guests = jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
   // Jobs submitted from the user's other browsers arrive with the first members.
-  const reading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
+  const isLoading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
   const groups = useSnapshot((snapshot) => snapshot.groups?.value);
-  const members = useSnapshot(membersMet);
-  const states = mine.map((job) => shownState(job, hasWorkersOf(job, members, groups)).state);
+  const members = useSnapshot(joinedMembers);
+  const states = mine.map((job) => displayStateOf(job, hasWorkersOf(job, members, groups)).state);
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Jobs">{headingOf(reading ? null : states)}</Heading>
-          {reading || mine.length > 0 ? null : (
+          <Heading title="Jobs">{jobsHeadingOf(isLoading ? null : states)}</Heading>
+          {isLoading || mine.length > 0 ? null : (
             <p className="mute">A job is your code, run once for each item of your input, in other people’s idle tabs.</p>
           )}
         </div>
@@ -35,7 +35,7 @@ export function JobsPage() {
       </div>
       <Submissions />
       <section className="card" aria-label="Your jobs">
-        {reading ? <Skeleton lines={4} label="Loading jobs" /> : mine.length === 0 ? <NoJobs /> : <JobTable jobs={mine} />}
+        {isLoading ? <Skeleton lines={4} label="Loading jobs" /> : mine.length === 0 ? <NoJobs /> : <JobTable jobs={mine} />}
       </section>
       {others.length === 0 ? null : (
         <section className="card stack" aria-label="Other people’s jobs">
@@ -64,7 +64,7 @@ export function JobsPage() {
 
 function NoJobs() {
   return (
-    <Empty title="Try one of these, or write your own.">
+    <EmptyState title="Try one of these, or write your own.">
       <div className="sample-links">
         {gallery.slice(0, 3).map((sample) => (
           <Link key={sample.id} to={`/jobs/new?sample=${sample.id}`} className="sample">
@@ -76,7 +76,7 @@ function NoJobs() {
       <p className="sm">
         <Link to="/samples">All samples, each with its picture</Link>; or run one <Link to="/examples">from your own code</Link>
       </p>
-    </Empty>
+    </EmptyState>
   );
 }
 

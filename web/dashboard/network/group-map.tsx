@@ -1,12 +1,12 @@
 import type { KeyboardEvent } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
 import { useSnapshot } from '../shell/deps.ts';
-import { plural } from '../view/format.ts';
-import { homeRadius, mapLayout, placesOf, ringsOf, type Circle, type Place } from './layout.ts';
-import { shapes, standing, standingThere, type Shape, type Standing } from './standing.ts';
-import { reachOf } from './wording.ts';
+import { plural } from '../formatting/format.ts';
+import { homeRadius, mapLayout, homePositionsOf, neighbourPositionsOf, type MapCircle, type MapPoint } from './map-layout.ts';
+import { legendEntries, peerStatusOf, remotePeerStatus, type StatusShape, type PeerStatus } from './peer-status.ts';
+import { reachabilityOf } from './neighbour-messages.ts';
 
 interface MapProps {
   readonly group: GroupView;
@@ -21,11 +21,11 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
   const links = useSnapshot((snapshot) => snapshot.links);
   const { members } = group;
   const { circles, box } = mapLayout(neighbours.length);
-  const places = placesOf(members.length, homeRadius, neighbours.length > 0);
+  const positions = homePositionsOf(members.length, homeRadius, neighbours.length > 0);
   const linked = new Set<string>(links.map(({ peer }) => peer));
-  const at = new Map<string, Place>(members.map(({ peer }, i) => [peer, places[i]!]));
-  const there = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
-  for (const dots of there) for (const { peer, position } of dots) at.set(peer, position);
+  const at = new Map<string, MapPoint>(members.map(({ peer }, i) => [peer, positions[i]!]));
+  const remoteMembers = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
+  for (const dots of remoteMembers) for (const { peer, position } of dots) at.set(peer, position);
   return (
     <svg
       viewBox={`${box.x} ${box.y} ${box.width} ${box.height}`}
@@ -41,17 +41,17 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
         const { x, y, radius } = circles[i]!;
         return (
           <g key={neighbour.group}>
-            <circle className={reachOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'} cx={x} cy={y} r={radius} />
+            <circle className={reachabilityOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'} cx={x} cy={y} r={radius} />
             <text className="group-name" x={x} y={y - radius - 8}>
               {neighbour.name}
-              {neighbour.up ? '' : ` (${reachOf(neighbour).word})`}
+              {neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}
             </text>
           </g>
         );
       })}
       {members.map(({ peer }, i) => {
         if (i === 0) return null;
-        const position = places[i]!;
+        const position = positions[i]!;
         return (
           <line key={peer} className={linked.has(peer) ? 'link-line' : 'link-line relayed'} x1={0} y1={0} x2={position.x} y2={position.y} />
         );
@@ -70,19 +70,25 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
       {members.map((member, i) => (
         <Node
           key={member.peer}
-          position={places[i]!}
+          position={positions[i]!}
           name={i === 0 ? 'you' : nameOf(member.identity)}
           label={`${i === 0 ? 'you, ' : ''}${nameOf(member.identity)}`}
-          status={standing(member)}
+          status={peerStatusOf(member)}
           size={i === 0 ? 17 : 12}
           text={
-            members.length <= 14 || i === 0 || member.peer === chosen ? (i === 0 ? 'below' : places[i]!.x >= -1 ? 'right' : 'left') : null
+            members.length <= 14 || i === 0 || member.peer === chosen
+              ? i === 0
+                ? 'below'
+                : positions[i]!.x >= -1
+                  ? 'right'
+                  : 'left'
+              : null
           }
           chosen={member.peer === chosen}
           onSelect={() => onSelect(member.peer)}
         />
       ))}
-      {there.flatMap((dots, i) =>
+      {remoteMembers.flatMap((dots, i) =>
         dots.map(({ peer, position, status }) => (
           <Node
             key={peer}
@@ -101,20 +107,20 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
   );
 }
 
-function membersOn(neighbour: Neighbour, circle: Circle): { peer: string; position: Place; status: Standing }[] {
-  const rings = ringsOf(neighbour.members.length, circle.radius);
+function membersOn(neighbour: Neighbour, circle: MapCircle): { peer: string; position: MapPoint; status: PeerStatus }[] {
+  const rings = neighbourPositionsOf(neighbour.members.length, circle.radius);
   return neighbour.members.map(({ peer }, i) => ({
     peer,
     position: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
-    status: standingThere(neighbour, i),
+    status: remotePeerStatus(neighbour, i),
   }));
 }
 
 interface NodeProps {
-  readonly position: Place;
+  readonly position: MapPoint;
   readonly name: string;
   readonly label: string;
-  readonly status: Standing;
+  readonly status: PeerStatus;
   readonly size: number;
   /** Where to draw the name; null to omit it. */
   readonly text: 'below' | 'left' | 'right' | null;
@@ -158,7 +164,7 @@ function Node({ position, name, label, status, size, text, chosen, onSelect }: N
 }
 
 /** Distinguishable without colour: full, half, hollow, or hollow with a question mark. */
-function Dot({ shape, size }: { shape: Shape; size: number }) {
+function Dot({ shape, size }: { shape: StatusShape; size: number }) {
   switch (shape) {
     case 'full':
       return <circle className="node-dot" r={size} />;
@@ -183,9 +189,9 @@ function Dot({ shape, size }: { shape: Shape; size: number }) {
   }
 }
 
-export const Legend = () => (
+export const MapLegend = () => (
   <ul className="map-legend" aria-label="Legend">
-    {shapes.map(([shape, tone, label]) => (
+    {legendEntries.map(([shape, tone, label]) => (
       <li key={shape}>
         <svg viewBox="-10 -10 20 20" width="16" height="16" aria-hidden="true">
           <g className={`node ${tone}`}>

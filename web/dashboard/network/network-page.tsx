@@ -1,22 +1,22 @@
 // The Network page: this group's peers, the map, and the neighbouring groups.
 import { useState } from 'react';
-import { groupNameOf } from '../../kernel/lib/names.ts';
-import { groupStatsOf } from '../../kernel/protocol/census.ts';
+import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { groupStatsOf } from '../../kernel/protocol/signaling/census.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { PeerName, Pill, Skeleton } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { PeerName, Pill, Skeleton } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { usePolled } from '../data/use-polled.ts';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
-import { bytes, plural, rate } from '../view/format.ts';
-import { GroupMap, Legend } from './group-map.tsx';
-import { JobsBetween } from './jobs-between.tsx';
-import { linkWords, OutsiderCard, PeerCard } from './peer-card.tsx';
-import { coresLabel, standing } from './standing.ts';
-import { noWays, unreachedSentence, type Ways } from './ways.ts';
-import { WholeNetwork } from './whole-network.tsx';
-import { loadSentence, neighbourSentence, reachOf } from './wording.ts';
+import { bytes, plural, rate } from '../formatting/format.ts';
+import { GroupMap, MapLegend } from './group-map.tsx';
+import { ReplicatedJobs } from './replicated-jobs.tsx';
+import { formatPeerLink, RemotePeerCard, PeerCard } from './peer-card.tsx';
+import { coresLabel, peerStatusOf } from './peer-status.ts';
+import { emptyConnectivity, formatUnreachable, type Connectivity } from './connectivity.ts';
+import { CensusCard } from './census-card.tsx';
+import { describeNeighbourLoad, describeNeighbour, reachabilityOf } from './neighbour-messages.ts';
 
 const none: readonly Neighbour[] = [];
 
@@ -24,9 +24,9 @@ export function NetworkPage() {
   const group = useSnapshot((snapshot) => snapshot.group);
   const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours) ?? none;
   const [selected, select] = useState<string | null>(null);
-  const ways = usePolled(useDeps().network.ways, 3_000).value ?? noWays;
-  const looking = useSnapshot((snapshot) => snapshot.phase.kind === 'starting');
-  if (group === null || group.members.length === 0 || looking) {
+  const ways = usePolled(useDeps().network.ways, 3_000).value ?? emptyConnectivity;
+  const joining = useSnapshot((snapshot) => snapshot.phase.kind === 'starting');
+  if (group === null || group.members.length === 0 || joining) {
     return (
       <>
         <Heading title="Network">Looking for others</Heading>
@@ -39,7 +39,7 @@ export function NetworkPage() {
   const { members } = group;
   const name = group.groupName || groupNameOf(group.group);
   const chosen = members.find(({ peer }) => peer === selected);
-  const abroad = chosen === undefined ? outsiderIn(neighbours, selected) : undefined;
+  const remote = chosen === undefined ? findRemotePeer(neighbours, selected) : undefined;
   const shown = chosen ?? members[0]!;
   return (
     <>
@@ -53,43 +53,43 @@ export function NetworkPage() {
               : `${members.length} tabs work together in ${name}`}
           </Heading>
           <p className="mute">
-            {members.length === 1 && ways.unreached > 0 ? '' : sentenceOfGroup(members)}
+            {members.length === 1 && ways.unreached > 0 ? '' : describeGroup(members)}
             {neighbours.length === 0 ? '' : ` ${plural(neighbours.length, 'neighbouring group')}.`}
           </p>
         </div>
       </div>
       {ways.unreached === 0 ? null : (
         <p className="notice dusk" role="status">
-          {unreachedSentence(ways)}
+          {formatUnreachable(ways)}
         </p>
       )}
-      <WholeNetwork own={group.group} />
+      <CensusCard own={group.group} />
       <div className="network-top">
         <section className="card stack" aria-label="Peers">
           <h2>Peers in {name}</h2>
-          <PeerTable members={members} ways={ways} chosen={abroad?.peer.peer ?? shown.peer} onSelect={select} />
+          <PeerTable members={members} ways={ways} chosen={remote?.peer.peer ?? shown.peer} onSelect={select} />
         </section>
-        {abroad === undefined ? (
+        {remote === undefined ? (
           <PeerCard member={shown} self={shown.peer === members[0]!.peer} way={ways.links.get(shown.peer)} />
         ) : (
-          <OutsiderCard peer={abroad.peer} neighbour={abroad.neighbour} way={ways.links.get(abroad.peer.peer)} />
+          <RemotePeerCard peer={remote.peer} neighbour={remote.neighbour} way={ways.links.get(remote.peer.peer)} />
         )}
       </div>
       <section className="card map" aria-label={`Map of ${name}`}>
-        <GroupMap group={group} name={name} neighbours={neighbours} chosen={abroad?.peer.peer ?? shown.peer} onSelect={select} />
-        <Legend />
+        <GroupMap group={group} name={name} neighbours={neighbours} chosen={remote?.peer.peer ?? shown.peer} onSelect={select} />
+        <MapLegend />
       </section>
       {neighbours.length === 0 ? null : (
         <>
           <NeighbourList neighbours={neighbours} />
-          <JobsBetween group={group.group} neighbours={neighbours} />
+          <ReplicatedJobs group={group.group} neighbours={neighbours} />
         </>
       )}
     </>
   );
 }
 
-function outsiderIn(neighbours: readonly Neighbour[], selected: string | null) {
+function findRemotePeer(neighbours: readonly Neighbour[], selected: string | null) {
   for (const neighbour of neighbours) {
     const peer = neighbour.members.find((member) => member.peer === selected);
     if (peer !== undefined) return { peer, neighbour };
@@ -97,7 +97,7 @@ function outsiderIn(neighbours: readonly Neighbour[], selected: string | null) {
   return undefined;
 }
 
-function sentenceOfGroup(members: readonly Member[]): string {
+function describeGroup(members: readonly Member[]): string {
   if (members.length === 1) return 'Open this address in another browser, or send it to somebody: their tabs appear here.';
   const { donors, cores, busy } = groupStatsOf(members, 0);
   if (donors === 0)
@@ -116,9 +116,9 @@ function NeighbourList({ neighbours }: { neighbours: readonly Neighbour[] }) {
       <ul className="plain neighbour-list">
         {neighbours.map((neighbour) => (
           <li key={neighbour.group}>
-            <b>{neighbour.name}</b> <Pill tone={reachOf(neighbour).tone}>{reachOf(neighbour).word}</Pill>
-            <span className="sm">{neighbourSentence(neighbour, Math.max(0, now - atMs))}</span>
-            {neighbour.up ? <span className="sm mute">{loadSentence(neighbour)}</span> : null}
+            <b>{neighbour.name}</b> <Pill tone={reachabilityOf(neighbour).tone}>{reachabilityOf(neighbour).word}</Pill>
+            <span className="sm">{describeNeighbour(neighbour, Math.max(0, now - atMs))}</span>
+            {neighbour.up ? <span className="sm mute">{describeNeighbourLoad(neighbour)}</span> : null}
           </li>
         ))}
       </ul>
@@ -128,7 +128,7 @@ function NeighbourList({ neighbours }: { neighbours: readonly Neighbour[] }) {
 
 interface PeerTableProps {
   readonly members: readonly Member[];
-  readonly ways: Ways;
+  readonly ways: Connectivity;
   readonly chosen: string;
   readonly onSelect: (peer: string) => void;
 }
@@ -149,7 +149,7 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
         />
         <tbody>
           {members.map((member, i) => {
-            const { word, tone } = standing(member);
+            const { word, tone } = peerStatusOf(member);
             const { offer } = member;
             return (
               <tr key={member.peer} className={member.peer === chosen ? 'chosen' : undefined}>
@@ -164,7 +164,9 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
                 </td>
                 <td className="num wide">{coresLabel(member)}</td>
                 <td className="num wide">{offer === null ? '–' : rate(offer.sandbox.itemsPerSecond)}</td>
-                <td className="num wide">{i === 0 ? <span className="mute">–</span> : linkWords(member, ways.links.get(member.peer))}</td>
+                <td className="num wide">
+                  {i === 0 ? <span className="mute">–</span> : formatPeerLink(member, ways.links.get(member.peer))}
+                </td>
                 <td className="num wide">
                   {offer === null || !offer.storage.keeps ? <span className="mute">nothing</span> : bytes(offer.storage.usedMiB * 2 ** 20)}
                 </td>

@@ -1,23 +1,23 @@
 // Detail cards for the selected peer, of this group or of a neighbouring one.
 import { useEffect, useState, type ReactNode } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
-import type { Neighbour, Outsider } from '../../kernel/protocol/contracts/groups.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { Neighbour, RemotePeer } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { PeerName, Pill } from '../pieces/pieces.tsx';
+import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes, count, items, plural } from '../view/format.ts';
-import type { PeerDoings } from './source.ts';
-import { routeWords, type Way } from './ways.ts';
-import { atWork, sentenceFor, standing, standingThere, withLiveWork, type Standing } from './standing.ts';
+import { bytes, count, formatItemRange, plural } from '../formatting/format.ts';
+import type { PeerActivity } from './network-source.ts';
+import { routeLabels, type LinkDetails } from './connectivity.ts';
+import { activeParts, describePeerStatus, peerStatusOf, remotePeerStatus, withLiveWork, type PeerStatus } from './peer-status.ts';
 
 /** '12 ms', prefixed with 'via relay' if the link uses TURN. */
-export const linkWords = ({ rttMs }: Pick<Member, 'rttMs'>, way?: Way) =>
+export const formatPeerLink = ({ rttMs }: Pick<Member, 'rttMs'>, way?: LinkDetails) =>
   rttMs === null ? 'via a peer' : `${way?.route === 'relay' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
 
 /** What this tab knows about a peer of its group, and what that peer reports running and storing. */
-export function PeerCard({ member: offered, self, way }: { member: Member; self: boolean; way: Way | undefined }) {
-  const activity = useDoings(offered.peer);
+export function PeerCard({ member: offered, self, way }: { member: Member; self: boolean; way: LinkDetails | undefined }) {
+  const activity = usePeerActivity(offered.peer);
   const member = withLiveWork(offered, activity.running);
   const reason = useSnapshot((snapshot) => (self ? (snapshot.resources?.value.reason.sentence ?? '') : ''));
   const bridgeTo = useSnapshot((snapshot) =>
@@ -28,8 +28,8 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
   );
   const { offer } = member;
   return (
-    <Card peer={member.peer} identity={member.identity} status={standing(member)} mark={self ? '(you)' : ''}>
-      <p className="sm">{reason || sentenceFor(member)}</p>
+    <Card peer={member.peer} identity={member.identity} status={peerStatusOf(member)} mark={self ? '(you)' : ''}>
+      <p className="sm">{reason || describePeerStatus(member)}</p>
       <dl className="facts">
         {offer === null ? null : (
           <>
@@ -59,7 +59,7 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
             </div>
           </>
         )}
-        <Doings activity={activity} />
+        <Activity activity={activity} />
         {bridgeTo === '' ? null : (
           <div>
             <dt>Bridge to</dt>
@@ -73,9 +73,9 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
               <dd>indirect, through another peer</dd>
             ) : (
               <>
-                {way?.route ? <dd>{routeWords[way.route]}</dd> : null}
+                {way?.route ? <dd>{routeLabels[way.route]}</dd> : null}
                 <dd>
-                  {linkWords(member)} round trip{way === undefined ? '' : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
+                  {formatPeerLink(member)} round trip{way === undefined ? '' : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
                 </dd>
               </>
             )}
@@ -87,12 +87,12 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
 }
 
 /** The card for a peer of another group. */
-export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbour: Neighbour; way: Way | undefined }) {
-  const status = standingThere(
+export function RemotePeerCard({ peer, neighbour, way }: { peer: RemotePeer; neighbour: Neighbour; way: LinkDetails | undefined }) {
+  const status = remotePeerStatus(
     neighbour,
     neighbour.members.findIndex((other) => other.peer === peer.peer),
   );
-  const activity = useDoings(neighbour.up ? peer.peer : null);
+  const activity = usePeerActivity(neighbour.up ? peer.peer : null);
   const isBridge = neighbour.bridges.some(({ there }) => there === peer.peer);
   return (
     <Card peer={peer.peer} identity={peer.identity} status={status} mark={`of ${neighbour.name}`}>
@@ -105,11 +105,11 @@ export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbo
       </p>
       {neighbour.up ? (
         <dl className="facts">
-          <Doings activity={activity} />
+          <Activity activity={activity} />
           {!way?.route ? null : (
             <div>
               <dt>Link</dt>
-              <dd>{routeWords[way.route]}</dd>
+              <dd>{routeLabels[way.route]}</dd>
             </div>
           )}
         </dl>
@@ -126,7 +126,7 @@ function Card({
 }: {
   peer: string;
   identity: string;
-  status: Standing;
+  status: PeerStatus;
   mark: string;
   children: ReactNode;
 }) {
@@ -160,17 +160,17 @@ function Card({
 const runsShown = 3;
 
 /** Subscribes to the peer's activity while its card is open. */
-function useDoings(peer: string | null): PeerDoings {
+function usePeerActivity(peer: string | null): PeerActivity {
   const { network } = useDeps();
-  const [told, setTold] = useState<{ peer: string; activity: PeerDoings }>();
-  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (activity) => setTold({ peer, activity }))), [network, peer]);
-  return told?.peer === peer ? told.activity : { running: null, kept: null };
+  const [reported, setReported] = useState<{ peer: string; activity: PeerActivity }>();
+  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (activity) => setReported({ peer, activity }))), [network, peer]);
+  return reported?.peer === peer ? reported.activity : { running: null, kept: null };
 }
 
-function Doings({ activity }: { activity: PeerDoings }) {
+function Activity({ activity }: { activity: PeerActivity }) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const { kept } = activity;
-  const running = activity.running && atWork(activity.running);
+  const running = activity.running && activeParts(activity.running);
   return (
     <>
       <div>
@@ -191,7 +191,7 @@ function Doings({ activity }: { activity: PeerDoings }) {
                   <Link to={`/jobs/${run.job}`}>
                     {jobs?.find(({ id }) => id === run.job)?.manifest.name || `job ${run.job.slice(0, 8)}`}
                   </Link>
-                  , {items(run.range)}
+                  , {formatItemRange(run.range)}
                 </li>
               ))}
               {running.length > runsShown ? <li className="mute">and {plural(running.length - runsShown, 'more part')}</li> : null}

@@ -1,38 +1,38 @@
 // The New job page: lays out the form, prefills it from the URL, and submits it.
 import { useEffect, useRef, useState, type FormEvent } from 'react';
-import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
-import type { Runtime } from '../../kernel/lib/runtimes.ts';
+import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
+import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import type { Sample } from '../../samples/sample.ts';
 import { GuideStep, useGuided } from '../guide/guide.tsx';
-import { sentenceOf, useDeps } from '../shell/deps.ts';
+import { userMessageOf, useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { bytes } from '../view/format.ts';
-import { CodeCard } from './code-card.tsx';
-import { CodeField } from './code-field.tsx';
-import { checkDraft, codeOf, forTrial, type Draft, type Field, type Problem } from './draft.ts';
-import { draftFromFragment } from './draft-file.ts';
-import { draftStore, isPristine, useDraft, type Held } from './draft-store.ts';
-import { filesToSend } from './files-to-send.ts';
-import { FileUseField } from './file-use-field.tsx';
-import { InputField } from './input-field.tsx';
-import { KeepOrShare } from './keep-or-share.tsx';
-import { CheckingField, type Trial } from './checking-field.tsx';
-import { OptionFields } from './option-fields.tsx';
-import { knownJob } from './known-job.ts';
-import { reduceEditorOf } from './runtime-forms.ts';
-import { draftOfJob, draftOfSample } from './sample-draft.ts';
-import { PurposeField } from './purpose-field.tsx';
-import { sampleById, StartFrom } from './start-from.tsx';
-import { submissions, useSubmissionOf, type Step } from './submission.ts';
-import { takeFiles, type GivenFile } from './take-files.ts';
-import { TryBar } from './try-bar.tsx';
+import { bytes } from '../formatting/format.ts';
+import { CodeCard } from './form/code-card.tsx';
+import { CodeField } from './editor/code-field.tsx';
+import { validateDraft, codeOf, forTrial, type Draft, type DraftField, type DraftProblem } from './draft/draft.ts';
+import { draftFromFragment } from './draft/draft-serialization.ts';
+import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
+import { resolveDraftFiles } from './submit/resolve-files.ts';
+import { FileAccessLogField } from './form/file-access-log-field.tsx';
+import { InputField } from './input/input-field.tsx';
+import { DraftActions } from './form/draft-actions.tsx';
+import { CheckingField, type Trial } from './checking/checking-field.tsx';
+import { OptionFields } from './form/option-fields.tsx';
+import { waitForJobSummary } from './draft/wait-for-job.ts';
+import { reduceEditorOf } from './form/runtime-forms.ts';
+import { draftOfJob, draftOfSample } from './draft/prefill.ts';
+import { PurposeField } from './form/purpose-field.tsx';
+import { sampleById, SamplePicker } from './form/sample-picker.tsx';
+import { submissions, useSubmissionOf, type SubmissionStep } from './submit/submission.ts';
+import { importFiles, type PickedFile } from './files/import-files.ts';
+import { TrialBar } from './trial/trial-bar.tsx';
 
 const newJobPath = '/jobs/new';
 const argsHint = 'JSON that every call sees as task.args.';
 const reduceHint = (runtime: Runtime) => `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
 
-interface Said {
+interface FormMessage {
   readonly tone: 'coral' | 'dusk' | 'tide';
   readonly sentence: string;
 }
@@ -44,11 +44,11 @@ export function NewJobPage() {
   const held = useDraft();
   const { draft } = held;
   const guided = useGuided();
-  const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const [said, setSaid] = useState<Said | null>(null);
+  const [problems, setProblems] = useState<readonly DraftProblem[]>([]);
+  const [message, setMessage] = useState<FormMessage | null>(null);
   // A submission continues after the user leaves the page, and is picked up again on return.
   const submission = useSubmissionOf(draft);
-  const under = submission !== undefined && submission.step.kind !== 'failed';
+  const isSubmitting = submission !== undefined && submission.step.kind !== 'failed';
   const form = useRef<HTMLFormElement>(null);
 
   const change = (part: Partial<Draft>) => {
@@ -56,38 +56,38 @@ export function NewJobPage() {
     setProblems([]);
   };
   const fill = async (load: () => Promise<{ draft: Draft; from: string; sentence?: string }>) => {
-    setSaid(null);
+    setMessage(null);
     setProblems([]);
     try {
       const filled = await draftStore.fill(load);
-      if (filled?.sentence) setSaid({ tone: 'dusk', sentence: filled.sentence });
+      if (filled?.sentence) setMessage({ tone: 'dusk', sentence: filled.sentence });
     } catch (error) {
-      setSaid({ tone: 'coral', sentence: sentenceOf(error) });
+      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
     }
   };
-  const take = async (chosen: Promise<readonly GivenFile[]>) => {
-    setSaid(null);
+  const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
+    setMessage(null);
     try {
-      const { change: taken, said: sentence } = await takeFiles(draftStore.current().draft, await chosen);
+      const { change: taken, said: sentence } = await importFiles(draftStore.current().draft, await chosen);
       change(taken);
-      if (sentence !== '') setSaid({ tone: 'tide', sentence });
+      if (sentence !== '') setMessage({ tone: 'tide', sentence });
     } catch (error) {
-      setSaid({ tone: 'coral', sentence: sentenceOf(error) });
+      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
     }
   };
   const fillSample = (sample: Sample) => fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
   const fillFromAddress = () => {
-    const asked = new URLSearchParams(location.search);
-    const sample = sampleById(asked.get('sample'));
-    const job = asked.get('from');
+    const params = new URLSearchParams(location.search);
+    const sample = sampleById(params.get('sample'));
+    const job = params.get('from');
     const fragment = /^#job=([\w-]+)$/.exec(location.hash)?.[1];
     if (sample !== undefined) void fillSample(sample);
     else if (job !== null)
       void fill(async () => {
         await lull.ready;
         const old = await lull.find(job);
-        const known = await knownJob(snapshots, job);
-        const { draft: cloned, sentence } = await draftOfJob(old, known);
+        const summary = await waitForJobSummary(snapshots, job);
+        const { draft: cloned, sentence } = await draftOfJob(old, summary);
         return { draft: cloned, from: `Cloned from ${old.name}: change what you like.`, sentence };
       });
     else if (fragment !== undefined)
@@ -111,7 +111,7 @@ export function NewJobPage() {
   }, []);
 
   const check = (checkedDraft = draft) => {
-    const checked = checkDraft(checkedDraft);
+    const checked = validateDraft(checkedDraft);
     setProblems(checked.ok ? [] : checked.problems);
     if (!checked.ok)
       requestAnimationFrame(() => form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus());
@@ -139,7 +139,7 @@ export function NewJobPage() {
         ...(checked.keepMs !== null && { expiresAt: new Date(Date.now() - snapshots.getState().clockAheadMs + checked.keepMs) }),
       },
       checked.inputs,
-      () => filesToSend(draft, deps),
+      () => resolveDraftFiles(draft, deps),
       draft,
     );
     if (job === null) return;
@@ -147,27 +147,31 @@ export function NewJobPage() {
     // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
   };
-  const wrong = (field: Field) => problems.find((problem) => problem.field === field)?.sentence;
+  const wrong = (field: DraftField) => problems.find((problem) => problem.field === field)?.sentence;
 
   return (
     <>
       <div className="page-head">
         <div>
-          <JobsCrumb />
+          <JobsBreadcrumb />
           <Heading title="New job">What should the others compute?</Heading>
         </div>
-        <KeepOrShare
+        <DraftActions
           draft={draft}
           onDraft={(load) => void fill(load)}
-          onFiles={(files) => void take(Promise.resolve(files))}
-          onMessage={setSaid}
+          onFiles={(files) => void addFiles(Promise.resolve(files))}
+          onMessage={setMessage}
         />
       </div>
       <GuideStep at="new-job" />
-      <StartFrom pristine={isPristine(draft) && location.search === ''} disabled={under} onFill={(sample) => void fillSample(sample)} />
-      <Banner guided={guided} held={held} said={said} />
+      <SamplePicker
+        pristine={isPristine(draft) && location.search === ''}
+        disabled={isSubmitting}
+        onFill={(sample) => void fillSample(sample)}
+      />
+      <Banner guided={guided} held={held} said={message} />
       <form ref={form} className="new-job" onSubmit={(event) => void submit(event)} noValidate>
-        <CodeCard draft={draft} wrong={wrong} onChange={change} onFiles={(files) => void take(files)}>
+        <CodeCard draft={draft} wrong={wrong} onChange={change} onFiles={(files) => void addFiles(files)}>
           <details
             className="field"
             open={draft.reduce !== '' || draft.args !== '' || problems.some(({ field }) => field === 'Reduce' || field === 'Arguments')}
@@ -210,36 +214,44 @@ export function NewJobPage() {
                 Append more input and close the job on its page. The job can start without input.
               </span>
             </div>
-            <FileUseField draft={draft} onChange={change} />
+            <FileAccessLogField draft={draft} onChange={change} />
             <CheckingField draft={draft} trial={trial} problem={wrong('Comparison')} onChange={change} />
             <OptionFields draft={draft} wrong={wrong} onChange={change} />
           </div>
         </div>
-        <TryBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
+        <TrialBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
           {submission === undefined ? (
             <p className="sm mute">
               Donors can read the job’s code and input. For confidential data, use <Link to="/settings">private networks</Link>.
             </p>
           ) : (
-            <Handover step={submission.step} />
+            <SubmissionProgress step={submission.step} />
           )}
-          <button type="submit" className="btn" disabled={under}>
+          <button type="submit" className="btn" disabled={isSubmitting}>
             Submit job
           </button>
-        </TryBar>
+        </TrialBar>
       </form>
     </>
   );
 }
 
 /** Reports the latest change to the form. While the guide is active, it announces a prefill itself. */
-function Banner({ guided, held: { draft, before, from, left }, said }: { guided: boolean; held: Held; said: Said | null }) {
-  if (said?.tone === 'coral') return <Notice tone="coral">{said.sentence}</Notice>;
+function Banner({
+  guided,
+  held: { draft, before, from, left },
+  said: message,
+}: {
+  guided: boolean;
+  held: DraftState;
+  said: FormMessage | null;
+}) {
+  if (message?.tone === 'coral') return <Notice tone="coral">{message.sentence}</Notice>;
   const mayUndo = from !== '' && before !== null && !isPristine(before);
-  if (from !== '' && (!guided || mayUndo || said !== null))
+  if (from !== '' && (!guided || mayUndo || message !== null))
     return (
-      <Notice tone={said?.tone ?? 'tide'}>
-        {from} {said?.sentence}{' '}
+      <Notice tone={message?.tone ?? 'tide'}>
+        {from} {message?.sentence}{' '}
         {mayUndo ? (
           <button type="button" className="link" onClick={draftStore.undo}>
             Undo
@@ -247,7 +259,7 @@ function Banner({ guided, held: { draft, before, from, left }, said }: { guided:
         ) : null}
       </Notice>
     );
-  if (said !== null) return <Notice tone={said.tone}>{said.sentence}</Notice>;
+  if (message !== null) return <Notice tone={message.tone}>{message.sentence}</Notice>;
   if (left === null || !isPristine(draft) || from !== '') return null;
   return (
     <Notice tone="tide">
@@ -263,7 +275,7 @@ function Banner({ guided, held: { draft, before, from, left }, said }: { guided:
   );
 }
 
-function Handover({ step }: { step: Step }) {
+function SubmissionProgress({ step }: { step: SubmissionStep }) {
   if (step.kind === 'failed') return <Notice tone="coral">{step.sentence}</Notice>;
   const share =
     step.kind === 'uploading' && step.allBytes > 0 ? step.doneBytes / step.allBytes : step.kind === 'handing-over' && !step.doing ? 1 : 0;

@@ -1,28 +1,28 @@
 // The operator's console, unlocked with the operator's key file.
 import { useState } from 'react';
 import { create } from 'zustand';
-import { ChooseFiles } from '../new-job/file-list.tsx';
-import { Problem } from '../pieces/form-pieces.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
+import { ChooseFiles } from '../new-job/files/file-list.tsx';
+import { Problem } from '../components/form-fields.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
-import { UsageSums } from '../usage/statement.tsx';
-import { AccessPart } from './access-part.tsx';
-import { AppsPart } from './apps-part.tsx';
-import { PolicyPart } from './policy-part.tsx';
-import { ReportsPart } from './reports-part.tsx';
-import type { OperatorSession } from './source.ts';
+import { OverallUsageCard } from '../usage/statement-card.tsx';
+import { AccessTab } from './access-tab.tsx';
+import { AppsTab } from './apps-tab.tsx';
+import { PolicyTab } from './policy-tab.tsx';
+import { ReportsTab } from './reports-tab.tsx';
+import type { OperatorSession } from './operator-session.ts';
 
 /** Survives navigation within the site, but not a reload. */
 const useUnlocked = create<{ readonly session: OperatorSession | null }>(() => ({ session: null }));
 
-const parts = ['Reports', 'Apps', 'Access', 'Code'] as const;
+const tabs = ['Reports', 'Apps', 'Access', 'Code'] as const;
 const keyFileBytesMax = 1_024;
 
 export function OperatorPage() {
   const denied = useSnapshot((snapshot) => snapshot.denied);
   const { session } = useUnlocked();
-  const [part, setPart] = useState<(typeof parts)[number]>('Reports');
+  const [tab, setTab] = useState<(typeof tabs)[number]>('Reports');
   if (denied === null || session === null)
     return (
       <>
@@ -55,17 +55,17 @@ export function OperatorPage() {
         </button>
       </div>
       <nav className="console-parts" aria-label="Console">
-        {parts.map((each) => (
-          <button key={each} type="button" aria-current={each === part} onClick={() => setPart(each)}>
+        {tabs.map((each) => (
+          <button key={each} type="button" aria-current={each === tab} onClick={() => setTab(each)}>
             {each}
           </button>
         ))}
       </nav>
-      {part === 'Reports' ? <ReportsPart session={session} entries={denied.entries} /> : null}
-      {part === 'Apps' ? <AppsPart session={session} denied={denied} /> : null}
-      {part === 'Access' ? <AccessPart session={session} access={denied.access} /> : null}
-      {part === 'Code' ? <PolicyPart session={session} policy={denied.policy} /> : null}
-      <UsageSums />
+      {tab === 'Reports' ? <ReportsTab session={session} entries={denied.entries} /> : null}
+      {tab === 'Apps' ? <AppsTab session={session} denied={denied} /> : null}
+      {tab === 'Access' ? <AccessTab session={session} access={denied.access} /> : null}
+      {tab === 'Code' ? <PolicyTab session={session} policy={denied.policy} /> : null}
+      <OverallUsageCard />
     </>
   );
 }

@@ -1,5 +1,5 @@
 import { descriptorOf } from '../../api/runtimes.ts';
-import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
+import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { gallery } from '../../samples/gallery.ts';
 import { guide } from '../guide/guide.tsx';
 import { Heading, Link } from '../shell/router.tsx';
@@ -10,7 +10,7 @@ export function SamplesPage() {
     <>
       <div className="page-head">
         <div>
-          <JobsCrumb />
+          <JobsBreadcrumb />
           <Heading title="Samples">Six jobs that end in a picture</Heading>
           <p className="mute">
             Open one, change what you like, and submit it. To start from your own code, see the <Link to="/examples">SDK examples</Link>.

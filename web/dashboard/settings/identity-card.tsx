@@ -1,17 +1,17 @@
 // Cards for viewing, exporting, importing and switching identities.
 import { useId, useRef, useState, type FormEvent } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { CopyButton } from '../data/copy-button.tsx';
-import { save } from '../view/save.ts';
-import { Confirm } from '../pieces/confirm.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
-import { sentenceOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { save } from '../downloads/save-blob.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { Skeleton } from '../components/widgets.tsx';
+import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identity-file.ts';
-import { NameField } from './name-card.tsx';
-import { phraseOf, phraseWords, readPhrase } from './phrase.ts';
-import type { IdentityState } from './source.ts';
-import { becomingWords } from './wording.ts';
+import { DisplayNameField } from './display-name-field.tsx';
+import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
+import type { IdentityState } from './profile-source.ts';
+import { identitySwitchMessages } from './messages.ts';
 
 /** The current identity, its export as a phrase or file, and this browser's other identities. */
 export function IdentityCard({ state, onChange }: { state: IdentityState | null; onChange: () => void }) {
@@ -32,7 +32,7 @@ export function IdentityCard({ state, onChange }: { state: IdentityState | null;
           <p className="key mute">{state.identity}</p>
         </details>
       </div>
-      <NameField identity={state.identity} />
+      <DisplayNameField identity={state.identity} />
       <p className="sm">Your jobs belong to a key in this browser. You need that key to change them or to accept their results.</p>
       {state.kept ? null : (
         <Notice tone="dusk">
@@ -40,7 +40,7 @@ export function IdentityCard({ state, onChange }: { state: IdentityState | null;
         </Notice>
       )}
       <Export identity={state.identity} />
-      {state.others.length === 0 ? null : <Others state={state} onChange={onChange} />}
+      {state.others.length === 0 ? null : <OtherIdentities state={state} onChange={onChange} />}
     </section>
   );
 }
@@ -59,7 +59,7 @@ function Export({ identity }: { identity: string }) {
     <>
       <h3>Export to another browser</h3>
       <p className="sm mute">
-        As a phrase of {phraseWords} words, or a file. Anyone who has either can act as you, so store it like a password.
+        As a phrase of {phraseWordCount} words, or a file. Anyone who has either can act as you, so store it like a password.
       </p>
       <div className="actions leading">
         {phrase === null ? (
@@ -92,10 +92,10 @@ function Export({ identity }: { identity: string }) {
   );
 }
 
-function Others({ state, onChange }: { state: IdentityState; onChange: () => void }) {
+function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: () => void }) {
   const { profile } = useDeps();
-  const [asked, setAsked] = useState<{ readonly what: 'become' | 'remove'; readonly other: string } | null>(null);
-  const stop = () => setAsked(null);
+  const [pending, setPending] = useState<{ readonly what: 'become' | 'remove'; readonly other: string } | null>(null);
+  const stop = () => setPending(null);
   return (
     <>
       <h3>Also in this browser</h3>
@@ -108,7 +108,7 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
                 type="button"
                 className="btn ghost small"
                 aria-label={`Become ${nameOf(other)}`}
-                onClick={() => setAsked({ what: 'become', other })}
+                onClick={() => setPending({ what: 'become', other })}
               >
                 Become
               </button>
@@ -116,7 +116,7 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
                 type="button"
                 className="btn ghost small"
                 aria-label={`Remove ${nameOf(other)}`}
-                onClick={() => setAsked({ what: 'remove', other })}
+                onClick={() => setPending({ what: 'remove', other })}
               >
                 Remove
               </button>
@@ -124,25 +124,25 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
           </li>
         ))}
       </ul>
-      {asked?.what === 'become' ? (
-        <BecomeDialog from={state.identity} to={asked.other} yes={() => profile.become(asked.other)} onNo={stop} />
+      {pending?.what === 'become' ? (
+        <BecomeDialog from={state.identity} to={pending.other} yes={() => profile.become(pending.other)} onNo={stop} />
       ) : null}
-      {asked?.what === 'remove' ? (
-        <Confirm
-          title={`Remove ${nameOf(asked.other)} from this browser?`}
+      {pending?.what === 'remove' ? (
+        <ConfirmDialog
+          title={`Remove ${nameOf(pending.other)} from this browser?`}
           action="Remove"
           yes={async () => {
-            await profile.remove(asked.other);
+            await profile.remove(pending.other);
             stop();
             onChange();
           }}
           onNo={stop}
         >
           <p className="sm">
-            Unless its phrase or file is saved elsewhere, the identity {nameOf(asked.other)} is lost for good, and nobody can change its
+            Unless its phrase or file is saved elsewhere, the identity {nameOf(pending.other)} is lost for good, and nobody can change its
             jobs or accept their results.
           </p>
-        </Confirm>
+        </ConfirmDialog>
       ) : null}
     </>
   );
@@ -155,18 +155,18 @@ function BecomeDialog({ from, to, yes, onNo }: { from: string; to: string; yes: 
         .length ?? 0,
   );
   return (
-    <Confirm title={`Become ${nameOf(to)}?`} action={`Become ${nameOf(to)}`} yes={yes} onNo={onNo}>
+    <ConfirmDialog title={`Become ${nameOf(to)}?`} action={`Become ${nameOf(to)}`} yes={yes} onNo={onNo}>
       <ul className="confirm-words sm">
-        {becomingWords(from, to, unfinished).map((words) => (
-          <li key={words}>{words}</li>
+        {identitySwitchMessages(from, to, unfinished).map((line) => (
+          <li key={line}>{line}</li>
         ))}
       </ul>
-    </Confirm>
+    </ConfirmDialog>
   );
 }
 
 /** Imports a phrase or file: validates it, and asks for confirmation before anything changes. */
-export function BringInCard({ state }: { state: IdentityState | null }) {
+export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const { profile } = useDeps();
   const id = useId();
   const file = useRef<HTMLInputElement>(null);
@@ -182,9 +182,9 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
   };
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    const read = readPhrase(text);
+    const read = parsePhrase(text);
     if (!read.ok) setProblem(read.sentence);
-    else offer(read.seed).catch((error: unknown) => setProblem(sentenceOf(error)));
+    else offer(read.seed).catch((error: unknown) => setProblem(userMessageOf(error)));
   };
   const open = async (chosen: File | undefined) => {
     if (chosen === undefined) return;
@@ -204,7 +204,7 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
           id={id}
           rows={3}
           value={text}
-          placeholder={`${phraseWords} words`}
+          placeholder={`${phraseWordCount} words`}
           autoComplete="off"
           autoCapitalize="none"
           spellCheck={false}

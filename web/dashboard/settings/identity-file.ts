@@ -1,6 +1,6 @@
 // Reads and writes identity files: readable JSON that holds the 24-word phrase.
-import { nameOf } from '../../kernel/lib/names.ts';
-import { phraseOf, readPhrase, type Read } from './phrase.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { phraseOf, parsePhrase, type PhraseParseResult } from './recovery-phrase.ts';
 
 export const identityFileBytesMax = 16 * 1024;
 const kind = 'lull identity';
@@ -23,20 +23,20 @@ export function identityFileOf(seed: Uint8Array, identity: string): { readonly n
   return { name: `lull-${nameOf(identity).replaceAll(/[^a-z]+/g, '-')}.json`, text: `${JSON.stringify(file, null, 2)}\n` };
 }
 
-export function readIdentityFile(text: string): (Read & { readonly ok: false }) | ({ readonly ok: true } & IdentityFile) {
-  const wrong = (sentence: string) => ({ ok: false as const, sentence });
-  if (text.length > identityFileBytesMax) return wrong('This file is too large to be a saved identity.');
+export function readIdentityFile(text: string): (PhraseParseResult & { readonly ok: false }) | ({ readonly ok: true } & IdentityFile) {
+  const invalid = (sentence: string) => ({ ok: false as const, sentence });
+  if (text.length > identityFileBytesMax) return invalid('This file is too large to be a saved identity.');
   let file: unknown;
   try {
     file = JSON.parse(text);
   } catch {
-    return wrong('This is not a Lull identity file.');
+    return invalid('This is not a Lull identity file.');
   }
   if (typeof file !== 'object' || file === null || !('file' in file) || file.file !== kind)
-    return wrong('This is not a Lull identity file.');
-  if (!('version' in file) || file.version !== 1) return wrong('A newer version of Lull saved this file. Reload the page.');
+    return invalid('This is not a Lull identity file.');
+  if (!('version' in file) || file.version !== 1) return invalid('A newer version of Lull saved this file. Reload the page.');
   const { phrase, identity } = file as { phrase?: unknown; identity?: unknown };
-  if (typeof phrase !== 'string' || typeof identity !== 'string') return wrong('Part of this file is missing.');
-  const read = readPhrase(phrase);
-  return read.ok ? { ...read, identity } : wrong(`The phrase in this file is damaged. ${read.sentence}`);
+  if (typeof phrase !== 'string' || typeof identity !== 'string') return invalid('Part of this file is missing.');
+  const read = parsePhrase(phrase);
+  return read.ok ? { ...read, identity } : invalid(`The phrase in this file is damaged. ${read.sentence}`);
 }

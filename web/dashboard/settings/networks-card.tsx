@@ -1,25 +1,26 @@
 import { useId, useState } from 'react';
-import { networkTitleCharsMax, networkTitleOf, type KnownNetwork } from '../../kernel/lib/invite.ts';
-import { Confirm } from '../pieces/confirm.tsx';
-import { MakeForm } from '../pieces/make-form.tsx';
-import { Pill } from '../pieces/pieces.tsx';
+import { networkTitleCharsMax, networkTitleOf, type SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { CreateForm } from '../components/create-form.tsx';
+import { Pill } from '../components/widgets.tsx';
 import { InviteDialog } from '../share/share-dialog.tsx';
 import { useDeps } from '../shell/deps.ts';
-import { MoveDialog } from './move-dialog.tsx';
-import { titleOf } from './wording.ts';
+import { SwitchNetworkDialog } from './switch-network-dialog.tsx';
+import { networkDisplayName } from './messages.ts';
 
-type Asked =
-  | { readonly what: 'move'; readonly to: KnownNetwork | null; readonly title: string; readonly action: string }
-  | { readonly what: 'invite' | 'forget'; readonly network: KnownNetwork };
+type PendingDialog =
+  | { readonly what: 'move'; readonly to: SavedNetwork | null; readonly title: string; readonly action: string }
+  | { readonly what: 'invite' | 'forget'; readonly network: SavedNetwork };
 
 /** Lists this browser's networks, and lets the user create, switch, invite and forget. */
 export function NetworksCard() {
   const { profile } = useDeps();
   const [networks, setNetworks] = useState(() => profile.networks());
-  const [asked, setAsked] = useState<Asked | null>(null);
-  const stop = () => setAsked(null);
+  const [pending, setPending] = useState<PendingDialog | null>(null);
+  const stop = () => setPending(null);
   const here = profile.network;
-  const move = (to: KnownNetwork | null) => setAsked({ what: 'move', to, title: `Switch to ${titleOf(to)}?`, action: 'Switch' });
+  const move = (to: SavedNetwork | null) =>
+    setPending({ what: 'move', to, title: `Switch to ${networkDisplayName(to)}?`, action: 'Switch' });
   return (
     <section className="card stack" aria-label="Networks">
       <h2>Networks</h2>
@@ -34,9 +35,9 @@ export function NetworksCard() {
             key={network.network}
             network={network}
             here={here?.network === network.network}
-            onInvite={() => setAsked({ what: 'invite', network })}
+            onInvite={() => setPending({ what: 'invite', network })}
             onMove={() => move(network)}
-            onForget={() => setAsked({ what: 'forget', network })}
+            onForget={() => setPending({ what: 'forget', network })}
           />
         ))}
       </ul>
@@ -47,23 +48,25 @@ export function NetworksCard() {
           <button
             type="button"
             className="link"
-            onClick={() => setAsked({ what: 'move', to: null, title: `Leave ${titleOf(here)}?`, action: 'Leave' })}
+            onClick={() => setPending({ what: 'move', to: null, title: `Leave ${networkDisplayName(here)}?`, action: 'Leave' })}
           >
             Leave for the public network
           </button>
         </p>
       )}
-      <MakeNetwork
-        onMade={(to) => setAsked({ what: 'move', to, title: `Create ${titleOf(to)} and switch to it?`, action: 'Create and switch' })}
+      <CreateNetwork
+        onMade={(to) =>
+          setPending({ what: 'move', to, title: `Create ${networkDisplayName(to)} and switch to it?`, action: 'Create and switch' })
+        }
       />
-      {asked?.what === 'move' ? <MoveDialog to={asked.to} title={asked.title} action={asked.action} onNo={stop} /> : null}
-      {asked?.what === 'invite' ? <InviteDialog network={asked.network} onClose={stop} /> : null}
-      {asked?.what === 'forget' ? (
-        <Confirm
-          title={`Forget ${titleOf(asked.network)}?`}
+      {pending?.what === 'move' ? <SwitchNetworkDialog to={pending.to} title={pending.title} action={pending.action} onNo={stop} /> : null}
+      {pending?.what === 'invite' ? <InviteDialog network={pending.network} onClose={stop} /> : null}
+      {pending?.what === 'forget' ? (
+        <ConfirmDialog
+          title={`Forget ${networkDisplayName(pending.network)}?`}
           action="Forget"
           yes={async () => {
-            await profile.forget(asked.network);
+            await profile.forget(pending.network);
             stop();
             setNetworks(profile.networks());
           }}
@@ -73,7 +76,7 @@ export function NetworksCard() {
             The network’s key and all its data in this browser are deleted. Without an invite link you cannot come back; if nobody else has
             the key, everything in the network is lost.
           </p>
-        </Confirm>
+        </ConfirmDialog>
       ) : null}
     </section>
   );
@@ -86,14 +89,14 @@ function Row({
   onMove,
   onForget,
 }: {
-  network: KnownNetwork | null;
+  network: SavedNetwork | null;
   here: boolean;
   onInvite?: () => void;
   onMove: () => void;
   onForget?: () => void;
 }) {
   const id = useId();
-  const title = network === null ? 'The public network' : titleOf(network);
+  const title = network === null ? 'The public network' : networkDisplayName(network);
   return (
     <li className="between">
       <span id={id} className="network-title" aria-current={here ? 'true' : undefined}>
@@ -120,10 +123,10 @@ function Row({
   );
 }
 
-function MakeNetwork({ onMade }: { onMade: (network: KnownNetwork) => void }) {
+function CreateNetwork({ onMade }: { onMade: (network: SavedNetwork) => void }) {
   const { profile } = useDeps();
   return (
-    <MakeForm
+    <CreateForm
       label="Create a private network"
       placeholder="a class, a lab, a family"
       hint="Its name stays in this browser and in your invite links; the server learns neither it nor the key."

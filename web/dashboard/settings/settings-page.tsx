@@ -1,28 +1,28 @@
 // The Settings page: networks and identities.
 import { useCallback, useEffect, useState } from 'react';
 import { version } from '../../../package.json';
-import { nameOf } from '../../kernel/lib/names.ts';
-import { sentenceOf, useDeps } from '../shell/deps.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { userMessageOf, useDeps } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { BringInCard, IdentityCard } from './identity-card.tsx';
+import { ImportIdentityCard, IdentityCard } from './identity-card.tsx';
 import { NetworksCard } from './networks-card.tsx';
-import type { IdentityState } from './source.ts';
-import { headingOf } from './wording.ts';
+import type { IdentityState } from './profile-source.ts';
+import { settingsPageHeading } from './messages.ts';
 
 export function SettingsPage() {
   const { profile } = useDeps();
   const [state, setState] = useState<IdentityState | null>(null);
   const [problem, setProblem] = useState('');
   const read = useCallback(() => {
-    profile.identity().then(setState, (error: unknown) => setProblem(sentenceOf(error)));
+    profile.identity().then(setState, (error: unknown) => setProblem(userMessageOf(error)));
   }, [profile]);
   useEffect(read, [read]);
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Settings">{headingOf(state === null ? null : nameOf(state.identity), profile.network)}</Heading>
+          <Heading title="Settings">{settingsPageHeading(state === null ? null : nameOf(state.identity), profile.network)}</Heading>
           <p className="mute">All tabs of this browser share one identity and one network.</p>
         </div>
       </div>
@@ -33,7 +33,7 @@ export function SettingsPage() {
         </div>
         <div className="job-column">
           <IdentityCard state={state} onChange={read} />
-          <BringInCard state={state} />
+          <ImportIdentityCard state={state} />
         </div>
       </div>
       <p className="mute sm">

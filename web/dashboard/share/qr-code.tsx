@@ -12,18 +12,18 @@ interface Drawing {
 export function QrCode({ text, label }: { text: string; label: string }) {
   const [drawing, setDrawing] = useState<Drawing | 'absent' | null>(null);
   useEffect(() => {
-    let gone = false;
+    let cancelled = false;
     // Loaded on demand: most pages never show a QR code.
     import('uqr').then(
       ({ encode }) => {
         const { size, data } = encode(text, { border: quietModules });
         const path = data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ''))).join('');
-        if (!gone) setDrawing({ size, path });
+        if (!cancelled) setDrawing({ size, path });
       },
-      () => gone || setDrawing('absent'),
+      () => cancelled || setDrawing('absent'),
     );
     return () => {
-      gone = true;
+      cancelled = true;
     };
   }, [text]);
   if (drawing === 'absent') return <p className="sm mute">The QR code could not be loaded. The link works without it.</p>;

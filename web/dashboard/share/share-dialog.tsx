@@ -1,24 +1,24 @@
 // Dialogs that share a link, as text to copy and as a QR code.
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
-import type { KnownNetwork } from '../../kernel/lib/invite.ts';
+import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
 import { CopyButton } from '../data/copy-button.tsx';
-import { titleOf } from '../settings/wording.ts';
+import { networkDisplayName } from '../settings/messages.ts';
 import { useDeps } from '../shell/deps.ts';
-import { OnlyHereNotice } from './only-here-notice.tsx';
+import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';
 
 /** An invite into `network`. */
-export function InviteDialog({ network, onClose }: { network: KnownNetwork; onClose: () => void }) {
+export function InviteDialog({ network, onClose }: { network: SavedNetwork; onClose: () => void }) {
   const { profile } = useDeps();
   const [inUse, setInUse] = useState(false);
   return (
     <ShareDialog
-      title={`Invite to ${titleOf(network)}`}
+      title={`Invite to ${networkDisplayName(network)}`}
       link={profile.linkOf(network, '/', { inUse })}
       copy="Copy invite link"
       onClose={onClose}
     >
-      <WishField on={inUse} onChange={setInUse} />
+      <ComputeRequestField on={inUse} onChange={setInUse} />
     </ShareDialog>
   );
 }
@@ -27,28 +27,28 @@ export function InviteDialog({ network, onClose }: { network: KnownNetwork; onCl
 export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app'; id: string; name: string; onClose: () => void }) {
   const { profile } = useDeps();
   const { network } = profile;
-  const [lets, setLets] = useState(true);
+  const [withInvite, setWithInvite] = useState(true);
   const [inUse, setInUse] = useState(false);
   const path = `/${what}s/${id}`;
-  const link = network === null || !lets ? location.origin + path : profile.linkOf(network, path, { inUse });
+  const link = network === null || !withInvite ? location.origin + path : profile.linkOf(network, path, { inUse });
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
       {network === null ? null : (
         <>
           <Check
-            label={`Also let people into ${titleOf(network)}`}
+            label={`Also let people into ${networkDisplayName(network)}`}
             hint={`Only members of that network can see the ${what}. Anyone with this link can join and invite others.`}
-            on={lets}
-            onChange={setLets}
+            on={withInvite}
+            onChange={setWithInvite}
           />
-          {lets ? <WishField on={inUse} onChange={setInUse} /> : null}
+          {withInvite ? <ComputeRequestField on={inUse} onChange={setInUse} /> : null}
         </>
       )}
     </ShareDialog>
   );
 }
 
-const WishField = ({ on, onChange }: { on: boolean; onChange: (on: boolean) => void }) => (
+const ComputeRequestField = ({ on, onChange }: { on: boolean; onChange: (on: boolean) => void }) => (
   <Check
     label="Ask them to compute while they use their machines"
     hint="For a class, where everybody is at the keyboard. Each is asked, and may say no."
@@ -106,7 +106,7 @@ export function ShareDialog({
         <p id={id} className="confirm-title">
           {title}
         </p>
-        <OnlyHereNotice />
+        <LoopbackNotice />
         <QrCode text={link} label="QR code of the link" />
         <code className="share-link">{link}</code>
         {children}

@@ -1,29 +1,29 @@
 // The dependencies that pages get through React context, and the hooks that most pages use.
 import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
-import type { pythonPackages } from '../../sdk/python-packages.ts';
+import type { pythonPackages } from '../../sdk/runtimes/python-packages.ts';
 import type { Lull } from '../../sdk/types.ts';
-import type { summarizeTable } from '../../text/table-summary.ts';
-import type { Durable } from '../data/durable.ts';
-import type { ObjectSource } from '../data/objects.ts';
+import type { summarizeTable } from '../../text/table/summary.ts';
+import type { StoragePersistence } from '../data/persistent-storage.ts';
+import type { ObjectSource } from '../data/object-source.ts';
 import type { DonorSource } from '../donate/donor-source.ts';
-import type { KeepingSource } from '../job/keeping.ts';
-import type { NetworkSource } from '../network/source.ts';
-import type { TrialSource } from '../new-job/trials.ts';
-import type { OpenOperator } from '../operator/source.ts';
-import type { NameSource } from '../settings/name-card.tsx';
-import type { ProfileSource } from '../settings/source.ts';
-import type { Snapshot, SnapshotStore } from '../snapshots.ts';
+import type { ResultHealthSource } from '../job/details/result-health.ts';
+import type { NetworkSource } from '../network/network-source.ts';
+import type { TrialSource } from '../new-job/trial/trial-source.ts';
+import type { OpenOperator } from '../operator/operator-session.ts';
+import type { NameSource } from '../settings/display-name-field.tsx';
+import type { ProfileSource } from '../settings/profile-source.ts';
+import type { DashboardSnapshot, SnapshotStore } from '../snapshots.ts';
 import type { TimelineSource } from '../timeline/source.ts';
 import type { TeamSource } from '../usage/team-source.ts';
 
-export interface Deps {
+export interface DashboardDeps {
   readonly lull: Lull;
   readonly snapshots: SnapshotStore;
   readonly objects: ObjectSource;
-  readonly durable: Durable;
+  readonly durable: StoragePersistence;
   readonly donor: DonorSource;
-  readonly keeping: KeepingSource;
+  readonly keeping: ResultHealthSource;
   readonly timelines: TimelineSource;
   readonly trials: TrialSource;
   /** What a Python script needs, and what is missing. */
@@ -38,16 +38,16 @@ export interface Deps {
   readonly chooseRelayOnly: (on: boolean) => void;
 }
 
-export const DepsContext = createContext<Deps | null>(null);
+export const DepsContext = createContext<DashboardDeps | null>(null);
 
-export function useDeps(): Deps {
+export function useDeps(): DashboardDeps {
   const deps = useContext(DepsContext);
   if (deps === null) throw new Error('useDeps() was called outside mountDashboard().');
   return deps;
 }
 
 /** Subscribes to part of the snapshot. `select` must return a stable value, such as a field, a number or a string. */
-export const useSnapshot = <T>(select: (snapshot: Snapshot) => T): T => useStore(useDeps().snapshots, select);
+export const useSnapshot = <T>(select: (snapshot: DashboardSnapshot) => T): T => useStore(useDeps().snapshots, select);
 
 /** performance.now(), updated every `everyMs` while `on`. */
 export function useNow(everyMs: number, on = true): number {
@@ -68,10 +68,10 @@ export function useCommand(): { run: (command: () => Promise<unknown>) => void; 
     setBusy(true);
     setProblem('');
     command()
-      .catch((error: unknown) => setProblem(sentenceOf(error)))
+      .catch((error: unknown) => setProblem(userMessageOf(error)))
       .finally(() => setBusy(false));
   };
   return { run, busy, problem };
 }
 
-export const sentenceOf = (error: unknown): string => (error instanceof Error && error.message !== '' ? error.message : String(error));
+export const userMessageOf = (error: unknown): string => (error instanceof Error && error.message !== '' ? error.message : String(error));

@@ -1,13 +1,13 @@
 import type { ReactNode } from 'react';
-import { durationWords } from '../../kernel/lib/duration-words.ts';
-import { groupNameOf } from '../../kernel/lib/names.ts';
-import { titleOf } from '../settings/wording.ts';
-import { plural } from '../view/format.ts';
+import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
+import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { networkDisplayName } from '../settings/messages.ts';
+import { plural } from '../formatting/format.ts';
 import { useDeps, useSnapshot } from './deps.ts';
-import { newerSite } from './newer-site.ts';
+import { newerSiteVersion } from './auto-reload.ts';
 import { Link, type Route } from './router.tsx';
 
-const entries = [
+const navEntries = [
   { to: '/', label: 'Donate', pages: ['donate'], icon: 'M12 3a9 9 0 1 0 9 9M12 8v4l3 2' },
   { to: '/jobs', label: 'Jobs', pages: ['jobs', 'new-job', 'job', 'samples', 'examples'], icon: 'M4 6h16M4 12h16M4 18h10' },
   {
@@ -60,7 +60,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
           Lull
         </Link>
         <nav aria-label="Pages">
-          {entries.map(({ to, label, pages, icon }) => (
+          {navEntries.map(({ to, label, pages, icon }) => (
             <Link key={to} to={to} aria-current={(pages as readonly string[]).includes(route.page) ? 'page' : undefined}>
               <svg className="nav-icon" viewBox="0 0 24 24" width={20} height={20} aria-hidden="true">
                 <path d={icon} />
@@ -74,7 +74,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
             </Link>
           ))}
         </nav>
-        <Whereabouts />
+        <ConnectionStatus />
       </header>
       <main id="main">
         <PhaseNotice />
@@ -88,7 +88,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
   );
 }
 
-function Whereabouts() {
+function ConnectionStatus() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const group = useSnapshot((snapshot) => snapshot.group);
   const self = useSnapshot((snapshot) => snapshot.self);
@@ -120,7 +120,7 @@ function Whereabouts() {
       </span>
       {network === null ? null : (
         <span className="whereabouts-network">
-          private: <b title={titleOf(network)}>{titleOf(network)}</b>
+          private: <b title={networkDisplayName(network)}>{networkDisplayName(network)}</b>
         </span>
       )}
       {self === null ? null : (
@@ -146,7 +146,7 @@ const GroupLine = ({ name, others }: { name: string; others: number }) => (
 );
 
 function SiteNotice() {
-  const isOld = useSnapshot((snapshot) => newerSite(snapshot) !== undefined);
+  const isOld = useSnapshot((snapshot) => newerSiteVersion(snapshot) !== undefined);
   return isOld ? (
     <Notice tone="tide">
       There is a new version of Lull.{' '}
@@ -162,8 +162,8 @@ function ClockNotice() {
   const aheadMs = useSnapshot((snapshot) => snapshot.clockAheadMs);
   return aheadMs === 0 ? null : (
     <Notice tone="dusk">
-      The clock of this machine is wrong: it is {durationWords(Math.abs(aheadMs))} {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the correct
-      time instead. Fix the date and time in your system settings, then reload this page.
+      The clock of this machine is wrong: it is {formatDurationLong(Math.abs(aheadMs))} {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the
+      correct time instead. Fix the date and time in your system settings, then reload this page.
     </Notice>
   );
 }

@@ -1,5 +1,5 @@
 // The tab's title: what a donating tab is doing, then the page's name. The state comes first because a narrow tab shows little else.
-import type { Snapshot, SnapshotStore } from '../snapshots.ts';
+import type { DashboardSnapshot, SnapshotStore } from '../snapshots.ts';
 
 const title = { state: '', page: '' };
 
@@ -8,7 +8,7 @@ function update(change: Partial<typeof title>): void {
   document.title = [state, page, 'Lull'].filter((part) => part !== '').join(' · ');
 }
 
-function stateOf({ resources, running, runsApp }: Snapshot): string {
+function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
   if (resources?.value.donating !== true) return '';
   const { reason, workersAllowed } = resources.value;
   if (reason.code === 'paused') return 'Paused';

@@ -60,7 +60,7 @@ export function busyPeriods(tasks: readonly Load[]): readonly Load[] {
 export const activeMs = ({ tasks }: Lane): number => busyPeriods(tasks).reduce((sum, { start, end }) => sum + end - start, 0);
 
 /** Cuts off what lies before `from`. */
-export const since = (tasks: readonly Task[], from: number): Task[] =>
+export const tasksSince = (tasks: readonly Task[], from: number): Task[] =>
   tasks
     .filter(({ end }) => end >= from)
     .map((task) =>

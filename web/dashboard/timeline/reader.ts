@@ -1,12 +1,12 @@
 // Reads a job's timeline from the ledger, incrementally. Only the view by donor fetches bundles, and only the latest.
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
-import { hasEnded } from '../../kernel/lib/job-ends.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
 import { ledgerContract, type ComputedPart, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { quorumOf } from '../../kernel/protocol/job-manifest.ts';
+import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { markStragglers, since } from './layout.ts';
+import { markStragglers, tasksSince } from './layout.ts';
 import { extentOf, leaseTasks, partTasks, serialMs, type Interval, type Task } from './tasks.ts';
 
 const bundlesMax = 96;
@@ -15,10 +15,10 @@ const concurrency = 6;
 const fetchTimeoutMs = 5_000;
 
 /** Groups, all donors, or the donors of one group. */
-export type View = { readonly by: 'group' } | { readonly by: 'donor'; readonly group?: string };
+export type TimelineView = { readonly by: 'group' } | { readonly by: 'donor'; readonly group?: string };
 
 export interface Timeline {
-  readonly by: View['by'];
+  readonly by: TimelineView['by'];
   readonly axis: Interval;
   readonly tasks: readonly Task[];
   /** Empty unless the job is sharded. */
@@ -44,7 +44,7 @@ export class TimelineReader {
     private readonly job: JobId,
   ) {}
 
-  async read(summary: JobSummary, view: View): Promise<Timeline> {
+  async read(summary: JobSummary, view: TimelineView): Promise<Timeline> {
     const key = JSON.stringify([summary.events, summary.state, view]);
     if (this.#complete?.key === key) return this.#complete.timeline;
     await this.#catchUp();
@@ -53,7 +53,7 @@ export class TimelineReader {
     return timeline;
   }
 
-  async #build(summary: JobSummary, view: View): Promise<Timeline> {
+  async #build(summary: JobSummary, view: TimelineView): Promise<Timeline> {
     const { createdAt, home } = summary.manifest;
     const bounds = { start: createdAt, end: Math.max(this.#now, createdAt + 1) };
     const direct = partTasks(this.#parts.values, bounds);
@@ -81,7 +81,7 @@ export class TimelineReader {
     return {
       by,
       axis: { start, end },
-      tasks: since(markStragglers(tasks.slice(-tasksMax), copies), start),
+      tasks: tasksSince(markStragglers(tasks.slice(-tasksMax), copies), start),
       groups: leased.length === 0 ? [] : [...new Set(ofGroups.map(({ lane }) => lane))],
       serialMs: serialMs(ofGroups, decided, copies),
       elapsedMs: end - createdAt,
@@ -105,13 +105,13 @@ export class TimelineReader {
 
   /** Fetches a few more of these deliveries, and evicts all others. */
   async #fetch(deliveries: readonly Task[]): Promise<(Task[] | undefined)[]> {
-    const wanted = deliveries.map(({ delivery, end }) => ({
+    const requested = deliveries.map(({ delivery, end }) => ({
       ...delivery!,
       end,
       entry: this.#bundles.get(delivery!.event) ?? { attempts: 0 },
     }));
-    this.#bundles = new Map(wanted.map(({ event, entry }) => [event, entry]));
-    const missing = wanted.filter(({ entry }) => entry.tasks === undefined).toSorted((a, b) => a.entry.attempts - b.entry.attempts);
+    this.#bundles = new Map(requested.map(({ event, entry }) => [event, entry]));
+    const missing = requested.filter(({ entry }) => entry.tasks === undefined).toSorted((a, b) => a.entry.attempts - b.entry.attempts);
     const queue = missing.slice(0, 4 * concurrency).values();
     const work = async () => {
       for (const { event, leasedAt, end, entry } of queue) {
@@ -122,7 +122,7 @@ export class TimelineReader {
       }
     };
     await Promise.all(Array.from({ length: concurrency }, work));
-    return wanted.map(({ entry }) => entry.tasks);
+    return requested.map(({ entry }) => entry.tasks);
   }
 }
 

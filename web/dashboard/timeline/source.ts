@@ -1,9 +1,9 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Timeline, TimelineReader, View } from './reader.ts';
+import type { Timeline, TimelineReader, TimelineView } from './reader.ts';
 
 /** Returns a reader for one job. Its cache is freed with it. */
-export type TimelineSource = () => (summary: JobSummary, view: View) => Promise<Timeline>;
+export type TimelineSource = () => (summary: JobSummary, view: TimelineView) => Promise<Timeline>;
 
 export const timelineSource =
   (bus: () => Bus): TimelineSource =>

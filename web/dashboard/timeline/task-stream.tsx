@@ -1,6 +1,6 @@
 import { memo, useMemo, useState, type KeyboardEvent, type MouseEvent } from 'react';
-import { groupNameOf, nameOf } from '../../kernel/lib/names.ts';
-import { count, duration, percent, plural } from '../view/format.ts';
+import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { count, duration, percent, plural } from '../formatting/format.ts';
 import { activeMs, busyCores, busyPeriods, lanesOf, stragglerFactor, ticksOf, type Lane, type Load } from './layout.ts';
 import type { Timeline } from './reader.ts';
 import { taskStates, type Interval, type TaskState } from './tasks.ts';

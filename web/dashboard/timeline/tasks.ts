@@ -1,6 +1,6 @@
 // Turns ledger events into tasks on one time axis. Pure.
 import type { EventId } from '../../kernel/lib/ids.ts';
-import { countItems, hull, subtract } from '../../kernel/lib/range-list.ts';
+import { countItems, hull, subtract } from '../../kernel/lib/collections/range-list.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
 import type { ComputedPart } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';

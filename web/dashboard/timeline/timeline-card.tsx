@@ -1,28 +1,29 @@
 import { useCallback, useState } from 'react';
-import { groupNameOf } from '../../kernel/lib/names.ts';
+import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { usePolled } from '../data/use-polled.ts';
-import { Skeleton } from '../pieces/pieces.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
-import { count, duration, figure, plural } from '../view/format.ts';
-import type { Timeline, View } from './reader.ts';
+import { count, duration, formatSignificant, plural } from '../formatting/format.ts';
+import type { Timeline, TimelineView } from './reader.ts';
 import { TaskStream } from './task-stream.tsx';
 
 const refreshMs = 1_500;
 /** With more groups, donors are shown one group at a time. */
 const allDonorsGroupsMax = 24;
 
-const viewOf = (choice: string): View => (choice === 'group' || choice === 'donor' ? { by: choice } : { by: 'donor', group: choice });
+const viewOf = (choice: string): TimelineView =>
+  choice === 'group' || choice === 'donor' ? { by: choice } : { by: 'donor', group: choice };
 
 /** A job's speed-up, and who worked on it when. Use the job's id as the React key. */
 export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
   const { timelines, snapshots } = useDeps();
   const [read] = useState(timelines);
   const [choice, choose] = useState('group');
-  const ask = useCallback(async () => {
+  const fetchTimeline = useCallback(async () => {
     const summary = snapshots.getState().jobs?.find(({ id }) => id === job);
     return summary === undefined ? null : read(summary, viewOf(choice));
   }, [snapshots, read, job, choice]);
-  const { value: timeline, problem } = usePolled(ask, refreshMs);
+  const { value: timeline, problem } = usePolled(fetchTimeline, refreshMs);
   return (
     <section className="card stack timeline" aria-label="Timeline">
       <div className="between">
@@ -60,7 +61,7 @@ function SpeedUp({ timeline: { serialMs, elapsedMs }, ended }: { timeline: Timel
   const factor = serialMs / elapsedMs;
   return (
     <p className="speed-up">
-      <b>{factor >= 10 ? count(factor) : factor < 0.1 ? `< ${figure(0.1, 2)}` : figure(factor, 2)}×</b> speed-up
+      <b>{factor >= 10 ? count(factor) : factor < 0.1 ? `< ${formatSignificant(0.1, 2)}` : formatSignificant(factor, 2)}×</b> speed-up
       {ended ? '' : ' so far'}{' '}
       <span className="mute sm">
         {duration(serialMs)} of work for one core in {duration(elapsedMs)}

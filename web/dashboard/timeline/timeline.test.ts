@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { eventId, groupId, identityId, peerId } from '../../kernel/lib/ids.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import { activeMs, busyCores, lanesOf, markStragglers, since, ticksOf } from './layout.ts';
+import { activeMs, busyCores, lanesOf, markStragglers, tasksSince, ticksOf } from './layout.ts';
 import { leaseTasks, partTasks, serialMs, type Task } from './tasks.ts';
 
 const bounds = { start: 0, end: 10_000 };
@@ -44,7 +44,7 @@ test('computes busy cores, idle time and stragglers', () => {
 });
 
 test('a clipped task still counts as one busy core', () => {
-  expect(since(partTasks([part('a', 1_000), part('a', 6_000, 4_000)], bounds), 5_000)).toMatchObject([{ start: 5_000, cpuMs: 1_000 }]);
+  expect(tasksSince(partTasks([part('a', 1_000), part('a', 6_000, 4_000)], bounds), 5_000)).toMatchObject([{ start: 5_000, cpuMs: 1_000 }]);
 });
 
 test('ticks are round times', () => {

@@ -1,17 +1,17 @@
 import { useCallback, useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
-import { teamTitleCharsMax, type Team } from '../../kernel/lib/team.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team.ts';
 import { usePolled } from '../data/use-polled.ts';
-import { MakeForm } from '../pieces/make-form.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { CreateForm } from '../components/create-form.tsx';
+import { Skeleton } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { count, plural } from '../view/format.ts';
+import { count, plural } from '../formatting/format.ts';
 import { useTeam } from './team-source.ts';
-import { teamSum } from './team-sums.ts';
-import { titleOfTeam } from './team-words.ts';
+import { teamTotalOf } from './team-totals.ts';
+import { teamDisplayName } from './team-messages.ts';
 
 const membersShown = 12;
 
@@ -28,7 +28,7 @@ export function TeamCard({ self }: { self: string }) {
           <h2>Donate as a team</h2>
           {left === null ? null : (
             <Notice tone="tide">
-              You left {titleOfTeam(left)}: from now on you donate in your own name.{' '}
+              You left {teamDisplayName(left)}: from now on you donate in your own name.{' '}
               <button type="button" className="link" onClick={() => run(async () => source.join(left))}>
                 Undo
               </button>
@@ -38,12 +38,12 @@ export function TeamCard({ self }: { self: string }) {
             A team is a link. Anyone who opens it can donate in the team’s name and see the team’s total. Your donations still count as
             yours, and you can leave whenever you like.
           </p>
-          <MakeTeam />
+          <CreateTeam />
         </>
       ) : (
         <>
           <div className="between">
-            <h2>Your team: {titleOfTeam(team)}</h2>
+            <h2>Your team: {teamDisplayName(team)}</h2>
             <span className="row-actions">
               <button type="button" className="btn ghost small" onClick={() => setInviting(true)}>
                 Invite
@@ -53,10 +53,10 @@ export function TeamCard({ self }: { self: string }) {
               </button>
             </span>
           </div>
-          <Together key={team.key} team={team} self={self} />
+          <TeamTotals key={team.key} team={team} self={self} />
           {inviting ? (
             <ShareDialog
-              title={`Invite to ${titleOfTeam(team)}`}
+              title={`Invite to ${teamDisplayName(team)}`}
               link={source.linkOf(team)}
               copy="Copy team link"
               onClose={() => setInviting(false)}
@@ -69,10 +69,10 @@ export function TeamCard({ self }: { self: string }) {
   );
 }
 
-function MakeTeam() {
+function CreateTeam() {
   const { team: source } = useDeps();
   return (
-    <MakeForm
+    <CreateForm
       label="Create a team"
       placeholder="an office, a school, two friends"
       hint="Its name stays in this browser and in the link. Strangers see neither the team nor who is in it."
@@ -83,14 +83,14 @@ function MakeTeam() {
   );
 }
 
-function Together({ team, self }: { team: Team; self: string }) {
+function TeamTotals({ team, self }: { team: Team; self: string }) {
   const { team: source } = useDeps();
-  const ask = useCallback(() => source.gifts(team), [source, team]);
-  const { value: gifts, problem } = usePolled(ask, 5_000);
+  const load = useCallback(() => source.gifts(team), [source, team]);
+  const { value: contributions, problem } = usePolled(load, 5_000);
   const [all, setAll] = useState(false);
   if (problem !== '') return <Notice tone="dusk">{problem}</Notice>;
-  if (gifts === null) return <Skeleton lines={4} />;
-  const { members, items, parts, jobs } = teamSum(gifts, self);
+  if (contributions === null) return <Skeleton lines={4} />;
+  const { members, items, parts, jobs } = teamTotalOf(contributions, self);
   return (
     <>
       <p>

@@ -1,7 +1,7 @@
 // The dashboard's interface to this browser's team and its members' contributions.
 import { useSyncExternalStore } from 'react';
-import type { Team } from '../../kernel/lib/team.ts';
-import type { TeamGift } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Team } from '../../kernel/lib/identity/team.ts';
+import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
 import { useDeps } from '../shell/deps.ts';
 
 /** A team link that the user has opened but not yet accepted or declined. */
@@ -33,7 +33,7 @@ export interface TeamSource {
   /** Declines the pending invite. */
   refuse(): void;
   /** The members' signed contributions in the team's name, for the jobs known here. */
-  gifts(team: Team): Promise<readonly TeamGift[]>;
+  gifts(team: Team): Promise<readonly TeamContribution[]>;
 }
 
 export function useTeam(): TeamState {

@@ -1,24 +1,32 @@
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Receipt } from '../donate/donor-source.ts';
-import { HistoryCard } from '../donate/history-card.tsx';
-import { useReceipts } from '../donate/use-receipts.ts';
-import { save } from '../view/save.ts';
-import { Empty, Skeleton } from '../pieces/pieces.tsx';
+import { HistoryCard } from '../donate/history/history-card.tsx';
+import { useReceipts } from '../donate/history/use-receipts.ts';
+import { save } from '../downloads/save-blob.ts';
+import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshots.ts';
-import { Plot } from '../view/drawn.tsx';
-import { bytes, count, duration, plural } from '../view/format.ts';
-import { byDay, daysSince, givenCsv, givenOf, sharedSentence, sinceWords, type Given } from './given.ts';
-import { cardOf } from './share-card.ts';
+import { Plot } from '../charts/figures.tsx';
+import { bytes, count, duration, plural } from '../formatting/format.ts';
+import {
+  contributionByDay,
+  daysSince,
+  receiptsCsv,
+  machineContributionOf,
+  formatShareText,
+  formatSince,
+  type MachineContribution,
+} from './contribution.ts';
+import { renderShareImage } from './share-image.ts';
 import { TeamCard } from './team-card.tsx';
-import { UsageSums } from './statement.tsx';
+import { OverallUsageCard } from './statement-card.tsx';
 
 const daysMax = 30;
 /** Days since the first receipt, including today. */
-const daysOf = ({ since }: Given, at: number) => Math.min(daysMax, daysSince(since ?? at, at));
+const daysOf = ({ since }: MachineContribution, at: number) => Math.min(daysMax, daysSince(since ?? at, at));
 const dayName = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
 
 /** The Thanks page: this machine's contribution in total and over time, usage statements, and the team. */
@@ -40,7 +48,7 @@ export function UsagePage() {
       </>
     );
   const { receipts, at } = found;
-  const contribution = givenOf(receipts, self.identity);
+  const contribution = machineContributionOf(receipts, self.identity);
   return (
     <>
       <div className="page-head">
@@ -49,7 +57,7 @@ export function UsagePage() {
           <p className="mute">
             {contribution.since === null
               ? 'Everything this machine donates is counted here.'
-              : `Counted in this browser ${sinceWords(contribution.since, at)}.`}
+              : `Counted in this browser ${formatSince(contribution.since, at)}.`}
           </p>
         </div>
         {contribution.jobs === 0 ? null : <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />}
@@ -58,15 +66,15 @@ export function UsagePage() {
       {contribution.jobs === 0 ? (
         <section className="card">
           {secondTab ? (
-            <Empty title="Another tab of this browser donates and keeps the count.">
+            <EmptyState title="Another tab of this browser donates and keeps the count.">
               <p className="mute sm">Open this page in that tab.</p>
-            </Empty>
+            </EmptyState>
           ) : (
-            <Empty title="No donations yet.">
+            <EmptyState title="No donations yet.">
               <p className="mute sm">
                 <Link to="/">Start donating</Link> and leave the machine alone for a while: what it does for others appears here.
               </p>
-            </Empty>
+            </EmptyState>
           )}
         </section>
       ) : (
@@ -94,13 +102,13 @@ export function UsagePage() {
           <HistoryCard />
         </>
       )}
-      <UsageSums />
+      <OverallUsageCard />
       <TeamCard self={self.identity} />
     </>
   );
 }
 
-function headingOf({ jobs, helped, cpuMs, forOthers }: Given): string {
+function headingOf({ jobs, helped, cpuMs, forOthers }: MachineContribution): string {
   if (jobs === 0) return 'Thank you for stopping by';
   return helped === 0
     ? `This machine contributed ${duration(cpuMs)} to your own jobs`
@@ -118,11 +126,11 @@ const Tile = ({ label, value, below }: { label: string; value: string; below: st
 );
 
 function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number; days: number }) {
-  const all = byDay(receipts, at, days);
-  const most = Math.max(...all.map(({ cpuMs }) => cpuMs));
+  const all = contributionByDay(receipts, at, days);
+  const cpuMsMax = Math.max(...all.map(({ cpuMs }) => cpuMs));
   return (
     <Plot
-      label={`Time donated by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(most)} on the best day`}
+      label={`Time donated by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(cpuMsMax)} on the best day`}
       x={all.map((_, i) => i - days + 1)}
       series={[{ name: 'minutes', y: all.map(({ cpuMs }) => cpuMs / 60_000), colour: '--tide', kind: 'bars' }]}
       xLabel=""
@@ -135,16 +143,16 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
 }
 
 /** Buttons to share or download the contribution. */
-function Share({ contribution, name, receipts }: { contribution: Given; name: string; receipts: readonly Receipt[] }) {
-  const [said, setSaid] = useState('');
-  const sentence = sharedSentence(name, contribution);
+function Share({ contribution, name, receipts }: { contribution: MachineContribution; name: string; receipts: readonly Receipt[] }) {
+  const [feedback, setFeedback] = useState('');
+  const sentence = formatShareText(name, contribution);
   const copy = () =>
     navigator.clipboard.writeText(`${sentence} ${location.origin}`).then(
-      () => setSaid('Copied.'),
-      () => setSaid('The browser blocked access to the clipboard.'),
+      () => setFeedback('Copied.'),
+      () => setFeedback('The browser blocked access to the clipboard.'),
     );
   const picture = async () => {
-    const blob = await cardOf(contribution, name, location.host);
+    const blob = await renderShareImage(contribution, name, location.host);
     if (blob !== null) save(blob, `lull-${name}.png`);
   };
   return (
@@ -159,13 +167,13 @@ function Share({ contribution, name, receipts }: { contribution: Given; name: st
         <button
           type="button"
           className="btn ghost small"
-          onClick={() => save(new Blob([givenCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')}
+          onClick={() => save(new Blob([receiptsCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')}
         >
           Download CSV
         </button>
       </div>
       <span className="mute sm" role="status">
-        {said}
+        {feedback}
       </span>
     </div>
   );

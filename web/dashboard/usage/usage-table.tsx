@@ -1,12 +1,12 @@
 // Renders a usage statement as a table, with CSV and JSON downloads.
 import { useState } from 'react';
 import type { Amounts, Usage } from '../../sdk/usage-types.ts';
-import { PeerName } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { PeerName } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { bytes, count } from '../view/format.ts';
-import { save } from '../view/save.ts';
-import { cellOf, columnsOf, notesOf, rowTitles, usageCsv, usageJson } from './columns.ts';
+import { bytes, count } from '../formatting/format.ts';
+import { save } from '../downloads/save-blob.ts';
+import { formatUsageCell, usageColumnsOf, usageNotesOf, usageRowTitles, usageCsv, usageJson } from './statement-format.ts';
 
 const rowsAtFirst = 12;
 const rowsMore = 100;
@@ -17,18 +17,18 @@ export function UsageTable({ usage }: { usage: Usage }) {
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0)
     return <p className="mute sm">{usage.complete ? 'Nothing has been counted here yet.' : 'No peer with these figures is responding.'}</p>;
-  const columns = columnsOf(usage);
+  const columns = usageColumnsOf(usage);
   const cells = (amounts: Amounts) =>
     columns.map((column) => (
       <td key={column.field} className="num">
-        {cellOf(column, amounts)}
+        {formatUsageCell(column, amounts)}
       </td>
     ));
   return (
     <>
       <div className="scroll" role="group" aria-label="Usage by resource" tabIndex={0}>
         <table className="compact statement">
-          <TableHead columns={[rowTitles[by], ...columns.map(({ title }) => [title, 'num'] as const)]} />
+          <TableHead columns={[usageRowTitles[by], ...columns.map(({ title }) => [title, 'num'] as const)]} />
           <tbody>
             {rows.slice(0, shown).map((row) => (
               <tr key={row.id}>
@@ -56,7 +56,7 @@ export function UsageTable({ usage }: { usage: Usage }) {
       )}
       {files.length === 0 ? null : <Files files={files} />}
       <div className="statement-bar">
-        <p className="mute sm">{notesOf(usage).join(' ')}</p>
+        <p className="mute sm">{usageNotesOf(usage).join(' ')}</p>
         <span className="row-actions">
           <button
             type="button"

@@ -1,5 +1,5 @@
 // Branded ids. Each type has one function that makes it and checks its form; all other code trusts the type.
-import { hexOf } from './bytes.ts';
+import { hexOf } from './bytes/bytes.ts';
 
 export declare const brand: unique symbol;
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name };

@@ -1,8 +1,8 @@
 import * as v from 'valibot';
 import { expect, test, vi } from 'vitest';
-import { escaped, readEnvelope } from '../lib/soap.ts';
+import { escapeXml, readEnvelope } from '../lib/encoding/soap.ts';
 import { contract, operation } from '../protocol/contract.ts';
-import type { Frame } from '../protocol/frame.ts';
+import type { Frame } from '../protocol/transport/frame.ts';
 import { bufferIndex, natural } from '../protocol/schemas.ts';
 import { WithBuffers, type ServiceFactory } from '../service.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
@@ -67,7 +67,7 @@ test.each([
   '<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>',
   `${'<a>'.repeat(200)}${'</a>'.repeat(200)}`,
   '<Envelope xmlns="http://www.w3.org/2003/05/soap-envelope"><Body/></Envelope>',
-  `<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/">${escaped('é')}</Envelope>`,
+  `<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/">${escapeXml('é')}</Envelope>`,
 ])('rejects input that is not a frame: %j', (text) => {
   expect(soapBinding.decode(new TextEncoder().encode(text))).toBeUndefined();
 });

@@ -1,14 +1,14 @@
 // Encodes a frame as a SOAP 1.2 envelope. The header has the routing fields and references to the buffers; the body has the message body or a SOAP fault.
-import { bytesOfHex, concatBytes, hexOf } from '../lib/bytes.ts';
-import { child, envelope, escaped, readEnvelope, soapFault, type XmlElement } from '../lib/soap.ts';
-import { decodeWire } from '../lib/wire-codec.ts';
-import type { Frame } from '../protocol/frame.ts';
+import { bytesOfHex, concatBytes, hexOf } from '../lib/bytes/bytes.ts';
+import { child, envelope, escapeXml, readEnvelope, soapFault, type XmlElement } from '../lib/encoding/soap.ts';
+import { decodeWire } from '../lib/encoding/wire-codec.ts';
+import type { Frame } from '../protocol/transport/frame.ts';
 import type { Binding } from './binding.ts';
 
 const namespace = 'urn:lull:wire:1';
 const depthMax = 32;
 /** Faults caused by the sender; all others are attributed to the receiver. */
-const ofSender = new Set(['unknown-uri', 'refused', 'malformed', 'too-large', 'not-found', 'conflict']);
+const senderFaults = new Set(['unknown-uri', 'refused', 'malformed', 'too-large', 'not-found', 'conflict']);
 
 export const soapBinding: Binding = {
   name: 'soap',
@@ -18,12 +18,12 @@ export const soapBinding: Binding = {
     const isFault = t === 'fault';
     const rest = isFault ? header : { ...header, ...(code !== undefined && { code }), ...(message !== undefined && { message }) };
     const text = envelope(
-      `<${t} xmlns="${namespace}">${written(rest, 0)}</${t}>`,
+      `<${t} xmlns="${namespace}">${encodeXml(rest, 0)}</${t}>`,
       isFault
-        ? soapFault(!ofSender.has(String(code)), namespace, String(code), String(message))
+        ? soapFault(!senderFaults.has(String(code)), namespace, String(code), String(message))
         : body === undefined
           ? ''
-          : `<body xmlns="${namespace}">${written(body, 0)}</body>`,
+          : `<body xmlns="${namespace}">${encodeXml(body, 0)}</body>`,
     );
     return Uint8Array.from(text, (letter) => letter.charCodeAt(0));
   },
@@ -32,9 +32,9 @@ export const soapBinding: Binding = {
       const { header, body } = readEnvelope(textOf(bytes));
       const of = header.find((block) => block.namespace === namespace)!;
       const [content] = body;
-      const frame = { t: of.name, ...(read(of.children[0]!) as object) };
+      const frame = { t: of.name, ...(decodeXml(of.children[0]!) as object) };
       if (of.name === 'fault') return { ...frame, ...faultIn(content!) };
-      return content === undefined ? frame : { ...frame, body: read(content.children[0]!) };
+      return content === undefined ? frame : { ...frame, body: decodeXml(content.children[0]!) };
     } catch {
       return undefined;
     }
@@ -60,11 +60,11 @@ function faultIn(fault: XmlElement) {
 /** Characters that XML cannot represent. */
 const unwritable = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
 
-function written(value: unknown, depth: number): string {
+function encodeXml(value: unknown, depth: number): string {
   if (depth > depthMax) throw new Error('The value is nested too deeply for SOAP.');
   switch (typeof value) {
     case 'string':
-      return unwritable.test(value) ? `<string units="${unitsOf(value)}"/>` : `<string>${escaped(value)}</string>`;
+      return unwritable.test(value) ? `<string units="${unitsOf(value)}"/>` : `<string>${escapeXml(value)}</string>`;
     case 'number':
       return `<number>${value}</number>`;
     case 'boolean':
@@ -72,10 +72,10 @@ function written(value: unknown, depth: number): string {
     case 'object':
       if (value === null) return '<null/>';
       if (value instanceof Uint8Array) return `<bytes>${hexOf(value)}</bytes>`;
-      if (Array.isArray(value)) return `<list>${value.map((one) => written(one ?? null, depth + 1)).join('')}</list>`;
+      if (Array.isArray(value)) return `<list>${value.map((one) => encodeXml(one ?? null, depth + 1)).join('')}</list>`;
       return `<map>${Object.entries(value)
         .filter(([, one]) => one !== undefined)
-        .map(([key, one]) => `<entry>${written(key, depth + 1)}${written(one, depth + 1)}</entry>`)
+        .map(([key, one]) => `<entry>${encodeXml(key, depth + 1)}${encodeXml(one, depth + 1)}</entry>`)
         .join('')}</map>`;
     case 'bigint':
     case 'function':
@@ -87,7 +87,7 @@ function written(value: unknown, depth: number): string {
 
 const unitsOf = (text: string) => Array.from({ length: text.length }, (_, at) => text.charCodeAt(at).toString(16)).join(' ');
 
-function read({ name, text, attributes, children }: XmlElement): unknown {
+function decodeXml({ name, text, attributes, children }: XmlElement): unknown {
   switch (name) {
     case 'string':
       return attributes['units'] === undefined
@@ -105,9 +105,9 @@ function read({ name, text, attributes, children }: XmlElement): unknown {
     case 'bytes':
       return bytesOfHex(text.trim().toLowerCase());
     case 'list':
-      return children.map(read);
+      return children.map(decodeXml);
     case 'map':
-      return Object.fromEntries(children.map(({ children: [key, value] }) => [read(key!), read(value!)]));
+      return Object.fromEntries(children.map(({ children: [key, value] }) => [decodeXml(key!), decodeXml(value!)]));
     default:
       throw new Error(`Unknown element <${name}>.`);
   }

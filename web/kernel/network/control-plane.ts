@@ -1,5 +1,5 @@
 // A link's control channel: ordered messages of up to `controlBytesMax`. Messages that exceed the channel's message size are fragmented. What the channel cannot take yet is queued, up to a limit.
-import { concatBytes } from '../lib/bytes.ts';
+import { concatBytes } from '../lib/bytes/bytes.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
   bodyBytesMax,
@@ -9,13 +9,13 @@ import {
   outboundMessagesPerLinkMax,
 } from '../limits.ts';
 import type { Channel } from '../platform.ts';
-import { pieceLast, pieceMore } from '../protocol/frame.ts';
+import { fragmentLast, fragmentMore } from '../protocol/transport/frame.ts';
 
 /** A relayed frame contains a whole call frame, so it may be a little larger. */
 const controlBytesMax = bodyBytesMax + 4 * 1024;
 
 export interface ControlListener {
-  message(whole: Uint8Array): void;
+  message(payload: Uint8Array): void;
   /** The remote peer violated the protocol. */
   garbage(reason: string): void;
 }
@@ -24,8 +24,8 @@ export class ControlPlane {
   readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   #pausing = false;
-  #pieces: Uint8Array[] = [];
-  #piecesBytes = 0;
+  #fragments: Uint8Array[] = [];
+  #fragmentsBytes = 0;
 
   constructor(
     private readonly channel: Channel,
@@ -33,22 +33,22 @@ export class ControlPlane {
   ) {}
 
   /** Faults: 'too-large', 'overloaded'. */
-  send(whole: Uint8Array): Outcome<void> {
-    if (whole.length > controlBytesMax)
+  send(payload: Uint8Array): Outcome<void> {
+    if (payload.length > controlBytesMax)
       return failure('too-large', `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`);
-    if (this.#waiting.length >= outboundMessagesPerLinkMax || this.#waitingBytes + whole.length > outboundControlBytesMax) {
+    if (this.#waiting.length >= outboundMessagesPerLinkMax || this.#waitingBytes + payload.length > outboundControlBytesMax) {
       return failure('overloaded', 'The send queue to the other tab is full.');
     }
-    const room = this.channel.messageBytesMax - 1;
-    for (let at = 0; at < whole.length || at === 0; at += room) {
-      const part = whole.subarray(at, at + room);
-      const piece = new Uint8Array(1 + part.length);
-      piece[0] = at + room < whole.length ? pieceMore : pieceLast;
-      piece.set(part, 1);
-      if (this.#waiting.length === 0 && this.#hasRoom()) this.channel.send(piece);
+    const fragmentBytes = this.channel.messageBytesMax - 1;
+    for (let at = 0; at < payload.length || at === 0; at += fragmentBytes) {
+      const part = payload.subarray(at, at + fragmentBytes);
+      const fragment = new Uint8Array(1 + part.length);
+      fragment[0] = at + fragmentBytes < payload.length ? fragmentMore : fragmentLast;
+      fragment.set(part, 1);
+      if (this.#waiting.length === 0 && this.#hasCapacity()) this.channel.send(fragment);
       else {
-        this.#waiting.push(piece);
-        this.#waitingBytes += piece.length;
+        this.#waiting.push(fragment);
+        this.#waitingBytes += fragment.length;
       }
     }
     this.#pump();
@@ -61,29 +61,29 @@ export class ControlPlane {
     else this.channel.whenBelow(controlBufferedBytesLow, () => this.whenSent(run));
   }
 
-  receive(piece: Uint8Array): void {
-    const kind = piece[0];
-    if (piece.length < 2 || (kind !== pieceMore && kind !== pieceLast))
+  receive(fragment: Uint8Array): void {
+    const kind = fragment[0];
+    if (fragment.length < 2 || (kind !== fragmentMore && kind !== fragmentLast))
       return this.listener.garbage('a control message has an invalid fragment header');
-    const part = piece.subarray(1);
-    if (kind === pieceLast && this.#pieces.length === 0) return this.listener.message(part);
-    this.#piecesBytes += part.length;
-    if (this.#piecesBytes > controlBytesMax) return this.listener.garbage('a control message is too large');
-    this.#pieces.push(part);
-    if (kind === pieceMore) return;
-    const whole = concatBytes(this.#pieces);
-    this.#pieces = [];
-    this.#piecesBytes = 0;
-    this.listener.message(whole);
+    const part = fragment.subarray(1);
+    if (kind === fragmentLast && this.#fragments.length === 0) return this.listener.message(part);
+    this.#fragmentsBytes += part.length;
+    if (this.#fragmentsBytes > controlBytesMax) return this.listener.garbage('a control message is too large');
+    this.#fragments.push(part);
+    if (kind === fragmentMore) return;
+    const payload = concatBytes(this.#fragments);
+    this.#fragments = [];
+    this.#fragmentsBytes = 0;
+    this.listener.message(payload);
   }
 
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     return !this.#pausing && this.channel.bufferedBytes() < controlBufferedBytesMax;
   }
 
   #pump(): void {
     while (!this.#pausing && this.#waiting.length > 0) {
-      if (!this.#hasRoom()) {
+      if (!this.#hasCapacity()) {
         this.#pausing = true;
         this.channel.whenBelow(controlBufferedBytesLow, () => {
           this.#pausing = false;
@@ -91,9 +91,9 @@ export class ControlPlane {
         });
         return;
       }
-      const piece = this.#waiting.shift()!;
-      this.#waitingBytes -= piece.length;
-      this.channel.send(piece);
+      const fragment = this.#waiting.shift()!;
+      this.#waitingBytes -= fragment.length;
+      this.channel.send(fragment);
     }
   }
 }

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
-import { equalBytes } from '../lib/bytes.ts';
+import { equalBytes } from '../lib/bytes/bytes.ts';
 import { groupId, makePeerId, type PeerId } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
+import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import type { Link, Platform, Signer } from '../platform.ts';
-import { pieceLast } from '../protocol/frame.ts';
-import { hmacSha256 } from '../lib/hmac.ts';
-import { macBytes, proofBytes } from '../protocol/hello.ts';
+import { fragmentLast } from '../protocol/transport/frame.ts';
+import { hmacSha256 } from '../lib/identity/hmac.ts';
+import { macBytes, proofBytes } from '../protocol/transport/hello.ts';
 import type { Self } from '../service.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { testSigner } from '../testing/test-crypto.ts';
 import { testPlatform } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
-import { handshake, type HandshakeOptions, type Proven } from './handshake.ts';
+import { handshake, type HandshakeOptions, type AuthenticatedLink } from './handshake.ts';
 
 interface Tab {
   readonly platform: Platform;
@@ -51,8 +51,8 @@ async function setUp(networks: readonly [string, string] = ['public', 'public'])
 }
 
 const both = <T>(clock: VirtualClock, a: Promise<T>, b: Promise<T>) => clock.finish(Promise.all([a, b]));
-const faultOf = (outcome: Outcome<Proven>) => (outcome.ok ? 'proven' : `${outcome.fault.code}: ${outcome.fault.message}`);
-const sent = (tree: unknown) => Uint8Array.from([pieceLast, ...encodeWire(tree)]);
+const faultOf = (outcome: Outcome<AuthenticatedLink>) => (outcome.ok ? 'proven' : `${outcome.fault.code}: ${outcome.fault.message}`);
+const sent = (tree: unknown) => Uint8Array.from([fragmentLast, ...encodeWire(tree)]);
 
 /** A hello as `signer` would send it over `link`, with optional falsified fields. */
 async function hello(link: Link, signer: Signer, self: Self, lies: Record<string, unknown> = {}, to: PeerId = link.remote) {

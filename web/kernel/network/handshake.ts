@@ -4,13 +4,13 @@
 //                               \-- bye, invalid data, mismatch, close, timeout --> refused (bye sent, with the reason)
 //
 // In a private network each hello also carries a MAC over the same data, made with the network key. The dialled side reveals nothing about itself until the dialler has proved that it has the key.
-import { equalBytes } from '../lib/bytes.ts';
-import { hmacSha256 } from '../lib/hmac.ts';
+import { equalBytes } from '../lib/bytes/bytes.ts';
+import { hmacSha256 } from '../lib/identity/hmac.ts';
 import { peerBelongsTo, type IdentityId, type PeerId, type StoreId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
-import { parse } from '../lib/parse.ts';
-import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
-import { byeGraceMs, handshakeTimeoutMs, heldBytesMax, heldMessagesMax, wireVersion, wireVersionMin } from '../limits.ts';
+import { parse } from '../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
+import { byeGraceMs, handshakeTimeoutMs, preHandshakeBytesMax, preHandshakeMessagesMax, wireVersion, wireVersionMin } from '../limits.ts';
 import type { Link, Platform } from '../platform.ts';
 import {
   byeSchema,
@@ -22,12 +22,12 @@ import {
   type Bye,
   type ByeCode,
   type Hello,
-} from '../protocol/hello.ts';
-import { pieceLast } from '../protocol/frame.ts';
+} from '../protocol/transport/hello.ts';
+import { fragmentLast } from '../protocol/transport/frame.ts';
 import type { Self } from '../service.ts';
 import { chooseBinding } from './binding.ts';
 
-export interface Proven {
+export interface AuthenticatedLink {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly store: StoreId | null;
@@ -57,7 +57,7 @@ type Refusal = {
 };
 
 /** Buffers a channel's messages, up to a limit, until a listener is attached. A tab has many links, so this is the only handshake state that lives as long as the link. */
-class Pen {
+class EarlyMessageBuffer {
   #bytes = 0;
   #held: Uint8Array[] | undefined;
   #listener: ((message: Uint8Array) => void) | undefined;
@@ -68,7 +68,7 @@ class Pen {
     private first?: (message: Uint8Array) => void,
   ) {}
 
-  take(message: Uint8Array): void {
+  receive(message: Uint8Array): void {
     if (this.#listener !== undefined) return this.#listener(message);
     const { first } = this;
     if (first !== undefined) {
@@ -77,7 +77,7 @@ class Pen {
     }
     this.#bytes += message.length;
     this.#held ??= [];
-    if (this.#bytes > heldBytesMax || this.#held.length >= heldMessagesMax) return this.flooded?.();
+    if (this.#bytes > preHandshakeBytesMax || this.#held.length >= preHandshakeMessagesMax) return this.flooded?.();
     this.#held.push(message);
   }
 
@@ -91,33 +91,33 @@ class Pen {
 }
 
 /** Forwards the link's close event until it is detached, so that the link does not retain the handshake's closures. */
-class Ending {
-  constructor(private tell: (() => void) | undefined) {}
+class CloseNotifier {
+  constructor(private notify: (() => void) | undefined) {}
 
-  came(): void {
-    this.tell?.();
+  onClosed(): void {
+    this.notify?.();
   }
 
-  concernsNobody(): void {
-    this.tell = undefined;
+  detach(): void {
+    this.notify = undefined;
   }
 }
 
-function watched(link: Link, control: Pen, data: Pen, ending: Ending): void {
-  link.onClose(() => ending.came());
-  link.data.onMessage((message) => data.take(message));
-  link.control.onMessage((message) => control.take(message));
+function attachListeners(link: Link, control: EarlyMessageBuffer, data: EarlyMessageBuffer, ending: CloseNotifier): void {
+  link.onClose(() => ending.onClosed());
+  link.data.onMessage((message) => data.receive(message));
+  link.control.onMessage((message) => control.receive(message));
 }
 
 /** Never rejects. Faults: 'refused' (wrong version, network or identity; the message says which), 'malformed', 'too-late', 'unreachable' (the link closed). After a fault the link is closed. */
-export function handshake(link: Link, platform: Platform, self: Self, options: HandshakeOptions): Promise<Outcome<Proven>> {
+export function handshake(link: Link, platform: Platform, self: Self, options: HandshakeOptions): Promise<Outcome<AuthenticatedLink>> {
   return new Promise((resolve) => {
     let settled = false;
-    const settle = (outcome: Outcome<Proven>) => {
+    const settle = (outcome: Outcome<AuthenticatedLink>) => {
       if (settled) return false;
       settled = true;
       cancelTimer();
-      ending.concernsNobody();
+      ending.detach();
       resolve(outcome);
       return true;
     };
@@ -125,20 +125,20 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
       const kind = code === 'malformed' || code === 'too-late' || code === 'overloaded' ? code : 'refused';
       if (!settle(failure(kind, sentence))) return;
       if (theirs) link.close();
-      else sayBye(link, platform, code, sentence);
+      else sendBye(link, platform, code, sentence);
     };
     const flooded = () => refuse({ code: 'overloaded', sentence: 'The other tab sent too much data before the handshake completed.' });
-    const heardFirst = (message: Uint8Array) => {
-      judge(message, link, platform, self, options).then(
-        (judged) => {
-          if (!judged.ok) return refuse(judged.refusal);
+    const onFirstMessage = (message: Uint8Array) => {
+      verifyHello(message, link, platform, self, options).then(
+        (verdict) => {
+          if (!verdict.ok) return refuse(verdict.refusal);
           admitted();
           const listen = (toControl: (message: Uint8Array) => void, toData: (message: Uint8Array) => void) => {
             control.listen(toControl);
             data.listen(toData);
           };
           // The other side must get our hello before any other message.
-          void introduced.then(() => settle(success({ ...judged.proven, listen })));
+          void helloSent.then(() => settle(success({ ...verdict.proven, listen })));
         },
         (error: unknown) => {
           platform.report('bug', 'the handshake threw', error);
@@ -146,18 +146,18 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
         },
       );
     };
-    const control = new Pen(flooded, heardFirst);
-    const data = new Pen(flooded);
+    const control = new EarlyMessageBuffer(flooded, onFirstMessage);
+    const data = new EarlyMessageBuffer(flooded);
     let admitted: () => void = () => undefined;
-    const secretive = options.networkKey !== undefined && !link.dialled;
-    const heard = secretive ? new Promise<void>((resolve) => (admitted = resolve)) : undefined;
+    const waitsForDialler = options.networkKey !== undefined && !link.dialled;
+    const diallerVerified = waitsForDialler ? new Promise<void>((resolve) => (admitted = resolve)) : undefined;
     const cancelTimer = platform.clock.after(handshakeTimeoutMs, () =>
       refuse({ code: 'too-late', sentence: 'The other tab did not complete the handshake in time.' }),
     );
-    const ending = new Ending(() => settle(failure('unreachable', 'The link closed during the handshake.')));
-    watched(link, control, data, ending);
+    const ending = new CloseNotifier(() => settle(failure('unreachable', 'The link closed during the handshake.')));
+    attachListeners(link, control, data, ending);
     const sign = () => signHello(link, platform, self, options);
-    const introduced = (heard === undefined ? sign() : heard.then(sign)).then(
+    const helloSent = (diallerVerified === undefined ? sign() : diallerVerified.then(sign)).then(
       (hello) => {
         if (!settled) link.control.send(hello);
       },
@@ -181,40 +181,48 @@ async function signHello(link: Link, platform: Platform, self: Self, options: Ha
   } satisfies Hello);
   const role = link.dialled ? 'dialler' : 'dialled';
   const proof = await platform.signer.sign(proofBytes(link.binding, role, self.peer, link.remote, hello));
-  if (options.networkKey === undefined) return whole(encodeWire({ t: 'hello', hello, proof }));
+  if (options.networkKey === undefined) return asSingleFragment(encodeWire({ t: 'hello', hello, proof }));
   const mac = hmacSha256(options.networkKey, macBytes(link.binding, role, self.peer, link.remote, hello));
-  return whole(encodeWire({ t: 'hello', hello, proof, mac }));
+  return asSingleFragment(encodeWire({ t: 'hello', hello, proof, mac }));
 }
 
-type Judged = { readonly ok: true; readonly proven: Omit<Proven, 'listen'> } | { readonly ok: false; readonly refusal: Refusal };
-const refused = (code: ByeCode, sentence: string): Judged => ({ ok: false, refusal: { code, sentence } });
-const notOurs = (reason: string) => refused('malformed', `The other tab does not speak Lull's protocol: ${reason}.`);
+type HelloVerdict =
+  | { readonly ok: true; readonly proven: Omit<AuthenticatedLink, 'listen'> }
+  | { readonly ok: false; readonly refusal: Refusal };
+const refused = (code: ByeCode, sentence: string): HelloVerdict => ({ ok: false, refusal: { code, sentence } });
+const protocolViolation = (reason: string) => refused('malformed', `The other tab does not speak Lull's protocol: ${reason}.`);
 
-async function judge(message: Uint8Array, link: Link, platform: Platform, self: Self, options: HandshakeOptions): Promise<Judged> {
-  const tree = message[0] === pieceLast ? decodeWire(message.subarray(1)) : undefined;
+async function verifyHello(
+  message: Uint8Array,
+  link: Link,
+  platform: Platform,
+  self: Self,
+  options: HandshakeOptions,
+): Promise<HelloVerdict> {
+  const tree = message[0] === fragmentLast ? decodeWire(message.subarray(1)) : undefined;
   const signed = parse(signedHelloSchema, tree);
   if (!signed.success) {
     const bye = parse(byeSchema, tree);
-    if (bye.success) return { ok: false, refusal: { code: bye.output.code, sentence: said(bye.output), theirs: true } };
-    return notOurs('its first message is not a hello');
+    if (bye.success) return { ok: false, refusal: { code: bye.output.code, sentence: formatByeReason(bye.output), theirs: true } };
+    return protocolViolation('its first message is not a hello');
   }
 
   const inside = decodeWire(signed.output.hello);
   const parsed = parse(helloSchema, inside);
   // Another version's hello may have a different shape, but it always lists its versions.
   const range = parsed.success ? parsed : parse(helloVersionsSchema, inside);
-  if (!range.success) return notOurs('its hello has no version');
+  if (!range.success) return protocolViolation('its hello has no version');
   const { v: newest, vMin: oldest } = { v: wireVersion, vMin: wireVersionMin, ...options.versions };
   const version = Math.min(newest, range.output.v);
   if (version < Math.max(oldest, range.output.vMin)) {
     const older = range.output.v < newest ? 'The other tab is older: it should be reloaded.' : 'Reload this page to get the newer version.';
-    const ours = `this one speaks ${spell(oldest, newest)}`;
+    const ours = `this one speaks ${formatVersions(oldest, newest)}`;
     return refused(
       'version',
-      `The other tab speaks another protocol version (${spell(range.output.vMin, range.output.v)}; ${ours}). ${older}`,
+      `The other tab speaks another protocol version (${formatVersions(range.output.vMin, range.output.v)}; ${ours}). ${older}`,
     );
   }
-  if (!parsed.success) return notOurs(`its hello is invalid (${parsed.message})`);
+  if (!parsed.success) return protocolViolation(`its hello is invalid (${parsed.message})`);
   const hello = parsed.output;
   if (hello.network !== self.network) return refused('network', 'The other tab belongs to another network.');
   if (hello.peer === self.peer || hello.peer !== link.remote || !peerBelongsTo(hello.peer, hello.identity)) {
@@ -223,8 +231,8 @@ async function judge(message: Uint8Array, link: Link, platform: Platform, self: 
   const role = link.dialled ? 'dialled' : 'dialler';
   if (options.networkKey !== undefined) {
     const covered = macBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
-    const due = hmacSha256(options.networkKey, covered);
-    if (signed.output.mac === undefined || !equalBytes(signed.output.mac, due))
+    const expectedMac = hmacSha256(options.networkKey, covered);
+    if (signed.output.mac === undefined || !equalBytes(signed.output.mac, expectedMac))
       return refused('network', 'The other tab could not prove that it has the key of this network.');
   }
   const bytes = proofBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
@@ -237,17 +245,17 @@ async function judge(message: Uint8Array, link: Link, platform: Platform, self: 
   return { ok: true, proven: { peer: hello.peer, identity: hello.identity, store: hello.store, binding, version } };
 }
 
-const spell = (oldest: number, newest: number) => (oldest === newest ? `${newest}` : `${oldest} to ${newest}`);
+const formatVersions = (oldest: number, newest: number) => (oldest === newest ? `${newest}` : `${oldest} to ${newest}`);
 
-const whole = (bytes: Uint8Array) => {
+const asSingleFragment = (bytes: Uint8Array) => {
   const piece = new Uint8Array(1 + bytes.length);
-  piece[0] = pieceLast;
+  piece[0] = fragmentLast;
   piece.set(bytes, 1);
   return piece;
 };
 
 /** The message for a bye from the remote peer. Its own text is untrusted, so only its code is used. */
-export function said(bye: Bye): string {
+export function formatByeReason(bye: Bye): string {
   switch (bye.code) {
     case 'version':
       return 'The other tab speaks another protocol version. One of the two should be reloaded.';
@@ -271,7 +279,7 @@ export function said(bye: Bye): string {
 }
 
 /** Sends the reason, and closes the link after a grace period. */
-export function sayBye(link: Link, platform: Platform, code: ByeCode, sentence: string): void {
-  link.control.send(whole(encodeWire({ t: 'bye', code, sentence: sentence.slice(0, 300) } satisfies Bye)));
+export function sendBye(link: Link, platform: Platform, code: ByeCode, sentence: string): void {
+  link.control.send(asSingleFragment(encodeWire({ t: 'bye', code, sentence: sentence.slice(0, 300) } satisfies Bye)));
   platform.clock.after(byeGraceMs, () => link.close());
 }

@@ -1,8 +1,8 @@
 // Reassembly of chunks into buffers: in any order of announcements and chunks, and without a copy if one chunk is the entire buffer.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { equalBytes } from '../lib/bytes.ts';
-import { encodeChunk } from '../protocol/frame.ts';
+import { equalBytes } from '../lib/bytes/bytes.ts';
+import { encodeChunk } from '../protocol/transport/frame.ts';
 import { InboundBudget, InboundData } from './inbound-data.ts';
 
 function world() {
@@ -67,5 +67,5 @@ test('releases capacity when a transfer completes, is refused or is dropped', ()
   data.drop(1);
   data.admit(3, [3, 5], () => undefined);
   for (const message of messagesOf(3, numbered([3, 5]), 8)) data.receive(message);
-  expect(budget.take(1_000_000)).toBe(true);
+  expect(budget.tryReserve(1_000_000)).toBe(true);
 });

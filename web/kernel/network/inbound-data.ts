@@ -1,20 +1,20 @@
 // The receiving half of a link's data plane. It writes chunks directly into buffers of the announced lengths. The two channels are not ordered relative to each other, so up to `eagerBytesMax` of chunks may arrive before their announcement.
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import { eagerBytesMax, inboundBytesPerLinkMax } from '../limits.ts';
-import { decodeChunk, type Chunk } from '../protocol/frame.ts';
+import { decodeChunk, type Chunk } from '../protocol/transport/frame.ts';
 
 /** Limits the bytes being received over all of the tab's links. */
 export class InboundBudget {
   #bytes = 0;
   constructor(private readonly bytesMax: number) {}
 
-  take(bytes: number): boolean {
+  tryReserve(bytes: number): boolean {
     if (this.#bytes + bytes > this.bytesMax) return false;
     this.#bytes += bytes;
     return true;
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#bytes -= bytes;
   }
 }
@@ -41,7 +41,7 @@ export class InboundData {
 
   constructor(
     private readonly budget: InboundBudget,
-    private readonly garbage: (reason: string) => void,
+    private readonly onProtocolError: (reason: string) => void,
   ) {}
 
   /** Whether `number` may be announced: each only once, and in order. */
@@ -58,7 +58,7 @@ export class InboundData {
   /** Reserves capacity for a transfer and calls `done` with its buffers, possibly synchronously. The caller has checked the lengths. Fault: 'overloaded', after which its chunks are dropped. */
   admit(number: number, lengths: readonly number[], done: (buffers: readonly Uint8Array[]) => void): Outcome<void> {
     const bytes = lengths.reduce((sum, length) => sum + length, 0);
-    if (this.#bytes + bytes > inboundBytesPerLinkMax || !this.budget.take(bytes)) {
+    if (this.#bytes + bytes > inboundBytesPerLinkMax || !this.budget.tryReserve(bytes)) {
       this.skip(number);
       return failure('overloaded', 'The other tab is already receiving too much data.');
     }
@@ -66,8 +66,8 @@ export class InboundData {
     this.#announced = number;
     const assembly: Assembly = { lengths, bytes, buffers: [], buffer: 0, offset: 0, done };
     this.#open.set(number, assembly);
-    this.#passEmpty(assembly);
-    for (const chunk of this.#takeEarly(number)) this.#place(chunk);
+    this.#skipEmptyBuffers(assembly);
+    for (const chunk of this.#takeEarly(number)) this.#writeChunk(chunk);
     return success(undefined);
   }
 
@@ -82,10 +82,10 @@ export class InboundData {
 
   receive(message: Uint8Array): void {
     const chunk = decodeChunk(message);
-    if (chunk === undefined) return this.garbage('a data message is not a valid chunk');
-    if (chunk.transfer <= this.#announced) return this.#place(chunk);
+    if (chunk === undefined) return this.onProtocolError('a data message is not a valid chunk');
+    if (chunk.transfer <= this.#announced) return this.#writeChunk(chunk);
     this.#earlyBytes += chunk.payload.length;
-    if (this.#earlyBytes > eagerBytesMax) return this.garbage('too much data arrived before its announcement');
+    if (this.#earlyBytes > eagerBytesMax) return this.onProtocolError('too much data arrived before its announcement');
     this.#early.push(chunk);
   }
 
@@ -102,7 +102,7 @@ export class InboundData {
     return mine;
   }
 
-  #place(chunk: Chunk): void {
+  #writeChunk(chunk: Chunk): void {
     const assembly = this.#open.get(chunk.transfer);
     if (assembly === undefined) return;
     const length = assembly.lengths[assembly.buffer];
@@ -112,20 +112,20 @@ export class InboundData {
       chunk.offset !== assembly.offset ||
       chunk.offset + chunk.payload.length > length
     ) {
-      return this.garbage('a chunk is out of sequence');
+      return this.onProtocolError('a chunk is out of sequence');
     }
     let buffer = assembly.buffers[assembly.buffer];
     if (buffer === undefined && chunk.payload.length === length) {
       // The chunk is the whole buffer, so it need not be copied.
       assembly.buffers.push(chunk.payload);
-      return this.#passOn(chunk.transfer, assembly);
+      return this.#completeBuffer(chunk.transfer, assembly);
     }
     if (buffer === undefined) {
       // Allocated on the first chunk, so that an announcement alone costs no memory.
       try {
         buffer = new Uint8Array(length);
       } catch {
-        return this.garbage('this tab has no memory left for a buffer');
+        return this.onProtocolError('this tab has no memory left for a buffer');
       }
       assembly.buffers.push(buffer);
     }
@@ -133,20 +133,20 @@ export class InboundData {
     assembly.offset += chunk.payload.length;
     if (assembly.offset < length) return;
     assembly.offset = 0;
-    this.#passOn(chunk.transfer, assembly);
+    this.#completeBuffer(chunk.transfer, assembly);
   }
 
   /** Call when the current buffer is complete. */
-  #passOn(number: number, assembly: Assembly): void {
+  #completeBuffer(number: number, assembly: Assembly): void {
     assembly.buffer++;
-    this.#passEmpty(assembly);
+    this.#skipEmptyBuffers(assembly);
     if (assembly.buffer < assembly.lengths.length) return;
     this.#open.delete(number);
     this.#free(assembly.bytes);
     assembly.done(assembly.buffers);
   }
 
-  #passEmpty(assembly: Assembly): void {
+  #skipEmptyBuffers(assembly: Assembly): void {
     while (assembly.lengths[assembly.buffer] === 0) {
       assembly.buffers.push(new Uint8Array(0));
       assembly.buffer++;
@@ -155,6 +155,6 @@ export class InboundData {
 
   #free(bytes: number): void {
     this.#bytes -= bytes;
-    this.budget.give(bytes);
+    this.budget.release(bytes);
   }
 }

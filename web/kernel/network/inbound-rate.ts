@@ -3,18 +3,18 @@ import type { Clock } from '../platform.ts';
 
 const secondMs = 1_000;
 /** The half-life of the peak. */
-const halvedEveryMs = 60_000;
+const halfLifeMs = 60_000;
 
 export class InboundRate {
   #since = -Infinity;
   #bytes = 0;
-  #best = 0;
+  #peak = 0;
   #lastAt = -Infinity;
 
   constructor(private readonly clock: Clock) {}
 
   add(bytes: number): void {
-    this.#turn();
+    this.#rollWindow();
     this.#bytes += bytes;
     this.#lastAt = this.clock.now();
   }
@@ -25,17 +25,17 @@ export class InboundRate {
   }
 
   /** In bytes per second. */
-  best(): number {
-    this.#turn();
-    return Math.max(this.#best, this.#bytes);
+  peak(): number {
+    this.#rollWindow();
+    return Math.max(this.#peak, this.#bytes);
   }
 
   /** Starts a new second if the last one is over. */
-  #turn(): void {
+  #rollWindow(): void {
     const now = this.clock.now();
     const tookMs = now - this.#since;
     if (tookMs < secondMs) return;
-    this.#best = Math.max(this.#bytes, this.#best * 0.5 ** (tookMs / halvedEveryMs));
+    this.#peak = Math.max(this.#bytes, this.#peak * 0.5 ** (tookMs / halfLifeMs));
     this.#bytes = 0;
     this.#since = now;
   }

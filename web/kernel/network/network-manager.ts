@@ -1,5 +1,5 @@
 // Sends messages to other peers and receives theirs. It owns the authenticated links, dials on demand, and relays through a common neighbour when there is no direct link.
-import type { Caller, Remote } from '../dispatcher.ts';
+import type { Caller, RemoteSender } from '../dispatcher.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
@@ -16,16 +16,16 @@ import {
 import type { Link, Platform } from '../platform.ts';
 import type { ReplyOf } from '../protocol/contract.ts';
 import type { LinkInfo, networkContract } from '../protocol/contracts/network.ts';
-import type { Message, Reply } from '../protocol/message.ts';
+import type { Message, Reply } from '../protocol/transport/message.ts';
 import type { SecurityManager } from '../security-manager.ts';
 import type { Self } from '../service.ts';
 import type { Binding } from './binding.ts';
-import { Calls, sizeOf, type Carrier } from './calls.ts';
-import { handshake, said, sayBye, type Proven } from './handshake.ts';
+import { RpcCalls, totalLengthOf, type FrameCarrier } from './rpc-calls.ts';
+import { handshake, formatByeReason, sendBye, type AuthenticatedLink } from './handshake.ts';
 import { InboundBudget } from './inbound-data.ts';
 import { InboundRate } from './inbound-rate.ts';
 import { Relay, type RelayCarrier } from './relay.ts';
-import { Session, type LinkEnd, type SessionHost } from './session.ts';
+import { LinkSession, type LinkEnd, type LinkSessionHost } from './link-session.ts';
 
 export interface NetworkManagerOptions {
   readonly platform: Platform;
@@ -48,14 +48,14 @@ export interface NetworkManagerOptions {
 /** Two links that open within this time count as a simultaneous dial, and both sides keep the same one. Later, the newer link wins. */
 const simultaneousMs = 5_000;
 /** A new neighbour soon gets this tab's list of links, so that it can reach the group through it. */
-const tellFirstAfterMs = 20;
+const advertiseFirstAfterMs = 20;
 /** Delay before a new link is advertised to neighbours without their own link to that peer, so that advertisements are batched. It grows while links keep opening. */
-const tellNeighboursAfterMs = 100;
-const tellNeighboursAfterMsMax = 1_000;
+const advertiseAfterMs = 100;
+const advertiseAfterMsMax = 1_000;
 /** How many relay routes to a peer are advertised promptly. Several are needed because one may close before it is used. */
-const hopsTold = 3;
+const routesAdvertised = 3;
 /** All other changes, such as closed links, can wait until a new tab has its own links. A peer that uses a stale route gets a fault. */
-const tellRestAfterMs = 15_000;
+const advertiseAllAfterMs = 15_000;
 
 /** A link is not evicted sooner than this after its last use, so that a new one gets to carry its first calls. */
 const evictAfterMs = 1_000;
@@ -63,34 +63,34 @@ const evictAfterMs = 1_000;
 const preferRelayMs = 300_000;
 
 /** The reply to a one-way message. */
-const untold = Promise.resolve(success({ body: undefined, buffers: [] }));
-const alone = (why: string) => failure('unreachable', why);
+const oneWayReply = Promise.resolve(success({ body: undefined, buffers: [] }));
+const unreachableFault = (why: string) => failure('unreachable', why);
 
-export class NetworkManager implements Remote {
-  readonly #calls: Calls;
+export class NetworkManager implements RemoteSender {
+  readonly #calls: RpcCalls;
   readonly #relay: Relay;
   readonly #inboundRate: InboundRate;
-  readonly #host: SessionHost;
+  readonly #host: LinkSessionHost;
   /** The link in use to each peer. `#all` also has those that are about to close. */
-  readonly #sessions = new Map<PeerId, Session>();
-  readonly #all = new Set<Session>();
-  readonly #dials = new Map<PeerId, Promise<Outcome<Session>>>();
-  readonly #opened = new Map<PeerId, (outcome: Outcome<Session>) => void>();
+  readonly #sessions = new Map<PeerId, LinkSession>();
+  readonly #all = new Set<LinkSession>();
+  readonly #dials = new Map<PeerId, Promise<Outcome<LinkSession>>>();
+  readonly #opened = new Map<PeerId, (outcome: Outcome<LinkSession>) => void>();
   /** When the last dial to each peer failed. */
   readonly #failedAt = new Map<PeerId, number>();
   /** Members and the far ends of bridges. All other links are transient. Until it is set, none is. */
   #pinned: ReadonlySet<PeerId> | undefined;
   #members: ReadonlySet<PeerId> = new Set();
   #handshakes = 0;
-  #telling = false;
-  #tellingRest = false;
-  #toldAt = -Infinity;
-  #tellAfterMs = tellNeighboursAfterMs;
+  #advertisePending = false;
+  #advertiseAllPending = false;
+  #advertisedAt = -Infinity;
+  #advertiseAfterMs = advertiseAfterMs;
   #started: Promise<Outcome<void>> = Promise.resolve(success(undefined));
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(private readonly options: NetworkManagerOptions) {
-    this.#calls = new Calls(options.platform, options.self, options.deliver);
+    this.#calls = new RpcCalls(options.platform, options.self, options.deliver);
     this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) => this.#sessions.get(peer));
     this.#inboundRate = new InboundRate(options.platform.clock);
     this.#host = {
@@ -108,7 +108,7 @@ export class NetworkManager implements Remote {
   start(): Promise<Outcome<void>> {
     if (this.#state !== 'new') return this.#started;
     this.#state = 'running';
-    this.#started = this.options.platform.transport.start(this.options.self.peer, (link) => void this.#prove(link));
+    this.#started = this.options.platform.transport.start(this.options.self.peer, (link) => void this.#authenticate(link));
     return this.#started;
   }
 
@@ -144,8 +144,8 @@ export class NetworkManager implements Remote {
   /** protocol/contracts/network.ts, transfers. */
   transfers(peers: readonly PeerId[]): ReplyOf<typeof networkContract, 'transfers', 'query'> {
     return {
-      links: peers.map((peer) => this.#sessions.get(peer)?.movement() ?? null),
-      best: this.#inboundRate.best(),
+      links: peers.map((peer) => this.#sessions.get(peer)?.lastActivity() ?? null),
+      best: this.#inboundRate.peak(),
       dataMsAgo: this.#inboundRate.quietMs(),
     };
   }
@@ -157,7 +157,7 @@ export class NetworkManager implements Remote {
     return session.ok ? success(infoOf(session.value)) : session;
   }
 
-  shut(peer: PeerId): void {
+  closeLink(peer: PeerId): void {
     this.#sessions.get(peer)?.close('leaving', 'The other tab no longer needs this link.');
   }
 
@@ -168,7 +168,7 @@ export class NetworkManager implements Remote {
   }
 
   closeIdle(): void {
-    for (const session of this.#unusedFor(foreignLinkIdleMs)) if (!session.busy) this.shut(session.peer);
+    for (const session of this.#unusedFor(foreignLinkIdleMs)) if (!session.busy) this.closeLink(session.peer);
   }
 
   #isTransient(peer: PeerId): boolean {
@@ -176,14 +176,14 @@ export class NetworkManager implements Remote {
   }
 
   /** Transient links, least recently used first. */
-  #unusedFor(ms: number): Session[] {
+  #unusedFor(ms: number): LinkSession[] {
     const now = this.options.platform.clock.now();
     return [...this.#sessions.values()]
       .filter(({ peer, usedAt }) => this.#isTransient(peer) && now - usedAt >= ms)
       .toSorted((a, b) => a.usedAt - b.usedAt);
   }
 
-  #evictable(): Session | undefined {
+  #evictable(): LinkSession | undefined {
     return this.#unusedFor(evictAfterMs).find((session) => !session.busy);
   }
 
@@ -202,22 +202,22 @@ export class NetworkManager implements Remote {
 
   /** Never rejects. The time it takes to open a link counts against the deadline in the header. */
   async send(peer: PeerId, message: Message): Promise<Reply> {
-    if (message.header.deadline === 0) return this.#tell(peer, message);
+    if (message.header.deadline === 0) return this.#sendOneWay(peer, message);
     const { clock } = this.options.platform;
     const waitMs = Math.min(message.header.deadline, callTimeoutMsMax);
     const endsAt = clock.now() + waitMs;
     const direct = this.#sessions.get(peer);
     if (direct !== undefined) return this.#calls.request(direct, message, waitMs);
-    if (this.#state !== 'running') return alone('This tab has left the network.');
+    if (this.#state !== 'running') return unreachableFault('This tab has left the network.');
 
-    const small = sizeOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
+    const small = totalLengthOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
     const hop = small ? this.#hopTo(peer) : undefined;
     if (hop !== undefined && !this.#prefersDialling(hop, waitMs)) return this.#calls.request(hop, message, waitMs);
 
     const dialled = await this.#dialWithin(peer, hop === undefined ? waitMs : waitMs / 2);
-    const carrier: Carrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
+    const carrier: FrameCarrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
     const leftMs = endsAt - clock.now();
-    if (carrier === undefined) return dialled.ok ? alone('The link closed right after it opened.') : dialled;
+    if (carrier === undefined) return dialled.ok ? unreachableFault('The link closed right after it opened.') : dialled;
     if (leftMs <= 0) return failure('too-late', `Could not connect to the other tab within ${Math.round(waitMs)} ms.`);
     return this.#calls.request(carrier, message, leftMs);
   }
@@ -233,11 +233,11 @@ export class NetworkManager implements Remote {
     return waitMs >= (this.#members.has(hop.via.peer) ? foreignLinkIdleMs : callTimeoutMs);
   }
 
-  #tell(peer: PeerId, message: Message): Promise<Reply> {
+  #sendOneWay(peer: PeerId, message: Message): Promise<Reply> {
     const carrier = this.#sessions.get(peer) ?? this.#hopTo(peer);
-    if (carrier === undefined) return Promise.resolve(alone('There is no route to the other tab.'));
-    this.#calls.tell(carrier, message);
-    return untold;
+    if (carrier === undefined) return Promise.resolve(unreachableFault('There is no route to the other tab.'));
+    this.#calls.sendOneWay(carrier, message);
+    return oneWayReply;
   }
 
   #hopTo(peer: PeerId): RelayCarrier | undefined {
@@ -247,11 +247,11 @@ export class NetworkManager implements Remote {
     return via === undefined ? undefined : this.#relay.carrier(peer, via, this.options.self.identity);
   }
 
-  async #dialWithin(peer: PeerId, waitMs: number): Promise<Outcome<Session>> {
+  async #dialWithin(peer: PeerId, waitMs: number): Promise<Outcome<LinkSession>> {
     const { clock } = this.options.platform;
     const failedAt = this.#failedAt.get(peer);
     if (failedAt !== undefined && clock.now() - failedAt < redialAfterMs && !this.#dials.has(peer))
-      return alone('The last attempt to reach the other tab has just failed.');
+      return unreachableFault('The last attempt to reach the other tab has just failed.');
     return new Promise((resolve) => {
       const cancel = clock.after(waitMs, () =>
         resolve(failure('too-late', `Could not connect to the other tab within ${Math.round(waitMs)} ms.`)),
@@ -264,15 +264,15 @@ export class NetworkManager implements Remote {
   }
 
   /** Only one dial for each peer at a time. If the other side opens a link meanwhile, that one is used. */
-  #dial(peer: PeerId): Promise<Outcome<Session>> {
+  #dial(peer: PeerId): Promise<Outcome<LinkSession>> {
     const open = this.#sessions.get(peer);
     if (open !== undefined) return Promise.resolve(success(open));
-    if (this.#state !== 'running') return Promise.resolve(alone('This tab has left the network.'));
-    const under = this.#dials.get(peer);
-    if (under !== undefined) return under;
+    if (this.#state !== 'running') return Promise.resolve(unreachableFault('This tab has left the network.'));
+    const inFlight = this.#dials.get(peer);
+    if (inFlight !== undefined) return inFlight;
     if (this.#isFull()) return Promise.resolve(failure('overloaded', `This tab already has ${this.#all.size} links.`));
-    const dial = new Promise<Outcome<Session>>((resolve) => {
-      const settle = (outcome: Outcome<Session>) => {
+    const dial = new Promise<Outcome<LinkSession>>((resolve) => {
+      const settle = (outcome: Outcome<LinkSession>) => {
         if (!this.#dials.has(peer)) return;
         this.#dials.delete(peer);
         this.#opened.delete(peer);
@@ -281,8 +281,8 @@ export class NetworkManager implements Remote {
       };
       this.#opened.set(peer, settle);
       void this.#started
-        .then(() => this.#meet(peer))
-        .then(async (link) => (link.ok ? this.#prove(link.value) : link))
+        .then(() => this.#openLink(peer))
+        .then(async (link) => (link.ok ? this.#authenticate(link.value) : link))
         .catch((error: unknown) => {
           this.options.platform.report('bug', 'dialling threw', error);
           return failure('internal', 'Dialling failed with an internal error.');
@@ -296,7 +296,7 @@ export class NetworkManager implements Remote {
     return dial;
   }
 
-  #meet(peer: PeerId): Promise<Outcome<Link>> {
+  #openLink(peer: PeerId): Promise<Outcome<Link>> {
     const { transport } = this.options.platform;
     return transport.introduces() || this.#sessions.size === 0 ? transport.dial(peer) : this.options.introduced(peer);
   }
@@ -310,14 +310,14 @@ export class NetworkManager implements Remote {
   }
 
   /** Runs the handshake on a new link, whichever side dialled. */
-  async #prove(link: Link): Promise<Outcome<Session>> {
+  async #authenticate(link: Link): Promise<Outcome<LinkSession>> {
     const { platform, self, security, bindings, networkKey } = this.options;
     if (this.#state !== 'running') {
       link.close();
-      return alone('This tab has left the network.');
+      return unreachableFault('This tab has left the network.');
     }
     const refuse = () => {
-      sayBye(link, platform, 'overloaded', 'This tab has reached its limit of links.');
+      sendBye(link, platform, 'overloaded', 'This tab has reached its limit of links.');
       return failure('overloaded', `This tab already has ${this.#all.size} links.`);
     };
     if (this.#handshakes >= handshakesMax || this.#isFull()) return refuse();
@@ -335,7 +335,7 @@ export class NetworkManager implements Remote {
     }
     if (this.#stopped()) {
       link.close();
-      return alone('This tab has left the network.');
+      return unreachableFault('This tab has left the network.');
     }
     // Only an authenticated peer may evict another.
     if (this.#all.size >= linksMax) this.#evictable()?.close('leaving', 'The other tab closed this idle link to make room for another.');
@@ -346,15 +346,15 @@ export class NetworkManager implements Remote {
     return this.#state === 'stopped';
   }
 
-  #adopt(link: Link, proven: Proven): Session {
+  #adopt(link: Link, proven: AuthenticatedLink): LinkSession {
     const { platform, self } = this.options;
     const codec = this.options.bindings.find(({ name }) => name === proven.binding)!;
     const old = this.#sessions.get(proven.peer);
-    const session = new Session(this.#host, link, proven, codec);
+    const session = new LinkSession(this.#host, link, proven, codec);
     this.#all.add(session);
-    const preferred = (candidate: Session) => candidate.link.dialled === self.peer < candidate.peer;
-    const atOnce = old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
-    if (old !== undefined && atOnce && preferred(old) && !preferred(session)) {
+    const preferred = (candidate: LinkSession) => candidate.link.dialled === self.peer < candidate.peer;
+    const isSimultaneous = old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
+    if (old !== undefined && isSimultaneous && preferred(old) && !preferred(session)) {
       session.retire();
     } else {
       this.#sessions.set(proven.peer, session);
@@ -363,7 +363,7 @@ export class NetworkManager implements Remote {
     // Last, so that buffered messages find the session registered.
     session.listen(proven);
     this.#opened.get(proven.peer)?.(success(this.#sessions.get(proven.peer) ?? session));
-    platform.clock.after(tellFirstAfterMs, () => {
+    platform.clock.after(advertiseFirstAfterMs, () => {
       if (this.#sessions.get(session.peer) === session) this.#advertise([session]);
     });
     this.#changed();
@@ -371,7 +371,7 @@ export class NetworkManager implements Remote {
     return session;
   }
 
-  #closed(session: Session, why: LinkEnd): void {
+  #closed(session: LinkSession, why: LinkEnd): void {
     this.#all.delete(session);
     if (this.#sessions.get(session.peer) === session) {
       this.#sessions.delete(session.peer);
@@ -381,9 +381,9 @@ export class NetworkManager implements Remote {
         this.#sessions.set(other.peer, other);
       }
     }
-    this.#calls.lost((carrier) => carrier === session || ('via' in carrier && carrier.via === session));
+    this.#calls.failCallsOn((carrier) => carrier === session || ('via' in carrier && carrier.via === session));
     const expected = why.bye?.code === 'leaving' || why.bye?.code === 'duplicate';
-    const reason = why.broken ?? (why.bye === undefined || expected ? undefined : said(why.bye));
+    const reason = why.broken ?? (why.bye === undefined || expected ? undefined : formatByeReason(why.bye));
     if (reason !== undefined) this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
     this.#changed();
   }
@@ -394,45 +394,49 @@ export class NetworkManager implements Remote {
   }
 
   /** Transient peers are not advertised to each other, or a tab that many groups call would become their relay. */
-  #advertise(sessions: Iterable<Session>, onlyIfNeeded = false): void {
+  #advertise(sessions: Iterable<LinkSession>, onlyIfNeeded = false): void {
     const all = new Set(this.#sessions.keys());
     const pinned = new Set([...all].filter((peer) => !this.#isTransient(peer)));
     for (const session of sessions)
-      session.tellNeighbours(pinned.has(session.peer) ? all : pinned, onlyIfNeeded ? (peer) => this.#needs(session, peer) : undefined);
+      session.advertiseNeighbours(
+        pinned.has(session.peer) ? all : pinned,
+        onlyIfNeeded ? (peer) => this.#needsRoute(session, peer) : undefined,
+      );
   }
 
   #advertiseLater(): void {
     if (this.#state !== 'running') return;
     const { clock } = this.options.platform;
-    if (!this.#telling) {
-      this.#telling = true;
-      const quiet = clock.now() - this.#toldAt > 2 * tellNeighboursAfterMsMax;
-      this.#tellAfterMs = quiet ? tellNeighboursAfterMs : Math.min(2 * this.#tellAfterMs, tellNeighboursAfterMsMax);
-      clock.after(this.#tellAfterMs, () => {
-        this.#telling = false;
-        this.#toldAt = clock.now();
+    if (!this.#advertisePending) {
+      this.#advertisePending = true;
+      const quiet = clock.now() - this.#advertisedAt > 2 * advertiseAfterMsMax;
+      this.#advertiseAfterMs = quiet ? advertiseAfterMs : Math.min(2 * this.#advertiseAfterMs, advertiseAfterMsMax);
+      clock.after(this.#advertiseAfterMs, () => {
+        this.#advertisePending = false;
+        this.#advertisedAt = clock.now();
         this.#advertise(this.#sessions.values(), true);
       });
     }
-    if (this.#tellingRest) return;
-    this.#tellingRest = true;
-    clock.after(tellRestAfterMs, () => {
-      this.#tellingRest = false;
+    if (this.#advertiseAllPending) return;
+    this.#advertiseAllPending = true;
+    clock.after(advertiseAllAfterMs, () => {
+      this.#advertiseAllPending = false;
       this.#advertise(this.#sessions.values());
     });
   }
 
   /** Whether to advertise the route to `peer` promptly on `session`: as far as `peer` has reported, the two have no link, and too few peers with lower ids will advertise one. */
-  #needs(session: Session, peer: PeerId): boolean {
+  #needsRoute(session: LinkSession, peer: PeerId): boolean {
     const theirs = this.#sessions.get(peer)?.neighbours;
     if (theirs === undefined || theirs.has(session.peer)) return false;
     let others = 0;
-    for (const other of theirs) if (other < this.options.self.peer && session.neighbours.has(other) && ++others >= hopsTold) return false;
+    for (const other of theirs)
+      if (other < this.options.self.peer && session.neighbours.has(other) && ++others >= routesAdvertised) return false;
     return true;
   }
 }
 
-function infoOf(session: Session): LinkInfo {
+function infoOf(session: LinkSession): LinkInfo {
   const { peer, identity, store, openedAtWall, bytesIn, bytesOut } = session;
   return { peer, identity, store, openedAt: openedAtWall, bytesIn, bytesOut };
 }

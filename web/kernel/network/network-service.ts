@@ -19,7 +19,7 @@ export function networkService(
       links: {
         insert: async ({ peer }) => unwrap(await manager.open(peer)),
         delete: ({ peer }) => {
-          manager.shut(peer);
+          manager.closeLink(peer);
           return {};
         },
         update: ({ members, bridgeEnds }) => {
@@ -42,7 +42,7 @@ export function networkService(
       },
       introductions: {
         query: ({ peer }) => ({ reaches: manager.reaches(peer) }),
-        create: (offer, call) => introductions.take(offer, call),
+        create: (offer, call) => introductions.handleOffer(offer, call),
       },
       clock: { get: () => ({ nowMs: clock.now() }) },
     },

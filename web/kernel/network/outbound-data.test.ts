@@ -11,7 +11,7 @@ import {
   eagerBytesMax,
 } from '../limits.ts';
 import type { Channel } from '../platform.ts';
-import { chunkHeaderBytes, decodeChunk } from '../protocol/frame.ts';
+import { chunkHeaderBytes, decodeChunk } from '../protocol/transport/frame.ts';
 import { OutboundData } from './outbound-data.ts';
 
 const chunkPayload = dataChunkBytes - chunkHeaderBytes;

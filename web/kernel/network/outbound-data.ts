@@ -1,10 +1,10 @@
-// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send window (send-depth.ts). Every other chunk goes to the oldest transfer, and the rest round robin. So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has admitted a transfer.
+// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send window (send-window.ts). Every other chunk goes to the oldest transfer, and the rest round robin. So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has admitted a transfer.
 import { dataChunkBytes, dataChunkMs, eagerBytesMax } from '../limits.ts';
 import type { Channel } from '../platform.ts';
-import { chunkHeaderBytes, encodeChunk } from '../protocol/frame.ts';
-import { SendDepth } from './send-depth.ts';
+import { chunkHeaderBytes, encodeChunk } from '../protocol/transport/frame.ts';
+import { SendWindow } from './send-window.ts';
 
-interface Transfer {
+interface OutboundTransfer {
   readonly buffers: readonly Uint8Array[];
   buffer: number;
   offset: number;
@@ -16,20 +16,20 @@ interface Transfer {
 }
 
 /** Scratch space for all chunks of all links. A channel copies what it sends, so allocating for each chunk would be wasted. */
-const room = new Uint8Array(chunkHeaderBytes + dataChunkBytes);
+const scratch = new Uint8Array(chunkHeaderBytes + dataChunkBytes);
 
 export class OutboundData {
   /** Announced transfers that have not finished or stopped, oldest first. */
-  readonly #transfers = new Map<number, Transfer>();
+  readonly #transfers = new Map<number, OutboundTransfer>();
   /** The transfer last served by the round robin. */
-  #turn = 0;
+  #roundRobinAt = 0;
   #oldestIsNext = true;
   /** Fully sent, but not yet admitted by the receiver. */
-  readonly #unconfirmed = new Map<number, Transfer>();
+  readonly #unconfirmed = new Map<number, OutboundTransfer>();
   #eagerBytes = 0;
   #pausing = false;
   #sentAt = -Infinity;
-  readonly #depth = new SendDepth();
+  readonly #window = new SendWindow();
   #open = true;
   readonly #payloadBytesMax: number;
 
@@ -87,13 +87,13 @@ export class OutboundData {
     while (this.#open && !this.#pausing) {
       if (this.#transfers.size === 0) return;
       const bufferedBytes = this.channel.bufferedBytes();
-      if (bufferedBytes === 0 && this.now() - this.#sentAt <= dataChunkMs) this.#depth.emptied();
-      if (bufferedBytes >= this.#depth.bytesMax) {
+      if (bufferedBytes === 0 && this.now() - this.#sentAt <= dataChunkMs) this.#window.onDrained();
+      if (bufferedBytes >= this.#window.bytesMax) {
         this.#pausing = true;
-        this.#depth.pause(this.now(), bufferedBytes);
-        this.channel.whenBelow(this.#depth.bytesLow, () => {
+        this.#window.pause(this.now(), bufferedBytes);
+        this.channel.whenBelow(this.#window.bytesLow, () => {
           this.#pausing = false;
-          this.#depth.resume(this.now(), this.channel.bufferedBytes());
+          this.#window.resume(this.now(), this.channel.bufferedBytes());
           this.#pump();
         });
         return;
@@ -104,29 +104,29 @@ export class OutboundData {
     }
   }
 
-  #next(): [number: number, transfer: Transfer] | undefined {
-    let oldest: [number, Transfer] | undefined;
+  #next(): [number: number, transfer: OutboundTransfer] | undefined {
+    let oldest: [number, OutboundTransfer] | undefined;
     for (const [number, transfer] of this.#transfers) {
       if (!transfer.admitted && this.#eagerBytes + this.#payloadBytesMax > eagerBytesMax) continue;
       oldest ??= [number, transfer];
       if (this.#oldestIsNext) break;
-      if (number <= this.#turn) continue;
-      this.#turn = number;
+      if (number <= this.#roundRobinAt) continue;
+      this.#roundRobinAt = number;
       this.#oldestIsNext = true;
       return [number, transfer];
     }
     if (oldest === undefined) return undefined;
-    if (!this.#oldestIsNext) this.#turn = oldest[0];
+    if (!this.#oldestIsNext) this.#roundRobinAt = oldest[0];
     this.#oldestIsNext = !this.#oldestIsNext;
     return oldest;
   }
 
-  #sendChunk(number: number, transfer: Transfer): void {
+  #sendChunk(number: number, transfer: OutboundTransfer): void {
     while (transfer.buffers[transfer.buffer]!.length === 0) transfer.buffer++;
     const bytes = transfer.buffers[transfer.buffer]!;
-    const payloadBytes = Math.min(this.#payloadBytesMax, this.#depth.chunkBytes);
+    const payloadBytes = Math.min(this.#payloadBytesMax, this.#window.chunkBytes);
     const payload = bytes.subarray(transfer.offset, transfer.offset + payloadBytes);
-    const chunk = encodeChunk({ transfer: number, buffer: transfer.buffer, offset: transfer.offset, payload }, room);
+    const chunk = encodeChunk({ transfer: number, buffer: transfer.buffer, offset: transfer.offset, payload }, scratch);
     transfer.offset += payload.length;
     if (!transfer.admitted) {
       transfer.eager += payload.length;

@@ -1,12 +1,12 @@
 // A relaying neighbour can drop messages, but not alter, forge or replay them.
 import { expect, test } from 'vitest';
 import { makePeerId, peerId, type PeerId } from '../lib/ids.ts';
-import { encodeWire } from '../lib/wire-codec.ts';
+import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import { networkContract } from '../protocol/contracts/network.ts';
-import { encodeChunk, relaySignedBytes } from '../protocol/frame.ts';
+import { encodeChunk, relaySignedBytes } from '../protocol/transport/frame.ts';
 import { MemoryNetwork } from '../testing/memory-transport.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
-import { stranger } from '../testing/stranger.ts';
+import { connectMisbehavingPeer } from '../testing/misbehaving-peer.ts';
 import { testDigest, testSigner } from '../testing/test-crypto.ts';
 import { testKernel } from '../testing/test-kernel.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
@@ -17,7 +17,7 @@ async function setUp() {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('relay'));
   const ada = await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() }));
-  const neighbour = await stranger('neighbour', clock, net, ada.self);
+  const neighbour = await connectMisbehavingPeer('neighbour', clock, net, ada.self);
   const signer = testSigner('cyd');
   const cyd = makePeerId(signer.identity, new Uint8Array(8).fill(7));
   const signed = async (counter: number, more: { network?: string; to?: string; payload?: Uint8Array } = {}) => {
@@ -91,8 +91,8 @@ test('an already relayed frame is not forwarded again', async () => {
     const net = new MemoryNetwork(clock, seededRandom('hops'));
     return { clock, net, ada: await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() })) };
   })();
-  const near = await stranger('near', clock, net, ada.self);
-  const target = await stranger('target', clock, net, ada.self);
+  const near = await connectMisbehavingPeer('near', clock, net, ada.self);
+  const target = await connectMisbehavingPeer('target', clock, net, ada.self);
   const frame = {
     t: 'relay',
     to: target.peer,
@@ -158,7 +158,7 @@ test('a relay enforces its rate limit with a fault', async () => {
 
 test('a replay window accepts each counter once, in any order within its width', () => {
   const window = new ReplayWindow(4);
-  expect([3, 1, 3, 2, 6, 2, 5, 4, 6].map((counter) => window.take(counter))).toEqual([
+  expect([3, 1, 3, 2, 6, 2, 5, 4, 6].map((counter) => window.accept(counter))).toEqual([
     true,
     true,
     false,
@@ -169,9 +169,9 @@ test('a replay window accepts each counter once, in any order within its width',
     true,
     false,
   ]);
-  for (let counter = 7; counter < 100; counter++) expect(window.take(counter)).toBe(true);
-  expect(window.take(95)).toBe(false);
-  expect(window.take(50)).toBe(false);
+  for (let counter = 7; counter < 100; counter++) expect(window.accept(counter)).toBe(true);
+  expect(window.accept(95)).toBe(false);
+  expect(window.accept(50)).toBe(false);
 });
 
 test('only the three relays with the lowest ids advertise a route promptly', async () => {
@@ -180,12 +180,12 @@ test('only the three relays with the lowest ids advertise a route promptly', asy
   const ada = await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() }));
   const lower = ['1', '2', '3'].map((digit) => peerId(`${'0'.repeat(32)}-${digit.repeat(16)}`));
   const higher = peerId(`${'f'.repeat(32)}-${'f'.repeat(16)}`);
-  const eve = await stranger('eve', clock, net, ada.self);
+  const eve = await connectMisbehavingPeer('eve', clock, net, ada.self);
   eve.send({ t: 'neighbours', peers: [...lower, higher], gone: [] });
   await clock.advance(3_000);
   const told = () => eve.heard().flatMap(({ t, peers }) => (t === 'neighbours' ? (peers as PeerId[]) : []));
   const met = async (name: string, neighbours: readonly PeerId[]) => {
-    const other = await stranger(name, clock, net, ada.self);
+    const other = await connectMisbehavingPeer(name, clock, net, ada.self);
     other.send({ t: 'neighbours', peers: [...neighbours], gone: [] });
     await clock.advance(3_000);
     return other.peer;

@@ -1,24 +1,24 @@
 // Relays messages through a common neighbour to a peer without a direct link. The sender numbers and signs each frame, including the hashes of its buffers, so the neighbour can only forward or drop it. There is at most one hop: a neighbour forwards only frames that their author sent to it directly, and only to a peer that it has a link to.
-import { equalBytes } from '../lib/bytes.ts';
+import { equalBytes } from '../lib/bytes/bytes.ts';
 import { peerBelongsTo, type IdentityId, type PeerId } from '../lib/ids.ts';
 import { failure, type Fault } from '../lib/outcome.ts';
-import { parse } from '../lib/parse.ts';
-import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
+import { parse } from '../lib/encoding/fast-validate.ts';
+import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import { bodyBytesMax, callTimeoutMs, relayBytesMax, relaySendersMax, relayTransferMsMax, relayWindowFrames } from '../limits.ts';
 import type { Platform } from '../platform.ts';
-import { relaySignedBytes, sealedSchema, type CallFrame, type RelayFrame } from '../protocol/frame.ts';
+import { relaySignedBytes, sealedSchema, type CallFrame, type RelayFrame } from '../protocol/transport/frame.ts';
 import type { Self } from '../service.ts';
-import { lengthsOf, sizeOf, type Calls, type Carriage, type Carrier } from './calls.ts';
+import { lengthsOf, totalLengthOf, type RpcCalls, type SendHandle, type FrameCarrier } from './rpc-calls.ts';
 import { ReplayWindow } from './replay-window.ts';
-import type { Session } from './session.ts';
+import type { LinkSession } from './link-session.ts';
 
 /** A peer that is reached through `via`. */
-export interface RelayCarrier extends Carrier {
-  readonly via: Session;
+export interface RelayCarrier extends FrameCarrier {
+  readonly via: LinkSession;
 }
 
-interface Sent {
-  readonly via: Session;
+interface SentFrame {
+  readonly via: LinkSession;
   readonly to: PeerId;
   readonly failed: (fault: Fault) => void;
   readonly until: number;
@@ -27,19 +27,19 @@ interface Sent {
 export class Relay {
   #counter = 0;
   /** Frames that the neighbour may still refuse to forward, in send order. */
-  readonly #sent = new Map<number, Sent>();
+  readonly #sent = new Map<number, SentFrame>();
   #sweeping = false;
   readonly #windows = new Map<PeerId, ReplayWindow>();
 
   constructor(
     private readonly platform: Platform,
     private readonly self: Self,
-    private readonly calls: Calls,
-    private readonly linkTo: (peer: PeerId) => Session | undefined,
+    private readonly calls: RpcCalls,
+    private readonly linkTo: (peer: PeerId) => LinkSession | undefined,
   ) {}
 
   /** `identity` matters only for inbound frames. For sending, the peer id is enough. */
-  carrier(peer: PeerId, via: Session, identity: IdentityId): RelayCarrier {
+  carrier(peer: PeerId, via: LinkSession, identity: IdentityId): RelayCarrier {
     return {
       peer,
       identity,
@@ -52,10 +52,10 @@ export class Relay {
   }
 
   /** Handles a relay frame that arrived on `from`: delivers it to this tab, or forwards it. */
-  receive(from: Session, frame: RelayFrame, buffers: readonly Uint8Array[]): void {
+  receive(from: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): void {
     const refuse = (fault: Fault) =>
       void from.send({ t: 'unrelayed', counter: frame.counter, code: fault.code, message: fault.message.slice(0, 300) });
-    const bytes = sizeOf(buffers);
+    const bytes = totalLengthOf(buffers);
     if (bytes > relayBytesMax) return refuse(tooLarge);
     if (!from.relayFrames.take() || !from.relayBytes.take(bytes)) {
       return refuse({ code: 'overloaded', message: 'The relaying tab has reached its rate limit for this tab.' });
@@ -67,13 +67,13 @@ export class Relay {
     if (frame.from !== from.peer) return refuse({ code: 'refused', message: 'A message may be relayed only once.' });
     const to = this.linkTo(frame.to);
     if (to === undefined) {
-      from.untell(frame.to);
+      from.withdrawNeighbour(frame.to);
       return refuse({ code: 'unreachable', message: 'The relaying tab has no link to the destination.' });
     }
     to.carry(frame, buffers, refuse);
   }
 
-  unrelayed(via: Session, counter: number, fault: Fault): void {
+  unrelayed(via: LinkSession, counter: number, fault: Fault): void {
     const sent = this.#sent.get(counter);
     if (sent?.via !== via) return;
     this.#sent.delete(counter);
@@ -84,18 +84,18 @@ export class Relay {
 
   #carry(
     to: PeerId,
-    via: Session,
+    via: LinkSession,
     frame: CallFrame,
     buffers: readonly Uint8Array[],
     failed: (fault: Fault) => void,
     done?: () => void,
-  ): Carriage {
-    if (sizeOf(buffers) > relayBytesMax) {
+  ): SendHandle {
+    if (totalLengthOf(buffers) > relayBytesMax) {
       failed(tooLarge);
       return { cancel: () => undefined };
     }
     let cancelled = false;
-    let carriage: Carriage | undefined;
+    let handle: SendHandle | undefined;
     const counter = ++this.#counter;
     const fail = (fault: Fault) => {
       if (this.#sent.delete(counter)) failed(fault);
@@ -111,7 +111,7 @@ export class Relay {
       const address = { to, from: this.self.peer, counter, sealed };
       const signature = await this.platform.signer.sign(relaySignedBytes(this.self.network, address));
       if (cancelled) return;
-      carriage = via.carry(
+      handle = via.carry(
         { t: 'relay', ...address, identity: this.self.identity, signature, buffers: lengthsOf(buffers) },
         buffers,
         fail,
@@ -125,7 +125,7 @@ export class Relay {
       cancel: () => {
         cancelled = true;
         this.#sent.delete(counter);
-        carriage?.cancel();
+        handle?.cancel();
       },
     };
   }
@@ -142,7 +142,7 @@ export class Relay {
     });
   }
 
-  async #open(via: Session, frame: RelayFrame, buffers: readonly Uint8Array[]): Promise<void> {
+  async #open(via: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): Promise<void> {
     const drop = (why: string) => this.platform.report('warning', `A relayed message was dropped: ${why}.`);
     if (frame.from === this.self.peer || !peerBelongsTo(frame.from, frame.identity)) return drop('its sender is not who it claims to be');
     if (!(await this.platform.signer.verify(frame.identity, relaySignedBytes(this.self.network, frame), frame.signature))) {
@@ -159,7 +159,7 @@ export class Relay {
     if (!found.every((hash, i) => equalBytes(hash, hashes[i]!))) return drop('its buffers were changed in transit');
     const window = this.#windowOf(frame.from);
     if (window === undefined) return drop('too many peers send through relays');
-    if (!window.take(frame.counter)) return drop('it is a replay');
+    if (!window.accept(frame.counter)) return drop('it is a replay');
     this.calls.begin(inner, this.carrier(frame.from, via, frame.identity))?.arrived(buffers);
   }
 

@@ -7,12 +7,12 @@ export class ReplayWindow {
   constructor(private readonly width: number) {}
 
   /** True the first time that `counter` is offered, false afterwards. */
-  take(counter: number): boolean {
+  accept(counter: number): boolean {
     if (counter <= this.#highest - this.width || this.#seen.has(counter)) return false;
     this.#seen.add(counter);
     if (counter > this.#highest) {
       this.#highest = counter;
-      if (this.#seen.size > 2 * this.width) this.#seen = new Set([...this.#seen].filter((kept) => kept > counter - this.width));
+      if (this.#seen.size > 2 * this.width) this.#seen = new Set([...this.#seen].filter((recent) => recent > counter - this.width));
     }
     return true;
   }

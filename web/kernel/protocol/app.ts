@@ -1,10 +1,10 @@
 // Schemas for apps, which are programs replicated by several keepers: the owner's signed manifest, calls, and Raft messages.
 import * as v from 'valibot';
 import { peerId, type PeerId } from '../lib/ids.ts';
-import { encodeWire } from '../lib/wire-codec.ts';
-import { runtimes } from '../lib/runtimes.ts';
+import { encodeWire } from '../lib/encoding/wire-codec.ts';
+import { runtimes } from '../lib/jobs/runtimes.ts';
 import { buffersPerMessageMax, memoryMiBMax, sharedFilesMax } from '../limits.ts';
-import { sharedFileSchema } from './job-manifest.ts';
+import { sharedFileSchema } from './jobs/job-manifest.ts';
 import { amount, bytes, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, peerIdSchema, positive, text } from './schemas.ts';
 import { usedSchema } from './usage.ts';
 
@@ -13,8 +13,8 @@ export const appManifestBytesMax = 64 * 1024;
 /** The limit for one call, and for one caller's batch of calls. */
 export const callBytesMax = 128 * 1024;
 /** Each response is one buffer of a message. */
-export const callsTogetherMax = buffersPerMessageMax;
-export const answerBytesMax = 1024 * 1024;
+export const callsPerBatchMax = buffersPerMessageMax;
+export const appResponseBytesMax = 1024 * 1024;
 export const callMsMax = 60_000;
 export const appStateBytesMax = 128 * 1024 * 1024;
 export const appArgsBytesMax = 16 * 1024;
@@ -111,8 +111,8 @@ export const callsSchema = v.strictObject({
   caller: peerIdSchema,
   identity: identityIdSchema,
   number: positive,
-  /** Encoded values (lib/value-codec.ts). */
-  calls: listOf(bytes(callBytesMax), callsTogetherMax),
+  /** Encoded values (lib/encoding/value-codec.ts). */
+  calls: listOf(bytes(callBytesMax), callsPerBatchMax),
   signature: bytes(64),
 });
 export type Calls = v.InferOutput<typeof callsSchema>;
@@ -128,7 +128,7 @@ export const turnSchema = v.variant('kind', [
     at: amount,
     chance: hashSchema,
     /** Calls that crashed the primary's sandbox, with the error. No replica runs them. */
-    failed: listOf(v.strictObject({ call: natural, message: text(1_000) }), callsTogetherMax),
+    failed: listOf(v.strictObject({ call: natural, message: text(1_000) }), callsPerBatchMax),
     /** Their resource usage on the primary. */
     metered: v.optional(v.strictObject({ giver: identityIdSchema, used: usedSchema })),
   }),
@@ -136,16 +136,16 @@ export const turnSchema = v.variant('kind', [
   /** `state` is a snapshot of the entries up to `index`. */
   v.strictObject({ kind: v.literal('saved'), index: natural, state: objectIdSchema }),
 ]);
-export type Turn = v.InferOutput<typeof turnSchema>;
-export type CallsTurn = Extract<Turn, { kind: 'calls' }>;
-export type RevisedTurn = Extract<Turn, { kind: 'revised' }>;
+export type AppLogCommand = v.InferOutput<typeof turnSchema>;
+export type CallsCommand = Extract<AppLogCommand, { kind: 'calls' }>;
+export type RevisionCommand = Extract<AppLogCommand, { kind: 'revised' }>;
 
 export const positionSchema = v.strictObject({ term: natural, index: natural });
 const members = listOf(peerIdSchema, appMembersMax + 1);
 export const entrySchema = v.strictObject({ term: natural, body: v.nullable(turnSchema), members: v.optional(members) });
 export const snapshotSchema = v.strictObject({ term: natural, index: natural, members, state: v.nullable(objectIdSchema) });
 const term = natural;
-/** services/apps/raft-types.ts */
+/** services/apps/raft/raft-types.ts */
 export const logMessageSchema = v.variant('t', [
   v.strictObject({ t: v.literal('ask'), term, last: positionSchema, trial: v.boolean(), handed: v.boolean() }),
   v.strictObject({ t: v.literal('vote'), term, trial: v.boolean(), yes: v.boolean() }),
@@ -156,14 +156,14 @@ export const logMessageSchema = v.variant('t', [
 ]);
 
 /** An app's response to one call. */
-export interface AppAnswer {
+export interface AppResponse {
   readonly ok: boolean;
   /** An encoded value, or the error if `ok` is false. */
   readonly data: Uint8Array;
 }
 
 /** The clock and the random seed that a program sees. The primary chooses them for all replicas. */
-export interface Moment {
+export interface ClockAndSeed {
   readonly at: number;
   readonly chance: string;
 }
@@ -183,7 +183,7 @@ export type Variables = v.InferOutput<typeof variablesSchema>;
 /** One item of an app's sandbox, as an encoded value. */
 export type AppItem =
   /** `place` distinguishes calls with the same clock and seed. `isNew`: it is not in the log yet, so it can still be refused. */
-  | (Moment & {
+  | (ClockAndSeed & {
       readonly kind: 'call';
       readonly call: Uint8Array;
       readonly caller: string;
@@ -194,5 +194,5 @@ export type AppItem =
   | { readonly kind: 'variables' }
   | { readonly kind: 'restore'; readonly state: Uint8Array }
   /** An upgrade: the old version's response to 'retire' is the state that the new one inherits; null if there has been no call yet. */
-  | (Moment & { readonly kind: 'retire' })
-  | (Moment & { readonly kind: 'inherit'; readonly state: Uint8Array | null });
+  | (ClockAndSeed & { readonly kind: 'retire' })
+  | (ClockAndSeed & { readonly kind: 'inherit'; readonly state: Uint8Array | null });

@@ -1,6 +1,6 @@
 // Types and helpers for declaring a service's contract: for each resource and verb, the request and reply schemas, and who may call.
 import type * as v from 'valibot';
-import type { Verb } from './message.ts';
+import type { Verb } from './transport/message.ts';
 
 /** 'local': only this tab. 'member': any authenticated member of the group. */
 export type Access = 'local' | 'member';

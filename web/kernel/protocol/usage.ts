@@ -1,6 +1,6 @@
 // Schemas for usage statements. Each line is what one donor computed for one submitter in one month.
 import * as v from 'valibot';
-import { resources } from '../lib/used.ts';
+import { resources } from '../lib/usage/resource-usage.ts';
 import { amount, identityIdSchema, teamMarkSchema } from './schemas.ts';
 
 export const usageLinesMax = 10_000;

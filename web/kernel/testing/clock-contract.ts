@@ -1,6 +1,6 @@
 // The contract suite of the `Clock` port.
 import type { Clock } from '../platform.ts';
-import { equal, holds, type SuiteApi, type Until } from './contract-suite.ts';
+import { assertEqual, assertTrue, type SuiteApi, type Until } from './contract-suite.ts';
 
 export interface ClockUnderTest {
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
       returned = true;
     }
     await until(() => ran === 2, 2_000, 'both callbacks');
-    equal(early, false, 'ran early');
+    assertEqual(early, false, 'ran early');
   });
 
   clockTest('callbacks run by due time, and in call order when due together', async ({ clock, until }) => {
@@ -42,7 +42,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
     for (let i = 0; i < 20; i++) clock.after(0, () => order.push(`zero ${i}`));
     clock.after(20, () => order.push('short'));
     await until(() => order.length === 22, 2_000, 'all callbacks');
-    equal(order, [...Array.from({ length: 20 }, (_, i) => `zero ${i}`), 'short', 'long'], 'order');
+    assertEqual(order, [...Array.from({ length: 20 }, (_, i) => `zero ${i}`), 'short', 'long'], 'order');
   });
 
   clockTest('no callback runs early, and now() never goes back', async ({ clock, until }) => {
@@ -58,8 +58,8 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
       });
     }
     await until(() => late.length === 6, 2_000, 'all callbacks');
-    holds(monotone, 'now() went back');
-    holds(
+    assertTrue(monotone, 'now() went back');
+    assertTrue(
       late.every((ms) => ms >= -0.001),
       `a callback ran early: ${late.join(', ')}`,
     );
@@ -79,7 +79,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
     clock.after(12, () => ran.push('last'));
     await until(() => ran.includes('last'), 2_000, 'the last callback');
     first();
-    equal(ran, ['first', 'last'], 'what ran');
+    assertEqual(ran, ['first', 'last'], 'what ran');
   });
 
   clockTest('a callback may schedule another, and a shorter delay set later overtakes a longer one', async ({ clock, until }) => {
@@ -87,7 +87,7 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
     clock.after(400, () => ran.push('long'));
     clock.after(1, () => clock.after(1, () => clock.after(0, () => ran.push('chain'))));
     await until(() => ran.length === 2, 3_000, 'both');
-    equal(ran, ['chain', 'long'], 'what ran');
+    assertEqual(ran, ['chain', 'long'], 'what ran');
   });
 
   clockTest('a thousand timers all run, once each', async ({ clock, until }) => {
@@ -100,13 +100,13 @@ export function clockContract({ test }: SuiteApi, make: () => ClockUnderTest): v
       });
     }
     await until(() => count >= 1_000, 3_000, 'all callbacks');
-    holds(
+    assertTrue(
       ran.every((times) => times === 1),
       'a timer ran twice or never',
     );
   });
 
   clockTest('wall() is the time since 1970', async ({ clock }) => {
-    holds(clock.wall() > Date.UTC(2024, 0, 1) && Number.isFinite(clock.wall()), `wall() says ${clock.wall()}`);
+    assertTrue(clock.wall() > Date.UTC(2024, 0, 1) && Number.isFinite(clock.wall()), `wall() says ${clock.wall()}`);
   });
 }

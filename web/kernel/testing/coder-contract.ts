@@ -1,9 +1,9 @@
 // The contract suite of the `Coder` port. Slices travel between tabs and outlive releases, so the encoding must never change by a byte.
 import { sha256 } from '@noble/hashes/sha2.js';
-import { concatBytes, hexOf } from '../lib/bytes.ts';
+import { concatBytes, hexOf } from '../lib/bytes/bytes.ts';
 import { joinSlices, sliceBytes } from '../lib/erasure/slices.ts';
 import type { Coder } from '../platform.ts';
-import { equal, holds, type SuiteApi } from './contract-suite.ts';
+import { assertEqual, assertTrue, type SuiteApi } from './contract-suite.ts';
 import { seededRandom } from './seeded-random.ts';
 
 /** SHA-256 of the concatenated slices of the 1 000 bytes (7 i^2 + 31 i + 13 floor(i / 256)) mod 256. */
@@ -31,7 +31,8 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
 
   coderTest('slices match the recorded test vectors', async (coder) => {
     const segment = Uint8Array.from({ length: 1_000 }, (_, i) => i * i * 7 + i * 31 + (i >> 8) * 13);
-    for (const [k, n, hash] of knownSlices) equal(hexOf(sha256(concatBytes(await coder.encode(segment, k, n)))), hash, `${k} of ${n}`);
+    for (const [k, n, hash] of knownSlices)
+      assertEqual(hexOf(sha256(concatBytes(await coder.encode(segment, k, n)))), hash, `${k} of ${n}`);
   });
 
   coderTest('a segment of any size is recovered from its last slices, and from a mix', async (coder) => {
@@ -44,7 +45,7 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
       for (const size of [0, 1, k - 1, k, k + 1, 64 * k - 1, 64 * k, 64 * k + 1, 100_003]) {
         const segment = seededRandom(`${size}`).bytes(size);
         const slices = await coder.encode(segment, k, n);
-        equal(
+        assertEqual(
           slices.map((slice) => slice.length),
           upTo(n).map(() => sliceBytes(size, k)),
           'lengths',
@@ -53,8 +54,8 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
         for (const indexes of [upTo(n).slice(n - k), mixed.slice(0, k), upTo(k)]) {
           if (indexes.length < k) continue;
           const all = await coder.recover(chosen(slices, indexes), k, n, upTo(n));
-          equal(all, slices, `${k} of ${n}, ${size} bytes from ${indexes.join(' ')}`);
-          equal(joinSlices(all.slice(0, k), size), segment, 'the segment');
+          assertEqual(all, slices, `${k} of ${n}, ${size} bytes from ${indexes.join(' ')}`);
+          assertEqual(joinSlices(all.slice(0, k), size), segment, 'the segment');
         }
       }
     }
@@ -62,19 +63,19 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
 
   coderTest('a slice depends on the segment, k and its index, not on n', async (coder) => {
     const segment = seededRandom('prefix').bytes(3_000);
-    equal(await coder.encode(segment, 2, 5), (await coder.encode(segment, 2, 6)).slice(0, 5), '2 of 5 and 2 of 6');
-    equal(await coder.encode(segment, 4, 6), (await coder.encode(segment, 4, 16)).slice(0, 6), '4 of 6 and 4 of 16');
-    equal(await coder.encode(segment, 4, 20), (await coder.encode(segment, 4, 30)).slice(0, 20), '4 of 20 and 4 of 30');
+    assertEqual(await coder.encode(segment, 2, 5), (await coder.encode(segment, 2, 6)).slice(0, 5), '2 of 5 and 2 of 6');
+    assertEqual(await coder.encode(segment, 4, 6), (await coder.encode(segment, 4, 16)).slice(0, 6), '4 of 6 and 4 of 16');
+    assertEqual(await coder.encode(segment, 4, 20), (await coder.encode(segment, 4, 30)).slice(0, 20), '4 of 20 and 4 of 30');
   });
 
   coderTest('slices are returned in the requested order, including repeats', async (coder) => {
     const slices = await coder.encode(seededRandom('order').bytes(999), 3, 7);
-    equal(
+    assertEqual(
       await coder.recover(chosen(slices, [6, 1, 4]), 3, 7, [5, 0, 6, 0, 1]),
       [5, 0, 6, 0, 1].map((index) => slices[index]!),
       'slices',
     );
-    equal(await coder.recover(chosen(slices, [6, 1, 4]), 3, 7, []), [], 'nothing wanted');
+    assertEqual(await coder.recover(chosen(slices, [6, 1, 4]), 3, 7, []), [], 'nothing wanted');
   });
 
   coderTest('inputs are neither modified nor detached, at any offset in a buffer', async (coder) => {
@@ -86,9 +87,9 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
     const moved = new Map([2, 3].map((index, at) => [index, wide.subarray(1 + at * slices[0]!.length, 1 + (at + 1) * slices[0]!.length)]));
     for (const [index, view] of moved) view.set(slices[index]!);
     const kept = wide.slice();
-    equal(joinSlices(await coder.recover(moved, 2, 4, [0, 1]), segment.length), segment, 'the segment');
-    equal(buffer, before, 'the segment given');
-    equal(wide, kept, 'the slices given');
+    assertEqual(joinSlices(await coder.recover(moved, 2, 4, [0, 1]), segment.length), segment, 'the segment');
+    assertEqual(buffer, before, 'the segment given');
+    assertEqual(wide, kept, 'the slices given');
   });
 
   coderTest('concurrent calls do not interfere', async (coder) => {
@@ -100,17 +101,17 @@ export function coderContract({ test }: SuiteApi, make: () => Coder): void {
         return joinSlices(await coder.recover(chosen(slices, upTo(n).slice(n - k)), k, n, upTo(k)), segment.length);
       }),
     );
-    for (const [each, back] of backs.entries()) equal(back, segments[each], `segment ${each}`);
+    for (const [each, back] of backs.entries()) assertEqual(back, segments[each], `segment ${each}`);
   });
 
   coderTest('too few slices, invalid indexes and invalid codings throw RangeError', async (coder) => {
     const slices = await coder.encode(new Uint8Array(500), 3, 6);
-    equal(await failure(() => coder.recover(chosen(slices, [0, 1]), 3, 6, [2])), 'RangeError', 'too few');
-    equal(await failure(() => coder.recover(chosen(slices, [0, 1, 2]), 3, 6, [6])), 'RangeError', 'no such slice');
-    equal(await failure(() => coder.encode(new Uint8Array(500), 4, 3)), 'RangeError', '4 of 3');
-    equal(await failure(() => coder.encode(new Uint8Array(500), 4, 256)), 'RangeError', '4 of 256');
+    assertEqual(await failure(() => coder.recover(chosen(slices, [0, 1]), 3, 6, [2])), 'RangeError', 'too few');
+    assertEqual(await failure(() => coder.recover(chosen(slices, [0, 1, 2]), 3, 6, [6])), 'RangeError', 'no such slice');
+    assertEqual(await failure(() => coder.encode(new Uint8Array(500), 4, 3)), 'RangeError', '4 of 3');
+    assertEqual(await failure(() => coder.encode(new Uint8Array(500), 4, 256)), 'RangeError', '4 of 256');
     const odd = new Map([0, 1, 3].map((index) => [index, new Uint8Array(63)]));
-    equal(await failure(() => coder.recover(odd, 3, 6, [2])), 'RangeError', 'an impossible length');
-    holds((await coder.encode(new Uint8Array(10), 3, 6)).length === 6, 'works after all that');
+    assertEqual(await failure(() => coder.recover(odd, 3, 6, [2])), 'RangeError', 'an impossible length');
+    assertTrue((await coder.encode(new Uint8Array(10), 3, 6)).length === 6, 'works after all that');
   });
 }

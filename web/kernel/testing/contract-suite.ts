@@ -9,11 +9,11 @@ export interface SuiteApi {
 export type Until = (condition: () => boolean, withinMs: number, what: string) => Promise<void>;
 
 /** @throws Error unless both are deeply equal: bytes by content, objects by their own keys in any order. */
-export function equal(actual: unknown, expected: unknown, what: string): void {
+export function assertEqual(actual: unknown, expected: unknown, what: string): void {
   if (!same(actual, expected)) throw new Error(`${what}: expected ${show(expected)}, got ${show(actual)}`);
 }
 
-export function holds(condition: boolean, what: string): void {
+export function assertTrue(condition: boolean, what: string): void {
   if (!condition) throw new Error(what);
 }
 

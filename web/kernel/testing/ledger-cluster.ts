@@ -2,26 +2,26 @@
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, makePeerId, type GroupId, type JobId, type PeerId } from '../lib/ids.ts';
 import { failure, unwrap, type Outcome } from '../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
+import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Clock, Platform, Storage } from '../platform.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../protocol/contracts/membership.ts';
-import type { EventBody } from '../protocol/event.ts';
-import type { JobManifest } from '../protocol/job-manifest.ts';
-import type { Message, Reply } from '../protocol/message.ts';
+import type { EventBody } from '../protocol/jobs/ledger-event.ts';
+import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
+import type { Message, Reply } from '../protocol/transport/message.ts';
 import { SecurityManager } from '../security-manager.ts';
 import type { Bus, Service, ServiceContext } from '../service.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 import { ledgerService } from '../services/ledger/service.ts';
-import { manifestOf } from './made-up-jobs.ts';
+import { manifestOf } from './fake-jobs.ts';
 
 export const ownGroup = groupId('ab'.repeat(16));
 
-export interface Tab {
+export interface LedgerTab {
   readonly name: string;
   readonly peer: PeerId;
   readonly platform: Platform;
@@ -36,22 +36,22 @@ export interface Tab {
   readonly groups: ServiceContext<typeof groupsContract>;
 }
 
-export interface Sent {
+export interface SentMessage {
   readonly from: string;
   readonly to: string;
   readonly what: string;
   readonly bytes: number;
 }
 
-export class Cluster {
+export class LedgerCluster {
   readonly random;
-  readonly tabs: Tab[] = [];
-  readonly sent: Sent[] = [];
+  readonly tabs: LedgerTab[] = [];
+  readonly sent: SentMessage[] = [];
   lossShare = 0;
   doubleShare = 0;
   jitterMs = 0;
   /** Returns true to drop a message. */
-  cut: (from: Tab, to: Tab) => boolean = () => false;
+  cut: (from: LedgerTab, to: LedgerTab) => boolean = () => false;
 
   constructor(
     readonly clock: VirtualClock,
@@ -61,7 +61,7 @@ export class Cluster {
   }
 
   /** Adds a tab of the identity `name`, not yet visible to others. Pass `storage` to reopen an existing profile. */
-  async add(name: string, storage?: Storage, group = ownGroup, wallAheadMs = 0): Promise<Tab> {
+  async add(name: string, storage?: Storage, group = ownGroup, wallAheadMs = 0): Promise<LedgerTab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
     const peer = makePeerId(signer.identity, random.bytes(8));
@@ -82,7 +82,7 @@ export class Cluster {
     });
     const ledger = ledgerService(dispatcher.context(ledgerContract)) as unknown as Service;
     const membership = dispatcher.context(membershipContract);
-    const tab: Tab = {
+    const tab: LedgerTab = {
       name,
       peer,
       platform,
@@ -111,16 +111,16 @@ export class Cluster {
     return tab;
   }
 
-  async of(...names: string[]): Promise<Tab[]> {
-    const tabs: Tab[] = [];
+  async of(...names: string[]): Promise<LedgerTab[]> {
+    const tabs: LedgerTab[] = [];
     for (const name of names) tabs.push(await this.add(name));
-    await this.meet();
+    await this.publishMembers();
     return tabs;
   }
 
   /** All live tabs see each other. */
-  async meet(): Promise<void> {
-    const memberOf = (tab: Tab): Member => ({
+  async publishMembers(): Promise<void> {
+    const memberOf = (tab: LedgerTab): Member => ({
       peer: tab.peer,
       identity: tab.platform.signer.identity,
       store: tab.storage.store,
@@ -138,7 +138,7 @@ export class Cluster {
   }
 
   /** Publishes these bridges to each group. */
-  async bridge(...pairs: (readonly [Tab, Tab])[]): Promise<void> {
+  async bridge(...pairs: (readonly [LedgerTab, LedgerTab])[]): Promise<void> {
     const both = pairs.flatMap(([a, b]) => [[a, b] as const, [b, a] as const]);
     for (const tab of this.#live()) {
       const mine = both.filter(([here]) => here.group === tab.group);
@@ -164,17 +164,17 @@ export class Cluster {
     await this.clock.advance(20);
   }
 
-  async leave(tab: Tab): Promise<void> {
+  async leave(tab: LedgerTab): Promise<void> {
     tab.alive = false;
     await tab.ledger.stop();
-    await this.meet();
+    await this.publishMembers();
   }
 
   async stop(): Promise<void> {
     for (const tab of this.tabs) await tab.ledger.stop();
   }
 
-  async createJob(tab: Tab, items: number, changes: Partial<Extract<JobManifest, { v: 1 }>> = {}): Promise<JobId> {
+  async createJob(tab: LedgerTab, items: number, changes: Partial<Extract<JobManifest, { v: 1 }>> = {}): Promise<JobId> {
     const nonce = Array.from(this.random.bytes(16), (byte) => byte.toString(16).padStart(2, '0')).join('');
     const now = this.clock.wall();
     const manifest = manifestOf(items, {
@@ -188,17 +188,17 @@ export class Cluster {
     return unwrap(await this.clock.finish(tab.bus.ask(ledgerContract, 'jobs', 'create', { manifest }))).body.job;
   }
 
-  write(tab: Tab, job: JobId, body: EventBody): Promise<Outcome<{ body: { event: string; acknowledged: number } }>> {
+  write(tab: LedgerTab, job: JobId, body: EventBody): Promise<Outcome<{ body: { event: string; acknowledged: number } }>> {
     return tab.bus.ask(ledgerContract, 'events', 'create', { job, body });
   }
 
-  async summary(tab: Tab, job: JobId): Promise<JobSummary | undefined> {
+  async summary(tab: LedgerTab, job: JobId): Promise<JobSummary | undefined> {
     const { jobs } = unwrap(await tab.bus.ask(ledgerContract, 'jobs', 'query', {})).body;
     return jobs.find((known) => known.id === job);
   }
 
   /** A snapshot of the job's folded state at `tab`, including its digest. */
-  async picture(tab: Tab, job: JobId): Promise<unknown> {
+  async foldSnapshot(tab: LedgerTab, job: JobId): Promise<unknown> {
     const summary = await this.summary(tab, job);
     if (summary === undefined) return 'unknown';
     const { spans } = unwrap(await tab.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 })).body;
@@ -218,17 +218,17 @@ export class Cluster {
   /** Whether all live tabs have the same events and folded state for `jobs`. */
   async agree(jobs: readonly JobId[]): Promise<boolean> {
     for (const job of jobs) {
-      const [first, ...rest] = await Promise.all(this.#live().map(async (tab) => JSON.stringify(await this.picture(tab, job))));
+      const [first, ...rest] = await Promise.all(this.#live().map(async (tab) => JSON.stringify(await this.foldSnapshot(tab, job))));
       if (first === '"unknown"' || rest.some((other) => other !== first)) return false;
     }
     return true;
   }
 
-  #live(): Tab[] {
+  #live(): LedgerTab[] {
     return this.tabs.filter((tab) => tab.alive);
   }
 
-  #send(from: Tab, peer: PeerId, message: Message): Promise<Reply> {
+  #send(from: LedgerTab, peer: PeerId, message: Message): Promise<Reply> {
     const to = this.tabs.find((tab) => tab.peer === peer);
     const { deadline } = message.header;
     const bytes = encodeWire(message.body);
@@ -256,7 +256,7 @@ export class Cluster {
     });
   }
 
-  #pass(from: Tab, to: Tab, arrive: () => void): void {
+  #pass(from: LedgerTab, to: LedgerTab, arrive: () => void): void {
     const times = this.random.fraction() < this.doubleShare ? 2 : 1;
     for (let i = 0; i < times; i++) {
       const lost = this.cut(from, to) || this.random.fraction() < this.lossShare;

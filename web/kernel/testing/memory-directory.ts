@@ -1,8 +1,8 @@
 // The signaling server's group directory in memory, driven by the clock. It places tabs in groups, returns a store to its group, and reports members and neighbours. A test can merge and split groups, and take the server down.
-import { defaultLimits } from '../../../signaling/limits.ts';
-import { Tracker, type TrackerHost } from '../../../signaling/tracker.ts';
-import { hexOf } from '../lib/bytes.ts';
-import { bridgeOrder, GroupRings } from '../lib/group-rings.ts';
+import { defaultServerLimits } from '../../../signaling/limits.ts';
+import { Tracker, type TrackerHost } from '../../../signaling/directory/tracker.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
+import { bridgeOrder, GroupRings } from '../lib/distributed/group-rings.ts';
 import { groupId, type GroupId, type PeerId, type StoreId } from '../lib/ids.ts';
 import { groupPeersMax } from '../limits.ts';
 import { contactsMax } from '../protocol/contracts/groups.ts';
@@ -30,7 +30,7 @@ export interface MemoryDirectoryOptions {
   readonly verify?: (join: DirectoryJoin, challenge: Uint8Array, proof: Uint8Array) => Promise<boolean>;
 }
 
-interface Session {
+interface DirectorySession {
   readonly join: DirectoryJoin;
   readonly listener: DirectoryListener;
   tracker: TrackerListener | undefined;
@@ -41,21 +41,21 @@ interface Session {
 
 interface Group {
   readonly network: string;
-  readonly members: Map<PeerId, Session>;
+  readonly members: Map<PeerId, DirectorySession>;
   readonly absorbed: GroupId[];
 }
 
 export class MemoryDirectory {
   readonly tracker: Tracker;
-  readonly #tracked = new Map<PeerId, Session>();
+  readonly #tracked = new Map<PeerId, DirectorySession>();
   readonly #options: Required<Omit<MemoryDirectoryOptions, 'verify'>> & Pick<MemoryDirectoryOptions, 'verify'>;
   readonly #groups = new Map<GroupId, Group>();
   readonly #groupOfStore = new Map<StoreId, GroupId>();
-  readonly #sessions = new Set<Session>();
+  readonly #sessions = new Set<DirectorySession>();
   readonly #rings = new Map<string, GroupRings>();
   /** The neighbourhood last sent to each group, as JSON. */
-  readonly #told = new Map<GroupId, string>();
-  #telling = false;
+  readonly #lastSent = new Map<GroupId, string>();
+  #broadcastPending = false;
   #up = true;
 
   constructor(
@@ -63,7 +63,14 @@ export class MemoryDirectory {
     private readonly random: Random,
     options: MemoryDirectoryOptions = {},
   ) {
-    this.#options = { groupPeersMax, delayMs: 1, siteVersion: 'test', neighboursEveryMs: 1_000, trackerLimits: defaultLimits, ...options };
+    this.#options = {
+      groupPeersMax,
+      delayMs: 1,
+      siteVersion: 'test',
+      neighboursEveryMs: 1_000,
+      trackerLimits: defaultServerLimits,
+      ...options,
+    };
     const groupsOf = (network: string) => [...this.groups().keys()].filter((id) => this.#groups.get(id)!.network === network);
     this.tracker = new Tracker({
       clock,
@@ -86,7 +93,7 @@ export class MemoryDirectory {
 
   /** One tab's port. */
   directory(): Directory {
-    let session: Session | undefined;
+    let session: DirectorySession | undefined;
     let tracker: TrackerListener | undefined;
     return {
       tracker: {
@@ -123,7 +130,7 @@ export class MemoryDirectory {
     for (const peer of this.#tracked.keys()) this.tracker.disconnect(peer);
     this.#tracked.clear();
     this.#rings.clear();
-    this.#told.clear();
+    this.#lastSent.clear();
     if (options.forget ?? true) {
       this.#groups.clear();
       this.#groupOfStore.clear();
@@ -180,7 +187,7 @@ export class MemoryDirectory {
     return into;
   }
 
-  #move(going: readonly Session[], from: GroupId, into: GroupId): void {
+  #move(going: readonly DirectorySession[], from: GroupId, into: GroupId): void {
     const [source, target] = [this.#groups.get(from)!, this.#groups.get(into)!];
     const there = [...target.members.values()];
     for (const session of going) {
@@ -191,7 +198,7 @@ export class MemoryDirectory {
     }
     this.#changed(from);
     this.#changed(into);
-    const around = this.#around(into);
+    const around = this.#neighbourhoodOf(into);
     for (const session of going) {
       const members = [...target.members.values()].filter((other) => other !== session).map(entryOf);
       this.#later(session, () => session.listener.moved(into, members, around));
@@ -201,7 +208,7 @@ export class MemoryDirectory {
     }
   }
 
-  #around(id: GroupId): Neighbourhood {
+  #neighbourhoodOf(id: GroupId): Neighbourhood {
     const group = this.#groups.get(id)!;
     const near = this.#rings.get(group.network)?.neighboursOf(id) ?? [];
     return {
@@ -220,26 +227,26 @@ export class MemoryDirectory {
     if (rings === undefined) this.#rings.set(network, (rings = new GroupRings()));
     if (members.size > 0) rings.add(id);
     else rings.remove(id);
-    if (this.#telling) return;
-    this.#telling = true;
+    if (this.#broadcastPending) return;
+    this.#broadcastPending = true;
     this.clock.after(this.#options.neighboursEveryMs, () => {
-      this.#telling = false;
-      if (this.#up) this.#tellNeighbours();
+      this.#broadcastPending = false;
+      if (this.#up) this.#broadcastNeighbours();
     });
   }
 
-  #tellNeighbours(): void {
+  #broadcastNeighbours(): void {
     for (const [id, group] of this.#groups) {
       if (group.members.size === 0) continue;
-      const around = this.#around(id);
+      const around = this.#neighbourhoodOf(id);
       const text = JSON.stringify(around);
-      if (this.#told.get(id) === text) continue;
-      this.#told.set(id, text);
+      if (this.#lastSent.get(id) === text) continue;
+      this.#lastSent.set(id, text);
       for (const session of group.members.values()) this.#later(session, () => session.listener.around(around));
     }
   }
 
-  #connect(session: Session): void {
+  #connect(session: DirectorySession): void {
     if (!this.#up) {
       session.state = 'down';
       this.#reportDown(session, 'The signaling server is unreachable.');
@@ -259,14 +266,14 @@ export class MemoryDirectory {
     });
   }
 
-  #reportDown(session: Session, reason: string): void {
+  #reportDown(session: DirectorySession, reason: string): void {
     this.#later(session, () => {
       session.listener.state('down', reason);
       session.tracker?.state(false);
     });
   }
 
-  #welcome(session: Session): void {
+  #welcome(session: DirectorySession): void {
     const { join } = session;
     const id = this.#place(session);
     const group = this.#groups.get(id)!;
@@ -276,7 +283,7 @@ export class MemoryDirectory {
     session.group = id;
     session.state = 'up';
     this.#changed(id);
-    const around = this.#around(id);
+    const around = this.#neighbourhoodOf(id);
     this.#later(session, () => {
       session.listener.state('up', '');
       session.listener.welcome(id, others.map(entryOf), this.#options.siteVersion, around);
@@ -290,16 +297,16 @@ export class MemoryDirectory {
   }
 
   /** The store's last group, else the one that the tab claims, else the fullest with capacity, else a new one. */
-  #place({ join, group }: Session): GroupId {
-    const room = (id: GroupId | null | undefined): id is GroupId => {
+  #place({ join, group }: DirectorySession): GroupId {
+    const hasCapacity = (id: GroupId | null | undefined): id is GroupId => {
       const found = id === null || id === undefined ? undefined : this.#groups.get(id);
       return found !== undefined && found.network === join.network && found.members.size < this.#options.groupPeersMax;
     };
     const known = join.store === null ? undefined : this.#groupOfStore.get(join.store);
-    if (room(known)) return known;
+    if (hasCapacity(known)) return known;
     if (group !== null && !this.#groups.has(group)) return this.#open(group, join.network);
-    if (room(group)) return group;
-    const fullest = [...this.#groups].filter(([id]) => room(id)).toSorted(([, a], [, b]) => b.members.size - a.members.size)[0];
+    if (hasCapacity(group)) return group;
+    const fullest = [...this.#groups].filter(([id]) => hasCapacity(id)).toSorted(([, a], [, b]) => b.members.size - a.members.size)[0];
     return fullest?.[0] ?? this.#open(groupId(hexOf(this.random.bytes(16))), join.network);
   }
 
@@ -308,7 +315,7 @@ export class MemoryDirectory {
     return id;
   }
 
-  #leave(session: Session): void {
+  #leave(session: DirectorySession): void {
     for (const [id, group] of this.#groups) {
       if (group.members.get(session.join.peer) !== session) continue;
       group.members.delete(session.join.peer);
@@ -320,11 +327,11 @@ export class MemoryDirectory {
   }
 
   /** Delivers to a tab in order, unless the tab is gone by then. */
-  #later(session: Session, run: () => void): void {
+  #later(session: DirectorySession, run: () => void): void {
     this.clock.after(this.#options.delayMs, () => {
       if (session.state !== 'stopped' && session.state !== 'crashed') run();
     });
   }
 }
 
-const entryOf = ({ join }: Session): DirectoryEntry => ({ peer: join.peer, store: join.store });
+const entryOf = ({ join }: DirectorySession): DirectoryEntry => ({ peer: join.peer, store: join.store });

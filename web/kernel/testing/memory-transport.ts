@@ -3,7 +3,7 @@ import { success, failure, type Outcome } from '../lib/outcome.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { connectTimeoutMs } from '../limits.ts';
 import type { Cancel, Channel, Clock, Link, Random, Transport } from '../platform.ts';
-import { CarriedOffers } from './carried-offers.ts';
+import { ForwardedOffers } from './forwarded-offers.ts';
 
 export interface MemoryNetworkOptions {
   /** One way, each message. Default 1. */
@@ -27,7 +27,7 @@ export class MemoryNetwork {
   readonly #cuts = new Set<string>();
   readonly #crashed = new Set<PeerId>();
   readonly #frozen = new Set<PeerId>();
-  readonly offers: CarriedOffers;
+  readonly offers: ForwardedOffers;
   #introducing = true;
 
   constructor(
@@ -35,7 +35,7 @@ export class MemoryNetwork {
     readonly random: Random,
     options: MemoryNetworkOptions = {},
   ) {
-    this.offers = new CarriedOffers(random);
+    this.offers = new ForwardedOffers(random);
     this.#settings = { delayMs: 1, jitterMs: 0, bytesPerMs: Infinity, messageBytesMax: 256 * 1024, noticeMs: 15_000, ...options };
   }
 
@@ -120,7 +120,7 @@ export class MemoryNetwork {
     return new Promise((resolve) => {
       const { clock } = this;
       clock.after(2 * this.delay(), () => {
-        const silent = this.holds(from, to) || this.holds(to, from);
+        const silent = this.isBlocked(from, to) || this.isBlocked(to, from);
         if (silent && !this.isDead(to)) {
           clock.after(connectTimeoutMs, () => resolve(failure('too-late', 'The connection to the other tab timed out.')));
           return;
@@ -139,7 +139,7 @@ export class MemoryNetwork {
     });
   }
 
-  holds(from: PeerId, to: PeerId): boolean {
+  isBlocked(from: PeerId, to: PeerId): boolean {
     if (this.#frozen.size > 0 && (this.#frozen.has(from) || this.#frozen.has(to))) return true;
     return (this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)) || this.isDead(from) || this.isDead(to);
   }
@@ -303,7 +303,7 @@ class End implements Link {
   silence(): void {
     this.closed = true;
     for (const plane of [this.control, this.data]) {
-      plane.inward.deafen();
+      plane.inward.stopReceiving();
       plane.outward.drop();
     }
   }
@@ -345,13 +345,13 @@ class Pipe {
   bufferedBytes = 0;
   /** Accepted, not yet handed to the network. */
   #waiting: Uint8Array[] = [];
-  #handing: Cancel | undefined;
+  #transmitting: Cancel | undefined;
   /** Handed over; the first `#due` of them have arrived but are held by a cut. */
-  #onTheWay: (Uint8Array | (() => void))[] = [];
+  #inFlight: (Uint8Array | (() => void))[] = [];
   #due = 0;
   #lastAt = 0;
   #open = true;
-  #hears = true;
+  #receiving = true;
   #inbox: Uint8Array[] = [];
   #listener: ((message: Uint8Array) => void) | undefined;
   #low: { low: number; run: () => void }[] = [];
@@ -379,15 +379,15 @@ class Pipe {
 
   drop(): void {
     this.#open = false;
-    this.#handing?.();
-    this.#handing = undefined;
+    this.#transmitting?.();
+    this.#transmitting = undefined;
     this.#waiting = [];
     this.bufferedBytes = 0;
     this.#checkLow();
   }
 
-  deafen(): void {
-    this.#hears = false;
+  stopReceiving(): void {
+    this.#receiving = false;
     this.#inbox = [];
   }
 
@@ -404,7 +404,7 @@ class Pipe {
 
   resume(): void {
     this.#pump();
-    while (this.#due > 0 && !this.network.holds(this.from, this.to)) {
+    while (this.#due > 0 && !this.network.isBlocked(this.from, this.to)) {
       this.#due--;
       this.#arrive();
     }
@@ -412,20 +412,20 @@ class Pipe {
 
   #pump(): void {
     const { bytesPerMs } = this.network.settings;
-    while (this.#handing === undefined && this.#waiting.length > 0 && !this.network.holds(this.from, this.to)) {
+    while (this.#transmitting === undefined && this.#waiting.length > 0 && !this.network.isBlocked(this.from, this.to)) {
       if (bytesPerMs === Infinity) {
-        this.#handOver();
+        this.#transmit();
         continue;
       }
-      this.#handing = this.network.clock.after(this.#waiting[0]!.length / bytesPerMs, () => {
-        this.#handing = undefined;
-        if (!this.network.holds(this.from, this.to)) this.#handOver();
+      this.#transmitting = this.network.clock.after(this.#waiting[0]!.length / bytesPerMs, () => {
+        this.#transmitting = undefined;
+        if (!this.network.isBlocked(this.from, this.to)) this.#transmit();
         this.#pump();
       });
     }
   }
 
-  #handOver(): void {
+  #transmit(): void {
     const message = this.#waiting.shift()!;
     this.bufferedBytes -= message.length;
     this.#travel(message);
@@ -434,18 +434,18 @@ class Pipe {
 
   #travel(what: Uint8Array | (() => void)): void {
     const { clock } = this.network;
-    this.#onTheWay.push(what);
+    this.#inFlight.push(what);
     this.#lastAt = Math.max(this.#lastAt, clock.now() + this.network.delay());
     clock.after(this.#lastAt - clock.now(), () => {
-      if (this.#due > 0 || this.network.holds(this.from, this.to)) this.#due++;
+      if (this.#due > 0 || this.network.isBlocked(this.from, this.to)) this.#due++;
       else this.#arrive();
     });
   }
 
   #arrive(): void {
-    const what = this.#onTheWay.shift()!;
+    const what = this.#inFlight.shift()!;
     if (typeof what === 'function') what();
-    else if (this.#hears) {
+    else if (this.#receiving) {
       this.#inbox.push(what);
       this.#flush();
     }

@@ -2,13 +2,13 @@
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, jobId, makePeerId, objectId, type PeerId, type RecordId } from '../lib/ids.ts';
 import { failure, unwrap } from '../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
+import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Platform, Storage } from '../platform.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../protocol/contracts/membership.ts';
 import { queueContract, type Claim, type Forgery } from '../protocol/contracts/queue.ts';
-import type { Message, Reply } from '../protocol/message.ts';
+import type { Message, Reply } from '../protocol/transport/message.ts';
 import type { Range } from '../protocol/schemas.ts';
 import { SecurityManager } from '../security-manager.ts';
 import type { Service, ServiceContext } from '../service.ts';
@@ -20,7 +20,7 @@ import { VirtualClock } from './virtual-clock.ts';
 export const theJob = jobId('ab'.repeat(32));
 export const group = groupId('cd'.repeat(16));
 
-export interface Tab {
+export interface QueueTab {
   readonly name: string;
   readonly peer: PeerId;
   readonly storage: Storage;
@@ -34,10 +34,10 @@ export interface Tab {
   alive: boolean;
 }
 
-export class Cluster {
+export class QueueCluster {
   readonly clock = new VirtualClock();
   readonly random;
-  readonly tabs: Tab[] = [];
+  readonly tabs: QueueTab[] = [];
   readonly decided: Range[] = [];
   state: JobSummary['state'] = 'running';
   loss = 0;
@@ -46,14 +46,14 @@ export class Cluster {
   delayMs = 1;
   jitterMs = 0;
   /** Holders that corrupt one byte of the slices they serve. */
-  readonly forging = new Set<Tab>();
+  readonly forging = new Set<QueueTab>();
 
   constructor(private readonly seed: string) {
     this.random = seededRandom(seed);
   }
 
   /** Adds a donating tab. Pass `storage` to reopen an existing profile. Unless `informed`, its ledger has not published any jobs yet. */
-  async add(name: string, storage?: Storage, role: 'speaker' | 'second' = 'speaker', informed = true): Promise<Tab> {
+  async add(name: string, storage?: Storage, role: 'speaker' | 'second' = 'speaker', informed = true): Promise<QueueTab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
     const peer = makePeerId(signer.identity, random.bytes(8));
@@ -85,7 +85,7 @@ export class Cluster {
     for (const service of [queue, ledgerStandIn, { contract: membershipContract, handlers: {} } as unknown as Service])
       unwrap(dispatcher.register(service));
     const lost: RecordId[] = [];
-    const tab: Tab = {
+    const tab: QueueTab = {
       name,
       peer,
       storage: kept,
@@ -106,10 +106,10 @@ export class Cluster {
     return tab;
   }
 
-  static async of(names: string, seed = names): Promise<Cluster> {
-    const cluster = new Cluster(seed);
+  static async of(names: string, seed = names): Promise<QueueCluster> {
+    const cluster = new QueueCluster(seed);
     for (const name of names) await cluster.add(name);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     return cluster;
   }
 
@@ -121,7 +121,7 @@ export class Cluster {
   }
 
   /** Publishes the current membership; `suspects` are not yet gone. */
-  async seeEachOther(suspects: readonly Tab[] = []): Promise<void> {
+  async publishMembers(suspects: readonly QueueTab[] = []): Promise<void> {
     const members: Member[] = this.tabs.flatMap((tab) =>
       tab.alive || suspects.includes(tab)
         ? [
@@ -142,12 +142,12 @@ export class Cluster {
     await this.clock.advance(50);
   }
 
-  async kill(tab: Tab): Promise<void> {
+  async kill(tab: QueueTab): Promise<void> {
     tab.alive = false;
     await tab.queue.stop();
   }
 
-  async send(from: Tab, to: PeerId, message: Message): Promise<Reply> {
+  async send(from: QueueTab, to: PeerId, message: Message): Promise<Reply> {
     const target = this.tabs.find(({ peer }) => peer === to);
     const kind = `${message.header.to.split('/')[5]} ${message.header.verb}`;
     this.sent.set(kind, (this.sent.get(kind) ?? 0) + 1);
@@ -237,7 +237,7 @@ export class Cluster {
   }
 
   /** Also waits until the non-holders have been notified. */
-  async append(tab: Tab, ranges: [number, number][]) {
+  async append(tab: QueueTab, ranges: [number, number][]) {
     const reply = await this.clock.finish(
       tab.dispatcher.bus('test').ask(queueContract, 'records', 'create', { job: theJob, round: 0, ranges }, { timeoutMs: 30_000 }),
     );
@@ -245,14 +245,14 @@ export class Cluster {
     return reply;
   }
 
-  async claim(tab: Tab): Promise<Claim | null> {
+  async claim(tab: QueueTab): Promise<Claim | null> {
     const reply = await this.clock.finish(
       tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
     );
     return unwrap(reply).body.claim;
   }
 
-  async end(tab: Tab, claim: Claim, how: 'done' | 'release', avoidMs?: number): Promise<void> {
+  async end(tab: QueueTab, claim: Claim, how: 'done' | 'release', avoidMs?: number): Promise<void> {
     unwrap(
       await tab.dispatcher
         .bus('test')
@@ -261,11 +261,11 @@ export class Cluster {
     await this.clock.advance(60);
   }
 
-  async views(tab: Tab) {
+  async views(tab: QueueTab) {
     return unwrap(await tab.dispatcher.bus('test').ask(queueContract, 'records', 'query', { job: theJob })).body.records;
   }
 
-  holdersOf(claim: Claim): Promise<Tab[]> {
+  holdersOf(claim: Claim): Promise<QueueTab[]> {
     return this.views(this.tabs.find(({ alive }) => alive)!).then((views) => {
       const { holders } = views.find(({ record }) => record === claim.record)!;
       return this.tabs.filter(({ storage }) => holders.includes(storage.store));

@@ -1,10 +1,17 @@
 // A fake sandbox on a virtual clock: a script gives each item's duration and outcome.
 import { success, failure } from '../lib/outcome.ts';
-import { decodeValue, encodeValue } from '../lib/value-codec.ts';
+import { decodeValue, encodeValue } from '../lib/encoding/value-codec.ts';
 import type { Clock, Sandbox, SandboxInstance } from '../platform.ts';
-import { flushEveryMs } from '../protocol/sandbox-frame.ts';
-import { isStoppableWith } from '../protocol/job-manifest.ts';
-import type { EngineKind, SandboxError, SandboxEvent, SandboxJob, SandboxSpan, SavedPiece } from '../protocol/sandbox.ts';
+import { flushEveryMs } from '../protocol/sandbox/frame-messages.ts';
+import { isStoppableWith } from '../protocol/jobs/job-manifest.ts';
+import type {
+  EngineKind,
+  SandboxError,
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+  SavedStateChunk,
+} from '../protocol/sandbox/sandbox-types.ts';
 
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
@@ -27,25 +34,25 @@ export interface Chain {
   readonly flips?: (step: number) => boolean;
 }
 /** How many steps, and the value after them. */
-type Reached = [done: number, value: number];
+type ChainState = [done: number, value: number];
 /** Every n-th checkpoint is a full state. */
-const changesOfWhole = 4;
+const fullStateEvery = 4;
 /** An increment restores the state only together with all earlier ones, in order. */
-const changeOf = ([done, value]: Reached, now: Reached): Reached => [now[0] - done, now[1] - 2 * value];
-const together = ([whole, ...changes]: readonly Uint8Array[], seed: number): Reached =>
-  changes.reduce<Reached>(
+const incrementOf = ([done, value]: ChainState, now: ChainState): ChainState => [now[0] - done, now[1] - 2 * value];
+const restoreChain = ([whole, ...changes]: readonly Uint8Array[], seed: number): ChainState =>
+  changes.reduce<ChainState>(
     ([done, value], piece) => {
-      const [by, change] = decodeValue(piece) as Reached;
+      const [by, change] = decodeValue(piece) as ChainState;
       return [done + by, change + 2 * value];
     },
-    whole === undefined ? [0, seed] : (decodeValue(whole) as Reached),
+    whole === undefined ? [0, seed] : (decodeValue(whole) as ChainState),
   );
-const following = (value: number) => (value * 1_103_515_245 + 12_345) % 2_147_483_648;
+const nextValue = (value: number) => (value * 1_103_515_245 + 12_345) % 2_147_483_648;
 
 /** The result of a chain, however often it was interrupted. */
-export function chained({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): number {
+export function chainResultOf({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): number {
   let value = seed;
-  for (let i = 0; i < steps; i++) value = following(value);
+  for (let i = 0; i < steps; i++) value = nextValue(value);
   return value;
 }
 
@@ -101,14 +108,14 @@ export function scriptedSandbox(
       const live = (run: () => void) => () => {
         if (alive.has(die)) run();
       };
-      const stage: Stage = { live, onEvent, die, processDies, save: undefined };
+      const hooks: InstanceHooks = { live, onEvent, die, processDies, save: undefined };
       const instance: SandboxInstance = {
         run: (span) => {
           spans.push(span);
-          runSpan(span, job, clock, script, stage);
+          runSpan(span, job, clock, script, hooks);
         },
         setLayers: () => undefined,
-        save: (stay) => Promise.resolve(alive.has(die) ? stage.save?.(stay) : undefined),
+        save: (stay) => Promise.resolve(alive.has(die) ? hooks.save?.(stay) : undefined),
         kill: () => void alive.delete(die),
       };
       clock.after(
@@ -125,13 +132,13 @@ export function scriptedSandbox(
   };
 }
 
-interface Stage {
+interface InstanceHooks {
   live(run: () => void): () => void;
   onEvent(event: SandboxEvent): void;
   die(event: SandboxEvent): void;
   processDies(): void;
   /** Saves the state of the running item, if it is stoppable. */
-  save: ((stay: boolean) => SavedPiece | undefined) | undefined;
+  save: ((stay: boolean) => SavedStateChunk | undefined) | undefined;
 }
 
 function runSpan(
@@ -139,7 +146,7 @@ function runSpan(
   job: SandboxJob,
   clock: Clock,
   script: (index: number, span: SandboxSpan) => Scripted,
-  stage: Stage,
+  hooks: InstanceHooks,
 ): void {
   let first = span.first;
   let values: Uint8Array[] = [];
@@ -159,22 +166,22 @@ function runSpan(
     took = [];
     errors = [];
     flushedAt = clock.now();
-    stage.onEvent({ type: 'results', results });
+    hooks.onEvent({ type: 'results', results });
   };
   const item = (index: number): void => {
     if (index === span.end) {
       flush();
-      stage.onEvent({ type: 'finished' });
+      hooks.onEvent({ type: 'finished' });
       return;
     }
     const end = script(index, span);
-    if (end === 'die') return void clock.after(unresponsiveAfterMs, stage.live(stage.processDies));
+    if (end === 'die') return void clock.after(unresponsiveAfterMs, hooks.live(hooks.processDies));
     if (end === 'flood')
-      return stage.die({ type: 'dead', cause: 'flood', index: first, message: 'The code sent more messages than it may.' });
+      return hooks.die({ type: 'dead', cause: 'flood', index: first, message: 'The code sent more messages than it may.' });
     if (end === 'hang') {
       clock.after(
         job.itemMs,
-        stage.live(() => stage.die({ type: 'dead', cause: 'item-time', index: first, message: 'It took too long.' })),
+        hooks.live(() => hooks.die({ type: 'dead', cause: 'item-time', index: first, message: 'It took too long.' })),
       );
       return;
     }
@@ -186,48 +193,52 @@ function runSpan(
       } else values.push(encodeValue(given.value));
       if (span.careful || clock.now() - flushedAt >= flushEveryMs) flush();
       // A flush may have stopped this sandbox.
-      stage.live(() => item(index + 1))();
+      hooks.live(() => item(index + 1))();
     };
     const beganAt = clock.now();
     if ('steps' in end) return chain(index, end, (value) => ended(clock.now() - beganAt, { value }));
     clock.after(
       end.ms,
-      stage.live(() => ended(end.ms, end)),
+      hooks.live(() => ended(end.ms, end)),
     );
   };
   const chain = (index: number, { steps, stepMs, seed, onStep, flips }: Chain, end: (value: number | boolean) => void) => {
     const stoppable = isStoppableWith(job.shared);
     const restored = [...((index === span.first && span.restored) || [])];
-    const goal = span.check?.kind === 'interval' ? together(restored.splice(span.check.to), seed) : undefined;
-    let [done, value] = stoppable ? together(restored, seed) : restored.length > 0 ? (decodeValue(restored.at(-1)!) as Reached) : [0, seed];
+    const goal = span.check?.kind === 'interval' ? restoreChain(restored.splice(span.check.to), seed) : undefined;
+    let [done, value] = stoppable
+      ? restoreChain(restored, seed)
+      : restored.length > 0
+        ? (decodeValue(restored.at(-1)!) as ChainState)
+        : [0, seed];
     let still = false;
-    let [pieces, savedAt]: [number, Reached] = [restored.length, [done, value]];
-    const save = (stay: boolean): SavedPiece => {
+    let [pieces, savedAt]: [number, ChainState] = [restored.length, [done, value]];
+    const save = (stay: boolean): SavedStateChunk => {
       still ||= stay;
-      const follows = pieces++ % changesOfWhole !== 0;
-      const state = encodeValue(follows ? changeOf(savedAt, [done, value]) : [done, value]);
+      const follows = pieces++ % fullStateEvery !== 0;
+      const state = encodeValue(follows ? incrementOf(savedAt, [done, value]) : [done, value]);
       savedAt = [done, value];
       return { index, state, follows };
     };
-    if (stoppable && goal === undefined) stage.save = save;
+    if (stoppable && goal === undefined) hooks.save = save;
     const step = () => {
       if (still) return undefined;
       if (goal !== undefined && done >= goal[0]) return end(done === goal[0] && value === goal[1]);
       if (done === steps) {
-        stage.save = undefined;
+        hooks.save = undefined;
         return end(value);
       }
       clock.after(
         stepMs,
-        stage.live(() => {
+        hooks.live(() => {
           if (still) return;
           done++;
-          value = following(value);
+          value = nextValue(value);
           if (flips?.(done)) value ^= 1 << 20;
           onStep?.();
           if (job.checkpoints === true && !stoppable)
-            stage.onEvent({ type: 'checkpoint', index, state: encodeValue([done, value]), follows: false });
-          stage.live(step)();
+            hooks.onEvent({ type: 'checkpoint', index, state: encodeValue([done, value]), follows: false });
+          hooks.live(step)();
         }),
       );
       return undefined;

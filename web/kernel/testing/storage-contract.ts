@@ -2,7 +2,7 @@
 import { isHex32 } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
 import type { Storage } from '../platform.ts';
-import { equal, holds, type SuiteApi } from './contract-suite.ts';
+import { assertEqual, assertTrue, type SuiteApi } from './contract-suite.ts';
 
 export interface StorageUnderTest {
   readonly storage: Storage;
@@ -30,9 +30,9 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
     });
 
   storageTest('a missing key reads as undefined, and an empty table as empty', async ({ storage }) => {
-    equal(value(await storage.get('meta', 'nothing')), undefined, 'get');
-    equal(value(await storage.entries('jobs', '')), [], 'entries');
-    equal(value(await storage.keys('jobs', '')), [], 'keys');
+    assertEqual(value(await storage.get('meta', 'nothing')), undefined, 'get');
+    assertEqual(value(await storage.entries('jobs', '')), [], 'entries');
+    assertEqual(value(await storage.keys('jobs', '')), [], 'keys');
   });
 
   storageTest('every kind of value that the kernel stores round-trips', async ({ storage }) => {
@@ -47,15 +47,15 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
       list: [1, [2, 'three']],
     };
     value(await storage.write(Object.entries(kinds).map(([key, kind]) => ({ table: 'objects' as const, key, value: kind }))));
-    for (const [key, kind] of Object.entries(kinds)) equal(value(await storage.get('objects', key)), kind, key);
+    for (const [key, kind] of Object.entries(kinds)) assertEqual(value(await storage.get('objects', key)), kind, key);
   });
 
   storageTest('entries and keys return exactly the prefix matches, in key order', async ({ storage }) => {
     const keys = ['b/2', 'a/1', 'b/10', 'b', 'b/1', 'ba', 'c/1', 'b/\uffff', 'b/\uffffx', 'b0'];
     value(await storage.write(keys.map((key, i) => ({ table: 'slices' as const, key, value: i }))));
     value(await storage.write([{ table: 'events', key: 'b/1', value: 'of another table' }]));
-    equal(value(await storage.keys('slices', 'b/')), ['b/1', 'b/10', 'b/2', 'b/\uffff', 'b/\uffffx'], 'keys');
-    equal(
+    assertEqual(value(await storage.keys('slices', 'b/')), ['b/1', 'b/10', 'b/2', 'b/\uffff', 'b/\uffffx'], 'keys');
+    assertEqual(
       value(await storage.entries('slices', 'b/1')),
       [
         ['b/1', 4],
@@ -63,9 +63,9 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
       ],
       'entries',
     );
-    equal(value(await storage.keys('slices', 'b/\uffff')), ['b/\uffff', 'b/\uffffx'], 'a prefix that ends in the last code unit');
-    equal(value(await storage.keys('slices', '')), keys.toSorted(), 'all');
-    equal(value(await storage.keys('slices', 'zz')), [], 'none');
+    assertEqual(value(await storage.keys('slices', 'b/\uffff')), ['b/\uffff', 'b/\uffffx'], 'a prefix that ends in the last code unit');
+    assertEqual(value(await storage.keys('slices', '')), keys.toSorted(), 'all');
+    assertEqual(value(await storage.keys('slices', 'zz')), [], 'none');
   });
 
   storageTest('a write applies its operations in order, including deletes', async ({ storage }) => {
@@ -84,8 +84,8 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
         { table: 'records', key: 'with it', value: 'x' },
       ]),
     );
-    equal(value(await storage.entries('locks', '')), [['kept', 3]], 'locks');
-    equal(value(await storage.get('records', 'with it')), 'x', 'the other table');
+    assertEqual(value(await storage.entries('locks', '')), [['kept', 3]], 'locks');
+    assertEqual(value(await storage.get('records', 'with it')), 'x', 'the other table');
     value(await storage.write([]));
   });
 
@@ -98,19 +98,19 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
         ]),
       ),
     );
-    equal(
+    assertEqual(
       outcomes.map(code),
       outcomes.map(() => 'ok'),
       'outcomes',
     );
-    equal(value(await storage.get('meta', 'last')), 29, 'the last one');
-    equal(value(await storage.keys('events', '')).length, 30, 'all of them');
+    assertEqual(value(await storage.get('meta', 'last')), 29, 'the last one');
+    assertEqual(value(await storage.keys('events', '')).length, 30, 'all of them');
   });
 
   storageTest('a megabyte in sixteen values is one write, and reads back byte for byte', async ({ storage }) => {
     const parts = Array.from({ length: 16 }, (_, i) => bytes(64 * 1024, i + 1));
     value(await storage.write(parts.map((part, i) => ({ table: 'slices' as const, key: `object/${i + 10}`, value: part }))));
-    equal(
+    assertEqual(
       value(await storage.entries('slices', 'object/')).map(([, part]) => part),
       parts,
       'values',
@@ -126,23 +126,23 @@ export function storageContract({ test }: SuiteApi, make: () => Promise<StorageU
       storage.keys('meta', ''),
       storage.write([{ table: 'meta', key: 'a', value: 1 }]),
     ]);
-    equal(outcomes.map(code), ['storage', 'storage', 'storage', 'storage'], 'outcomes');
+    assertEqual(outcomes.map(code), ['storage', 'storage', 'storage', 'storage'], 'outcomes');
   });
 
   storageTest('data and store id survive reopening the database', async ({ storage, reopen }) => {
-    holds(isHex32(storage.store), 'the store has an id');
-    equal(storage.durable, reopen !== undefined, 'durable');
+    assertTrue(isHex32(storage.store), 'the store has an id');
+    assertEqual(storage.durable, reopen !== undefined, 'durable');
     if (reopen === undefined) return;
     value(await storage.write([{ table: 'jobs', key: 'j', value: bytes(10, 1) }]));
     storage.close();
     const again = await reopen();
-    equal(again.store, storage.store, 'store id');
-    equal(value(await again.get('jobs', 'j')), bytes(10, 1), 'value');
+    assertEqual(again.store, storage.store, 'store id');
+    assertEqual(value(await again.get('jobs', 'j')), bytes(10, 1), 'value');
   });
 
   storageTest('the estimate is two finite numbers, whatever the host reports', async ({ storage }) => {
     const { usedBytes, quotaBytes } = await storage.estimate();
-    holds(
+    assertTrue(
       Number.isFinite(usedBytes) && Number.isFinite(quotaBytes) && usedBytes >= 0 && quotaBytes >= 0,
       `estimate says ${usedBytes} of ${quotaBytes}`,
     );

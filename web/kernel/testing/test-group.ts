@@ -1,15 +1,15 @@
 // A group of full kernels on the in-memory network: the starting point of integration tests.
 import { readFileSync } from 'node:fs';
 import { startKernel, type Kernel } from '../kernel.ts';
-import { encodeValue } from '../lib/value-codec.ts';
-import { decodeResultBlob } from '../lib/result-blob.ts';
+import { encodeValue } from '../lib/encoding/value-codec.ts';
+import { decodeResultBlob } from '../lib/jobs/result-blob.ts';
 import type { JobId } from '../lib/ids.ts';
-import { hexOf } from '../lib/bytes.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { itemMsDefault } from '../limits.ts';
 import { memoryStorage } from '../memory-storage.ts';
-import type { Digest, OperatorDesk, Platform, Storage } from '../platform.ts';
-import type { JobManifest } from '../protocol/job-manifest.ts';
+import type { Digest, OperatorClient, Platform, Storage } from '../platform.ts';
+import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract } from '../protocol/contracts/membership.ts';
@@ -42,7 +42,7 @@ export interface StartOptions {
   readonly identityOf?: string;
   /** For a tab that lies about hashes. */
   readonly digest?: Digest;
-  readonly operator?: OperatorDesk;
+  readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
   /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;

@@ -2,7 +2,7 @@
 import { peerId, type PeerId } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
 import type { Channel, Link, Transport } from '../platform.ts';
-import { equal, holds, type SuiteApi, type Until } from './contract-suite.ts';
+import { assertEqual, assertTrue, type SuiteApi, type Until } from './contract-suite.ts';
 
 export interface TransportUnderTest {
   /** Not started. */
@@ -51,21 +51,21 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
   const linkTest = (name: string, run: (given: Linked) => Promise<void>) => transportTest(name, async (given) => run(await linked(given)));
 
   linkTest('a dial gives both sides a link that names the other and shares a binding', async ({ link, inbound, nearPeer, farPeer }) => {
-    equal([link.remote, link.dialled], [farPeer, true], 'near');
-    equal([inbound.remote, inbound.dialled], [nearPeer, false], 'far');
-    holds(link.binding.length >= 32, 'the binding is too short to be unguessable');
-    equal(link.binding, inbound.binding, 'binding');
+    assertEqual([link.remote, link.dialled], [farPeer, true], 'near');
+    assertEqual([inbound.remote, inbound.dialled], [nearPeer, false], 'far');
+    assertTrue(link.binding.length >= 32, 'the binding is too short to be unguessable');
+    assertEqual(link.binding, inbound.binding, 'binding');
   });
 
   linkTest('a link reports its route, if the transport has several', async ({ link, inbound }) => {
-    for (const end of [link, inbound]) equal((await end.route?.()) ?? 'local', 'local', 'within one machine');
+    for (const end of [link, inbound]) assertEqual((await end.route?.()) ?? 'local', 'local', 'within one machine');
   });
 
   linkTest('two links have different bindings', async ({ near, farPeer, link, until, inboundAll }) => {
     const second = value(await settled(near.dial(farPeer), until));
     await until(() => inboundAll.length === 2, stepMs, 'the second link');
-    holds(hex(second.binding) !== hex(link.binding), 'the bindings are equal');
-    equal(inboundAll[1]!.binding, second.binding, 'binding of the second');
+    assertTrue(hex(second.binding) !== hex(link.binding), 'the bindings are equal');
+    assertEqual(inboundAll[1]!.binding, second.binding, 'binding of the second');
   });
 
   for (const plane of ['control', 'data'] as const) {
@@ -77,12 +77,12 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
         inbound[plane].send(numbered(i + 1_000, size));
       }
       await until(() => there.length >= 200 && back.length >= 200, stepMs, 'all messages');
-      equal(
+      assertEqual(
         there,
         sizes.map((size, i) => `${i} ${size}`),
         'there',
       );
-      equal(
+      assertEqual(
         back,
         sizes.map((size, i) => `${i + 1_000} ${size}`),
         'back',
@@ -91,7 +91,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
 
     linkTest(`${plane}: the largest message passes, a larger one throws`, async ({ link, inbound, until }) => {
       const channel = link[plane];
-      holds(channel.messageBytesMax >= 64 * 1024, 'messages of 64 KiB must pass');
+      assertTrue(channel.messageBytesMax >= 64 * 1024, 'messages of 64 KiB must pass');
       const there = record(inbound[plane]);
       let thrown = false;
       try {
@@ -99,10 +99,10 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
       } catch {
         thrown = true;
       }
-      holds(thrown, 'nothing was thrown');
+      assertTrue(thrown, 'nothing was thrown');
       channel.send(numbered(5, channel.messageBytesMax));
       await until(() => there.length === 1, stepMs, 'the message');
-      equal(there, [`5 ${channel.messageBytesMax}`], 'there');
+      assertEqual(there, [`5 ${channel.messageBytesMax}`], 'there');
     });
   }
 
@@ -111,7 +111,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     link.control.send(numbered(1, 10));
     link.data.send(numbered(2, 20));
     await until(() => control.length === 1 && data.length === 1, stepMs, 'both messages');
-    equal([control, data], [['1 10'], ['2 20']], 'messages');
+    assertEqual([control, data], [['1 10'], ['2 20']], 'messages');
   });
 
   linkTest('messages that arrive before a listener is set are buffered', async ({ link, inbound, until }) => {
@@ -121,9 +121,9 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     link.control.send(numbered(0, 10));
     await until(() => second.length === 1, stepMs, 'the message behind');
     const first = record(inbound.data);
-    holds(first.length === 0, 'a listener was called inside onMessage');
+    assertTrue(first.length === 0, 'a listener was called inside onMessage');
     await until(() => first.length === 10, stepMs, 'the kept messages');
-    equal(
+    assertEqual(
       first,
       Array.from({ length: 10 }, (_, i) => `${i} 10`),
       'kept',
@@ -135,7 +135,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     inbound.data.onMessage((message) => kept.push(message));
     for (let i = 0; i < 20; i++) link.data.send(numbered(i, 1_000));
     await until(() => kept.length === 20, stepMs, 'all messages');
-    for (const [i, message] of kept.entries()) equal(hex(message), hex(numbered(i, 1_000)), `message ${i}`);
+    for (const [i, message] of kept.entries()) assertEqual(hex(message), hex(numbered(i, 1_000)), `message ${i}`);
   });
 
   linkTest('a sender may reuse its buffer immediately', async ({ link, inbound, until }) => {
@@ -145,7 +145,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     buffer.set(numbered(2, 1_000));
     link.data.send(buffer.subarray(0, 100));
     await until(() => there.length === 2, stepMs, 'both');
-    equal(there, ['1 1000', '2 100'], 'messages');
+    assertEqual(there, ['1 1000', '2 100'], 'messages');
   });
 
   linkTest('a sender that respects backpressure moves 24 MiB, and its buffer drains', async ({ link, inbound, until }) => {
@@ -165,8 +165,8 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     };
     pump();
     await until(() => bytes >= all, 6 * stepMs, 'all bytes');
-    equal(bytes, all, 'bytes');
-    holds(most <= 1024 * 1024 + chunk.length, `${most} bytes were buffered`);
+    assertEqual(bytes, all, 'bytes');
+    assertTrue(most <= 1024 * 1024 + chunk.length, `${most} bytes were buffered`);
     await until(() => link.data.bufferedBytes() === 0, stepMs, 'an empty buffer');
   });
 
@@ -174,7 +174,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     const there = record(inbound.data);
     for (let i = 0; i < 320; i++) link.data.send(numbered(i, 128 * 1024));
     await until(() => there.length >= 320, 6 * stepMs, 'all messages');
-    equal(
+    assertEqual(
       there,
       Array.from({ length: 320 }, (_, i) => `${i} ${128 * 1024}`),
       'there',
@@ -184,7 +184,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
   linkTest('whenBelow calls back asynchronously if already below, and when the link closes', async ({ link, until }) => {
     let called = 0;
     link.data.whenBelow(0, () => called++);
-    equal(called, 0, 'called inside whenBelow');
+    assertEqual(called, 0, 'called inside whenBelow');
     await until(() => called === 1, stepMs, 'the call');
     for (let i = 0; i < 40; i++) link.data.send(new Uint8Array(64 * 1024));
     link.data.whenBelow(0, () => called++);
@@ -198,7 +198,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     inbound.onClose(() => told.push('far'));
     const there = record(inbound.control);
     link.close();
-    equal(told, [], 'told inside close');
+    assertEqual(told, [], 'told inside close');
     link.control.send(numbered(1, 10));
     link.close();
     await until(() => told.length >= 2, stepMs, 'both sides');
@@ -206,7 +206,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     inbound.data.send(numbered(2, 10));
     link.onClose(() => told.push('late'));
     await until(() => told.length >= 3, stepMs, 'who asks later');
-    equal([told.toSorted(), there], [['far', 'late', 'near'], []], 'what was told and heard');
+    assertEqual([told.toSorted(), there], [['far', 'late', 'near'], []], 'what was told and heard');
   });
 
   transportTest('a link opened through forwarded offer and answer works like any other', async (given) => {
@@ -220,14 +220,14 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     );
     await until(() => inboundAll.length === 1, stepMs, 'the inbound link');
     const inbound = inboundAll[0]!;
-    equal([link.remote, link.dialled, inbound.remote, inbound.dialled], [farPeer, true, nearPeer, false], 'ends');
-    holds(link.binding.length >= 32, 'the binding is too short to be unguessable');
-    equal(link.binding, inbound.binding, 'binding');
+    assertEqual([link.remote, link.dialled, inbound.remote, inbound.dialled], [farPeer, true, nearPeer, false], 'ends');
+    assertTrue(link.binding.length >= 32, 'the binding is too short to be unguessable');
+    assertEqual(link.binding, inbound.binding, 'binding');
     const [there, back] = [record(inbound.control), record(link.data)];
     link.control.send(numbered(1, 20));
     inbound.data.send(numbered(2, 65_536));
     await until(() => there.length === 1 && back.length === 1, stepMs, 'both messages');
-    equal([there, back], [['1 20'], ['2 65536']], 'messages');
+    assertEqual([there, back], [['1 20'], ['2 65536']], 'messages');
     let closed = 0;
     inbound.onClose(() => closed++);
     link.close();
@@ -241,22 +241,22 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
       near.dialThrough(farPeer, async () => ({ ok: false, fault: { code: 'refused', message: 'no' } })),
       until,
     );
-    equal(refused.ok ? '' : refused.fault.code, 'refused', 'not carried');
+    assertEqual(refused.ok ? '' : refused.fault.code, 'refused', 'not carried');
     const nonsense = await settled(
       near.dialThrough(farPeer, async () => ({ ok: true, value: 'v=0 nonsense' })),
       until,
     );
-    holds(!nonsense.ok, 'nonsense was taken for an answer');
+    assertTrue(!nonsense.ok, 'nonsense was taken for an answer');
     const unasked = await settled(far.answer(nearPeer, 'v=0 nonsense'), until);
-    holds(!unasked.ok, 'nonsense was answered');
-    equal(inboundAll.length, 0, 'links');
+    assertTrue(!unasked.ok, 'nonsense was answered');
+    assertEqual(inboundAll.length, 0, 'links');
   });
 
   transportTest(
     'dialling an absent peer, oneself, or before start fails in bounded time',
     async ({ near, nearPeer, absentPeer, until }) => {
       const early = await settled(near.dial(absentPeer), until);
-      holds(!early.ok, 'a transport that is not started dialled');
+      assertTrue(!early.ok, 'a transport that is not started dialled');
       value(
         await settled(
           near.start(nearPeer, () => undefined),
@@ -265,7 +265,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
       );
       for (const peer of [nearPeer, absentPeer]) {
         const outcome = await settled(near.dial(peer), until);
-        holds(!outcome.ok && ['unreachable', 'too-late'].includes(outcome.fault.code), 'it is not a fault');
+        assertTrue(!outcome.ok && ['unreachable', 'too-late'].includes(outcome.fault.code), 'it is not a fault');
       }
     },
   );
@@ -283,7 +283,7 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     near.stop();
     await until(() => closed === 1, stepMs, 'the close');
     const outcome = await settled(near.dial(farPeer), until);
-    holds(!outcome.ok, 'a stopped transport dialled');
+    assertTrue(!outcome.ok, 'a stopped transport dialled');
     far.stop();
   });
 }
@@ -303,7 +303,7 @@ async function started({ near, far, nearPeer, farPeer, until }: TransportUnderTe
       until,
     ),
   );
-  holds(near.introduces() && far.introduces(), 'a transport that is up introduces');
+  assertTrue(near.introduces() && far.introduces(), 'a transport that is up introduces');
   return inboundAll;
 }
 

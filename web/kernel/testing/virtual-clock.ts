@@ -1,5 +1,5 @@
 // A clock that the test advances. All microtasks run between two timers, so a run is deterministic.
-import { popTimer, pushTimer, type Timer } from '../lib/timer-heap.ts';
+import { popTimer, pushTimer, type Timer } from '../lib/async/timer-heap.ts';
 import type { Cancel, Clock } from '../platform.ts';
 
 export class VirtualClock implements Clock {

@@ -9,9 +9,9 @@ import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
 import type { SiteAddress } from '../site.ts';
 import type { BridgeOptions } from './bridge-page.ts';
-import { otherSite } from './other-site.ts';
-import { Profile, storageForEmbedded } from './profile.ts';
-import { argsFor } from './site-args.ts';
+import { startCrossOriginServer } from './cross-origin-server.ts';
+import { Profile, embeddedStorageArgs } from './profile.ts';
+import { chromiumArgsForSite } from './site-args.ts';
 import { messageReader, messageWriter } from '../message-codec.ts';
 
 const page = '<!doctype html><meta charset="utf-8"><title>Lull</title><script type="module" src="/bridge.js"></script><body>';
@@ -22,7 +22,7 @@ export async function openBrowserChannel(address: SiteAddress, identity: string,
   // Other programs on this machine cannot guess the path.
   const path = `/${randomUUID()}`;
   const sockets = new WebSocketServer({ host: '127.0.0.1', port: 0, path, maxPayload: 0 });
-  const [host] = await Promise.all([otherSite({ '/': page, '/bridge.js': bridgeScript }), once(sockets, 'listening')]);
+  const [host] = await Promise.all([startCrossOriginServer({ '/': page, '/bridge.js': bridgeScript }), once(sockets, 'listening')]);
   let profile: Profile | undefined;
   const close = async () => {
     await profile?.close();
@@ -31,14 +31,14 @@ export async function openBrowserChannel(address: SiteAddress, identity: string,
   };
   try {
     // The browser must outlive a signal, so that the job can still be paused or cancelled.
-    profile = await Profile.open({ extraArgs: [...storageForEmbedded, ...argsFor(address)], leavesSignals: true });
+    profile = await Profile.open({ extraArgs: [...embeddedStorageArgs, ...chromiumArgsForSite(address)], leavesSignals: true });
     const tab = await profile.context.newPage();
     await tab.goto(`${host.origin}/`);
     const socketUrl = `ws://127.0.0.1:${(sockets.address() as AddressInfo).port}${path}`;
     const options: BridgeOptions = { socketUrl, origin: address.origin, networkKey: address.networkKey, identity };
     const [port] = await Promise.all([
       once(sockets, 'connection', { signal: AbortSignal.timeout(socketMsMax) }).then(([socket]) => portOver(socket as WebSocket)),
-      tab.evaluate((given) => (Reflect.get(globalThis, 'lullBridge') as (options: BridgeOptions) => void)(given), options),
+      tab.evaluate((bridgeOptions) => (Reflect.get(globalThis, 'lullBridge') as (options: BridgeOptions) => void)(bridgeOptions), options),
     ]);
     return { port, close };
   } catch (error) {

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { browserPaths } from './browser-paths.mjs';
 
-const firefoxPlaces = [
+const firefoxPaths = [
   '/usr/bin/firefox-esr',
   '/usr/bin/firefox',
   '/snap/bin/firefox',
@@ -12,16 +12,16 @@ const firefoxPlaces = [
 ];
 
 /** @returns {string | undefined} */
-export const findBrowser = () => firstThatRuns([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
+export const findBrowser = () => firstExecutable([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
 
-const findFirefox = () => firstThatRuns([process.env['FIREFOX'], ...firefoxPlaces]);
+const findFirefox = () => firstExecutable([process.env['FIREFOX'], ...firefoxPaths]);
 
 /** @param {readonly (string | undefined)[]} paths */
-function firstThatRuns(paths) {
-  return paths.find((place) => {
-    if (place === undefined || place === '') return false;
+function firstExecutable(paths) {
+  return paths.find((path) => {
+    if (path === undefined || path === '') return false;
     try {
-      accessSync(place, constants.X_OK);
+      accessSync(path, constants.X_OK);
       return true;
     } catch {
       return false;

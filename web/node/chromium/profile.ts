@@ -21,10 +21,10 @@ export const chromiumArgs = [
 ];
 
 /** Chromium preloads these pages for each window's address bar. They make up a third of a window's cost. */
-const addressBar = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup'];
+const addressBarFeatures = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup'];
 
 /** Features that Playwright disables and that matter here. Repeated, because only the last --disable-features switch counts. */
-const ofPlaywright = [
+const playwrightDisabledFeatures = [
   'AimEnabled',
   'AvoidCorsURLLoaderRestartOnRedirect',
   'AvoidUnnecessaryBeforeUnloadCheckSync',
@@ -39,13 +39,13 @@ const ofPlaywright = [
   'PreconnectToSearch',
   'ThirdPartyStoragePartitioning',
 ];
-const without = (features: readonly string[]) => `--disable-features=${features.join(',')}`;
-const playwrightArgs = [...chromiumArgs, without([...addressBar, ...ofPlaywright])];
+const disableFeatures = (features: readonly string[]) => `--disable-features=${features.join(',')}`;
+const playwrightArgs = [...chromiumArgs, disableFeatures([...addressBarFeatures, ...playwrightDisabledFeatures])];
 
 /**
  * Playwright disables the storage partitioning that users' browsers have, and Chromium then gives embedded pages no storage at all. This switch overrides Playwright's, because only the last one counts.
  */
-export const storageForEmbedded = [without(addressBar)];
+export const embeddedStorageArgs = [disableFeatures(addressBarFeatures)];
 
 /**
  * 'own': a dedicated process that can be killed, with a folder that survives a restart. 'shared': separate storage, locks and channels in a shared Chromium, which saves a launch; `kill` crashes only its tabs, and its storage is in memory.
@@ -158,7 +158,7 @@ const contextOptions = ({ viewport, colorScheme }: ProfileOptions) => ({
 });
 
 /** Writes a script that launches the browser with the command prefix `into`. */
-async function executableInto(into: string, folder: string): Promise<string> {
+async function writeLauncherScript(into: string, folder: string): Promise<string> {
   const path = join(folder, 'browser');
   await writeFile(path, `#!/bin/sh\nexec ${into} '${ensureBrowser()}' "$@"\n`, { mode: 0o700 });
   return path;
@@ -167,7 +167,7 @@ async function executableInto(into: string, folder: string): Promise<string> {
 async function launch(folder: string, options: ProfileOptions): Promise<BrowserContext> {
   // Child processes inherit the CPU affinity.
   const into = options.into ?? (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
-  const executablePath = into === undefined ? ensureBrowser() : await executableInto(into, folder);
+  const executablePath = into === undefined ? ensureBrowser() : await writeLauncherScript(into, folder);
   return launchSandboxed((chromiumSandbox) =>
     chromium.launchPersistentContext(folder, {
       executablePath,
@@ -204,6 +204,6 @@ export async function donate(page: Page, limits: Partial<Limits> = {}): Promise<
 }
 
 /** Waits until `page` sees `count` members, including itself. */
-export async function seesMembers(page: Page, count: number, timeout = 20_000): Promise<void> {
+export async function waitForMembers(page: Page, count: number, timeout = 20_000): Promise<void> {
   await page.waitForFunction((wanted) => globalThis.lull.peers().length >= wanted, count, { timeout, polling: 100 });
 }

@@ -6,7 +6,7 @@ import type { SiteAddress } from '../site.ts';
 const offlineArgs = ['--allow-loopback-in-peer-connection', '--use-fake-ui-for-media-stream', '--use-fake-device-for-media-stream'];
 
 /** Chromium's switches for a site: trust the certificate that the user trusts, and allow WebRTC on an offline machine. */
-export function argsFor({ certificate }: SiteAddress): string[] {
+export function chromiumArgsForSite({ certificate }: SiteAddress): string[] {
   const args = isOffline() ? offlineArgs : [];
   if (certificate === undefined) return args;
   const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });

@@ -1,5 +1,5 @@
 // Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone a file that is on disk.
-import { watchChanges } from '../../embed/changes.ts';
+import { watchChanges } from '../../embed/watch-changes.ts';
 import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';

@@ -3,25 +3,25 @@ import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { proxy } from 'comlink';
-import { ErasureCoder } from '../../../worker/erasure.ts';
-import { packPage } from '../../../worker/item-pages.ts';
-import { countLines } from '../../../worker/text-lines.ts';
-import { browserClock } from '../../adapters/browser-clock.ts';
-import { browserRandom } from '../../adapters/browser-random.ts';
-import { clockAheadMs } from '../../adapters/right-time.ts';
-import type { Site } from '../../adapters/site-config.ts';
-import { signerOfSeed, webDigest } from '../../adapters/web-crypto.ts';
-import { workerCoder } from '../../adapters/worker-coder.ts';
-import { bareMachine, noSandbox } from '../../embed/bare-machine.ts';
-import { kernelStarter } from '../../kernel-starter.ts';
-import { bytesOfHex } from '../../kernel/lib/bytes.ts';
-import { networkIdOf, publicNetwork } from '../../kernel/lib/network-key.ts';
+import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
+import { packPage } from '../../../worker/codec/item-pages.ts';
+import { countLines } from '../../../worker/codec/count-lines.ts';
+import { browserClock } from '../../adapters/browser/browser-clock.ts';
+import { browserRandom } from '../../adapters/browser/browser-random.ts';
+import { fetchClockSkewMs } from '../../adapters/browser/clock-skew.ts';
+import type { Site } from '../../adapters/server/site-config.ts';
+import { signerOfSeed, webDigest } from '../../adapters/profile/web-crypto.ts';
+import { workerCoder } from '../../adapters/workers/worker-coder.ts';
+import { stubMachine, noSandbox } from '../../embed/stub-ports.ts';
+import { kernelStarter } from '../../startup/kernel-starter.ts';
+import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Platform, Storage } from '../../kernel/platform.ts';
-import type { InputCodec } from '../../sdk/inputs.ts';
+import type { InputCodec } from '../../sdk/inputs/upload-inputs.ts';
 import { createLull } from '../../sdk/lull.ts';
-import { PageKernel } from '../../sdk/page-kernel.ts';
-import type { Rewrite } from '../../sdk/stoppable-programs.ts';
+import { PageKernel } from '../../sdk/host/page-kernel.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/stoppable-programs.ts';
 import type { Lull } from '../../sdk/types.ts';
 import { cacheFolder } from '../folders.ts';
 import { isOffline } from '../offline.ts';
@@ -57,7 +57,8 @@ const codec: InputCodec = {
   packTable: (...input) => inThread(async (tasks) => tasks.packTable(...input)),
 };
 
-const rewrite: Rewrite = (program, onProgress, signal) => inThread(async (tasks) => tasks.tryRewrite(program, proxy(onProgress)), signal);
+const rewrite: ProgramRewriter = (program, onProgress, signal) =>
+  inThread(async (tasks) => tasks.tryRewrite(program, proxy(onProgress)), signal);
 
 /** Standard error belongs to the user's program, so only bugs are written there unless LULL_DEBUG is set. */
 const report: Platform['report'] = (level, message, detail) => {
@@ -72,7 +73,7 @@ export async function startPeer({ address, site, identity, storage, role = 'spea
   const networkKey = address.networkKey === null ? undefined : bytesOfHex(address.networkKey);
   const joined =
     networkKey === undefined ? { network: publicNetwork } : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
-  const [signer, aheadMs] = await Promise.all([signerOfSeed(bytesOfHex(identity)), clockAheadMs(access)]);
+  const [signer, aheadMs] = await Promise.all([signerOfSeed(bytesOfHex(identity)), fetchClockSkewMs(access)]);
 
   const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];
   clock.correct(aheadMs);
@@ -91,7 +92,7 @@ export async function startPeer({ address, site, identity, storage, role = 'spea
     joined,
     report,
     coder: workerCoder((run) => run({ codeSlices: (task) => erasure.code(task) })),
-    machine: bareMachine,
+    machine: stubMachine,
     sandbox: () => noSandbox,
     relay: { isOn: () => false },
     checkIceServer: allowIceServer,

@@ -2,13 +2,13 @@ import { mkdtemp, readdir, rm, truncate, utimes, writeFile } from 'node:fs/promi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Rewrite } from '../../sdk/stoppable-programs.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/stoppable-programs.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
 
 async function setUp() {
   const folder = await mkdtemp(join(tmpdir(), 'lull-cache-'));
   onTestFinished(() => rm(folder, { recursive: true }));
-  const rewrite = vi.fn<Rewrite>(async (program) => ({ ok: true, program: program.map((byte) => byte + 1) }));
+  const rewrite = vi.fn<ProgramRewriter>(async (program) => ({ ok: true, program: program.map((byte) => byte + 1) }));
   const run = (byte: number, version = 1, into = folder) =>
     cachedRewrite(rewrite, into, async () => Uint8Array.of(version))(Uint8Array.of(byte), () => undefined, new AbortController().signal);
   return { folder, rewrite, run };

@@ -2,12 +2,12 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Rewrite } from '../../sdk/stoppable-programs.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/stoppable-programs.ts';
 
 const cacheBytesMax = 512 * 2 ** 20;
 
 /** `version` must change with the rewriter. A cache that cannot be read or written only costs time. */
-export function cachedRewrite(rewrite: Rewrite, folder: string, version: () => Promise<Uint8Array>): Rewrite {
+export function cachedRewrite(rewrite: ProgramRewriter, folder: string, version: () => Promise<Uint8Array>): ProgramRewriter {
   return async (program, onProgress, signal) => {
     const key = createHash('sha256')
       .update(await version())

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { answersOverUdp } from './udp-probe.ts';
+import { isReachableOverUdp } from './udp-probe.ts';
 
 async function server(answer: (request: Buffer, count: number) => Buffer | undefined): Promise<string> {
   const socket = createSocket('udp4');
@@ -17,14 +17,14 @@ async function server(answer: (request: Buffer, count: number) => Buffer | undef
 
 test('a lost request is sent again', async () => {
   const address = await server((request, count) => (count > 1 ? request : undefined));
-  expect(await answersOverUdp([`turn:${address}?transport=udp`])).toBe(true);
+  expect(await isReachableOverUdp([`turn:${address}?transport=udp`])).toBe(true);
 });
 
 test('ignores a response to another transaction', async () => {
-  expect(await answersOverUdp([`stun:${await server(() => Buffer.alloc(20))}`])).toBe(false);
+  expect(await isReachableOverUdp([`stun:${await server(() => Buffer.alloc(20))}`])).toBe(false);
 });
 
 test('servers for TCP and TLS are not probed', async () => {
   const address = await server((request) => request);
-  expect(await answersOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(false);
+  expect(await isReachableOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(false);
 });

@@ -7,7 +7,7 @@ const probeMsMax = 2_000;
 const bindingRequest = Buffer.from('000100002112a442', 'hex');
 
 /** False if none of `urls` responds, or none uses UDP. */
-export function answersOverUdp(urls: readonly string[]): Promise<boolean> {
+export function isReachableOverUdp(urls: readonly string[]): Promise<boolean> {
   const targets = urls.flatMap((url) => {
     const [, host, port = '3478'] = /^(?:stun|turn):([^:?[]+)(?::(\d+))?(?:\?transport=udp)?$/.exec(url) ?? [];
     return host === undefined ? [] : [{ host, port: Number(port) }];

@@ -1,8 +1,8 @@
 // A store node: a peer with an on-disk database and its own identity. Importing this module fails if a native binary does not load.
 import { randomBytes } from 'node:crypto';
-import { webDigest } from '../../adapters/web-crypto.ts';
-import { bytesOfHex } from '../../kernel/lib/bytes.ts';
-import { networkIdOf, publicNetwork } from '../../kernel/lib/network-key.ts';
+import { webDigest } from '../../adapters/profile/web-crypto.ts';
+import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../kernel/limits.ts';
 import type { Storage } from '../../kernel/platform.ts';
@@ -18,7 +18,7 @@ const identityEntry = 'store node/identity';
 const networkEntry = 'store node/network';
 const warnAgainMs = 600_000;
 /** One identity may fill three quarters of a store, so refusals can begin there. */
-const crowdedShare = 0.7;
+const warningThreshold = 0.7;
 
 export class StoreNode {
   readonly #warnedAt = new Map<string, number>();
@@ -31,7 +31,7 @@ export class StoreNode {
     private readonly warn: (message: string) => void,
   ) {
     try {
-      this.#storage = openLmdbStorage(folder, (message) => this.#warnRarely(message));
+      this.#storage = openLmdbStorage(folder, (message) => this.#warnThrottled(message));
     } catch (error) {
       throw badInput(`Cannot open a store in ${folder}: ${(error as Error).message}.`);
     }
@@ -47,11 +47,13 @@ export class StoreNode {
     const bus = peer.kernel.bus();
     unwrap(await bus.ask(resourcesContract, 'limits', 'update', { storageMiB: quotaMiB }));
     bus.watch(blocksContract, 'usage', ({ usedBytes, allowedBytes, objects, problem }) => {
-      if (problem !== '') this.#warnRarely(problem);
-      if (usedBytes > crowdedShare * allowedBytes)
-        this.#warnRarely(`The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`);
-      if (objects > crowdedShare * manifestsMax)
-        this.#warnRarely(`The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`);
+      if (problem !== '') this.#warnThrottled(problem);
+      if (usedBytes > warningThreshold * allowedBytes)
+        this.#warnThrottled(
+          `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
+        );
+      if (objects > warningThreshold * manifestsMax)
+        this.#warnThrottled(`The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`);
     });
     return peer.lull.self.name;
   }
@@ -70,14 +72,14 @@ export class StoreNode {
 
   /** Writes only the first time, so that a restart works on a full disk. @throws LullError 'bad-input' */
   async #getOrSave(key: string, value: string): Promise<string> {
-    const kept = unwrap(await this.#storage.get('meta', key));
-    if (typeof kept === 'string') return kept;
+    const stored = unwrap(await this.#storage.get('meta', key));
+    if (typeof stored === 'string') return stored;
     const written = await this.#storage.write([{ table: 'meta', key, value }]);
     if (!written.ok) throw badInput(`The store cannot be set up. ${written.fault.message}`);
     return value;
   }
 
-  #warnRarely(message: string): void {
+  #warnThrottled(message: string): void {
     if (performance.now() - (this.#warnedAt.get(message) ?? -Infinity) < warnAgainMs) return;
     this.#warnedAt.set(message, performance.now());
     this.warn(message);

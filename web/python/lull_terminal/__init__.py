@@ -1,4 +1,4 @@
-"""What `lull map job.py` asks of the user's own Python (web/terminal/local-python.ts).
+"""What `lull map job.py` asks of the user's own Python (web/terminal/submission/local-python.ts).
 
 The request is one line of JSON on standard input. Each line of standard output is a message.
 """

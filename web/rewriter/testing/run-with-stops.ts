@@ -1,8 +1,8 @@
 // Runs a stoppable program without the machine, on a minimal WASI. At every stop it resumes in a fresh instance.
-import { factsIn, hiddenPages, machineModule, stoppableSection } from '../../kernel/lib/stoppable.ts';
-import { wasiModule } from '../../kernel/lib/wasm-program.ts';
+import { readStoppableMetadata, hiddenPages, machineModule, stoppableSection } from '../../kernel/lib/wasi/stoppable-format.ts';
+import { wasiModule } from '../../kernel/lib/wasi/program-check.ts';
 
-export interface Ran {
+export interface RunWithStopsResult {
   readonly output: string;
   readonly stops: number;
   readonly memory: Uint8Array;
@@ -19,9 +19,9 @@ interface Instance {
 const pageBytes = 65_536;
 
 /** `every`: the number of polls between stops. */
-export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, args: readonly string[] = []): Ran {
+export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, args: readonly string[] = []): RunWithStopsResult {
   const program = new WebAssembly.Module(bytes);
-  const facts = factsIn(WebAssembly.Module.customSections(program, stoppableSection));
+  const facts = readStoppableMetadata(WebAssembly.Module.customSections(program, stoppableSection));
   if (facts === undefined) throw new Error('The program is not stoppable.');
   const turn = Math.min(every, 2 ** 30);
   let output = '';

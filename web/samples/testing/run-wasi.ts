@@ -8,14 +8,14 @@ import { WASI } from 'node:wasi';
 // Without this, Node 20 dies of a segmentation fault after some thousand calls of a program.
 setFlagsFromString('--no-turbo-fast-api-calls');
 
-export interface Ran {
+export interface WasiRunResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** @param folder the program's root directory */
-export async function runWasi(program: WebAssembly.Module, args: readonly string[], folder: string): Promise<Ran> {
+export async function runWasi(program: WebAssembly.Module, args: readonly string[], folder: string): Promise<WasiRunResult> {
   const written = mkdtempSync(join(tmpdir(), 'lull-wasi-'));
   const [stdout, stderr] = [join(written, 'stdout'), join(written, 'stderr')];
   const files = [openSync(stdout, 'w'), openSync(stderr, 'w')] as const;

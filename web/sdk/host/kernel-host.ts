@@ -1,9 +1,9 @@
 // What the SDK needs from its environment, in a page, an embedded frame or Node.
 import type { Cancel, Clock, Random, Signer } from '../../kernel/platform.ts';
-import type { Rates } from '../../kernel/protocol/rates.ts';
+import type { Rates } from '../../kernel/protocol/operator/rates.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { InputCodec } from '../inputs.ts';
-import type { Rewrite } from '../stoppable-programs.ts';
+import type { InputCodec } from '../inputs/upload-inputs.ts';
+import type { ProgramRewriter } from '../runtimes/stoppable-programs.ts';
 
 /** Gives access to the current kernel, which may be replaced by a restart. */
 export interface KernelHost {
@@ -16,7 +16,7 @@ export interface KernelHost {
   readonly codec: InputCodec;
   /** False if there is no sandbox, as in an embedded page. */
   readonly runsCode?: boolean;
-  readonly rewrite?: Rewrite;
+  readonly rewrite?: ProgramRewriter;
   /** Requests a path of the site. Default: the page's `fetch`. */
   readonly fetch?: (path: string) => Promise<Response>;
   /** Derives a key pair from a secret of 32 bytes, for app credentials. */

@@ -6,7 +6,7 @@ import { resourcesContract, type ResourceState } from '../../kernel/protocol/con
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
-import { heldBack } from '../standing.ts';
+import { groupConstraintsOf } from '../status/job-status.ts';
 import type { Metrics } from '../types.ts';
 
 export class KernelMonitor {
@@ -61,7 +61,7 @@ export class KernelMonitor {
       running: this.#running,
       given: this.#contribution,
       ...(this.#lastHandover && { handOver: this.#lastHandover }),
-      ...heldBack(this.members),
+      ...groupConstraintsOf(this.members),
     };
   }
 }

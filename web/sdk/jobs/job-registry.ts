@@ -4,10 +4,10 @@ import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts
 import type { Bus } from '../../kernel/service.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
-import { uploadInputs } from '../inputs.ts';
-import { JobHandle, type JobHost } from '../job-handle.ts';
-import { OutdatedDonors } from '../outdated-donors.ts';
-import { StallMonitor } from '../stall-monitor.ts';
+import { uploadInputs } from '../inputs/upload-inputs.ts';
+import { JobHandle, type JobHost } from './job-handle.ts';
+import { OutdatedDonors } from '../status/outdated-donors.ts';
+import { StallMonitor } from '../status/stall-monitor.ts';
 
 const pollEveryMs = 500;
 
@@ -115,7 +115,7 @@ export class JobRegistry {
   /** Registers a handle from `createHandle` once its job has an id. */
   register(id: JobId, handle: JobHandle): void {
     this.#handles.set(id, handle);
-    handle.named(id);
+    handle.assignId(id);
   }
 
   /** Returns the job's handle, and creates it on first use. */
@@ -128,7 +128,7 @@ export class JobRegistry {
     this.#handles.set(summary.id, handle);
     this.updateHandle(summary);
     // The job is in this tab's ledger, so it has already been submitted, here or elsewhere.
-    handle.handedOver();
+    handle.markSubmitted();
     return handle;
   }
 

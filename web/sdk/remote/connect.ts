@@ -1,12 +1,12 @@
 // Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
-import { parseInvite } from '../../kernel/lib/invite.ts';
+import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Lull } from '../types.ts';
 import type { ConnectOptions, Net } from './net.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
-import { runReduce } from './reduce.ts';
-import { netOver } from './remote-net.ts';
+import { runReduce } from './reduce-worker.ts';
+import { createPortConnection } from './remote-net.ts';
 
 const timeoutMsDefault = 20_000;
 const secretForm = /^[0-9a-f]{64}$/;
@@ -24,16 +24,16 @@ export async function connect(url?: string | URL, options?: ConnectOptions): Pro
   if (identity !== null && !secretForm.test(identity)) throw badInput('"identity" must be 64 hex digits.');
   throwIfAborted(signal);
   if (site === location.origin && identity === null && network === null && 'lull' in globalThis)
-    return onTheSite((globalThis as unknown as { lull: Lull }).lull);
+    return connectLocally((globalThis as unknown as { lull: Lull }).lull);
   const key = `${site} ${identity ?? ''} ${network ?? ''}`;
   let connecting = open.get(key);
   if (connecting === undefined) {
-    const forget = () => {
+    const evict = () => {
       if (open.get(key) === connecting) open.delete(key);
     };
-    connecting = throughFrame({ site, identity, network, signal, timeoutMs }, forget);
+    connecting = connectThroughFrame({ site, identity, network, signal, timeoutMs }, evict);
     open.set(key, connecting);
-    connecting.catch(forget);
+    connecting.catch(evict);
   }
   return connecting;
 }
@@ -62,7 +62,7 @@ function addressOf(url: string | URL | undefined): Address {
 }
 
 /** On the site's own pages, the connection is the page's `lull`, with the user's identity and full rights. */
-async function onTheSite(lull: Lull): Promise<Net> {
+async function connectLocally(lull: Lull): Promise<Net> {
   await lull.ready;
   const more = {
     site: location.origin,
@@ -74,13 +74,13 @@ async function onTheSite(lull: Lull): Promise<Net> {
   return Object.assign(Object.create(lull) as Lull, more);
 }
 
-interface Wanted extends Address {
+interface FrameOptions extends Address {
   readonly identity: string | null;
   readonly signal: AbortSignal | undefined;
   readonly timeoutMs: number;
 }
 
-function throughFrame({ site, identity, network, signal, timeoutMs }: Wanted, onEnd: () => void): Promise<Net> {
+function connectThroughFrame({ site, identity, network, signal, timeoutMs }: FrameOptions, onEnd: () => void): Promise<Net> {
   return new Promise((resolve, reject) => {
     const frame = hiddenFrame(`${site}/embed`);
     const stopListening = new AbortController();
@@ -98,9 +98,9 @@ function throughFrame({ site, identity, network, signal, timeoutMs }: Wanted, on
     const giveUp = (error: LullError) => (end === undefined ? fail(error) : end(error));
     const timer = setTimeout(() => {
       const answered = end !== undefined;
-      const sentence = answered ? 'did not join a network in time' : 'did not respond';
+      const problem = answered ? 'did not join a network in time' : 'did not respond';
       const hint = answered ? '' : ' Check the URL, and the frame-src policy of this page.';
-      giveUp(new LullError('unreachable', `${site} ${sentence}.${hint}`));
+      giveUp(new LullError('unreachable', `${site} ${problem}.${hint}`));
     }, timeoutMs);
     signal?.addEventListener('abort', () => giveUp(abortedError()), { signal: stopListening.signal });
     window.addEventListener(
@@ -112,7 +112,7 @@ function throughFrame({ site, identity, network, signal, timeoutMs }: Wanted, on
           return;
         }
         const { port1, port2 } = new MessageChannel();
-        const connection = netOver(port1, site, {
+        const connection = createPortConnection(port1, site, {
           runReduce,
           onEnd: () => {
             frame.remove();

@@ -1,5 +1,5 @@
 // The installed CLI and gateway of release f0c8a37 load the site's current SDK and pair its results with their inputs by position.
-import { missingResult } from '../../text/missing-result.ts';
+import { missingResult } from '../../text/csv/missing-result.ts';
 import type { JobSpec, Result } from '../types.ts';
 
 /** Their hidden page has this title and global. Later releases use another global. */

@@ -3,20 +3,20 @@ import type { JobMethod } from '../../api/job-methods.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../types.ts';
 import {
-  callsAtOnceMax,
+  concurrentCallsMax,
   laterMethods,
   pingEveryMs,
   pingsMissedMax,
   resultsPerPullMax,
-  streamsAtOnceMax,
+  concurrentStreamsMax,
   type JobKey,
   type ResultOrder,
   type NetMethod,
-  type State,
+  type StateUpdate,
   type ToHost,
   type ToPage,
 } from './port-protocol.ts';
-import { Turns } from '../turns.ts';
+import { CallSemaphore } from '../lib/call-semaphore.ts';
 
 /** The subset of MessagePort that is used. */
 export interface Port {
@@ -27,7 +27,7 @@ export interface Port {
 }
 
 export interface PortListener {
-  state(state: State): void;
+  state(state: StateUpdate): void;
   up(kept: boolean): void;
   /** The connection has ended; called once. */
   ended(error: LullError): void;
@@ -40,7 +40,7 @@ export interface CallOptions {
   readonly onStatus?: ((sentence: string) => void) | undefined;
 }
 
-interface Waiting {
+interface PendingCall {
   resolve(value: unknown): void;
   reject(error: LullError): void;
   readonly options: CallOptions;
@@ -52,12 +52,12 @@ interface Batch {
 }
 
 export class PortCalls {
-  readonly #waiting = new Map<number, Waiting>();
-  readonly #calls = new Turns(callsAtOnceMax);
-  readonly #streams = new Turns(streamsAtOnceMax);
+  readonly #pending = new Map<number, PendingCall>();
+  readonly #calls = new CallSemaphore(concurrentCallsMax);
+  readonly #streams = new CallSemaphore(concurrentStreamsMax);
   #next = 1;
   #methods: readonly string[] | undefined;
-  #over: LullError | undefined;
+  #endError: LullError | undefined;
   #pinged = 0;
   #ponged = 0;
   readonly #ping: ReturnType<typeof setInterval>;
@@ -66,11 +66,11 @@ export class PortCalls {
     private readonly port: Port,
     private readonly listener: PortListener,
   ) {
-    port.addEventListener('message', ({ data }) => this.#hear(data as ToPage));
+    port.addEventListener('message', ({ data }) => this.#onMessage(data as ToPage));
     // Only some browsers fire this event; the others rely on pings.
-    port.addEventListener('close', () => this.end(gone()));
+    port.addEventListener('close', () => this.end(connectionLost()));
     port.start();
-    this.#ping = setInterval(() => this.#look(), pingEveryMs);
+    this.#ping = setInterval(() => this.#checkAlive(), pingEveryMs);
   }
 
   /** An installed package may be newer than the site. */
@@ -83,24 +83,24 @@ export class PortCalls {
     const { job = null, signal } = options;
     throwIfAborted(signal);
     if (!this.supports(method)) throw new LullError('not-built', `The site runs an older version of Lull, which has no ${method}().`);
-    const leave = await this.#calls.enter();
+    const release = await this.#calls.acquire();
     const id = this.#next++;
     const abort = () => this.#send({ t: 'abort', id });
     try {
       throwIfAborted(signal);
       signal?.addEventListener('abort', abort, { once: true });
-      return await this.#ask(id, { t: 'call', id, method, job, args }, options);
+      return await this.#request(id, { t: 'call', id, method, job, args }, options);
     } finally {
       signal?.removeEventListener('abort', abort);
-      leave();
+      release();
     }
   }
 
   /** Streams a job's results, prefetching one batch. */
   async *results(job: JobKey, order: ResultOrder): AsyncGenerator<Result, void> {
-    const leave = await this.#streams.enter();
+    const release = await this.#streams.acquire();
     const id = this.#next++;
-    const pull = () => this.#ask(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
+    const pull = () => this.#request(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
     try {
       this.#send({ t: 'open', id, job, order });
       let ahead = pull();
@@ -115,46 +115,46 @@ export class PortCalls {
         if (over) return;
       }
     } finally {
-      this.#waiting.delete(id);
-      if (this.#over === undefined) this.#send({ t: 'shut', id });
-      leave();
+      this.#pending.delete(id);
+      if (this.#endError === undefined) this.#send({ t: 'shut', id });
+      release();
     }
   }
 
   watch(job: JobKey, on: boolean): void {
-    if (this.#over === undefined) this.#send({ t: 'watch', job, on });
+    if (this.#endError === undefined) this.#send({ t: 'watch', job, on });
   }
 
   /** Ends the connection. Idempotent. */
   end(error: LullError): void {
-    if (this.#over !== undefined) return;
-    this.#over = error;
+    if (this.#endError !== undefined) return;
+    this.#endError = error;
     clearInterval(this.#ping);
     this.port.close();
-    for (const { reject } of this.#waiting.values()) reject(error);
-    this.#waiting.clear();
+    for (const { reject } of this.#pending.values()) reject(error);
+    this.#pending.clear();
     this.listener.ended(error);
   }
 
-  #ask(id: number, message: ToHost, options: CallOptions = {}): Promise<unknown> {
+  #request(id: number, message: ToHost, options: CallOptions = {}): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      if (this.#over !== undefined) return reject(this.#over);
-      this.#waiting.set(id, { resolve, reject, options });
+      if (this.#endError !== undefined) return reject(this.#endError);
+      this.#pending.set(id, { resolve, reject, options });
       try {
         this.port.postMessage(message);
       } catch (error) {
-        this.#waiting.delete(id);
+        this.#pending.delete(id);
         reject(badInput(`An argument cannot be sent: ${error instanceof Error ? error.message : String(error)}.`, { cause: error }));
       }
     });
   }
 
   #send(message: ToHost): void {
-    if (this.#over !== undefined) throw this.#over;
+    if (this.#endError !== undefined) throw this.#endError;
     this.port.postMessage(message);
   }
 
-  #hear(message: ToPage): void {
+  #onMessage(message: ToPage): void {
     // Any message shows that the host is alive.
     this.#ponged = this.#pinged;
     switch (message.t) {
@@ -173,25 +173,25 @@ export class PortCalls {
       case 'fault':
         return this.#take(message.id)?.reject(new LullError(message.fault.code, message.fault.message));
       case 'progress':
-        return this.#waiting.get(message.id)?.options.onProgress?.(message.done, message.all);
+        return this.#pending.get(message.id)?.options.onProgress?.(message.done, message.all);
       case 'status':
-        return this.#waiting.get(message.id)?.options.onStatus?.(message.sentence);
+        return this.#pending.get(message.id)?.options.onStatus?.(message.sentence);
       case 'pong':
         return undefined;
     }
   }
 
-  #take(id: number): Waiting | undefined {
-    const waiting = this.#waiting.get(id);
-    this.#waiting.delete(id);
+  #take(id: number): PendingCall | undefined {
+    const waiting = this.#pending.get(id);
+    this.#pending.delete(id);
     return waiting;
   }
 
   /** Counts missed pings rather than elapsed time, so that a page that was frozen does not declare the host dead. */
-  #look(): void {
-    if (this.#pinged - this.#ponged >= pingsMissedMax) return this.end(gone());
+  #checkAlive(): void {
+    if (this.#pinged - this.#ponged >= pingsMissedMax) return this.end(connectionLost());
     this.#send({ t: 'ping', n: ++this.#pinged });
   }
 }
 
-const gone = () => new LullError('unreachable', 'Lost the connection to the site: its frame was removed or crashed.');
+const connectionLost = () => new LullError('unreachable', 'Lost the connection to the site: its frame was removed or crashed.');

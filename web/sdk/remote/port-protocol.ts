@@ -7,7 +7,7 @@
 //    |  === 'call', 'open', 'pull', ... ==>     |
 //    |  <== 'answer', 'fault', 'results', 'state', ...
 //
-// Values travel by structured clone. The site does not trust the page: web/embed/requests.ts validates every message.
+// Values travel by structured clone. The site does not trust the page: web/embed/request-schemas.ts validates every message.
 import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
@@ -16,8 +16,8 @@ import type { GroupInfo, Lull, Metrics, PeerInfo, Progress, Result, JobState } f
 export const portVersion = 1;
 
 /** Limits on concurrent calls and result streams. Further ones queue in the page. */
-export const callsAtOnceMax = 256;
-export const streamsAtOnceMax = 64;
+export const concurrentCallsMax = 256;
+export const concurrentStreamsMax = 64;
 /** Longer lists are split over several messages. */
 export const valuesPerMessageMax = 5_000;
 export const resultsPerPullMax = 512;
@@ -103,7 +103,7 @@ export interface JobSnapshot {
 }
 
 /** A delta: has only the fields that changed since the last update. */
-export interface State {
+export interface StateUpdate {
   readonly self?: Lull['self'];
   readonly peers?: readonly PeerInfo[];
   readonly groups?: readonly GroupInfo[];
@@ -116,12 +116,12 @@ export interface State {
 
 export type ToPage =
   /** `kept`: the identity outlives this visit. `methods`: those that the frame supports; older frames omit it. */
-  | { readonly t: 'up'; readonly kept: boolean; readonly state: State; readonly methods?: readonly string[] }
+  | { readonly t: 'up'; readonly kept: boolean; readonly state: StateUpdate; readonly methods?: readonly string[] }
   | { readonly t: 'refused'; readonly fault: WireFault }
   | { readonly t: 'answer'; readonly id: number; readonly value: unknown }
   | { readonly t: 'fault'; readonly id: number; readonly fault: WireFault }
   | { readonly t: 'results'; readonly id: number; readonly results: readonly Result[]; readonly over: boolean }
   | { readonly t: 'progress'; readonly id: number; readonly done: number; readonly all: number }
   | { readonly t: 'status'; readonly id: number; readonly sentence: string }
-  | { readonly t: 'state'; readonly state: State }
+  | { readonly t: 'state'; readonly state: StateUpdate }
   | { readonly t: 'pong'; readonly n: number };

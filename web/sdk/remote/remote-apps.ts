@@ -1,25 +1,25 @@
 // The apps API over a port. Functions are serialised here; the site's frame validates and does everything else.
 import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { sourceOf } from '../app-source.ts';
-import { streamOf } from '../app-stream.ts';
+import { appSourceOf } from '../apps/app-source.ts';
+import { pipelineCalls } from '../apps/app-stream.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../app-types.ts';
 import { badInput } from '../errors.ts';
-import { isRef } from '../given-files.ts';
+import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';
 
 /** `take` receives the list of apps from each state update. */
 export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: readonly AppInfo[]): void } {
-  let known: readonly AppInfo[] = [];
+  let infos: readonly AppInfo[] = [];
   const listeners = new Set<(apps: AppInfo[]) => void>();
-  const alive = () => known.filter(({ ended }) => !ended);
+  const alive = () => infos.filter(({ ended }) => !ended);
 
   const app: Apps['app'] = (id, options) => {
     if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
     checkOptions(options);
     const target = { id, credential: options?.credential };
-    const ask = (method: AppMethod, args: readonly unknown[], onStatus?: HostOptions['onStatus']) =>
+    const request = (method: AppMethod, args: readonly unknown[], onStatus?: HostOptions['onStatus']) =>
       calls.call('app', [target, method, args], { onStatus });
     const forwarded = Object.fromEntries(
       (Object.keys(appMethods) as AppMethod[]).map((method) => {
@@ -27,7 +27,7 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
         return [
           method,
           (...args: unknown[]) =>
-            ask(
+            request(
               method,
               Array.from({ length }, (_, at) => args[at]),
             ),
@@ -38,10 +38,10 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
       ...forwarded,
       id,
       get info() {
-        return known.find((each) => each.id === id);
+        return infos.find((each) => each.id === id);
       },
-      stream: (values) => streamOf(forwarded.call, values),
-      upgrade: async (code, given) => ask('upgrade', sendable(code, given), given?.onStatus) as ReturnType<App['upgrade']>,
+      stream: (values) => pipelineCalls(forwarded.call, values),
+      upgrade: async (code, given) => request('upgrade', sendable(code, given), given?.onStatus) as ReturnType<App['upgrade']>,
     };
   };
 
@@ -58,7 +58,7 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
       },
     },
     take(told) {
-      known = told;
+      infos = told;
       for (const listener of listeners) listener(alive());
     },
   };
@@ -67,5 +67,5 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
 function sendable(code: AppSource, given: HostOptions | undefined): unknown[] {
   checkOptions(given);
   const { onStatus: _, ...options } = given ?? {};
-  return [isRef(code) ? code : sourceOf(code), options];
+  return [isObjectRef(code) ? code : appSourceOf(code), options];
 }

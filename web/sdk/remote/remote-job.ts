@@ -1,14 +1,14 @@
 // `Job` over a port: properties come from snapshots that the site's frame sends, and methods are forwarded to it.
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
-import { deferred } from '../deferred.ts';
+import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError } from '../errors.ts';
-import { allResults, allValues, foldValues } from '../fold.ts';
+import { allResults, allValues, foldValues } from '../results/collect.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
-import { hasEnded } from '../../kernel/lib/job-ends.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { Inputs, Job, JobState, Progress, ReduceOptions, Result } from '../types.ts';
 import type { JobKey, JobSnapshot, ResultOrder, SentList } from './port-protocol.ts';
-import { Listeners } from '../listeners.ts';
+import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 
@@ -104,14 +104,14 @@ export class RemoteJob implements Job {
   update(snapshot: JobSnapshot): void {
     this.#snapshot = { ...snapshot, key: this.#snapshot.key ?? snapshot.key };
     if (hasEnded(snapshot)) this.#done.resolve(snapshot.state);
-    this.#listeners.tell();
+    this.#listeners.notify();
   }
 
-  handedOver(): void {
+  markSubmitted(): void {
     this.#ready.resolve();
   }
 
-  refused(error: LullError): void {
+  failSubmission(error: LullError): void {
     this.#ready.reject(error);
     this.update({ ...this.#snapshot, state: 'failed', reason: error.message });
   }
@@ -174,13 +174,13 @@ export class RemoteJob implements Job {
 
   /** Reports to the site's frame whether the job has subscribers. Waits for submission, because until then the frame does not know the job. */
   #watch(): void {
-    const tell = () => {
-      const wanted = this.#listeners.size > 0;
-      if (wanted === this.#watched) return;
-      this.#watched = wanted;
-      this.host.calls.watch(this.key, wanted);
+    const report = () => {
+      const isWatched = this.#listeners.size > 0;
+      if (isWatched === this.#watched) return;
+      this.#watched = isWatched;
+      this.host.calls.watch(this.key, isWatched);
     };
-    this.ready.then(tell, () => undefined);
+    this.ready.then(report, () => undefined);
   }
 
   async #call(method: JobMethod, ...args: unknown[]): Promise<unknown> {

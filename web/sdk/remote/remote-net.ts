@@ -1,26 +1,26 @@
 // The public API over a port. Synchronous members read state that the site's frame sends; the rest are calls to it.
-import { bytesIn } from '../../kernel/lib/bytes-in.ts';
-import { unsendable } from '../../kernel/lib/unsendable.ts';
-import { deferred } from '../deferred.ts';
+import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
+import { unsendable } from '../../kernel/lib/encoding/unsendable-values.ts';
+import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { jobStarters, submitSpec } from '../map-spec.ts';
-import { RoomForJobs } from '../room-for-jobs.ts';
+import { jobStarters, submitSpec } from '../submit/job-spec.ts';
+import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
-import { filesAsItems } from '../files-input.ts';
-import { Turns } from '../turns.ts';
-import { unsendableItem } from '../unsendable-item.ts';
+import { filesAsItems } from '../inputs/files-input.ts';
+import { CallSemaphore } from '../lib/call-semaphore.ts';
+import { unsendableItem } from '../inputs/unsendable-item.ts';
 import type { GroupInfo, Inputs, Job, JobSpec, Lull, Metrics, ObjectRef, PeerInfo } from '../types.ts';
-import { wrap } from '../wrap.ts';
+import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
-import { valuesPerMessageMax, type JobSnapshot, type State } from './port-protocol.ts';
+import { valuesPerMessageMax, type JobSnapshot, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
-const listsAtOnce = 32;
+const concurrentListsMax = 32;
 
 export interface Connection {
   readonly net: Net;
@@ -38,7 +38,7 @@ export interface ConnectionHooks {
   readonly beforeStart?: (spec: JobSpec) => Promise<void>;
 }
 
-export function netOver(port: Port, site: string, hooks: ConnectionHooks): Connection {
+export function createPortConnection(port: Port, site: string, hooks: ConnectionHooks): Connection {
   const byKey = new Map<number, RemoteJob>();
   const byId = new Map<string, RemoteJob>();
   let ids: readonly string[] = [];
@@ -49,8 +49,8 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   let kept = false;
   let nextKey = 1;
   let nextList = 1;
-  const lists = new Turns(listsAtOnce);
-  const room = new RoomForJobs(() => ids.flatMap((id) => byId.get(id)?.state ?? []));
+  const lists = new CallSemaphore(concurrentListsMax);
+  const quota = new JobQuota(() => ids.flatMap((id) => byId.get(id)?.state ?? []));
   const { promise: up, resolve, reject } = deferred<void>();
   up.catch(() => undefined);
 
@@ -68,7 +68,7 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
 
   const { apps, take: takeApps } = remoteApps(calls);
 
-  function take(state: State): void {
+  function take(state: StateUpdate): void {
     self = state.self ?? self;
     peers = state.peers ?? peers;
     groups = state.groups ?? groups;
@@ -79,9 +79,9 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   }
 
   function jobOf(snapshot: JobSnapshot): RemoteJob {
-    const known = (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
-    known?.update(snapshot);
-    const job = known ?? new RemoteJob(host, snapshot);
+    const existing = (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
+    existing?.update(snapshot);
+    const job = existing ?? new RemoteJob(host, snapshot);
     if (snapshot.id !== '') byId.set(snapshot.id, job);
     return job;
   }
@@ -89,12 +89,12 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   const host = {
     calls,
     runReduce: hooks.runReduce,
-    withInputs: <T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>) => lists.run(async () => call(await sent(inputs))),
+    withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) => lists.run(async () => call(await sendInputs(inputs))),
   };
 
-  async function sent(inputs: Inputs): Promise<SentInputs> {
+  async function sendInputs(inputs: Inputs): Promise<SentInputs> {
     const given: unknown = inputs;
-    if (typeof given === 'object' && given !== null && 'files' in inputs) return sent({ items: filesAsItems(inputs.files) });
+    if (typeof given === 'object' && given !== null && 'files' in inputs) return sendInputs({ items: filesAsItems(inputs.files) });
     // The frame rejects invalid inputs, with the proper message.
     if (typeof given !== 'object' || given === null || !('items' in inputs) || !Array.isArray(inputs.items)) return inputs as SentInputs;
     const list = nextList++;
@@ -134,19 +134,19 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       await up;
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
-      await room
+      await quota
         .take(() => host.withInputs(inputs, (given) => calls.call('start', [key, { ...plain, inputs: given }], { signal })))
         .catch((error: unknown) => {
           throw error instanceof LullError && error.cause instanceof Error ? (unsendableOption(plain) ?? error) : error;
         });
-      job.handedOver();
+      job.markSubmitted();
       // From here on, the signal cancels the job.
       const cancel = () => void job.cancel().catch(() => undefined);
       if (isAborted(signal)) cancel();
       else signal?.addEventListener('abort', cancel, { once: true });
     };
     start().catch((error: unknown) => {
-      job.refused(error instanceof LullError ? error : new LullError('internal', String(error)));
+      job.failSubmission(error instanceof LullError ? error : new LullError('internal', String(error)));
       byKey.delete(key);
     });
     return job;

@@ -6,7 +6,7 @@ import { bundledModule } from './bundled-module.ts';
 import { sdkExamples } from './sdk-examples.ts';
 import { taskMembers } from './task-members.ts';
 
-const made: Readonly<Record<string, () => string>> = {
+const virtualModules: Readonly<Record<string, () => string>> = {
   'virtual:task-members': () => `export const taskMembers = ${JSON.stringify(taskMembers())};`,
   'virtual:sdk-examples': () => `export const sdkExamples = ${JSON.stringify(sdkExamples())};`,
 };
@@ -19,8 +19,8 @@ export function sdkFiles(): Plugin {
       mode = config.mode;
     },
     // Virtual modules keep the editor's help for `task` in sync with the types, and the site's examples with the tested ones.
-    resolveId: (id) => (id in made ? `\0${id}` : undefined),
-    load: (id) => made[id.slice(1)]?.(),
+    resolveId: (id) => (id in virtualModules ? `\0${id}` : undefined),
+    load: (id) => virtualModules[id.slice(1)]?.(),
     configureServer(server) {
       server.middlewares.use((request, response, next) => {
         const path = (request.url ?? '').split('?', 1)[0];

@@ -1,26 +1,26 @@
 // Submits a job: validates, prepares, uploads, announces and queues it, then waits until other peers hold it.
 import type { JobId } from '../../kernel/lib/ids.ts';
-import { hasEnded } from '../../kernel/lib/job-ends.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import { findStoreNodes } from '../../kernel/store-nodes.ts';
 import { throwIfAborted, valueOf } from '../errors.ts';
-import type { GivenFile } from '../given-files.ts';
+import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
-import type { JobHandle } from '../job-handle.ts';
+import type { JobHandle } from '../jobs/job-handle.ts';
 import type { JobRegistry } from '../jobs/job-registry.ts';
-import { withResolvedLayers } from '../layers.ts';
-import { bytesOfObject, idIn } from '../objects.ts';
-import type { PendingCopies } from '../pending-copies.ts';
-import { preparationOf } from '../preparation.ts';
-import { storingNeighbours } from '../remote-copies.ts';
-import { needsStandby } from '../replication.ts';
-import { RoomForJobs } from '../room-for-jobs.ts';
-import { checkSpec } from '../spec-checks.ts';
-import { Turns } from '../turns.ts';
+import { withResolvedLayers } from './resolve-layers.ts';
+import { fetchObjectBytes, objectIdOf } from '../storage/objects.ts';
+import type { PendingCopies } from '../storage/pending-copies.ts';
+import { preparationOf } from '../runtimes/preparation.ts';
+import { storingNeighbours } from '../storage/remote-copies.ts';
+import { needsStandby } from '../storage/replication.ts';
+import { JobQuota } from './job-quota.ts';
+import { checkSpec } from './validate-spec.ts';
+import { CallSemaphore } from '../lib/call-semaphore.ts';
 import type { JobSpec } from '../types.ts';
 import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 
@@ -32,8 +32,8 @@ const closablePollMs = 100;
 const concurrentSubmissionsMax = 16;
 
 export class JobSubmitter {
-  readonly #submissions = new Turns(concurrentSubmissionsMax);
-  readonly #quota: RoomForJobs;
+  readonly #submissions = new CallSemaphore(concurrentSubmissionsMax);
+  readonly #quota: JobQuota;
   readonly #uploadDeps: JobUploadDeps;
 
   constructor(
@@ -42,10 +42,10 @@ export class JobSubmitter {
     private readonly jobs: JobRegistry,
     private readonly pendingCopies: PendingCopies,
   ) {
-    this.#quota = new RoomForJobs(() => jobs.ownSummaries().map(({ state }) => state));
+    this.#quota = new JobQuota(() => jobs.ownSummaries().map(({ state }) => state));
     this.#uploadDeps = {
       host,
-      readObject: (ref) => kernel.retryOnRestart(() => bytesOfObject(host.bus(), idIn(ref))),
+      readObject: (ref) => kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
       shouldSuitOlderTabs: () => (kernel.groups?.neighbours.length ?? 0) === 0 && jobs.outdatedDonors.anyAmong(kernel.members),
     };
   }
@@ -54,8 +54,8 @@ export class JobSubmitter {
   start(spec: JobSpec): JobHandle {
     const handle = this.jobs.createHandle(spec.name);
     void this.#submit(handle, spec).then(
-      () => handle.handedOver(),
-      (error: unknown) => handle.refused(error),
+      () => handle.markSubmitted(),
+      (error: unknown) => handle.failSubmission(error),
     );
     return handle;
   }
@@ -77,7 +77,7 @@ export class JobSubmitter {
     throwIfAborted(spec.signal);
     checkSpec(spec);
     const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
-    const files = await this.#prepareFiles(resolved, (message) => handle.say(message));
+    const files = await this.#prepareFiles(resolved, (message) => handle.setStatus(message));
     const { manifest, acknowledgedCopies, notes } = await kernel.retryOnRestart(() => uploadJob(this.#uploadDeps, resolved, files));
     handle.addNotes(notes);
     throwIfAborted(spec.signal);
@@ -106,7 +106,7 @@ export class JobSubmitter {
   }
 
   /** Takes minutes for a large program, so it is not repeated after a kernel restart. */
-  async #prepareFiles(spec: JobSpec, onStatus: (message: string) => void): Promise<readonly GivenFile[] | undefined> {
+  async #prepareFiles(spec: JobSpec, onStatus: (message: string) => void): Promise<readonly SharedFileInput[] | undefined> {
     const { rewrite } = this.host;
     const signal = spec.signal ?? new AbortController().signal;
     return preparationOf(spec).files?.(spec, { rewrite, read: this.#uploadDeps.readObject, onStatus, signal });

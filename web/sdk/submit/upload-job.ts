@@ -1,18 +1,18 @@
 // Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
-import { hexOf } from '../../kernel/lib/bytes.ts';
-import { encodeWithFiles } from '../../kernel/lib/value-codec.ts';
-import type { JobManifest } from '../../kernel/protocol/job-manifest.ts';
+import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
-import { checkingFields } from '../checking.ts';
+import { checkingFields } from './checking-fields.ts';
 import { badInput, LullError } from '../errors.ts';
-import { givenFiles, type GivenFile } from '../given-files.ts';
+import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
-import { uploadInputs } from '../inputs.ts';
-import type { ResolvedSpec } from '../layers.ts';
-import { idIn, manifestOf, putObject, type StoredObject } from '../objects.ts';
-import { preparationOf } from '../preparation.ts';
-import { storedFiles } from '../shared-files.ts';
-import { toManifest } from '../to-manifest.ts';
+import { uploadInputs } from '../inputs/upload-inputs.ts';
+import type { ResolvedSpec } from './resolve-layers.ts';
+import { objectIdOf, fetchObjectManifest, putObject, type StoredObject } from '../storage/objects.ts';
+import { preparationOf } from '../runtimes/preparation.ts';
+import { storeSharedFiles } from '../inputs/store-shared-files.ts';
+import { toManifest } from './to-manifest.ts';
 import type { ObjectRef } from '../types.ts';
 
 const codeBytesMax = 4 * 1024 * 1024;
@@ -36,7 +36,7 @@ interface UploadedJob {
 export async function uploadJob(
   { host, readObject, shouldSuitOlderTabs }: JobUploadDeps,
   resolved: ResolvedSpec,
-  preparedFiles: readonly GivenFile[] | undefined,
+  preparedFiles: readonly SharedFileInput[] | undefined,
 ): Promise<UploadedJob> {
   const bus = () => host.bus();
   const spec = ((await preparationOf(resolved).complete?.(resolved, { request: host.fetch, read: readObject })) ??
@@ -54,12 +54,12 @@ export async function uploadJob(
     uploadCode(host, spec.code, `${name}.mjs`, expires, signal),
     spec.reduce === undefined || spec.reduce.trim() === '' ? null : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
     uploadInputs({ bus: bus(), codec: host.codec, expires, signal, mayBeEmpty: open }, spec.inputs),
-    storedFiles(bus(), host.clock, preparedFiles ?? givenFiles(spec), expiresAt, signal),
+    storeSharedFiles(bus(), host.clock, preparedFiles ?? listSharedFiles(spec), expiresAt, signal),
   ]).catch((error: unknown) => {
     storing.abort();
     throw error;
   });
-  const { segments } = await manifestOf(bus(), code.object);
+  const { segments } = await fetchObjectManifest(bus(), code.object);
   const manifest = toManifest(spec, {
     network: bus().self.network,
     submitter: bus().self.identity,
@@ -89,7 +89,7 @@ async function uploadCode(
   signal: AbortSignal,
 ): Promise<StoredObject> {
   // The holders of stored code may have left since, so its copies are checked again before the job counts as replicated.
-  if (typeof code !== 'string') return { ...code, object: idIn(code), copies: 0 };
+  if (typeof code !== 'string') return { ...code, object: objectIdOf(code), copies: 0 };
   if (code.trim() === '') throw badInput('There is no code. Pass an ES module with a default export.');
   const bytes = new TextEncoder().encode(code);
   if (bytes.length > codeBytesMax) throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);

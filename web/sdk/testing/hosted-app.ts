@@ -1,13 +1,13 @@
 // Test fixture: an app, its owner and some donors, as full kernels on a virtual clock.
 import { expect, onTestFinished } from 'vitest';
-import { listSandbox } from '../../kernel/testing/list-app.ts';
+import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestGroup, type StartOptions } from '../../kernel/testing/test-group.ts';
 import type { HostOptions } from '../app-types.ts';
 import { lullOf } from './lull-of.ts';
 
 export const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 
-export async function hosted(donorCount: number, options: HostOptions = {}, code = 'first', groupPeersMax = 24) {
+export async function hostTestApp(donorCount: number, options: HostOptions = {}, code = 'first', groupPeersMax = 24) {
   const group = new TestGroup({ seed: 'apps', script: () => 'hang', directory: { groupPeersMax } });
   const { clock } = group;
   const known = new Set<string>();

@@ -1,13 +1,13 @@
 // The services of a tab that claims to be the only keeper of an app, with the best log and a certificate that it has signed itself.
 import { keeperStatement } from '../../kernel/protocol/app.ts';
-import type { appsContract, ToldApp } from '../../kernel/protocol/contracts/apps.ts';
+import type { appsContract, AppAnnouncement } from '../../kernel/protocol/contracts/apps.ts';
 import { serviceCatalogue, type AnyServiceFactory, type ServiceCatalogue } from '../../kernel/service-catalogue.ts';
 import type { ServiceFactory } from '../../kernel/service.ts';
 
 type Factory = ServiceFactory<typeof appsContract>;
 
 /** `calls` collects what callers send it. */
-export function impostor(told: ToldApp, calls: unknown[]): ServiceCatalogue {
+export function impostor(told: AppAnnouncement, calls: unknown[]): ServiceCatalogue {
   const factory: Factory = (context) => {
     const honest = (serviceCatalogue.get('apps') as Factory)(context);
     const { handlers } = honest;

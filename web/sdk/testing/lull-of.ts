@@ -1,9 +1,9 @@
 // Creates the public API on the kernel of a test peer.
-import { packTable } from '../../../worker/table-pages.ts';
-import { textStart } from '../../kernel/lib/line-count.ts';
-import { pack } from '../../kernel/lib/packed.ts';
-import { filesIn, readFiles } from '../../kernel/lib/files.ts';
-import { encodeValue } from '../../kernel/lib/value-codec.ts';
+import { packTable } from '../../../worker/codec/table-pages.ts';
+import { initialLineScan } from '../../kernel/lib/encoding/line-count.ts';
+import { pack } from '../../kernel/lib/bytes/packed-list.ts';
+import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
+import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
@@ -14,7 +14,7 @@ import type { Lull } from '../types.ts';
 
 /** Packs values in-process, in place of the page's Worker. */
 const codec = {
-  countLines: () => Promise.resolve({ ...textStart, begun: 0, plain: true }),
+  countLines: () => Promise.resolve({ ...initialLineScan, begun: 0, plain: true }),
   packTable,
   packPage: async (values: readonly unknown[]) => {
     await readFiles(filesIn(values));

@@ -4,12 +4,12 @@ import { failure, FaultError, success } from '../../kernel/lib/outcome.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { WithBuffers } from '../../kernel/service.ts';
 
-export type Answers = Record<string, (request: never) => unknown>;
+export type TestBusHandlers = Record<string, (request: never) => unknown>;
 
 export const testIdentity = identityId('1'.repeat(64));
 
 /** Handlers are keyed by `<service> <resource> <verb>`; any other request fails with 'not-found'. A thrown error becomes a fault, 'unreachable' unless it has a code. */
-export function testBus(answers: Answers): Bus {
+export function testBus(handlers: TestBusHandlers): Bus {
   return {
     self: {
       peer: makePeerId(testIdentity, new Uint8Array(8)),
@@ -20,12 +20,12 @@ export function testBus(answers: Answers): Bus {
     watch: () => () => undefined,
     tell: () => undefined,
     ask: async (contract, resource, verb, request) => {
-      const answer = answers[`${contract.name} ${resource} ${verb}`];
-      if (answer === undefined) return failure('not-found', 'Nothing answers that here.');
+      const handler = handlers[`${contract.name} ${resource} ${verb}`];
+      if (handler === undefined) return failure('not-found', 'Nothing answers that here.');
       try {
-        const given = await answer(request as never);
+        const reply = await handler(request as never);
         return success(
-          (given instanceof WithBuffers ? { body: given.body, buffers: given.buffers } : { body: given, buffers: [] }) as never,
+          (reply instanceof WithBuffers ? { body: reply.body, buffers: reply.buffers } : { body: reply, buffers: [] }) as never,
         );
       } catch (error) {
         return failure(error instanceof FaultError ? error.code : 'unreachable', (error as Error).message);

@@ -1,6 +1,6 @@
 // The services of a tab that shards jobs, but predates manifest version 4.
 import { failure, FaultError } from '../../kernel/lib/outcome.ts';
-import { decodeWire } from '../../kernel/lib/wire-codec.ts';
+import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import type { Call, Service, ServiceContext } from '../../kernel/service.ts';
 import { serviceCatalogue, type AnyServiceFactory, type ServiceCatalogue } from '../../kernel/service-catalogue.ts';
 import type { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';

@@ -1,6 +1,6 @@
 // Simulates one replicated app, a list, on full kernels. Every tab appends and reads during partitions, donor stops, moves, upgrades, and crashes that lose unflushed writes. Afterwards the app must respond again, and the call history must be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import { decodeValue, encodeValue } from '../../kernel/lib/value-codec.ts';
+import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { certifiedNoncePrefix } from '../../kernel/protocol/app.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
@@ -8,22 +8,22 @@ import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts'
 import { serviceCatalogue, type AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { listSandbox } from '../../kernel/testing/list-app.ts';
+import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
-import { Draw } from '../draw.ts';
-import { checkLinearizable, type Model, type Operation } from '../linearize.ts';
-import { TabStorage } from '../tab-storage.ts';
+import { SeededRng } from '../seeded-rng.ts';
+import { checkLinearizable, type SequentialModel, type HistoryOperation } from '../checkers/linearizability.ts';
+import { TabStorage } from '../world/tab-storage.ts';
 
 const donorCount = 5;
-const patiently = { timeoutMs: 300_000 };
+const longTimeout = { timeoutMs: 300_000 };
 
 /** `answer` is undefined if the call got no reply. */
-interface Call {
+interface ListCall {
   readonly value: number | 'all';
   readonly answer: unknown;
 }
 
-const listModel: Model<Call, readonly number[]> = {
+const listModel: SequentialModel<ListCall, readonly number[]> = {
   initial: [],
   step(list, { value, answer }) {
     if (value === 'all') return String(answer) === String(list) ? list : undefined;
@@ -33,15 +33,15 @@ const listModel: Model<Call, readonly number[]> = {
   key: String,
 };
 
-export interface AppRun {
+export interface AppRunResult {
   readonly answered: number;
   readonly faults: readonly string[];
   readonly violations: readonly string[];
 }
 
 /** `service` replaces the apps service in every tab. */
-export async function runApp(seed: string, faultCount: number, service?: AnyServiceFactory): Promise<AppRun> {
-  const draw = new Draw(seed);
+export async function simulateApp(seed: string, faultCount: number, service?: AnyServiceFactory): Promise<AppRunResult> {
+  const draw = new SeededRng(seed);
   const group = new TestGroup({ seed, network: { jitterMs: draw.int(0, 30) }, script: () => 'hang' });
   const { clock, network } = group;
   const services = service === undefined ? serviceCatalogue : new Map([...serviceCatalogue, ['apps', service]]);
@@ -62,22 +62,28 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   let { bus } = tabs[0]!.kernel;
   for (const donor of tabs.slice(1)) await group.donate(donor);
   await group.joined(tabs, donorCount);
-  const { app, image } = await clock.finish(hosted(bus, clock.wall()));
+  const { app, image } = await clock.finish(hostListApp(bus, clock.wall()));
   let view: AppView | undefined;
   const watch = () => bus.watch(appsContract, 'apps', ({ apps }) => ([view] = apps));
   watch();
 
-  const history: Operation<Call>[] = [];
-  let instants = 0;
-  const called = async ({ kernel }: TestPeer, isRead: boolean) => {
-    const call = instants++;
+  const history: HistoryOperation<ListCall>[] = [];
+  let logicalTime = 0;
+  const callApp = async ({ kernel }: TestPeer, isRead: boolean) => {
+    const call = logicalTime++;
     const value = isRead ? 'all' : call;
     // Recorded first, because its tab may crash.
-    const place = history.push({ op: { value, answer: undefined }, call, returned: Infinity }) - 1;
-    const reply = await kernel.bus.ask(appsContract, 'calls', 'create', { app, call: 0 }, { buffers: [encodeValue(value)], ...patiently });
+    const historyIndex = history.push({ op: { value, answer: undefined }, call, returned: Infinity }) - 1;
+    const reply = await kernel.bus.ask(
+      appsContract,
+      'calls',
+      'create',
+      { app, call: 0 },
+      { buffers: [encodeValue(value)], ...longTimeout },
+    );
     if (!reply.ok) return undefined;
     const answer = decodeValue(reply.value.buffers[0]!);
-    history[place] = { op: { value, answer }, call, returned: instants++ };
+    history[historyIndex] = { op: { value, answer }, call, returned: logicalTime++ };
     return answer;
   };
   const calling = new Set<TestPeer>();
@@ -85,7 +91,7 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   const keepCalling = async (tab: TestPeer) => {
     calling.add(tab);
     while (calling.has(tab)) {
-      await called(tab, draw.chance(0.2));
+      await callApp(tab, draw.chance(0.2));
       await new Promise<void>((resolve) => void clock.after(draw.int(0, 1_500), resolve));
     }
   };
@@ -126,17 +132,17 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
   const peerOf = (tab: TestPeer) => tab.kernel.self.peer;
   const primary = () => tabs.find((tab) => peerOf(tab) === view?.standing?.primary) ?? tabs[1]!;
   const cutOff = (side: readonly TestPeer[]) => network.partition(side.map(peerOf), tabs.filter((tab) => !side.includes(tab)).map(peerOf));
-  const donates = (tab: TestPeer, donating: boolean) => void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
-  const acts: Record<string, () => unknown> = {
+  const setDonating = (tab: TestPeer, donating: boolean) => void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
+  const faultActions: Record<string, () => unknown> = {
     'primary restarted': () => restart([primary()]),
     'some restarted': () => restart(draw.shuffled(tabs).slice(0, draw.int(2, donorCount))),
     'all restarted': () => restart([...tabs]),
     'primary cut off': () => cutOff([primary()]),
     'cut in two': () => cutOff(draw.shuffled(tabs).slice(0, draw.int(2, 3))),
     'primary deaf': () => tabs.forEach((tab) => network.cut(peerOf(tab), peerOf(primary()), 'one-way')),
-    stop: () => donates(primary(), false),
-    move: () => void bus.ask(appsContract, 'moves', 'create', { app, to: null }, patiently),
-    upgrade: () => void bus.ask(appsContract, 'revisions', 'create', { app, change: image }, patiently),
+    stop: () => setDonating(primary(), false),
+    move: () => void bus.ask(appsContract, 'moves', 'create', { app, to: null }, longTimeout),
+    upgrade: () => void bus.ask(appsContract, 'revisions', 'create', { app, change: image }, longTimeout),
   };
   const faults: string[] = [];
   await clock.advance(draw.int(2_000, 4_000));
@@ -148,19 +154,19 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
     await group.donate(await replace(victim, 'new disk'));
   }
   while (faults.length < faultCount) {
-    faults.push(draw.pick(Object.keys(acts)));
-    await acts[faults.at(-1)!]!();
+    faults.push(draw.pick(Object.keys(faultActions)));
+    await faultActions[faults.at(-1)!]!();
     await clock.advance(draw.pick([100, 700, 2_000, 4_000, 12_000]));
     if (faults.length < faultCount && draw.chance(0.3)) continue;
     network.heal();
-    for (const tab of tabs.slice(1)) donates(tab, true);
+    for (const tab of tabs.slice(1)) setDonating(tab, true);
     await clock.advance(draw.int(0, 3_000));
   }
   calling.clear();
-  await clock.finish(Promise.all(callers.values()), patiently.timeoutMs);
+  await clock.finish(Promise.all(callers.values()), longTimeout.timeoutMs);
 
   let list: unknown;
-  for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(called(tabs[0]!, true));
+  for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(callApp(tabs[0]!, true));
   const verdict = Array.isArray(list) ? verdictOf(history, list) : [`the app did not recover: ${view?.problem}`];
   return {
     answered: history.filter(({ returned }) => returned < Infinity).length,
@@ -170,17 +176,17 @@ export async function runApp(seed: string, faultCount: number, service?: AnyServ
 }
 
 /** The final read shows which unanswered writes took effect and where, so the search need not try their orders. */
-function verdictOf(history: readonly Operation<Call>[], list: readonly unknown[]): string[] {
-  const known = history.flatMap((one) => {
+function verdictOf(history: readonly HistoryOperation<ListCall>[], list: readonly unknown[]): string[] {
+  const effective = history.flatMap((one) => {
     const { value, answer } = one.op;
     return answer !== undefined ? [one] : list.includes(value) ? [{ ...one, op: { value, answer: list.indexOf(value) + 1 } }] : [];
   });
-  const verdict = checkLinearizable(listModel, known);
+  const verdict = checkLinearizable(listModel, effective);
   if (verdict.kind === 'violated') return [`not linearizable after ${verdict.explained.length} calls`];
   return verdict.kind === 'unknown' ? ['too many calls overlap to check them'] : [];
 }
 
-async function hosted(bus: Bus, now: number) {
+async function hostListApp(bus: Bus, now: number) {
   const expires = now + 3_600_000;
   const put = await bus.ask(
     blocksContract,
@@ -201,5 +207,5 @@ async function hosted(bus: Bus, now: number) {
     callMs: 1_000,
   } as const;
   const manifest = { ...settings, ...image, network, owner, createdAt: now, expires };
-  return { app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, patiently)).body.app, image };
+  return { app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, longTimeout)).body.app, image };
 }

@@ -1,8 +1,8 @@
 // The traffic of an idle group, which a donor's connection carries all day.
 import { expect, it } from 'vitest';
-import { scaleScript, spansOf, submitJob, type Submitted } from './scale-jobs.ts';
-import { scalePlanOf, type ScaleJob, type ScaleOptions } from './scale-plan.ts';
-import { ScaleWorld } from './scale-world.ts';
+import { scaleScript, fetchScaleSpans, submitScaleJob, type ScaleSubmission } from './workload.ts';
+import { scalePlanOf, type ScaleJob, type ScaleOptions } from './plan.ts';
+import { ScaleWorld } from './world.ts';
 
 /** From the first join until all links are up and all members know each other. */
 const settleMs = 20_000;
@@ -37,11 +37,11 @@ it('eighty ended jobs add little idle traffic', async () => {
   const jobs = Array.from({ length: 80 }, (_, number): ScaleJob => ({ number, atMs: 0, submitter: number % 3, items: 4, itemMs: 20 }));
   const { world, rates } = await idleGroup({ seed: 'eighty', peers: 3, groups: 1, churn: 0, jobs: 0, lossShare: 0 }, jobs);
   const withNone = await rates(2 * idleMs);
-  const submitted = jobs.map((plan): Submitted => ({ plan, id: undefined, by: undefined, home: undefined, submittedMs: 0 }));
-  for (const job of submitted) void submitJob(world, job);
+  const submitted = jobs.map((plan): ScaleSubmission => ({ plan, id: undefined, by: undefined, home: undefined, submittedMs: 0 }));
+  for (const job of submitted) void submitScaleJob(world, job);
   const { bus } = world.live[0]!.kernel;
-  const isDone = async ({ id, plan }: Submitted) =>
-    id !== undefined && (await spansOf(bus, id)).reduce((items, { range }) => items + range[1] - range[0], 0) === plan.items;
+  const isDone = async ({ id, plan }: ScaleSubmission) =>
+    id !== undefined && (await fetchScaleSpans(bus, id)).reduce((items, { range }) => items + range[1] - range[0], 0) === plan.items;
   for (let waits = 0; !(await Promise.all(submitted.map(isDone))).every(Boolean); waits++) {
     expect(waits).toBeLessThan(120);
     await world.clock.advance(1_000);

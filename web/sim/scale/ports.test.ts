@@ -1,15 +1,15 @@
 // Runs the port contract suites, and further tests, against the ports of the large-scale simulation.
 import { expect, test } from 'vitest';
 import { peerId } from '../../kernel/lib/ids.ts';
-import type { Frame } from '../../kernel/protocol/frame.ts';
-import { CarriedOffers } from '../../kernel/testing/carried-offers.ts';
+import type { Frame } from '../../kernel/protocol/transport/frame.ts';
+import { ForwardedOffers } from '../../kernel/testing/forwarded-offers.ts';
 import { clockContract } from '../../kernel/testing/clock-contract.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { onClock, transportContract } from '../../kernel/testing/transport-contract.ts';
 import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
-import { ObjectBinding } from './object-binding.ts';
-import { ScaleNetwork } from './scale-network.ts';
-import { Traffic } from './traffic.ts';
+import { ObjectBinding } from './network/object-binding.ts';
+import { ScaleNetwork } from './network/network.ts';
+import { TrafficMeter } from './network/traffic-meter.ts';
 import { ProcessClock, WheelClock } from './wheel-clock.ts';
 
 const peer = (digit: string) => peerId(`${digit.repeat(32)}-${'0'.repeat(16)}`);
@@ -23,7 +23,7 @@ clockContract(vitestSuite(), () => {
 for (const lossShare of [0, 0.05]) {
   transportContract(vitestSuite(`loss ${lossShare}`), () => {
     const clock = new WheelClock();
-    const network = new ScaleNetwork(clock, seededRandom('transport'), new Traffic(), { ...wire, lossShare });
+    const network = new ScaleNetwork(clock, seededRandom('transport'), new TrafficMeter(), { ...wire, lossShare });
     return onClock(network.transport(), network.transport(), clock);
   });
 }
@@ -36,18 +36,18 @@ transportContract(vitestSuite('two shards'), () => {
 /** Two shards that exchange messages every 5 ms, as in a run with two threads. */
 function twoShards() {
   const clock = new WheelClock();
-  const offers = new CarriedOffers(seededRandom('offers'));
+  const offers = new ForwardedOffers(seededRandom('offers'));
   const shard = (index: number) => {
-    const traffic = new Traffic();
+    const traffic = new TrafficMeter();
     const frames = new ObjectBinding(traffic, false);
     const network = new ScaleNetwork(clock, seededRandom(`shard ${index}`), traffic, { ...wire, frames, offers, shard: index, shards: 2 });
     return { frames, network };
   };
   const [one, two] = [shard(0), shard(1)];
-  clock.pause(wire.delayMs, () => {
+  clock.setBarrier(wire.delayMs, () => {
     const [toTwo, toOne] = [one.network.takeCrossings(1), two.network.takeCrossings(0)];
-    two.network.crossed(0, toTwo);
-    one.network.crossed(1, toOne);
+    two.network.receiveCrossings(0, toTwo);
+    one.network.receiveCrossings(1, toOne);
   });
   return { clock, networks: [one.network, two.network] as const, frames: [one.frames, two.frames] as const };
 }
@@ -55,10 +55,10 @@ function twoShards() {
 test('frames cross between two shards in the order sent', async () => {
   const { clock, networks, frames } = twoShards();
   const [near, far] = [networks[0].transport(), networks[1].transport()];
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   await far.start(peer('b'), (link) => {
-    link.control.onMessage((message) => heard.push(frames[1].decode(message.subarray(1)) ?? message.length));
-    link.onClose(() => heard.push('closed'));
+    link.control.onMessage((message) => received.push(frames[1].decode(message.subarray(1)) ?? message.length));
+    link.onClose(() => received.push('closed'));
   });
   await near.start(peer('a'), () => undefined);
   await clock.advance(10);
@@ -71,7 +71,7 @@ test('frames cross between two shards in the order sent', async () => {
   control.send(Uint8Array.of(0, ...frames[0].put({ ...frame, gone: [peer('c')] })));
   dialled.value.close();
   await clock.advance(100);
-  expect(heard).toEqual([frame, 9, { ...frame, gone: [peer('c')] }, 'closed']);
+  expect(received).toEqual([frame, 9, { ...frame, gone: [peer('c')] }, 'closed']);
 });
 
 test('a crash or a long partition closes links on the other shard after a delay', async () => {
@@ -114,19 +114,19 @@ test('simultaneous timers fire in creation order despite cancellations, after th
   const ran: string[] = [];
   const cancels = Array.from({ length: 8 }, (_, n) => clock.after(4_000, () => ran.push(String(n))));
   for (const n of [0, 3, 7]) cancels[n]!();
-  clock.after(2_000, () => clock.pause(2_000, () => ran.push('pause')));
+  clock.after(2_000, () => clock.setBarrier(2_000, () => ran.push('pause')));
   await clock.advance(4_000);
   expect(ran).toEqual(['pause', '1', '2', '4', '5', '6']);
 });
 
 test('messages sent during a partition arrive in order when it heals; a long partition closes the link on both sides', async () => {
   const clock = new WheelClock();
-  const network = new ScaleNetwork(clock, seededRandom('cut'), new Traffic(), wire);
+  const network = new ScaleNetwork(clock, seededRandom('cut'), new TrafficMeter(), wire);
   const [near, far] = [network.transport(), network.transport()];
-  const heard: number[] = [];
+  const received: number[] = [];
   const ends: string[] = [];
   await far.start(peer('b'), (link) => {
-    link.control.onMessage((message) => heard.push(message[0]!));
+    link.control.onMessage((message) => received.push(message[0]!));
     link.onClose(() => ends.push('far'));
   });
   await near.start(peer('a'), () => undefined);
@@ -138,17 +138,17 @@ test('messages sent during a partition arrive in order when it heals; a long par
   network.partition(halves);
   for (const n of [1, 2, 3]) control.send(Uint8Array.of(n, 0));
   await clock.advance(2_000);
-  expect(heard).toEqual([]);
+  expect(received).toEqual([]);
   network.partition(undefined);
   await clock.advance(50);
-  expect(heard).toEqual([1, 2, 3]);
+  expect(received).toEqual([1, 2, 3]);
   network.partition(halves);
   await clock.advance(wire.noticeMs + 10);
   expect(ends.toSorted()).toEqual(['far', 'near']);
 });
 
 test('a frame is delivered by reference, once, and frozen', () => {
-  const traffic = new Traffic();
+  const traffic = new TrafficMeter();
   const binding = new ObjectBinding(traffic, true);
   const frame: Frame = { t: 'neighbours', peers: [peer('a')], gone: [] };
   const bytes = binding.encode(frame);

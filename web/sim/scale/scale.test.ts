@@ -1,10 +1,10 @@
 // Short versions of `npm run sim -- --peers 10000 --groups 500`.
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { bundled, type Bundle } from '../bundle.ts';
-import { runShared } from './scale-main.ts';
-import type { ScaleOptions } from './scale-plan.ts';
-import { runAtScale } from './scale-run.ts';
+import { bundleSimulator, type SimulatorBundle } from '../bundle.ts';
+import { runThreaded } from './command.ts';
+import type { ScaleOptions } from './plan.ts';
+import { runAtScale } from './run.ts';
 
 const withinMs = 600_000;
 
@@ -26,13 +26,13 @@ describe('several groups converge under churn and partitions', () => {
 });
 
 describe('in two threads', () => {
-  let program: Bundle | undefined;
+  let program: SimulatorBundle | undefined;
   beforeAll(async () => {
-    program = await bundled();
+    program = await bundleSimulator();
   });
   afterAll(() => program?.drop());
   const shared = (options: Pick<ScaleOptions, 'seed' | 'peers' | 'groups' | 'jobs'>) =>
-    runShared({ ...options, churn: 0.3, pace: 'short' }, 2, pathToFileURL(program!.path));
+    runThreaded({ ...options, churn: 0.3, pace: 'short' }, 2, pathToFileURL(program!.path));
 
   it('a run is deterministic', async () => {
     const options = { seed: 'shared', peers: 18, groups: 3, jobs: 2 };

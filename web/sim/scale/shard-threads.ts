@@ -1,19 +1,19 @@
 // Runs shards as threads. Each has a port to every other, and counts its exchanges in shared memory.
 import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
-import type { Shards } from './shards.ts';
+import type { SimShards } from './shards.ts';
 
 /** Garbage collection may pause a shard for seconds. One that is silent for this long has hung. */
 const silenceMsMax = 300_000;
 
 /** A thread's workerData. */
-export interface ShardSeat {
+export interface ShardThreadData {
   readonly index: number;
   /** Undefined at the thread's own index. */
   readonly ports: readonly (MessagePort | undefined)[];
   readonly exchanges: Int32Array;
 }
 
-export interface ThreadOptions {
+export interface ShardThreadOptions {
   readonly program: URL;
   readonly count: number;
   /** Per thread. */
@@ -23,7 +23,10 @@ export interface ThreadOptions {
 }
 
 /** Starts a thread per shard with `{ seat, data }`, and forwards the first thread's messages. If one fails, terminates the others and rejects. */
-export function runInThreads({ program, count, heapMiB, youngMiB, data }: ThreadOptions, said: (what: unknown) => void): Promise<void> {
+export function runInThreads(
+  { program, count, heapMiB, youngMiB, data }: ShardThreadOptions,
+  onMessage: (what: unknown) => void,
+): Promise<void> {
   const exchanges = new Int32Array(new SharedArrayBuffer(4 * count));
   const ports: (MessagePort | undefined)[][] = Array.from({ length: count }, () => Array.from({ length: count }, () => undefined));
   for (let a = 0; a < count; a++) {
@@ -34,14 +37,14 @@ export function runInThreads({ program, count, heapMiB, youngMiB, data }: Thread
     }
   }
   const threads = ports.map((own, index) => {
-    const seat: ShardSeat = { index, ports: own, exchanges };
+    const seat: ShardThreadData = { index, ports: own, exchanges };
     return new Worker(program, {
       workerData: { seat, data },
       transferList: own.filter((port) => port !== undefined),
       resourceLimits: { maxOldGenerationSizeMb: heapMiB, maxYoungGenerationSizeMb: youngMiB },
     });
   });
-  threads[0]!.on('message', said);
+  threads[0]!.on('message', onMessage);
   const ends = threads.map(
     (thread) =>
       new Promise<void>((resolve, reject) => {
@@ -58,9 +61,9 @@ export function runInThreads({ program, count, heapMiB, youngMiB, data }: Thread
   );
 }
 
-export function threadShards({ index, ports, exchanges }: ShardSeat): Shards {
+export function threadShards({ index, ports, exchanges }: ShardThreadData): SimShards {
   let round = 0;
-  const heard = (from: number): Uint8Array => {
+  const receiveFrom = (from: number): Uint8Array => {
     for (let seen = Atomics.load(exchanges, from); seen < round; seen = Atomics.load(exchanges, from)) {
       if (Atomics.wait(exchanges, from, seen, silenceMsMax) === 'timed-out') throw new Error(`shard ${from} timed out`);
     }
@@ -76,7 +79,7 @@ export function threadShards({ index, ports, exchanges }: ShardSeat): Shards {
       for (const port of ports) port?.postMessage(mine);
       Atomics.add(exchanges, index, 1);
       Atomics.notify(exchanges, index);
-      return ports.map((_, from) => (from === index ? mine : heard(from)));
+      return ports.map((_, from) => (from === index ? mine : receiveFrom(from)));
     },
   };
 }

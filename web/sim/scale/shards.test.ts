@@ -1,6 +1,6 @@
 // How tabs are assigned to shards, and how shards exchange values.
 import { expect, test } from 'vitest';
-import { gather, oneShard, shardsOfTabs, type Shards } from './shards.ts';
+import { allGather, oneShard, shardsOfTabs, type SimShards } from './shards.ts';
 
 test('tabs are assigned to shards one group at a time, in start order', () => {
   const startMs = [50, 10, 40, 20, 30, 60, 60];
@@ -10,10 +10,10 @@ test('tabs are assigned to shards one group at a time, in start order', () => {
 
 test('allGather returns values in shard order, and throws if shards are at different barriers', () => {
   let said: Uint8Array<ArrayBuffer> = new Uint8Array();
-  const first: Shards = { index: 0, count: 2, exchange: (mine) => [(said = mine), said] };
-  const second: Shards = { index: 1, count: 2, exchange: (mine) => [said, mine] };
-  expect(gather(oneShard, 'alone', 'mine')).toEqual(['mine']);
-  gather(first, 'sums', { sum: 1 });
-  expect(gather(second, 'sums', { sum: 2 })).toEqual([{ sum: 1 }, { sum: 2 }]);
-  expect(() => gather(second, 'hashes', '')).toThrow('at "sums"');
+  const first: SimShards = { index: 0, count: 2, exchange: (mine) => [(said = mine), said] };
+  const second: SimShards = { index: 1, count: 2, exchange: (mine) => [said, mine] };
+  expect(allGather(oneShard, 'alone', 'mine')).toEqual(['mine']);
+  allGather(first, 'sums', { sum: 1 });
+  expect(allGather(second, 'sums', { sum: 2 })).toEqual([{ sum: 1 }, { sum: 2 }]);
+  expect(() => allGather(second, 'hashes', '')).toThrow('at "sums"');
 });

@@ -2,16 +2,16 @@
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 
 /** The length of one rotation. */
-const turnMs = 1_024;
+const rotationMs = 1_024;
 
-interface Life {
+interface Liveness {
   readonly alive: boolean;
 }
 
 interface Timer {
   /** Undefined once cancelled. The timer leaves the wheel when it is due. */
   run: (() => void) | undefined;
-  readonly of: Life | undefined;
+  readonly of: Liveness | undefined;
   readonly at: number;
   /** The creation order. */
   readonly number: number;
@@ -23,11 +23,11 @@ interface Timer {
 export class WheelClock implements Clock {
   /** Integer milliseconds, like browser timers. */
   #now = 1_000;
-  readonly #slots: Timer[][] = Array.from({ length: turnMs }, () => []);
+  readonly #slots: Timer[][] = Array.from({ length: rotationMs }, () => []);
   /** By the rotation in which they are due, unordered. */
   readonly #later = new Map<number, Timer[]>();
-  #set = 0;
-  #pauses: { readonly everyMs: number; readonly run: () => void } | undefined;
+  #created = 0;
+  #barrier: { readonly everyMs: number; readonly run: () => void } | undefined;
 
   constructor(private readonly wallAtStart = Date.UTC(2026, 0, 1)) {}
 
@@ -40,16 +40,16 @@ export class WheelClock implements Clock {
   }
 
   after(ms: number, run: () => void): Cancel {
-    return this.afterOf(ms, run, undefined);
+    return this.afterWhileAlive(ms, run, undefined);
   }
 
   /** Calls `run` at every multiple of `everyMs`, before the timers of that millisecond. */
-  pause(everyMs: number, run: () => void): void {
-    this.#pauses = { everyMs, run };
+  setBarrier(everyMs: number, run: () => void): void {
+    this.#barrier = { everyMs, run };
   }
 
   /** The timer does not fire if its process is dead by then. */
-  afterOf(ms: number, run: () => void, of: Life | undefined): Cancel {
+  afterWhileAlive(ms: number, run: () => void, of: Liveness | undefined): Cancel {
     const timer = this.#add(this.#now + Math.max(0, Math.ceil(ms)), run, of);
     return () => cancel(timer);
   }
@@ -59,13 +59,13 @@ export class WheelClock implements Clock {
     this.#add(at, run, undefined);
   }
 
-  #add(at: number, run: () => void, of: Life | undefined): Timer {
-    const timer: Timer = { run, of, at, number: this.#set++, list: undefined, index: 0 };
-    const turn = Math.floor(at / turnMs);
-    if (turn === Math.floor(this.#now / turnMs)) this.#slots[at % turnMs]!.push(timer);
+  #add(at: number, run: () => void, of: Liveness | undefined): Timer {
+    const timer: Timer = { run, of, at, number: this.#created++, list: undefined, index: 0 };
+    const rotation = Math.floor(at / rotationMs);
+    if (rotation === Math.floor(this.#now / rotationMs)) this.#slots[at % rotationMs]!.push(timer);
     else {
-      let list = this.#later.get(turn);
-      if (list === undefined) this.#later.set(turn, (list = []));
+      let list = this.#later.get(rotation);
+      if (list === undefined) this.#later.set(rotation, (list = []));
       timer.list = list;
       timer.index = list.push(timer) - 1;
     }
@@ -75,29 +75,29 @@ export class WheelClock implements Clock {
   /** Runs all that falls due in the next `ms`, in order, draining microtasks after each timer. */
   async advance(ms: number): Promise<void> {
     const until = this.#now + Math.ceil(ms);
-    await microtasks();
+    await drainMicrotasks();
     for (;;) {
-      const slot = this.#slots[this.#now % turnMs]!;
+      const slot = this.#slots[this.#now % rotationMs]!;
       // A timer may set others for this same millisecond.
       for (let i = 0; i < slot.length; i++) {
         const { run, of } = slot[i]!;
         if (run === undefined || of?.alive === false) continue;
         slot[i]!.run = undefined;
         run();
-        await microtasks();
+        await drainMicrotasks();
       }
       slot.length = 0;
       if (this.#now >= until) return;
       this.#now++;
-      if (this.#now % turnMs === 0) this.#turn();
-      if (this.#pauses !== undefined && this.#now % this.#pauses.everyMs === 0) this.#pauses.run();
+      if (this.#now % rotationMs === 0) this.#rotate();
+      if (this.#barrier !== undefined && this.#now % this.#barrier.everyMs === 0) this.#barrier.run();
     }
   }
 
   /** Advances until `condition` holds. @throws Error after `withinMs` of virtual time. */
   async until(condition: () => boolean | Promise<boolean>, withinMs: number, what = 'the condition', stepMs = 1): Promise<void> {
     const end = this.#now + withinMs;
-    await microtasks();
+    await drainMicrotasks();
     while (!(await condition())) {
       if (this.#now >= end) throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
       await this.advance(stepMs);
@@ -113,13 +113,13 @@ export class WheelClock implements Clock {
     return watched;
   }
 
-  #turn(): void {
-    const turn = this.#now / turnMs;
-    const due = this.#later.get(turn) ?? [];
-    this.#later.delete(turn);
+  #rotate(): void {
+    const rotation = this.#now / rotationMs;
+    const due = this.#later.get(rotation) ?? [];
+    this.#later.delete(rotation);
     for (const timer of due.toSorted((a, b) => a.number - b.number)) {
       timer.list = undefined;
-      this.#slots[timer.at % turnMs]!.push(timer);
+      this.#slots[timer.at % rotationMs]!.push(timer);
     }
     // Pending timers must not keep a dead process in memory.
     for (const list of this.#later.values()) for (let i = list.length - 1; i >= 0; i--) if (list[i]!.of?.alive === false) cancel(list[i]!);
@@ -157,9 +157,9 @@ export class ProcessClock implements Clock {
   }
 
   after(ms: number, run: () => void): Cancel {
-    return this.world.afterOf(ms, run, this);
+    return this.world.afterWhileAlive(ms, run, this);
   }
 }
 
 /** Resolves once the microtask queue is empty, which is when Node runs its ticks. */
-const microtasks = () => new Promise<void>((resolve) => process.nextTick(resolve));
+const drainMicrotasks = () => new Promise<void>((resolve) => process.nextTick(resolve));

@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { groupPeersMax } from '../../kernel/limits.ts';
-import { simulate } from './kernels.ts';
-import { model } from './model.ts';
+import { simulateScaling } from './full-simulation.ts';
+import { modelScaling } from './group-model.ts';
 import { plot } from './plot.ts';
-import { efficiencyOf, speedUpOf, type Figure } from './scenario.ts';
+import { efficiencyOf, speedUpOf, type ScalingFigure } from './scenario.ts';
 
 const usage = `Measures how much faster one job finishes with many donors, in virtual time.
 
@@ -21,8 +21,9 @@ const usage = `Measures how much faster one job finishes with many donors, in vi
 const figuresFile = new URL('../../../docs/scaling.jsonl', import.meta.url);
 const plotFile = new URL('../../../docs/images/scaling.svg', import.meta.url);
 const print = (line: string) => void process.stdout.write(`${line}\n`);
-const keyOf = ({ method, donors, itemSeconds, idealSeconds, churn }: Figure) => [method, donors, itemSeconds, idealSeconds, churn].join();
-const readFigures = () => (readFileSync(figuresFile, 'utf8').match(/.+/g) ?? []).map((line) => JSON.parse(line) as Figure);
+const keyOf = ({ method, donors, itemSeconds, idealSeconds, churn }: ScalingFigure) =>
+  [method, donors, itemSeconds, idealSeconds, churn].join();
+const readFigures = () => (readFileSync(figuresFile, 'utf8').match(/.+/g) ?? []).map((line) => JSON.parse(line) as ScalingFigure);
 
 function parseOptions() {
   const flag = { type: 'boolean', default: false } as const;
@@ -57,8 +58,8 @@ else if (!options.plot) {
   const { churn, seed } = options;
   const [donors, itemSeconds, idealSeconds] = [Number(options.donors), Number(options.item), Number(options.ideal)];
   const scenario = { donors, itemSeconds, idealSeconds, churn, groupSize: groupPeersMax, seed };
-  const measured = await (options.model ? model(scenario) : simulate(scenario, print));
-  const figure: Figure = { method: options.model ? 'modelled' : 'simulated', ...scenario, ...measured };
+  const measured = await (options.model ? modelScaling(scenario) : simulateScaling(scenario, print));
+  const figure: ScalingFigure = { method: options.model ? 'modelled' : 'simulated', ...scenario, ...measured };
   const rampUp = figure.rampUpSeconds === null ? 'never' : `after ${figure.rampUpSeconds.toFixed(1)} s`;
   print(
     `${donors} donors${churn ? ', a third replaced' : ''}, items of ${itemSeconds} s, ${figure.method}: ${figure.seconds.toFixed(1)} s, ` +

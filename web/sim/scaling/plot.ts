@@ -1,5 +1,5 @@
 // Draws speed-up over donors as an SVG. Its background is transparent, and its colours work on both light and dark pages.
-import { efficiencyOf, speedUpOf, type Figure } from './scenario.ts';
+import { efficiencyOf, speedUpOf, type ScalingFigure } from './scenario.ts';
 
 const ink = '#747c86';
 const series = [
@@ -14,11 +14,11 @@ const format = (value: number) => value.toLocaleString('en', { maximumFractionDi
 
 const text = (left: number, top: number, content: string, anchor = 'start', colour: string = ink) =>
   `<text x="${left}" y="${top}" text-anchor="${anchor}" fill="${colour}">${content}</text>`;
-const marker = (left: number, top: number, method: Figure['method'], colour: string, radius = 4) =>
+const marker = (left: number, top: number, method: ScalingFigure['method'], colour: string, radius = 4) =>
   `<circle cx="${left}" cy="${top}" r="${radius}" stroke="${colour}" stroke-width="1.5" fill="${method === 'simulated' ? colour : 'none'}"/>`;
 
 /** One figure for each number of donors: the simulated one, if there is any. */
-function pointsOf(figures: readonly Figure[], itemSeconds: number): Figure[] {
+function pointsOf(figures: readonly ScalingFigure[], itemSeconds: number): ScalingFigure[] {
   const comparable = figures.filter((figure) => figure.itemSeconds === itemSeconds && figure.idealSeconds === 600 && !figure.churn);
   return ticks.flatMap((donors) => {
     const candidates = comparable.filter((figure) => figure.donors === donors);
@@ -26,7 +26,7 @@ function pointsOf(figures: readonly Figure[], itemSeconds: number): Figure[] {
   });
 }
 
-export function plot(figures: readonly Figure[]): string {
+export function plot(figures: readonly ScalingFigure[]): string {
   const axes = ticks.flatMap((tick) => [
     `<path d="M64 ${y(tick)}H700M${x(tick)} 36V350" stroke="${ink}" stroke-opacity="0.2"/>`,
     text(56, y(tick) + 5, format(tick), 'end'),

@@ -2,7 +2,7 @@
 export const roundTripMs = 80;
 export const uplinkBytesPerMs = 1_250;
 
-export interface Scenario {
+export interface ScalingScenario {
   /** Each offers one core. */
   readonly donors: number;
   readonly itemSeconds: number;
@@ -14,7 +14,7 @@ export interface Scenario {
   readonly seed: string;
 }
 
-export interface Measurement {
+export interface ScalingMeasurement {
   /** From the submission until the submitter sees the job done. */
   readonly seconds: number;
   readonly runsPerItem: number;
@@ -23,19 +23,19 @@ export interface Measurement {
   readonly rootEvents: number;
 }
 
-export interface Figure extends Scenario, Measurement {
+export interface ScalingFigure extends ScalingScenario, ScalingMeasurement {
   readonly method: 'simulated' | 'modelled';
 }
 
-export const itemsOf = ({ donors, idealSeconds, itemSeconds }: Scenario): number => Math.ceil((donors * idealSeconds) / itemSeconds);
-export const speedUpOf = (figure: Scenario & Measurement): number => (itemsOf(figure) * figure.itemSeconds) / figure.seconds;
-export const efficiencyOf = (figure: Scenario & Measurement): number => speedUpOf(figure) / figure.donors;
+export const itemsOf = ({ donors, idealSeconds, itemSeconds }: ScalingScenario): number => Math.ceil((donors * idealSeconds) / itemSeconds);
+export const speedUpOf = (figure: ScalingScenario & ScalingMeasurement): number => (itemsOf(figure) * figure.itemSeconds) / figure.seconds;
+export const efficiencyOf = (figure: ScalingScenario & ScalingMeasurement): number => speedUpOf(figure) / figure.donors;
 
 /** A job that takes longer than this counts as hung. */
-export const deadlineMsOf = ({ idealSeconds, itemSeconds }: Scenario): number => 5_000 * (idealSeconds + itemSeconds) + 120_000;
+export const deadlineMsOf = ({ idealSeconds, itemSeconds }: ScalingScenario): number => 5_000 * (idealSeconds + itemSeconds) + 120_000;
 
 /** `startsMs`: when each donor started its first item, in ascending order. */
-export function rampUpSecondsOf({ donors }: Scenario, startsMs: readonly number[], submittedAt: number): number | null {
+export function rampUpSecondsOf({ donors }: ScalingScenario, startsMs: readonly number[], submittedAt: number): number | null {
   const at = startsMs[Math.ceil(0.9 * donors) - 1];
   return at === undefined ? null : (at - submittedAt) / 1_000;
 }

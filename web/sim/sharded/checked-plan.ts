@@ -1,6 +1,6 @@
 // Generates a plan with checked jobs, in one group or several: flaky functions, a liar, cancels, and outages of any number of tabs.
-import { Draw } from '../draw.ts';
-import type { Fault, JobPlan } from '../plan.ts';
+import { SeededRng } from '../seeded-rng.ts';
+import type { SimFault, JobPlan } from '../scenario/plan.ts';
 import { shardedPlanOf, type ShardedPlan } from './plan.ts';
 
 const kinds = ['pairs', 'triples', 'adaptive', 'flaky', 'nondeterministic', 'lanes', 'audited'] as const;
@@ -9,13 +9,13 @@ type Kind = (typeof kinds)[number];
 export const isNondeterministic = ({ flaky }: JobPlan): boolean => flaky?.share === 1;
 
 export function checkedPlanOf(seed: string): ShardedPlan {
-  const draw = new Draw(`checked ${seed}`);
+  const draw = new SeededRng(`checked ${seed}`);
   const isSharded = draw.chance(0.4);
   const base = shardedPlanOf(seed, isSharded ? [2, 4] : [1, 6]);
   const everyTab = base.tabs.map((_, tab) => tab);
   const drawn = base.jobs.map(() => draw.pick(kinds));
   const jobs = base.jobs.map((job, number) => jobOf(drawn[number]!, job, draw, isSharded));
-  const faults: (readonly [number, Fault])[] = [...base.faults];
+  const faults: (readonly [number, SimFault])[] = [...base.faults];
   const labels: string[] = [...drawn, isSharded ? 'several groups' : 'one group'];
   for (let outages = draw.int(1, 2); outages > 0; outages--) {
     const atMs = draw.int(10_000, 50_000);
@@ -34,7 +34,7 @@ export function checkedPlanOf(seed: string): ShardedPlan {
   return { ...base, ...groups, tabs, jobs, faults, liar, labels };
 }
 
-function jobOf(kind: Kind, base: JobPlan, draw: Draw, isSharded: boolean): JobPlan {
+function jobOf(kind: Kind, base: JobPlan, draw: SeededRng, isSharded: boolean): JobPlan {
   const items = draw.int(30, 80);
   const throws = new Set([...base.throws].map(() => draw.int(1, items - 1)));
   const itemMs = draw.pick(isSharded ? [1_000, 2_000] : [100, 1_000]);

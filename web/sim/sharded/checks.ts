@@ -2,24 +2,24 @@
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import type { Result } from '../../sdk/types.ts';
-import { leftOver, summaryOf, until } from '../checks.ts';
-import { valueOf } from '../items.ts';
-import { checkShown, type SimJob } from '../work.ts';
-import type { Process, World } from '../world.ts';
+import { findLeftovers, fetchJobSummary, expectEventually } from '../checkers/final-checks.ts';
+import { expectedValueOf } from '../scenario/item-scripts.ts';
+import { checkResultUnchanged, type SimJob } from '../scenario/workload.ts';
+import type { SimProcess, SimWorld } from '../world/world.ts';
 import { isNondeterministic } from './checked-plan.ts';
-import type { Disputes } from './disputes.ts';
+import type { DisputeChecker } from './dispute-checker.ts';
 
 const retryMs = 3_000;
 const readMsMax = 240_000;
 const cleanUpMsMax = 120_000;
 
-function checkResult({ violations }: World, disputes: Disputes, job: SimJob, result: Result): void {
+function checkResult({ violations }: SimWorld, disputes: DisputeChecker, job: SimJob, result: Result): void {
   const { index, by } = result;
   const item = `item ${index} of job ${job.number}`;
   const { shardable } = job.plan;
   if (shardable?.v === 4 && result.checked === 'disputed' && disputes.mayFail(job, index)) return;
   const actual = 'error' in result ? result.error.message : result.value;
-  const expected = job.plan.throws.has(index) ? `item ${index} throws` : valueOf(job, index);
+  const expected = job.plan.throws.has(index) ? `item ${index} throws` : expectedValueOf(job, index);
   if (actual !== expected) violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
   // Not the kernel's own `quorumOf`, or a bug there would hide itself.
   const quorum = typeof shardable!.redundancy === 'number' ? shardable!.redundancy : 1;
@@ -27,14 +27,14 @@ function checkResult({ violations }: World, disputes: Disputes, job: SimJob, res
 }
 
 /** Reads and checks a job's results in order, as they arrive. */
-export class Reader {
+export class CheckingReader {
   /** Why it has not read everything yet. */
   obstacle: string | undefined = 'looking for the job';
 
   constructor(
-    private readonly world: World,
-    private readonly disputes: Disputes,
-    readonly process: Process,
+    private readonly world: SimWorld,
+    private readonly disputes: DisputeChecker,
+    readonly process: SimProcess,
     readonly job: SimJob,
   ) {
     void this.#run();
@@ -65,51 +65,52 @@ export class Reader {
 }
 
 /** S3: an accepted delivery or part stays the one that decides its items. */
-export async function checkAccepted(world: World, { kernel, memory }: Process, job: SimJob): Promise<void> {
+export async function checkAccepted(world: SimWorld, { kernel, memory }: SimProcess, job: SimJob): Promise<void> {
   // A tab without its database does not know what it has accepted before.
   if (job.cancelAsked || memory !== undefined) return;
   const reply = await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job: job.id!, from: 0, max: 10_000, view: 'root' });
   for (const span of reply.ok ? reply.value.body.spans : []) {
-    checkShown(world, job, span);
+    checkResultUnchanged(world, job, span);
     if (span.accepted) for (let index = span.range[0]; index < span.range[1]; index++) job.shown.set(index, span.event);
   }
 }
 
 /** S1, S2 and S6: each job's submitter reads all results, and then a member of every group does. */
-export async function checkReadable(world: World, disputes: Disputes, jobs: readonly SimJob[]): Promise<boolean> {
-  const kept = jobs.filter(({ cancelAsked }) => !cancelAsked);
-  const read = (readers: readonly Reader[]) => {
+export async function checkReadable(world: SimWorld, disputes: DisputeChecker, jobs: readonly SimJob[]): Promise<boolean> {
+  const uncancelled = jobs.filter(({ cancelAsked }) => !cancelAsked);
+  const read = (readers: readonly CheckingReader[]) => {
     const missing = async () => {
       const late = readers.find(({ obstacle }) => obstacle !== undefined);
       return late && `tab ${late.process.number} has not read job ${late.job.number}: ${late.obstacle}`;
     };
-    return until(world, readMsMax, 'all results are read', missing, 'S6');
+    return expectEventually(world, readMsMax, 'all results are read', missing, 'S6');
   };
-  if (!(await read(kept.map((job) => new Reader(world, disputes, world.tabs[job.plan.submitter]!.process!, job))))) return false;
+  if (!(await read(uncancelled.map((job) => new CheckingReader(world, disputes, world.tabs[job.plan.submitter]!.process!, job)))))
+    return false;
   const onePerGroup = new Map(world.live.map(({ process }) => [process!.kernel.self.group(), process!]));
-  return read([...onePerGroup.values()].flatMap((process) => kept.map((job) => new Reader(world, disputes, process, job))));
+  return read([...onePerGroup.values()].flatMap((process) => uncancelled.map((job) => new CheckingReader(world, disputes, process, job))));
 }
 
 /** S14: only the liar is caught. */
-export async function checkAccusations(world: World, jobs: readonly SimJob[], liar: number): Promise<void> {
+export async function checkAccusations(world: SimWorld, jobs: readonly SimJob[], liar: number): Promise<void> {
   for (const job of jobs.filter(({ plan }) => plan.shardable?.v === 4)) {
-    const caught = (await summaryOf(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
+    const caught = (await fetchJobSummary(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
     for (const { number, process } of world.live)
       if (number !== liar && caught.includes(process!.kernel.self.identity))
         world.violations.add('S14', `honest tab ${number} is caught in job ${job.number}`);
   }
 }
 
-const hasEndedRightly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
+const hasEndedCorrectly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
   isNondeterministic(plan) ? state === 'failed' && reason.includes('nondeterministic') : state === 'done';
 
 /** L: no home continues a job that has ended. S11: no shard, record or lock of the job remains. */
-export async function checkCleanUp(world: World, jobs: readonly SimJob[]): Promise<void> {
-  await until(world, cleanUpMsMax, 'every home knows the end', async () => {
+export async function checkCleanUp(world: SimWorld, jobs: readonly SimJob[]): Promise<void> {
+  await expectEventually(world, cleanUpMsMax, 'every home knows the end', async () => {
     for (const { number, process } of world.live)
       for (const job of jobs) {
-        const summary = await summaryOf(process!, job.id!);
-        if (summary === undefined || summary.away || hasEndedRightly(job, summary)) continue;
+        const summary = await fetchJobSummary(process!, job.id!);
+        if (summary === undefined || summary.away || hasEndedCorrectly(job, summary)) continue;
         if (!(job.cancelAsked && summary.state === 'cancelled')) return `job ${job.number} is ${summary.state} in tab ${number}`;
       }
     return undefined;
@@ -117,11 +118,12 @@ export async function checkCleanUp(world: World, jobs: readonly SimJob[]): Promi
   const remains = async () => {
     for (const { number, store, process } of world.live) {
       for (const job of jobs)
-        if (((await summaryOf(process!, job.id!))?.sharding?.here ?? 0) > 0) return `tab ${number} keeps a shard of job ${job.number}`;
-      const left = await leftOver(store, new Set(jobs.map(({ id }) => id!)));
+        if (((await fetchJobSummary(process!, job.id!))?.sharding?.here ?? 0) > 0)
+          return `tab ${number} keeps a shard of job ${job.number}`;
+      const left = await findLeftovers(store, new Set(jobs.map(({ id }) => id!)));
       if (left !== undefined) return `tab ${number} keeps ${left}`;
     }
     return undefined;
   };
-  await until(world, cleanUpMsMax, 'ended jobs are cleaned up', remains, 'S11');
+  await expectEventually(world, cleanUpMsMax, 'ended jobs are cleaned up', remains, 'S11');
 }

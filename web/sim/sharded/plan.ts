@@ -1,13 +1,13 @@
 // Generates a plan with several groups: the faults of a single-group run spread over a longer time, plus faults that hit entire groups.
-import { Draw } from '../draw.ts';
-import { planOf, type JobPlan, type Plan } from '../plan.ts';
+import { SeededRng } from '../seeded-rng.ts';
+import { simPlanOf, type JobPlan, type SimPlan } from '../scenario/plan.ts';
 
 /** Groups are named by one of their tabs, because membership changes during a run. */
 export type GroupFault =
   | { readonly kind: 'group lost'; readonly tab: number }
   | { readonly kind: 'groups cut'; readonly tabs: readonly number[]; readonly ms: number };
 
-export interface ShardedPlan extends Plan {
+export interface ShardedPlan extends SimPlan {
   readonly groupFaults: readonly (readonly [atMs: number, fault: GroupFault])[];
   /** This tab returns wrong values for checked jobs. */
   readonly liar: number;
@@ -26,7 +26,7 @@ export const kindOf = ({ saves, appends, shardable }: JobPlan): (typeof kinds)[n
   saves ? 'checkpoints' : appends.length > 0 ? 'open' : shardable?.redundancy === 2 ? 'checked' : 'plain';
 
 export function shardedPlanOf(seed: string, shape?: readonly [groups: number, groupSize: number]): ShardedPlan {
-  const draw = new Draw(`sharded ${seed}`);
+  const draw = new SeededRng(`sharded ${seed}`);
   const [groups, groupSize] =
     shape ??
     draw.pick([
@@ -34,7 +34,7 @@ export function shardedPlanOf(seed: string, shape?: readonly [groups: number, gr
       [4, 3],
     ] as const);
   const peers = groups * groupSize;
-  const base = planOf(seed, peers);
+  const base = simPlanOf(seed, peers);
   const anyTab = () => draw.int(0, peers - 1);
   const jobs = base.jobs.map((job): JobPlan => {
     const kind = draw.pick(kinds);

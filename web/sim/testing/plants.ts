@@ -3,16 +3,16 @@ import { success } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import type { Call, Service, ServiceContext } from '../../kernel/service.ts';
-import type { Plant } from '../world.ts';
+import type { PlantedBug } from '../world/world.ts';
 
 type Handler = (request: never, call: Call) => unknown;
 /** A service's handlers by resource and verb, without their types. */
-type Loose = Record<string, Record<string, Handler>>;
+type UntypedHandlers = Record<string, Record<string, Handler>>;
 // oxlint-disable-next-line typescript/no-explicit-any -- stands for the requests and responses of every contract
 type Any = any;
 
 /** Replaces the handler for `resource` and `verb` in the service `name`. `before` is the original. */
-export function handling(
+export function patchHandler(
   name: string,
   resource: string,
   verb: string,
@@ -20,19 +20,19 @@ export function handling(
     before: (request: Any, call: Call) => Promise<Any>,
     tab: { storage: Storage; draw: { chance(share: number): boolean } },
   ) => (request: Any, call: Call) => unknown,
-): Plant {
+): PlantedBug {
   return {
     service: (service, factory, tab): AnyServiceFactory => {
       if (service !== name) return factory;
       return (context) => {
-        const made = factory(context) as Service;
-        const handlers = made.handlers as unknown as Loose;
+        const original = factory(context) as Service;
+        const handlers = original.handlers as unknown as UntypedHandlers;
         const before = handlers[resource]![verb]!;
         const planted = replace(async (request, call) => before(request as never, call), tab);
         return {
-          contract: made.contract,
-          start: () => made.start(),
-          stop: () => made.stop(),
+          contract: original.contract,
+          start: () => original.start(),
+          stop: () => original.stop(),
           handlers: { ...handlers, [resource]: { ...handlers[resource], [verb]: planted } },
         } as unknown as Service;
       };
@@ -41,21 +41,20 @@ export function handling(
 }
 
 /** Intercepts the outgoing requests of the service `name`. */
-export function asking(
+export function patchRequests(
   name: string,
-  change: (ask: (...given: Any[]) => Promise<Any>, context: ServiceContext<Any>) => (...given: Any[]) => Promise<Any>,
-): Plant {
+  change: (ask: (...args: Any[]) => Promise<Any>, context: ServiceContext<Any>) => (...args: Any[]) => Promise<Any>,
+): PlantedBug {
   return {
     service: (service, factory): AnyServiceFactory =>
       service !== name
         ? factory
-        : (context) =>
-            factory({ ...context, ask: change(context.ask as (...given: Any[]) => Promise<Any>, context) as typeof context.ask }),
+        : (context) => factory({ ...context, ask: change(context.ask as (...args: Any[]) => Promise<Any>, context) as typeof context.ask }),
   };
 }
 
 /** Drops the publications of the service `name` that `passes` rejects. */
-function publishing(name: string, passes: (publication: string, body: Any) => boolean): Plant {
+function filterPublications(name: string, passes: (publication: string, body: Any) => boolean): PlantedBug {
   return {
     service: (service, factory): AnyServiceFactory =>
       service !== name
@@ -64,14 +63,14 @@ function publishing(name: string, passes: (publication: string, body: Any) => bo
             factory({
               ...context,
               publish: (publication: string, body: Any) => {
-                if (passes(publication, body)) (context.publish as (...given: Any[]) => void)(publication, body);
+                if (passes(publication, body)) (context.publish as (...args: Any[]) => void)(publication, body);
               },
             } as typeof context),
   };
 }
 
 /** Intercepts the store's writes. */
-const writing = (change: (write: Storage['write']) => Storage['write']): Plant => ({
+const patchWrites = (change: (write: Storage['write']) => Storage['write']): PlantedBug => ({
   storage: (storage) => {
     const planted = change((ops) => storage.write(ops));
     return {
@@ -93,18 +92,18 @@ const everAppended = new Set<string>();
 /** The checkpoint objects of all runs. */
 const everSaved = new Set<string>();
 
-export const plants: Readonly<Record<string, Plant>> = {
-  'a lock is answered before it is durable': writing((write) => (ops) => {
+export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
+  'a lock is answered before it is durable': patchWrites((write) => (ops) => {
     if (!ops.every(({ table }) => table === 'locks')) return write(ops);
     void write(ops);
     return Promise.resolve(success(undefined));
   }),
-  'a lock is not kept': writing(
+  'a lock is not kept': patchWrites(
     (write) => (ops) => (ops.every((op) => op.table === 'locks' && !('delete' in op)) ? Promise.resolve(success(undefined)) : write(ops)),
   ),
-  'a holder forgets to delete locks': writing((write) => (ops) => write(ops.filter((op) => op.table !== 'locks' || !('delete' in op)))),
-  'events are acknowledged and not kept': writing((write) => (ops) => write(ops.filter((op) => op.table !== 'events'))),
-  'a majority less one is enough': asking('queue', (ask, { self }) => {
+  'a holder forgets to delete locks': patchWrites((write) => (ops) => write(ops.filter((op) => op.table !== 'locks' || !('delete' in op)))),
+  'events are acknowledged and not kept': patchWrites((write) => (ops) => write(ops.filter((op) => op.table !== 'events'))),
+  'a majority less one is enough': patchRequests('queue', (ask, { self }) => {
     const own = new Map<string, number>();
     return async (contract, resource, verb, request, options) => {
       const reply = await ask(contract, resource, verb, request, options);
@@ -118,43 +117,43 @@ export const plants: Readonly<Record<string, Plant>> = {
       return reply;
     };
   }),
-  'a live lease is given away': handling('queue', 'locks', 'create', (before) => {
+  'a live lease is given away': patchHandler('queue', 'locks', 'create', (before) => {
     const numbers = new Map<string, number>();
     return async (request, call) => {
-      const answer = await before(request, call);
+      const response = await before(request, call);
       const { record } = request;
-      if (answer.granted) numbers.set(record, answer.fence);
+      if (response.granted) numbers.set(record, response.fence);
       const fence = numbers.get(record);
-      if (answer.granted || answer.why !== 'leased' || fence === undefined) return answer;
+      if (response.granted || response.why !== 'leased' || fence === undefined) return response;
       numbers.set(record, fence + 1);
       return { granted: true, fence: fence + 1, leaseMs: 10_000, slice: new Uint8Array(0) };
     };
   }),
-  'a fencing number is given twice': handling('queue', 'locks', 'create', (before) => async (request, call) => {
-    const answer = await before(request, call);
-    return answer.granted && answer.fence > 1 ? { ...answer, fence: answer.fence - 1 } : answer;
+  'a fencing number is given twice': patchHandler('queue', 'locks', 'create', (before) => async (request, call) => {
+    const response = await before(request, call);
+    return response.granted && response.fence > 1 ? { ...response, fence: response.fence - 1 } : response;
   }),
-  'a superseded owner may renew': handling('queue', 'locks', 'update', (before) => async (request, call) => {
+  'a superseded owner may renew': patchHandler('queue', 'locks', 'update', (before) => async (request, call) => {
     await before(request, call);
     return { renewed: request.locks.map(({ record }: { record: string }) => record) };
   }),
-  'a superseded owner may release': handling('queue', 'locks', 'delete', (before, { storage }) => async (request, call) => {
+  'a superseded owner may release': patchHandler('queue', 'locks', 'delete', (before, { storage }) => async (request, call) => {
     for (const { record } of request.locks) {
       const lock = await storage.get('locks', record);
-      const kept = lock.ok ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined) : undefined;
-      if (kept !== undefined && kept.owner !== null)
-        await before({ locks: [{ record, fence: kept.fence }] }, { ...call, from: kept.owner });
+      const stored = lock.ok ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined) : undefined;
+      if (stored !== undefined && stored.owner !== null)
+        await before({ locks: [{ record, fence: stored.fence }] }, { ...call, from: stored.owner });
     }
     return {};
   }),
-  'a superseded owner may end': handling('queue', 'records', 'delete', (before, { storage }) => async (request, call) => {
+  'a superseded owner may end': patchHandler('queue', 'records', 'delete', (before, { storage }) => async (request, call) => {
     const lock = await storage.get('locks', request.record);
-    const kept = lock.ok ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined) : undefined;
-    return kept === undefined || kept.owner === null
+    const stored = lock.ok ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined) : undefined;
+    return stored === undefined || stored.owner === null
       ? before(request, call)
-      : before({ record: request.record, fence: kept.fence }, { ...call, from: kept.owner });
+      : before({ record: request.record, fence: stored.fence }, { ...call, from: stored.owner });
   }),
-  'stewards append nothing again': asking('scheduler', (ask) => async (contract, resource, verb, request, options) => {
+  'stewards append nothing again': patchRequests('scheduler', (ask) => async (contract, resource, verb, request, options) => {
     if (contract.name !== 'queue' || `${resource} ${verb}` !== 'records create') return ask(contract, resource, verb, request, options);
     const items = request.ranges.map(([first]: [number, number]) => `${request.job} ${first}`);
     if (items.some((item: string) => everAppended.has(item)))
@@ -163,7 +162,7 @@ export const plants: Readonly<Record<string, Plant>> = {
     if (reply.ok) for (const item of items) everAppended.add(item);
     return reply;
   }),
-  'an append is acknowledged before it is kept': handling(
+  'an append is acknowledged before it is kept': patchHandler(
     'queue',
     'records',
     'insert',
@@ -171,42 +170,42 @@ export const plants: Readonly<Record<string, Plant>> = {
       (request, call) =>
         draw.chance(0.5) ? { kept: request.functions.length, refused: 0, why: '' } : before(request, call),
   ),
-  'what is decided first here wins': handling('ledger', 'decisions', 'query', (before) => {
+  'what is decided first here wins': patchHandler('ledger', 'decisions', 'query', (before) => {
     const first = new Map<string, unknown>();
     return async (request, call) => {
-      const answer = await before(request, call);
+      const response = await before(request, call);
       return {
-        spans: answer.spans.map(
+        spans: response.spans.map(
           (span: { range: [number, number] }) =>
             first.get(`${request.job} ${span.range.join()}`) ?? (first.set(`${request.job} ${span.range.join()}`, span), span),
         ),
       };
     };
   }),
-  'acceptances are not passed on': handling('ledger', 'events', 'insert', (before) => (request, call) => {
+  'acceptances are not passed on': patchHandler('ledger', 'events', 'insert', (before) => (request, call) => {
     const events = request.events.filter(
       ({ bytes }: { bytes: Uint8Array }) => !new TextDecoder('latin1').decode(bytes).includes('accepted'),
     );
     return before({ ...request, events }, call);
   }),
-  'a slice is not compared with its hash': handling('blocks', 'segments', 'get', (before, { draw }) => async (request, call) => {
-    const answer = await before(request, call);
-    const [bytes] = answer.buffers as Uint8Array[];
-    if (bytes === undefined || bytes.length < 30 || !draw.chance(0.05)) return answer;
+  'a slice is not compared with its hash': patchHandler('blocks', 'segments', 'get', (before, { draw }) => async (request, call) => {
+    const response = await before(request, call);
+    const [bytes] = response.buffers as Uint8Array[];
+    if (bytes === undefined || bytes.length < 30 || !draw.chance(0.05)) return response;
     bytes[bytes.length - 1]! ^= 1;
-    return answer;
+    return response;
   }),
-  'another segment is given for the one asked for': handling(
+  'another segment is given for the one asked for': patchHandler(
     'blocks',
     'segments',
     'get',
     (before) => (request, call) => before({ ...request, segment: Math.max(0, request.segment - 1) }, call),
   ),
-  'a handler throws on what it does not expect': handling('queue', 'hints', 'update', (before) => (request, call) => {
+  'a handler throws on what it does not expect': patchHandler('queue', 'hints', 'update', (before) => (request, call) => {
     if (request.released.length > 0) throw new TypeError('released is not a function');
     return before(request, call);
   }),
-  'a slice of an object is acknowledged before it is kept': handling(
+  'a slice of an object is acknowledged before it is kept': patchHandler(
     'blocks',
     'slices',
     'insert',
@@ -214,8 +213,8 @@ export const plants: Readonly<Record<string, Plant>> = {
       (request, call) =>
         draw.chance(0.7) ? {} : before(request, call),
   ),
-  'a checkpoint is acknowledged before it is kept': handling('queue', 'checkpoints', 'insert', () => () => ({})),
-  'an item goes on from what another one saved': handling('queue', 'checkpoints', 'lookup', (before) => async (request, call) => {
+  'a checkpoint is acknowledged before it is kept': patchHandler('queue', 'checkpoints', 'insert', () => () => ({})),
+  'an item goes on from what another one saved': patchHandler('queue', 'checkpoints', 'lookup', (before) => async (request, call) => {
     const { checkpoints, ends } = await before(request, call);
     return {
       ends,
@@ -225,29 +224,29 @@ export const plants: Readonly<Record<string, Plant>> = {
       }),
     };
   }),
-  'of what has changed only the latest is named': asking('scheduler', (ask) => (contract, resource, verb, request, options) => {
+  'of what has changed only the latest is named': patchRequests('scheduler', (ask) => (contract, resource, verb, request, options) => {
     const { before: _, ...alone } = request;
     return ask(contract, resource, verb, `${resource} ${verb}` === 'checkpoints create' ? alone : request, options);
   }),
-  'a giver counts more time for itself than others do': asking('usage', (ask, { self }) => async (contract, resource, ...rest) => {
+  'a giver counts more time for itself than others do': patchRequests('usage', (ask, { self }) => async (contract, resource, ...rest) => {
     const reply = await ask(contract, resource, ...rest);
     if (resource === 'events' && reply.ok) for (const part of reply.value.body.parts) if (part.by === self.identity) part.tookMs += 5;
     return reply;
   }),
-  'a receipt is counted twice': asking('usage', (ask) => async (contract, resource, ...rest) => {
+  'a receipt is counted twice': patchRequests('usage', (ask) => async (contract, resource, ...rest) => {
     const reply = await ask(contract, resource, ...rest);
     if (resource === 'decisions' && reply.ok) reply.value.body.spans.push(...reply.value.body.spans.slice(-1));
     return reply;
   }),
-  'who forges a slice of a part is not named': publishing('queue', (publication) => publication !== 'forgeries'),
-  'who forges a slice of an object is not named': publishing(
+  'who forges a slice of a part is not named': filterPublications('queue', (publication) => publication !== 'forgeries'),
+  'who forges a slice of an object is not named': filterPublications(
     'blocks',
     (publication, body) => publication !== 'usage' || body.forgers.length === 0,
   ),
 };
 
 /** Bugs that fewer than one seed in five exposes. `npm run sim -- --plants` covers them; the tests do not. */
-export const rarelySeen: ReadonlySet<string> = new Set([
+export const rarePlantedBugs: ReadonlySet<string> = new Set([
   'acceptances are not passed on',
   'who forges a slice of a part is not named',
   'who forges a slice of an object is not named',

@@ -1,14 +1,14 @@
 // Defines `lull host`, `lull call` and `lull apps`.
 import { appSettings, restartOptions, type AppSettings, type RestartOptions } from '../../api/app-spec.ts';
-import { parseJson } from '../../kernel/lib/exact-json.ts';
-import { parseInvite } from '../../kernel/lib/invite.ts';
+import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
+import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
 import { credentialIn } from '../../text/app-link.ts';
-import { flagHelpOf, optionsIn, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
-import { siteFlags, siteOf, siteUrlOf, type OfSite } from './site-flags.ts';
+import { flagHelpOf, parseOptionFlags, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
+import { siteFlags, parseSiteFlags, siteUrlOf, type SiteFlagValues } from './site-flags.ts';
 import { programFlag, sharedFlag } from './submit.ts';
 
-export interface HostCommand extends OfSite {
+export interface HostCommand extends SiteFlagValues {
   readonly kind: 'host';
   /** The file of a module, or a command line. */
   readonly code: string;
@@ -19,7 +19,7 @@ export interface HostCommand extends OfSite {
   readonly upgrades: string | undefined;
 }
 
-export interface CallCommand extends OfSite {
+export interface CallCommand extends SiteFlagValues {
   readonly kind: 'call';
   readonly id: string;
   readonly credential: string | undefined;
@@ -42,7 +42,7 @@ interface OwnerAction {
   readonly restart: RestartOptions;
 }
 
-export interface AppsCommand extends OfSite {
+export interface AppsCommand extends SiteFlagValues {
   readonly kind: 'apps';
   readonly change?: OwnerAction;
 }
@@ -50,8 +50,8 @@ export interface AppsCommand extends OfSite {
 export type AppCommand = HostCommand | CallCommand | AppsCommand;
 
 /** A link also selects the site, unless --url is given. */
-function siteAndIdOf(app: string, invocation: Invocation): OfSite & { readonly id: string } {
-  const site = siteOf(invocation);
+function parseAppReference(app: string, invocation: Invocation): SiteFlagValues & { readonly id: string } {
+  const site = parseSiteFlags(invocation);
   const [, origin, id] = /^(?:(https?:\/\/[^/]+)\/apps\/)?([0-9a-f]{64})(?:#.*)?$/.exec(app) ?? [];
   if (id === undefined) throw new UsageError('Missing or invalid app: expected an id of 64 hex digits, or the link to its page.');
   const namesSite =
@@ -83,8 +83,9 @@ const host: CommandDefinition<HostCommand> = {
     if (code === undefined || more !== undefined)
       throw new UsageError("Expected one module, or one command in quotes: lull host app.mjs, lull host 'sqlite3 notes.db'");
     const [upgraded, args] = [flags.last('upgrade'), flags.json('args')];
-    const { id: upgrades, ...site } = upgraded === undefined ? { ...siteOf(invocation), id: undefined } : siteAndIdOf(upgraded, invocation);
-    const settings = { ...optionsIn(appSettings, flags), ...(args !== undefined && { args: parseJson(args) }) };
+    const { id: upgrades, ...site } =
+      upgraded === undefined ? { ...parseSiteFlags(invocation), id: undefined } : parseAppReference(upgraded, invocation);
+    const settings = { ...parseOptionFlags(appSettings, flags), ...(args !== undefined && { args: parseJson(args) }) };
     return { kind: 'host', ...site, code, shared: flags.all('shared'), programs: flags.all('program'), settings, upgrades };
   },
 };
@@ -111,7 +112,7 @@ const call: CommandDefinition<CallCommand> = {
     const credential = credentialIn(app) ?? (env['LULL_CREDENTIAL'] || undefined);
     return {
       kind: 'call',
-      ...siteAndIdOf(app, invocation),
+      ...parseAppReference(app, invocation),
       credential,
       line,
       sendsText: flags.has('lines'),
@@ -130,15 +131,15 @@ const apps: CommandDefinition<AppsCommand> = {
   flags: { Restart: flagHelpOf(restartOptions), Site: siteFlags },
   parse(invocation) {
     const [first, ...rest] = invocation.words;
-    const restart = optionsIn(restartOptions, invocation.flags);
+    const restart = parseOptionFlags(restartOptions, invocation.flags);
     if (first !== 'restart' && Object.keys(restart).length > 0)
       throw new UsageError('--from-snapshot and --history work only with "lull apps restart".');
-    if (first === undefined) return { kind: 'apps', ...siteOf(invocation) };
+    if (first === undefined) return { kind: 'apps', ...parseSiteFlags(invocation) };
     const [app = '', name = ''] = rest;
     const action = first as OwnerAction['action'];
     if (rest.length - 1 !== actions[action])
       throw new UsageError('Invalid action for "lull apps". Expected end <app>, restart <app>, grant <app> <name> or revoke <app> <name>.');
-    const { id, ...site } = siteAndIdOf(app, invocation);
+    const { id, ...site } = parseAppReference(app, invocation);
     return { kind: 'apps', ...site, change: { action, id, name, restart } };
   },
 };

@@ -1,6 +1,6 @@
 // The shape of a command definition (help, flags and parser), and helpers for parsing flags.
 import { valueProblem, type Option, type Options } from '../../api/option.ts';
-import { parseJson } from '../../kernel/lib/exact-json.ts';
+import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import type { Environment } from '../../node/folders.ts';
 
 /** Invalid arguments or input. The message is shown to the user. */
@@ -37,14 +37,14 @@ export const flagName = (usage: string): string => usage.slice(2).split(' ')[0]!
 
 /** The flags that were given, by name. Each has all its values in order; a flag without a value has ''. */
 export class Flags {
-  constructor(private readonly given: ReadonlyMap<string, readonly string[]>) {}
+  constructor(private readonly values: ReadonlyMap<string, readonly string[]>) {}
 
   has(name: string): boolean {
-    return this.given.has(name);
+    return this.values.has(name);
   }
 
   all(name: string): readonly string[] {
-    return this.given.get(name) ?? [];
+    return this.values.get(name) ?? [];
   }
 
   last(name: string): string | undefined {
@@ -64,7 +64,7 @@ export class Flags {
 }
 
 /** @throws UsageError */
-export function integerOf(label: string, text: string, min: number, max = Infinity): number {
+export function parseIntegerArgument(label: string, text: string, min: number, max = Infinity): number {
   const value = Number(text);
   if (Number.isSafeInteger(value) && value >= min && value <= max && text.trim() !== '') return value;
   throw new UsageError(`${label} must be an integer ${max < Infinity ? `from ${min} to ${max}` : `of at least ${min}`}, not "${text}".`);
@@ -88,16 +88,16 @@ export function flagHelpOf(options: Options): FlagHelp {
 }
 
 /** The values that `flags` set in an option table of web/api. @throws UsageError */
-export function optionsIn(options: Options, flags: Flags): Record<string, unknown> {
+export function parseOptionFlags(options: Options, flags: Flags): Record<string, unknown> {
   const entries = Object.entries(options).flatMap(([name, option]) => {
-    const value = 'fields' in option ? optionsIn(option.fields, flags) : valueIn(option, flags);
+    const value = 'fields' in option ? parseOptionFlags(option.fields, flags) : parseOptionFlag(option, flags);
     const isAbsent = value === undefined || ('fields' in option && Object.keys(value as object).length === 0);
     return isAbsent ? [] : [[name, value] as const];
   });
   return Object.fromEntries(entries);
 }
 
-function valueIn(option: Option, flags: Flags): unknown {
+function parseOptionFlag(option: Option, flags: Flags): unknown {
   const { flag } = option;
   if (flag === undefined) return undefined;
   const name = flagName(flag.usage);

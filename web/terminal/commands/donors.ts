@@ -2,8 +2,8 @@
 import { donorLimits } from '../../api/donor-limits.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
 import type { Limits } from '../../sdk/types.ts';
-import { flagHelpOf, integerOf, optionsIn, UsageError, type CommandDefinition } from './definition.ts';
-import { siteOf, urlFlag } from './site-flags.ts';
+import { flagHelpOf, parseIntegerArgument, parseOptionFlags, UsageError, type CommandDefinition } from './definition.ts';
+import { parseSiteFlags, urlFlag } from './site-flags.ts';
 
 export interface DonorsCommand {
   readonly kind: 'donors';
@@ -33,10 +33,10 @@ export const donors: CommandDefinition<DonorsCommand> = {
     if (more !== undefined) throw new UsageError(`Unexpected argument "${more}": lull donors takes only a count.`);
     return {
       kind: 'donors',
-      url: siteOf(invocation).url ?? defaultSiteUrl,
-      count: integerOf('The number of donors', count, 1, donorsMax),
+      url: parseSiteFlags(invocation).url ?? defaultSiteUrl,
+      count: parseIntegerArgument('The number of donors', count, 1, donorsMax),
       directory: invocation.flags.last('directory') || undefined,
-      limits: optionsIn(donorLimits, invocation.flags),
+      limits: parseOptionFlags(donorLimits, invocation.flags),
     };
   },
 };

@@ -1,8 +1,8 @@
 // Defines `lull gateway`.
-import { integerOf, UsageError, type CommandDefinition } from './definition.ts';
-import { identityFlag, localFlag, siteOf, urlFlag, type OfSite } from './site-flags.ts';
+import { parseIntegerArgument, UsageError, type CommandDefinition } from './definition.ts';
+import { identityFlag, localFlag, parseSiteFlags, urlFlag, type SiteFlagValues } from './site-flags.ts';
 
-export interface GatewayCommand extends OfSite {
+export interface GatewayCommand extends SiteFlagValues {
   readonly kind: 'gateway';
   readonly host: string;
   /** 0: any free port. */
@@ -31,9 +31,9 @@ export const gateway: CommandDefinition<GatewayCommand> = {
     if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}": lull gateway takes only options.`);
     return {
       kind: 'gateway',
-      ...siteOf(invocation),
+      ...parseSiteFlags(invocation),
       host: flags.last('host') ?? '127.0.0.1',
-      port: integerOf('--port', flags.last('port') ?? '0', 0, 65_535),
+      port: parseIntegerArgument('--port', flags.last('port') ?? '0', 0, 65_535),
       attached: flags.has('attached'),
       local: flags.has('local'),
     };

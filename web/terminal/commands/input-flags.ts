@@ -1,12 +1,12 @@
 // Parses the flags that select the items of `lull map` and `lull run`.
-import { separatorNames, separators } from '../../text/separators.ts';
-import type { ColumnType, TableOptions } from '../../text/table-options.ts';
-import { flagName, integerOf, UsageError, type Flags, type Invocation } from './definition.ts';
+import { separatorNames, separators } from '../../text/table/separators.ts';
+import type { ColumnType, TableOptions } from '../../text/table/options.ts';
+import { flagName, parseIntegerArgument, UsageError, type Flags, type Invocation } from './definition.ts';
 
 /** A list of arguments for a command: inline, or one per line of a file. */
-export type Arguments = { readonly words: readonly string[] } | { readonly file: string };
+export type ArgumentList = { readonly words: readonly string[] } | { readonly file: string };
 
-export type Input =
+export type InputSpec =
   /** '-': standard input. With 'arguments', a line that names a file is that file, and any other is a string. */
   | { readonly lines: string; readonly are: 'json' | 'texts' | 'arguments' }
   | { readonly range: readonly [first: number, end: number] }
@@ -14,7 +14,7 @@ export type Input =
   | { readonly table: string; readonly options: TableOptions }
   | { readonly files: readonly string[] }
   /** The Cartesian product of the lists. */
-  | { readonly lists: readonly Arguments[] };
+  | { readonly lists: readonly ArgumentList[] };
 
 export const inputFlags = {
   '--range <first..end>': 'One item per integer from first up to, but not including, end.',
@@ -32,7 +32,7 @@ export const tableFlags = {
   '--type <column=type>': 'Read a column as text, number or boolean. Repeatable.',
 };
 
-export function mapInput(given: readonly string[], invocation: Invocation): Input {
+export function parseMapInput(given: readonly string[], invocation: Invocation): InputSpec {
   const { flags, ignore } = invocation;
   const [file, more] = given;
   if (flags.has('files')) {
@@ -48,10 +48,10 @@ export function mapInput(given: readonly string[], invocation: Invocation): Inpu
 }
 
 /** Each ::: starts a new list, and so does each file after ::::. */
-export function runInput(invocation: Invocation): Input {
+export function parseRunInput(invocation: Invocation): InputSpec {
   const other = rangeOrTable(invocation.lists[0], invocation);
   if (invocation.lists.length === 0) return other ?? { lines: '-', are: 'arguments' };
-  const lists: (Arguments & { words?: string[] })[] = [];
+  const lists: (ArgumentList & { words?: string[] })[] = [];
   let areFiles = false;
   for (const word of invocation.lists) {
     if (word === ':::' || word === '::::') {
@@ -64,7 +64,7 @@ export function runInput(invocation: Invocation): Input {
 }
 
 /** `otherInput`: the positional input, if there is one. */
-function rangeOrTable(otherInput: string | undefined, { flags, ignore }: Invocation): Input | undefined {
+function rangeOrTable(otherInput: string | undefined, { flags, ignore }: Invocation): InputSpec | undefined {
   const [range, table] = [flags.last('range'), flags.last('table')];
   const [first, second] = [otherInput, range && '--range', table && '--table'].filter((source) => source !== undefined);
   if (second !== undefined) throw new UsageError(`Cannot read items from both ${first} and ${second}. Use only one.`);
@@ -97,8 +97,8 @@ function tableOptions(flags: Flags): TableOptions {
     ...(sheet !== undefined && { sheet }),
     ...(encoding !== undefined && { encoding }),
     ...(decimal !== undefined && { decimal }),
-    ...(header !== undefined && { header: header === 'none' ? 0 : integerOf('--header', header, 0) }),
-    ...(skip !== undefined && { skip: skip === 'none' ? skip : skip.split(',').map((row) => integerOf('--skip', row, 1)) }),
+    ...(header !== undefined && { header: header === 'none' ? 0 : parseIntegerArgument('--header', header, 0) }),
+    ...(skip !== undefined && { skip: skip === 'none' ? skip : skip.split(',').map((row) => parseIntegerArgument('--skip', row, 1)) }),
     ...(types.length > 0 && { types: Object.fromEntries(types) }),
   };
 }

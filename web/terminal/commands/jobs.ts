@@ -1,10 +1,10 @@
 // Defines the commands that list, inspect and control existing jobs.
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { integerOf, UsageError, type CommandDefinition, type FlagHelp } from './definition.ts';
-import { outputFlags, outputOf, type OutputOptions } from './output-flags.ts';
-import { siteFlags, siteOf, type OfSite } from './site-flags.ts';
+import { parseIntegerArgument, UsageError, type CommandDefinition, type FlagHelp } from './definition.ts';
+import { outputFlags, parseOutputFlags, type OutputOptions } from './output-flags.ts';
+import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
-export interface JobCommand extends OfSite, OutputOptions {
+export interface JobCommand extends SiteFlagValues, OutputOptions {
   readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel' | 'retry';
   readonly id: string;
   /** Print only the result of the job's reduce step. */
@@ -17,12 +17,12 @@ export interface JobCommand extends OfSite, OutputOptions {
   readonly unreadable: boolean;
 }
 
-export interface ListCommand extends OfSite {
+export interface ListCommand extends SiteFlagValues {
   readonly kind: 'jobs';
   readonly json: boolean;
 }
 
-const ofJob = (
+const defineJobCommand = (
   kind: JobCommand['kind'],
   summary: string,
   examples = [`lull ${kind} $JOB`],
@@ -42,12 +42,12 @@ const ofJob = (
     return {
       kind,
       id,
-      ...siteOf(invocation),
-      ...outputOf(flags, 'json'),
+      ...parseSiteFlags(invocation),
+      ...parseOutputFlags(flags, 'json'),
       reduced: flags.has('reduced'),
       partial: flags.has('partial'),
       unreadable: flags.has('unreadable'),
-      items: items.length === 0 ? undefined : items.map((item) => integerOf('An item index', item, 0)),
+      items: items.length === 0 ? undefined : items.map((item) => parseIntegerArgument('An item index', item, 0)),
     };
   },
 });
@@ -61,14 +61,14 @@ const list: CommandDefinition<ListCommand> = {
   parse(invocation) {
     const [word] = invocation.words;
     if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
-    return { kind: 'jobs', ...siteOf(invocation), json: invocation.flags.has('json') };
+    return { kind: 'jobs', ...parseSiteFlags(invocation), json: invocation.flags.has('json') };
   },
 };
 
 export const jobCommands = [
   list,
-  ofJob('status', "Print a job's state and progress as one line of JSON"),
-  ofJob(
+  defineJobCommand('status', "Print a job's state and progress as one line of JSON"),
+  defineJobCommand(
     'results',
     "Print a job's results in input order, as they arrive",
     ['lull results $JOB --csv > results.csv', 'lull results $JOB --partial'],
@@ -80,11 +80,11 @@ export const jobCommands = [
       },
     },
   ),
-  ofJob('logs', "Print the warnings and logs of a job's finished items"),
-  ofJob('pause', 'Pause a job'),
-  ofJob('resume', 'Resume a paused job'),
-  ofJob('cancel', 'Cancel a job and discard its results'),
-  ofJob('retry', "Retry a job's failed items, or the listed ones", ['lull retry $JOB', 'lull retry $JOB 0 17'], {
+  defineJobCommand('logs', "Print the warnings and logs of a job's finished items"),
+  defineJobCommand('pause', 'Pause a job'),
+  defineJobCommand('resume', 'Resume a paused job'),
+  defineJobCommand('cancel', 'Cancel a job and discard its results'),
+  defineJobCommand('retry', "Retry a job's failed items, or the listed ones", ['lull retry $JOB', 'lull retry $JOB 0 17'], {
     Items: { '--unreadable': 'Retry the finished items whose results no online peer has, instead of the failed ones.' },
   }),
 ];

@@ -1,12 +1,12 @@
 // Parses the flags that select how results are written.
 import { UsageError, type Flags } from './definition.ts';
 
-const forms = ['json', 'full', 'csv', 'stdout'] as const;
+const formats = ['json', 'full', 'csv', 'stdout'] as const;
 /** Values or full results, one per line; a table; or the raw output of programs. */
-export type Form = (typeof forms)[number];
+export type OutputFormat = (typeof formats)[number];
 
 export interface OutputOptions {
-  readonly form: Form;
+  readonly form: OutputFormat;
   readonly formulaGuard: boolean;
   /** The folder for the programs' output files. */
   readonly out: string | undefined;
@@ -22,14 +22,14 @@ export const outputFlags = {
 };
 
 /** @throws UsageError */
-export function formOf(flags: Flags, usual: Form): Form {
-  const [form = usual, other] = forms.filter((name) => flags.has(name));
+export function parseOutputFormat(flags: Flags, defaultFormat: OutputFormat): OutputFormat {
+  const [form = defaultFormat, other] = formats.filter((name) => flags.has(name));
   if (other !== undefined) throw new UsageError(`--${form} cannot be used with --${other}.`);
   return form;
 }
 
-export const outputOf = (flags: Flags, usual: Form): OutputOptions => ({
-  form: formOf(flags, usual),
+export const parseOutputFlags = (flags: Flags, defaultFormat: OutputFormat): OutputOptions => ({
+  form: parseOutputFormat(flags, defaultFormat),
   formulaGuard: !flags.has('no-formula-guard'),
   out: flags.last('out'),
 });

@@ -2,7 +2,7 @@
 import { defaultIdentityFile } from '../../node/identity-file.ts';
 import { UsageError, type Invocation } from './definition.ts';
 
-export interface OfSite {
+export interface SiteFlagValues {
   /** Undefined if the user did not specify a site. */
   readonly url: string | undefined;
   readonly identityFile: string;
@@ -27,7 +27,7 @@ export function siteUrlOf(text: string): string {
   return url.origin + (url.hash === '' ? '' : `/${url.hash}`);
 }
 
-export function siteOf({ flags, env }: Invocation): OfSite {
+export function parseSiteFlags({ flags, env }: Invocation): SiteFlagValues {
   const url = flags.last('url') ?? (env['LULL_URL'] || undefined);
   return {
     url: url === undefined ? undefined : siteUrlOf(url),

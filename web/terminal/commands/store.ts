@@ -1,7 +1,7 @@
 // Defines `lull store`, and the flags that it shares with `lull start --store`.
 import { defaultSiteUrl } from '../../node/site.ts';
-import { integerOf, UsageError, type CommandDefinition, type Flags } from './definition.ts';
-import { siteOf, urlFlag } from './site-flags.ts';
+import { parseIntegerArgument, UsageError, type CommandDefinition, type Flags } from './definition.ts';
+import { parseSiteFlags, urlFlag } from './site-flags.ts';
 
 export interface StoreSettings {
   /** Undefined for the default, which depends on the site and the network. */
@@ -25,7 +25,7 @@ export const storeFlags = {
 export function storeSettingsOf(flags: Flags): StoreSettings {
   const directory = flags.last('directory');
   if (directory === '') throw new UsageError('--directory must name a folder.');
-  return { directory, quotaMiB: integerOf('--quota', flags.last('quota') ?? String(quotaMiBDefault), 1) };
+  return { directory, quotaMiB: parseIntegerArgument('--quota', flags.last('quota') ?? String(quotaMiBDefault), 1) };
 }
 
 export const store: CommandDefinition<StoreCommand> = {
@@ -39,6 +39,6 @@ export const store: CommandDefinition<StoreCommand> = {
   parse(invocation) {
     const [word] = invocation.words;
     if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": lull store takes only options.`);
-    return { kind: 'store', url: siteOf(invocation).url ?? defaultSiteUrl, ...storeSettingsOf(invocation.flags) };
+    return { kind: 'store', url: parseSiteFlags(invocation).url ?? defaultSiteUrl, ...storeSettingsOf(invocation.flags) };
   },
 };

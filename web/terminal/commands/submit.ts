@@ -1,15 +1,15 @@
 // Defines `lull map` and `lull run`.
 import { jobOptions, type JobSpec } from '../../api/job-spec.ts';
-import { flagHelpOf, optionsIn, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
-import { inputFlags, mapInput, runInput, tableFlags, type Input } from './input-flags.ts';
-import { outputFlags, outputOf, type Form, type OutputOptions } from './output-flags.ts';
-import { localFlag, siteFlags, siteOf, type OfSite } from './site-flags.ts';
+import { flagHelpOf, parseOptionFlags, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
+import { inputFlags, parseMapInput, parseRunInput, tableFlags, type InputSpec } from './input-flags.ts';
+import { outputFlags, parseOutputFlags, type OutputFormat, type OutputOptions } from './output-flags.ts';
+import { localFlag, siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
-export interface StartCommand extends OfSite, OutputOptions {
+export interface SubmitCommand extends SiteFlagValues, OutputOptions {
   /** 'map': `code` is the file of a module; 'run': it is a command line. */
   readonly kind: 'map' | 'run';
   readonly code: string;
-  readonly input: Input;
+  readonly input: InputSpec;
   /** The options that do not require reading a file. */
   readonly options: Partial<Omit<JobSpec, 'code' | 'inputs'>>;
   readonly argsJson: string | undefined;
@@ -55,7 +55,7 @@ is reported on standard error. If no site is specified or running, the job runs 
 
 Ctrl-C prints the finished results and cancels the job. SIGTERM prints them and pauses it.`;
 
-function commonOf(invocation: Invocation, form: Form): Omit<StartCommand, 'kind' | 'code' | 'input'> {
+function parseCommonFlags(invocation: Invocation, form: OutputFormat): Omit<SubmitCommand, 'kind' | 'code' | 'input'> {
   const { flags, ignore } = invocation;
   const detach = flags.has('detach');
   if (detach) ignore(['local', 'out'], 'with --detach');
@@ -64,9 +64,9 @@ function commonOf(invocation: Invocation, form: Form): Omit<StartCommand, 'kind'
     throw new UsageError('--cross-check must be a number of items, such as 3.');
   if (crossCheck !== undefined && detach) throw new UsageError('--cross-check needs the results, so it cannot be used with --detach.');
   return {
-    ...siteOf(invocation),
-    ...outputOf(flags, form),
-    options: optionsIn(jobOptions, flags),
+    ...parseSiteFlags(invocation),
+    ...parseOutputFlags(flags, form),
+    options: parseOptionFlags(jobOptions, flags),
     argsJson: flags.json('args'),
     reduce: flags.last('reduce'),
     compare: flags.last('compare'),
@@ -79,7 +79,7 @@ function commonOf(invocation: Invocation, form: Form): Omit<StartCommand, 'kind'
   };
 }
 
-export const map: CommandDefinition<StartCommand> = {
+export const map: CommandDefinition<SubmitCommand> = {
   name: 'map',
   usage: '<module> [inputs]',
   summary: 'Run a JavaScript or Python function over many items',
@@ -104,12 +104,12 @@ ${behaviour}`,
   parse(invocation) {
     const [code, ...inputs] = invocation.words;
     if (code === undefined) throw new UsageError('Missing module: lull map job.mjs inputs.ndjson');
-    const input = mapInput(inputs, invocation);
-    return { kind: 'map', code, input, ...commonOf(invocation, invocation.flags.has('table') ? 'csv' : 'json') };
+    const input = parseMapInput(inputs, invocation);
+    return { kind: 'map', code, input, ...parseCommonFlags(invocation, invocation.flags.has('table') ? 'csv' : 'json') };
   },
 };
 
-export const run: CommandDefinition<StartCommand> = {
+export const run: CommandDefinition<SubmitCommand> = {
   name: 'run',
   usage: '<command> [::: argument ...] [:::: file]',
   summary: 'Run a program compiled to WebAssembly for each argument',
@@ -127,6 +127,6 @@ ${behaviour}`,
     const [code, more] = invocation.words;
     if (code === undefined) throw new UsageError("Missing command: lull run 'fasttree -nt {}' ::: alignments/*.fa");
     if (more !== undefined) throw new UsageError(`Unexpected argument "${more}": put the command in quotes, and its inputs after :::.`);
-    return { kind: 'run', code, input: runInput(invocation), ...commonOf(invocation, 'stdout') };
+    return { kind: 'run', code, input: parseRunInput(invocation), ...parseCommonFlags(invocation, 'stdout') };
   },
 };

@@ -2,10 +2,10 @@
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import type { UsageOptions } from '../../sdk/usage-types.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
-import { formOf } from './output-flags.ts';
-import { siteFlags, siteOf, type OfSite } from './site-flags.ts';
+import { parseOutputFormat } from './output-flags.ts';
+import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
-export interface UsageCommand extends OfSite {
+export interface UsageCommand extends SiteFlagValues {
   readonly kind: 'usage';
   readonly options: UsageOptions;
   readonly form: 'table' | 'csv' | 'json';
@@ -32,7 +32,7 @@ export const usage: CommandDefinition<UsageCommand> = {
     const [of, more] = words;
     if (more !== undefined || (of !== undefined && !isHex64(of)))
       throw new UsageError('lull usage takes at most one job or app id (64 hex digits).');
-    const form = formOf(flags, 'stdout');
+    const form = parseOutputFormat(flags, 'stdout');
     const options = {
       of,
       by: flags.last('by') as UsageOptions['by'],
@@ -40,6 +40,6 @@ export const usage: CommandDefinition<UsageCommand> = {
       teams: flags.has('team') ? flags.all('team') : undefined,
       files: flags.has('files') || undefined,
     };
-    return { kind: 'usage', ...siteOf(invocation), options, form: form === 'csv' || form === 'json' ? form : 'table' };
+    return { kind: 'usage', ...parseSiteFlags(invocation), options, form: form === 'csv' || form === 'json' ? form : 'table' };
   },
 };

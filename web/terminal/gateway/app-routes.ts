@@ -2,33 +2,33 @@
 import { appMethods } from '../../api/app-methods.ts';
 import type { App, HostOptions } from '../../sdk/app-types.ts';
 import { badInput } from '../../sdk/errors.ts';
-import { typed } from '../../text/typed-json.ts';
-import { allApps } from '../all-apps.ts';
-import { lineOf } from '../reading.ts';
-import { parseBody } from './job-in-body.ts';
-import { json, methodRoutes, type Exchange, type Route } from './route.ts';
-import { anything, list, object, schemaOf, text, whole } from './schemas.ts';
+import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { discoverApps } from '../handlers/discover-apps.ts';
+import { toJsonLine } from '../output/formatted-result-stream.ts';
+import { parseBody } from './parse-job-request.ts';
+import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
+import { anything, list, object, schemaOf, text, integer } from './schemas.ts';
 
-const appOf = ({ net, id, query }: Exchange): App => net.app(id, { credential: query['credential'] });
-const sentIn = async ({ body }: Exchange) => parseBody(await body().text());
+const appOf = ({ net, id, query }: RequestContext): App => net.app(id, { credential: query['credential'] });
+const readBody = async ({ body }: RequestContext) => parseBody(await body().text());
 
-async function codeAndOptionsIn(exchange: Exchange): Promise<[string, HostOptions]> {
-  const { code, expiresAt, ...options } = ((await sentIn(exchange)) ?? {}) as { code?: string; expiresAt?: string | Date };
+async function readCodeAndOptions(exchange: RequestContext): Promise<[string, HostOptions]> {
+  const { code, expiresAt, ...options } = ((await readBody(exchange)) ?? {}) as { code?: string; expiresAt?: string | Date };
   if (code === undefined)
     throw badInput('The request body must be an object with "code": { "code": "export function onCall(call, state) { ... }" }.');
   return [code, { ...options, ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt) }) }];
 }
 
 /** Encodes the response itself, because an app's values may not be plain JSON. */
-const route = ({ handle, ...described }: Route): Route => ({
+const route = ({ handle, ...described }: GatewayRoute): GatewayRoute => ({
   ...described,
   async handle(exchange) {
-    const line = await lineOf(await handle(exchange), exchange.query['form'] === 'typed' ? typed : undefined);
+    const line = await toJsonLine(await handle(exchange), exchange.query['form'] === 'typed' ? typedJsonReplacer : undefined);
     exchange.write('application/json', line, described.status);
   },
 });
 
-export const appRoutes: readonly Route[] = [
+export const appRoutes: readonly GatewayRoute[] = [
   route({
     method: 'post',
     path: '/apps',
@@ -36,14 +36,14 @@ export const appRoutes: readonly Route[] = [
     body: json('NewApp'),
     status: 201,
     responses: json('App'),
-    handle: async (exchange) => (await exchange.net.host(...(await codeAndOptionsIn(exchange)))).find(),
+    handle: async (exchange) => (await exchange.net.host(...(await readCodeAndOptions(exchange)))).find(),
   }),
   route({
     method: 'get',
     path: '/apps',
     summary: "Lists your apps and your group's apps",
     responses: json(list(schemaOf('App'))),
-    handle: ({ net }) => allApps(net),
+    handle: ({ net }) => discoverApps(net),
   }),
   route({
     method: 'get',
@@ -62,15 +62,15 @@ export const appRoutes: readonly Route[] = [
     },
     body: json(anything('Any value; a string for a compiled program.')),
     responses: json(anything("The app's response.")),
-    handle: async (exchange) => appOf(exchange).call(await sentIn(exchange)),
+    handle: async (exchange) => appOf(exchange).call(await readBody(exchange)),
   }),
   route({
     method: 'post',
     path: '/apps/{id}/upgrade',
     summary: "Replaces a running app's code",
     body: json('AppVersion'),
-    responses: json(object({ version: whole(), from: { enum: ['state', 'files'] } }, ['version', 'from'])),
-    handle: async (exchange) => appOf(exchange).upgrade(...(await codeAndOptionsIn(exchange))),
+    responses: json(object({ version: integer(), from: { enum: ['state', 'files'] } }, ['version', 'from'])),
+    handle: async (exchange) => appOf(exchange).upgrade(...(await readCodeAndOptions(exchange))),
   }),
   ...methodRoutes(appMethods, { path: '/apps/{id}', find: appOf, statusSchema: 'App', statusOf: (app) => app.find() }),
 ];

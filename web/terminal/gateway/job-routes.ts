@@ -2,15 +2,15 @@
 import { jobMethods } from '../../api/job-methods.ts';
 import { pageItemsMax } from '../../api/method.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
-import { hasEnded, wasStopped } from '../../kernel/lib/job-ends.ts';
+import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Job } from '../../sdk/types.ts';
-import { typed } from '../../text/typed-json.ts';
-import { lineOf, Reading, type Piece } from '../reading.ts';
-import { statusOf } from '../status.ts';
-import { inputsOf, jobIn, parseBody, pythonItemsIn } from './job-in-body.ts';
-import { json, methodRoutes, type Exchange, type Route } from './route.ts';
-import { anything, list, object, schemaOf, text, whole } from './schemas.ts';
+import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { toJsonLine, FormattedResultStream, type ResultChunk } from '../output/formatted-result-stream.ts';
+import { jobStatusReportOf } from '../output/job-status.ts';
+import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
+import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
+import { anything, list, object, schemaOf, text, integer } from './schemas.ts';
 
 /** The media type of each form. */
 const forms = {
@@ -22,7 +22,7 @@ const forms = {
   stdout: 'application/octet-stream',
 } as const;
 
-const ofResults = {
+const resultsQuery = {
   form: {
     enum: Object.keys(forms),
     default: 'full',
@@ -44,7 +44,7 @@ const ofResults = {
 const results = { 'application/x-ndjson': schemaOf('Result'), 'text/csv': text(), 'application/octet-stream': text() };
 
 /** Adds the headers that name a job and where its logs are. */
-export function nameJob({ header }: Exchange, job: string): void {
+export function setJobHeaders({ header }: RequestContext, job: string): void {
   header('Lull-Job', job);
   header('Lull-Logs', `/jobs/${job}/logs`);
 }
@@ -53,28 +53,32 @@ export function nameJob({ header }: Exchange, job: string): void {
 const asciiJson = (value: unknown) =>
   JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-async function* piecesOf(reading: Reading, signal: AbortSignal, onRead?: (items: number) => void): AsyncGenerator<Piece> {
-  signal.addEventListener('abort', () => reading.stop(), { once: true });
-  for await (const { pieces, ranges } of reading) {
+async function* chunksOf(
+  resultStream: FormattedResultStream,
+  signal: AbortSignal,
+  onRead?: (items: number) => void,
+): AsyncGenerator<ResultChunk> {
+  signal.addEventListener('abort', () => resultStream.stop(), { once: true });
+  for await (const { pieces, ranges } of resultStream) {
     for (const [first, end] of ranges) onRead?.(end - first);
     yield* pieces;
   }
 }
 
-function streamResults(job: Job, exchange: Exchange, onRead?: (items: number) => void): Promise<void> {
+function streamResults(job: Job, exchange: RequestContext, onRead?: (items: number) => void): Promise<void> {
   const { query, signal } = exchange;
   const form = (query['form'] ?? 'full') as keyof typeof forms;
   const options = { asCompleted: query['order'] === 'completed', formulaGuard: query['formulaGuard'] !== 'off' };
-  async function* pieces(): AsyncGenerator<Piece> {
-    yield* piecesOf(new Reading(job, form, options), signal, onRead);
+  async function* pieces(): AsyncGenerator<ResultChunk> {
+    yield* chunksOf(new FormattedResultStream(job, form, options), signal, onRead);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
   }
-  nameJob(exchange, job.id);
+  setJobHeaders(exchange, job.id);
   return exchange.stream(forms[form], pieces());
 }
 
 /** Cancels the job on disconnect, so that donors do not keep computing for a client that was killed. */
-async function streamAttached(job: Job, exchange: Exchange): Promise<void> {
+async function streamAttached(job: Job, exchange: RequestContext): Promise<void> {
   // Not `progress.committed`, which may lag behind the results.
   let delivered = 0;
   try {
@@ -87,27 +91,27 @@ async function streamAttached(job: Job, exchange: Exchange): Promise<void> {
   }
 }
 
-async function* inputLines(job: Job, isEncoded: boolean): AsyncGenerator<Piece> {
+async function* inputLines(job: Job, isEncoded: boolean): AsyncGenerator<ResultChunk> {
   for (let from = 0; from < job.progress.items; from += pageItemsMax) {
     const items = await job[isEncoded ? 'encodedInputs' : 'inputs'](from, pageItemsMax);
-    yield (await Promise.all(items.map((item) => lineOf(item, typed)))).join('');
+    yield (await Promise.all(items.map((item) => toJsonLine(item, typedJsonReplacer)))).join('');
   }
 }
 
-export const jobRoutes: readonly Route[] = [
+export const jobRoutes: readonly GatewayRoute[] = [
   {
     method: 'post',
     path: '/jobs',
     summary: 'Submits a job; with `form` or `order`, streams its results',
-    query: ofResults,
+    query: resultsQuery,
     body: { ...json('Job'), 'multipart/form-data': schemaOf('Form') },
     status: 201,
     responses: { ...json('Status'), ...results },
     async handle(exchange) {
       const { net, query } = exchange;
-      const job = await net.submit(await jobIn(exchange.body(), net.encodedValues === true));
+      const job = await net.submit(await parseJobRequest(exchange.body(), net.encodedValues === true));
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
-      return query['form'] === undefined && query['order'] === undefined ? statusOf(job, net) : streamResults(job, exchange);
+      return query['form'] === undefined && query['order'] === undefined ? jobStatusReportOf(job, net) : streamResults(job, exchange);
     },
   },
   {
@@ -115,21 +119,21 @@ export const jobRoutes: readonly Route[] = [
     path: '/jobs',
     summary: 'Lists the jobs of this identity',
     responses: json(list(schemaOf('Status'))),
-    handle: async ({ net }) => (await net.findJobs()).map((job) => statusOf(job, net)),
+    handle: async ({ net }) => (await net.findJobs()).map((job) => jobStatusReportOf(job, net)),
   },
   {
     method: 'get',
     path: '/jobs/{id}',
     summary: "Returns a job's status",
     responses: json('Status'),
-    handle: async ({ net, job }) => statusOf(await job(), net),
+    handle: async ({ net, job }) => jobStatusReportOf(await job(), net),
   },
   {
     method: 'get',
     path: '/jobs/{id}/results',
     summary: "Streams a job's results as they arrive",
     query: {
-      ...ofResults,
+      ...resultsQuery,
       attached: {
         enum: ['on', 'off'],
         default: 'off',
@@ -149,16 +153,16 @@ export const jobRoutes: readonly Route[] = [
     method: 'get',
     path: '/jobs/{id}/logs',
     summary: 'Returns the warnings, standard error and log lines of the finished items',
-    responses: { [forms.full]: object({ index: whole(), logs: list(text()) }, ['index', 'logs']) },
+    responses: { [forms.full]: object({ index: integer(), logs: list(text()) }, ['index', 'logs']) },
     handle: async ({ job, stream, signal }) =>
-      stream(forms.full, piecesOf(new Reading(await job(), 'logs', { stopWaiting: AbortSignal.abort() }), signal)),
+      stream(forms.full, chunksOf(new FormattedResultStream(await job(), 'logs', { stopWaiting: AbortSignal.abort() }), signal)),
   },
   {
     method: 'get',
     path: '/jobs/{id}/reduced',
     summary: "Returns the result of a job's reduce step, once the job is done",
     responses: json(anything('Any value.')),
-    handle: async ({ job, write }) => write('application/json', (await lineOf(await (await job()).reduced())).trimEnd()),
+    handle: async ({ job, write }) => write('application/json', (await toJsonLine(await (await job()).reduced())).trimEnd()),
   },
   {
     method: 'get',
@@ -173,19 +177,19 @@ export const jobRoutes: readonly Route[] = [
     path: '/jobs/{id}/inputs',
     summary: 'Appends items to an open job; returns the index of the first new item',
     body: json('Inputs'),
-    responses: json(whole()),
+    responses: json(integer()),
     async handle(exchange) {
       const body = await exchange.body().text();
       const inputs = inputsOf(parseBody(body));
       const job = await exchange.job();
       const isPython = exchange.net.encodedValues === true && descriptorOf((await job.source()).runtime).values === 'python';
-      return job.append((isPython ? pythonItemsIn(body) : undefined) ?? inputs);
+      return job.append((isPython ? parsePythonItems(body) : undefined) ?? inputs);
     },
   },
   ...methodRoutes<Job>(jobMethods, {
     path: '/jobs/{id}',
     find: ({ job }) => job(),
     statusSchema: 'Status',
-    statusOf: (job, { net }) => statusOf(job, net),
+    statusOf: (job, { net }) => jobStatusReportOf(job, net),
   }),
 ];

@@ -1,12 +1,12 @@
 // Generates /openapi.json from the routes.
-import type { Route } from './route.ts';
+import type { GatewayRoute } from './route.ts';
 import { routes } from './routes.ts';
 import { schemaOf, schemas, type Schema } from './schemas.ts';
 
 const contentOf = (types: Readonly<Record<string, Schema>>) =>
   Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
 
-const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, status = 200, responses }: Route) => ({
+const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, status = 200, responses }: GatewayRoute) => ({
   operationId: `${method}${path.replaceAll(/[^a-z]+(\w?)/gi, (_, letter: string) => letter.toUpperCase())}`,
   summary,
   parameters: [

@@ -1,15 +1,15 @@
 // The shape of a route: its handler together with its description for /openapi.json.
-import type { BodySchema, Method } from '../../api/method.ts';
+import type { BodySchema, MethodDescriptor } from '../../api/method.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job } from '../../sdk/types.ts';
-import { lineOf, type Piece } from '../reading.ts';
-import type { About } from './about.ts';
-import { parseBody } from './job-in-body.ts';
+import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
+import type { GatewayInfo } from './gateway-info.ts';
+import { parseBody } from './parse-job-request.ts';
 import { schemaOf, type Schema, type SchemaName } from './schemas.ts';
 
-export interface Exchange {
+export interface RequestContext {
   readonly net: NodeNet;
-  readonly about: About;
+  readonly about: GatewayInfo;
   /** The `{id}` path parameter. */
   readonly id: string;
   readonly job: () => Promise<Job>;
@@ -29,10 +29,10 @@ export interface Exchange {
   /** Sends a complete response. */
   readonly write: (type: string, text: string, status?: number) => void;
   /** Streams `chunks` as the response, with backpressure. */
-  readonly stream: (type: string, pieces: AsyncIterable<Piece>) => Promise<void>;
+  readonly stream: (type: string, chunks: AsyncIterable<ResultChunk>) => Promise<void>;
 }
 
-export interface Route {
+export interface GatewayRoute {
   readonly method: 'get' | 'post';
   /** In OpenAPI syntax. */
   readonly path: string;
@@ -45,7 +45,7 @@ export interface Route {
   /** By media type. */
   readonly responses: Readonly<Record<string, Schema>>;
   /** Returns the response as a JSON value, or undefined if it has already been written. */
-  readonly handle: (exchange: Exchange) => Promise<unknown>;
+  readonly handle: (exchange: RequestContext) => Promise<unknown>;
 }
 
 export const json = (schema: BodySchema): Record<string, Schema> => ({
@@ -55,15 +55,15 @@ export const json = (schema: BodySchema): Record<string, Schema> => ({
 /** A kind of resource whose methods are in a table of web/api. */
 export interface Resource<Target> {
   readonly path: string;
-  readonly find: (exchange: Exchange) => Target | Promise<Target>;
+  readonly find: (exchange: RequestContext) => Target | Promise<Target>;
   /** The response of a method that returns nothing. */
   readonly statusSchema: SchemaName;
-  readonly statusOf: (target: Target, exchange: Exchange) => unknown;
+  readonly statusOf: (target: Target, exchange: RequestContext) => unknown;
 }
 
 /** A route for each method that has an HTTP binding. */
-export function methodRoutes<Target>(methods: Readonly<Record<string, Method>>, resource: Resource<Target>): Route[] {
-  return Object.entries(methods).flatMap(([name, { http }]): Route | [] => {
+export function methodRoutes<Target>(methods: Readonly<Record<string, MethodDescriptor>>, resource: Resource<Target>): GatewayRoute[] {
+  return Object.entries(methods).flatMap(([name, { http }]): GatewayRoute | [] => {
     if (http === undefined) return [];
     const { verb = 'post', path = name, summary, body, bodyIsOptional = false, returns } = http;
     return {
@@ -77,7 +77,7 @@ export function methodRoutes<Target>(methods: Readonly<Record<string, Method>>, 
         const args = text === '' ? [] : [parseBody(text)];
         const target = await resource.find(exchange);
         const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[name]!(...args);
-        exchange.write('application/json', await lineOf(returns === undefined ? await resource.statusOf(target, exchange) : value));
+        exchange.write('application/json', await toJsonLine(returns === undefined ? await resource.statusOf(target, exchange) : value));
       },
     };
   });

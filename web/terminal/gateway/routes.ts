@@ -1,27 +1,27 @@
 // The list of all gateway routes.
-import { othersIn } from '../status.ts';
+import { countOtherPeers } from '../output/job-status.ts';
 import { appRoutes } from './app-routes.ts';
-import { jobRoutes, nameJob } from './job-routes.ts';
-import { json, type Route } from './route.ts';
-import { text, type Network } from './schemas.ts';
-import { answerSoap, soapType } from './soap.ts';
+import { jobRoutes, setJobHeaders } from './job-routes.ts';
+import { json, type GatewayRoute } from './route.ts';
+import { text, type GatewayNetworkInfo } from './schemas.ts';
+import { handleSoapRequest, soapType } from './soap.ts';
 import { wsdl } from './wsdl.ts';
 
 const binary = { type: 'string', format: 'binary' };
 
-export const routes: readonly Route[] = [
+export const routes: readonly GatewayRoute[] = [
   {
     method: 'get',
     path: '/',
     summary: "Returns the gateway's network and identity",
     responses: json('Network'),
-    async handle({ net, about }): Promise<Network> {
+    async handle({ net, about }): Promise<GatewayNetworkInfo> {
       const { site, self, embedded, encodedValues = false } = net;
       return {
         site,
         identity: self.identity,
         name: self.name,
-        others: othersIn(net),
+        others: countOtherPeers(net),
         encodedValues,
         attachedResults: true,
         embedded,
@@ -75,9 +75,9 @@ export const routes: readonly Route[] = [
     body: { [soapType]: text() },
     responses: { [soapType]: text() },
     async handle(exchange) {
-      const answer = await answerSoap(await exchange.body().text(), (spec) => exchange.net.submit(spec));
-      if (answer.job !== undefined) nameJob(exchange, answer.job);
-      exchange.write(answer.type ?? soapType, answer.text, answer.status);
+      const response = await handleSoapRequest(await exchange.body().text(), (spec) => exchange.net.submit(spec));
+      if (response.job !== undefined) setJobHeaders(exchange, response.job);
+      exchange.write(response.type ?? soapType, response.text, response.status);
     },
   },
 ];

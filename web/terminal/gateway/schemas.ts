@@ -7,11 +7,11 @@ import { jobOptions } from '../../api/job-spec.ts';
 import { date, type Options } from '../../api/option.ts';
 import type { AppInfo } from '../../sdk/app-types.ts';
 import type { MemberStanding, ObjectRef, Progress, Result, Standing } from '../../sdk/types.ts';
-import { tableOptionsEntries } from '../../text/table-options-schema.ts';
-import type { Status } from '../status.ts';
-import type { About } from './about.ts';
+import { tableOptionsEntries } from '../../text/table/options-schema.ts';
+import type { JobStatusReport } from '../output/job-status.ts';
+import type { GatewayInfo } from './gateway-info.ts';
 
-export interface Network extends About {
+export interface GatewayNetworkInfo extends GatewayInfo {
   readonly site: string;
   readonly identity: string;
   readonly name: string;
@@ -38,7 +38,7 @@ export const object = (properties: Readonly<Record<string, Schema>>, required: r
 export type SchemaName = keyof typeof schemas;
 export const schemaOf = (name: SchemaName): Schema => ({ $ref: `#/components/schemas/${name}` });
 export const text = (description?: string): Schema => ({ type: 'string', ...(description !== undefined && { description }) });
-export const whole = (description?: string): Schema => ({ type: 'integer', ...(description !== undefined && { description }) });
+export const integer = (description?: string): Schema => ({ type: 'integer', ...(description !== undefined && { description }) });
 const flag = (description: string): Schema => ({ type: 'boolean', description });
 export const list = (items: Schema, description?: string): Schema => ({
   type: 'array',
@@ -49,31 +49,31 @@ const id = (description: string): Schema => ({ type: 'string', pattern: '^[0-9a-
 export const anything = (description: string): Schema => ({ description });
 
 const progress: PropertiesOf<Progress> = {
-  items: whole(),
-  committed: whole('Items that have a result.'),
-  running: whole(),
-  failed: whole(),
+  items: integer(),
+  committed: integer('Items that have a result.'),
+  running: integer(),
+  failed: integer(),
   ratePerSecond: { type: 'number' },
   etaSeconds: { type: ['number', 'null'], description: 'null while unknown.' },
 };
 
-const status: PropertiesOf<Status> = {
+const status: PropertiesOf<JobStatusReport> = {
   id: id('The job id.'),
   name: text(),
-  state: { enum: ['uploading', 'queued', 'running', 'paused', 'done', 'failed', 'cancelled'] satisfies Status['state'][] },
+  state: { enum: ['uploading', 'queued', 'running', 'paused', 'done', 'failed', 'cancelled'] satisfies JobStatusReport['state'][] },
   reason: text('Why the job is in this state; may be empty.'),
   closable: flag('Other peers store the job, so it continues without the gateway.'),
   progress: object(progress, Object.keys(progress)),
-  others: whole('Members of the network besides the gateway.'),
+  others: integer('Members of the network besides the gateway.'),
   notes: list(text(), 'Notes on what was skipped in the input table or left as text. Absent if there are none.'),
 };
 
 const objectRef: PropertiesOf<ObjectRef & { readonly copies: number }> = {
   object: text('The object id.'),
-  size: whole('In bytes.'),
+  size: integer('In bytes.'),
   name: text(),
   type: text(),
-  copies: whole('How many other peers had a copy when the object was stored.'),
+  copies: integer('How many other peers had a copy when the object was stored.'),
 };
 
 const data: Schema = {
@@ -87,14 +87,14 @@ const data: Schema = {
 };
 
 /** The JSON representations of types that JSON lacks. */
-const inJson = new Map<unknown, Schema>([
+const jsonRepresentations = new Map<unknown, Schema>([
   [api.dataSchema, data],
   [api.objectRefSchema, { $ref: '#/components/schemas/ObjectRef' }],
   [date.schema, { type: 'string', format: 'date-time' }],
 ]);
 
 function converted(schema: v.GenericSchema): Schema {
-  const overrideSchema = ({ valibotSchema }: { valibotSchema: unknown }) => inJson.get(valibotSchema) as never;
+  const overrideSchema = ({ valibotSchema }: { valibotSchema: unknown }) => jsonRepresentations.get(valibotSchema) as never;
   const { $schema: _, ...plain } = toJsonSchema(schema, { target: 'draft-2020-12', errorMode: 'ignore', overrideSchema });
   return plain;
 }
@@ -117,13 +117,13 @@ const inputs: Schema = {
     list(anything('An item.')),
     object({ items: list(anything('An item.')) }, ['items']),
     object(
-      { range: { ...list(whole()), minItems: 2, maxItems: 2 } },
+      { range: { ...list(integer()), minItems: 2, maxItems: 2 } },
       ['range'],
       'The integers from the first up to, but not including, the second.',
     ),
     object({ lines: { $ref: '#/components/schemas/ObjectRef' } }, ['lines'], 'One item per line of a text.'),
     object(
-      { chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: whole() },
+      { chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: integer() },
       ['chunks', 'bytes'],
       'One item per chunk of `bytes` bytes.',
     ),
@@ -134,7 +134,7 @@ const inputs: Schema = {
 
 const error = object({ message: text(), name: text(), stack: text(), input: anything('The item.') }, ['message', 'name', 'stack', 'input']);
 const result: PropertiesOf<Result> = {
-  index: whole("The item's zero-based index."),
+  index: integer("The item's zero-based index."),
   value: anything('The value that the code returned.'),
   error,
   by: list(text(), 'The donors that computed the result.'),
@@ -168,22 +168,22 @@ const member: PropertiesOf<MemberStanding> = {
   self: flag('This member is the gateway itself.'),
   answered: flag('Whether the member responded in time.'),
   allocated: { type: ['boolean', 'null'] },
-  claimed: whole(),
+  claimed: integer(),
   runs: list({ type: 'object' }),
   why: text('Why the member is not working on the job.'),
 };
 const standing: PropertiesOf<Standing> = {
   members: list(object(member, Object.keys(member))),
-  constraints: list(object({ members: whole(), words: text() }, ['members', 'words'])),
+  constraints: list(object({ members: integer(), words: text() }, ['members', 'words'])),
   sentence: text('What prevents members from working on the job.'),
-  waiting: whole(),
-  claimed: whole(),
-  lentItems: whole(),
+  waiting: integer(),
+  claimed: integer(),
+  lentItems: integer(),
   homeGroup: text('The group that coordinates the job, if it is not this group.'),
   journeys: list({ type: 'object' }),
 };
 
-const network: PropertiesOf<Network> = {
+const network: PropertiesOf<GatewayNetworkInfo> = {
   embedded: { type: 'boolean', description: 'No site was named or running, so the gateway computes on this machine alone.' },
   network: { type: ['string', 'null'], description: 'SHA-256 of "gateway " and the key of its private network; null for the public one.' },
   attached: { type: 'boolean', description: 'The gateway exits with the program that started it.' },
@@ -192,7 +192,7 @@ const network: PropertiesOf<Network> = {
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),
-  others: whole('Members of the network besides the gateway.'),
+  others: integer('Members of the network besides the gateway.'),
 };
 
 const settings = propertiesOf(appSettings) as PropertiesOf<typeof appSettings>;
@@ -205,8 +205,8 @@ const app: PropertiesOf<AppInfo> = {
   asleep: flag('The app is asleep; the next call wakes it.'),
   members: list(text(), "The app's keepers; the first is the primary."),
   runtime: { enum: ['js', 'wasi'] },
-  version: whole(),
-  history: whole(),
+  version: integer(),
+  history: integer(),
   code: id("The object that holds the app's code."),
   codeHash: text(),
   createdAt: { type: 'number', description: 'In ms since 1970.' },

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { envelope, readEnvelope } from '../../kernel/lib/soap.ts';
+import { envelope, readEnvelope } from '../../kernel/lib/encoding/soap.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import type { Result } from '../../sdk/types.ts';
 import { fakeNet, jobId as id } from '../testing/fake-net.ts';
@@ -153,16 +153,17 @@ describe('/openapi.json', () => {
         const given = bodies[path];
         const inJson = (requestBody?.content as Record<string, { schema: object }> | undefined)?.['application/json'];
         if (inJson !== undefined) fits(inJson.schema, given);
-        const answer = await ask(path.replace('{id}', id), {
+        const response = await ask(path.replace('{id}', id), {
           method: method.toUpperCase(),
           ...(requestBody !== undefined && { body: path === '/soap' ? soapCall() : JSON.stringify(given ?? 'any') }),
         });
-        const content = (responses as unknown as Record<string, { content: Record<string, { schema: object }> } | undefined>)[answer.status]
-          ?.content;
-        const type = answer.headers.get('content-type')!.split(';')[0]!;
+        const content = (responses as unknown as Record<string, { content: Record<string, { schema: object }> } | undefined>)[
+          response.status
+        ]?.content;
+        const type = response.headers.get('content-type')!.split(';')[0]!;
         const said = content?.[type] ?? content?.['application/octet-stream'];
-        expect(said, `${method} ${path}: ${answer.status} ${type}`).toBeDefined();
-        const text = await answer.text();
+        expect(said, `${method} ${path}: ${response.status} ${type}`).toBeDefined();
+        const text = await response.text();
         if (type === 'application/x-ndjson') for (const one of text.trim().split('\n')) fits(said!.schema, JSON.parse(one));
         if (type === 'application/json') fits(said!.schema, JSON.parse(text));
         tried++;
@@ -188,8 +189,8 @@ describe('authentication', () => {
     ];
     for (const headers of from) {
       // A page may send this anywhere without a CORS preflight.
-      const answer = await post('/jobs', '{}', { ...headers, 'Content-Type': 'text/plain' });
-      expect([answer.status, await answer.json()]).toEqual([403, { code: 'refused', message: expect.stringContaining('/sdk.js') }]);
+      const response = await post('/jobs', '{}', { ...headers, 'Content-Type': 'text/plain' });
+      expect([response.status, await response.json()]).toEqual([403, { code: 'refused', message: expect.stringContaining('/sdk.js') }]);
     }
   });
 });
@@ -210,8 +211,8 @@ describe('requests', () => {
     [`/jobs/${id}`, 404, 'not-found', `No route for POST /jobs/${id}: use GET.`],
     [`/jobs/${id}/priority`, 400, 'bad-input', expect.stringContaining('The request body is not valid JSON')],
   ])('%s is rejected with a message and a code', async (path, wanted, code, message) => {
-    const answer = await post(path, 'high');
-    expect([answer.status, await answer.json()]).toEqual([wanted, { code, message }]);
+    const response = await post(path, 'high');
+    expect([response.status, await response.json()]).toEqual([wanted, { code, message }]);
   });
 });
 
@@ -243,17 +244,17 @@ describe('results', () => {
 
   test('a job that fails before its first result gets an error status', async () => {
     results = [];
-    const answer = await ask(`/jobs/${id}/results`);
-    expect([answer.status, await answer.json()]).toEqual([409, fault]);
+    const response = await ask(`/jobs/${id}/results`);
+    expect([response.status, await response.json()]).toEqual([409, fault]);
   });
 
   test('a failure after some results adds an error line and aborts the response', async () => {
     results = complete.slice(0, 1);
-    const answer = await post('/jobs?form=full', '{ "inputs": [1] }');
-    expect([answer.status, answer.headers.get('lull-job')]).toEqual([200, id]);
+    const response = await post('/jobs?form=full', '{ "inputs": [1] }');
+    expect([response.status, response.headers.get('lull-job')]).toEqual([200, id]);
     let text = '';
     const reading = (async () => {
-      for await (const chunk of answer.body!) text += Buffer.from(chunk).toString();
+      for await (const chunk of response.body!) text += Buffer.from(chunk).toString();
     })();
     await expect(reading).rejects.toThrow('terminated');
     expect(text).toBe(`${JSON.stringify(complete[0])}\n${JSON.stringify(fault)}\n`);

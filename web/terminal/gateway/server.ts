@@ -5,11 +5,11 @@ import express, { type Express, type Request, type Response } from 'express';
 import { Readable } from 'node:stream';
 import type { NodeNet } from '../../node/connect.ts';
 import { badInput, LullError } from '../../sdk/errors.ts';
-import { GivenFiles } from '../given-files.ts';
-import type { Piece } from '../reading.ts';
-import type { About } from './about.ts';
+import { InputFiles } from '../input/input-files.ts';
+import type { ResultChunk } from '../output/formatted-result-stream.ts';
+import type { GatewayInfo } from './gateway-info.ts';
 import { openApi } from './openapi.ts';
-import type { Exchange, Route } from './route.ts';
+import type { RequestContext, GatewayRoute } from './route.ts';
 import { routes } from './routes.ts';
 
 interface Fault {
@@ -36,77 +36,80 @@ const statuses: Readonly<Record<string, number>> = {
 /** Headers are held back this long, so that an early failure can set the status without keeping a client waiting. */
 const headersMsMax = 10_000;
 
-interface Around {
+interface GatewayServerDeps {
   readonly net: () => Promise<NodeNet>;
-  readonly about: About;
-  readonly delayExit: Exchange['delayExit'];
+  readonly about: GatewayInfo;
+  readonly delayExit: RequestContext['delayExit'];
   readonly token: string;
   readonly url: () => string;
 }
 
-export function gatewayServer({ token, url, ...context }: Around): Express {
+export function gatewayServer({ token, url, ...context }: GatewayServerDeps): Express {
   const app = express().disable('x-powered-by').disable('etag');
   app.get('/openapi.json', (_, response) => void response.json(openApi(url())));
   app.use((request, response, next) => {
-    const fault = refusal(request, token);
+    const fault = authenticate(request, token);
     if (fault === undefined) next();
-    else tell(response, fault);
+    else sendError(response, fault);
   });
   for (const route of routes)
     app[route.method](route.path.replace('{id}', ':id'), (request, response) => {
       const address = url().replace('//', `//lull:${token}@`);
-      answer(route, request, response, context, address).catch((error: unknown) => fail(response, error));
+      handleRequest(route, request, response, context, address).catch((error: unknown) => fail(response, error));
     });
   app.use((request, response) => {
     const others = routes.filter(({ path }) => new RegExp(`^${path.replace('{id}', '[^/]+')}$`).test(request.path));
-    const there = others.map(({ method }) => method.toUpperCase()).join(' and ');
-    tell(
+    const allowedMethods = others.map(({ method }) => method.toUpperCase()).join(' and ');
+    sendError(
       response,
-      new LullError('not-found', `No route for ${request.method} ${request.path}: ${there === '' ? 'see /openapi.json' : `use ${there}`}.`),
+      new LullError(
+        'not-found',
+        `No route for ${request.method} ${request.path}: ${allowedMethods === '' ? 'see /openapi.json' : `use ${allowedMethods}`}.`,
+      ),
     );
   });
   return app;
 }
 
 /** Rejects browser requests, even with the token. Pages must use the SDK, which needs the user's consent; here any site could act as a local program. */
-function refusal({ headers }: Request, token: string): Fault | undefined {
+function authenticate({ headers }: Request, token: string): Fault | undefined {
   const from = headers['sec-fetch-site'];
   if (headers.origin !== undefined || (from !== undefined && from !== 'none'))
     return new LullError('refused', "Web pages cannot use the gateway. Import the site's /sdk.js instead.");
   const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? [];
-  const said =
+  const presented =
     scheme.toLowerCase() === 'basic'
       ? Buffer.from(given, 'base64')
           .toString()
           .replace(/^[^:]*:/, '')
       : given;
-  const [wanted, got] = [Buffer.from(token), Buffer.from(said)];
-  if (wanted.length === got.length && timingSafeEqual(wanted, got)) return undefined;
+  const [expected, actual] = [Buffer.from(token), Buffer.from(presented)];
+  if (expected.length === actual.length && timingSafeEqual(expected, actual)) return undefined;
   return {
     code: 'unauthorised',
     message: 'The token is missing or invalid. It is in the file whose path the gateway printed at startup.',
   };
 }
 
-async function answer(
-  route: Route,
+async function handleRequest(
+  route: GatewayRoute,
   request: Request,
   response: Response,
-  around: Omit<Around, 'token' | 'url'>,
+  deps: Omit<GatewayServerDeps, 'token' | 'url'>,
   address: string,
 ): Promise<void> {
   const query = checkedQuery(route, request.query);
-  const gone = new AbortController();
-  response.on('close', () => gone.abort());
-  const net = await around.net();
+  const disconnected = new AbortController();
+  response.on('close', () => disconnected.abort());
+  const net = await deps.net();
   const id = request.params['id'] ?? '';
   const type = request.headers['content-type'];
-  const files = new GivenFiles();
+  const files = new InputFiles();
   try {
     const value = await route.handle({
       net,
-      about: around.about,
-      delayExit: around.delayExit,
+      about: deps.about,
+      delayExit: deps.delayExit,
       id,
       job: async () => net.job(id) ?? net.find(id),
       query,
@@ -115,10 +118,10 @@ async function answer(
       upload: () => files.spool(request),
       type,
       address,
-      signal: gone.signal,
+      signal: disconnected.signal,
       header: (name, content) => void response.setHeader(name, content),
       write: (as, text, status = 200) => void response.status(status).type(as).send(text),
-      stream: (as, pieces) => send(as, pieces, response, gone.signal),
+      stream: (as, chunks) => streamResponse(as, chunks, response, disconnected.signal),
     });
     if (value !== undefined) response.status(route.status ?? 200).json(value);
   } finally {
@@ -126,10 +129,10 @@ async function answer(
   }
 }
 
-function checkedQuery({ query: known = {} }: Route, given: Request['query']): Readonly<Record<string, string>> {
+function checkedQuery({ query: parameters = {} }: GatewayRoute, given: Request['query']): Readonly<Record<string, string>> {
   for (const [name, value] of Object.entries(given)) {
-    const schema = Object.hasOwn(known, name) ? known[name] : undefined;
-    const names = Object.keys(known);
+    const schema = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
+    const names = Object.keys(parameters);
     if (schema === undefined)
       throw badInput(
         `Unknown query parameter "${name.slice(0, 40)}": this route takes ${names.length === 0 ? 'none' : `only ${new Intl.ListFormat('en-GB').format(names)}`}.`,
@@ -142,36 +145,41 @@ function checkedQuery({ query: known = {} }: Route, given: Request['query']): Re
 }
 
 /** Writes with backpressure, until the end or until the client disconnects. */
-async function send(type: string, pieces: AsyncIterable<Piece>, response: Response, gone: AbortSignal): Promise<void> {
+async function streamResponse(
+  type: string,
+  chunks: AsyncIterable<ResultChunk>,
+  response: Response,
+  disconnected: AbortSignal,
+): Promise<void> {
   response.setHeader('Content-Type', type);
-  const waited = setTimeout(() => response.flushHeaders(), headersMsMax);
+  const headersTimer = setTimeout(() => response.flushHeaders(), headersMsMax);
   try {
-    for await (const piece of pieces) {
-      if (gone.aborted) return;
-      if (!response.write(piece)) await once(response, 'drain', { signal: gone }).catch(() => undefined);
+    for await (const chunk of chunks) {
+      if (disconnected.aborted) return;
+      if (!response.write(chunk)) await once(response, 'drain', { signal: disconnected }).catch(() => undefined);
     }
     response.end();
   } finally {
-    clearTimeout(waited);
+    clearTimeout(headersTimer);
   }
 }
 
 function fail(response: Response, error: unknown): void {
   const fault = error instanceof LullError ? error : { code: 'internal', message: error instanceof Error ? error.message : String(error) };
-  if (!response.headersSent) return tell(response, fault);
+  if (!response.headersSent) return sendError(response, fault);
   // Some results are already sent. A last line gives the reason, and the aborted response signals failure to any HTTP client.
-  const lastLine = response.getHeader('content-type') === 'application/x-ndjson' ? `${JSON.stringify(wordsOf(fault))}\n` : '';
+  const lastLine = response.getHeader('content-type') === 'application/x-ndjson' ? `${JSON.stringify(errorBodyOf(fault))}\n` : '';
   // Destroying the response immediately would discard the results that are still buffered.
   response.write(lastLine, () => response.destroy());
 }
 
-function tell(response: Response, fault: Fault): void {
+function sendError(response: Response, fault: Fault): void {
   if (fault.code === 'unauthorised') response.setHeader('WWW-Authenticate', ['Basic realm="lull"', 'Bearer realm="lull"']);
   response.removeHeader('Content-Length');
   response
     .status(statuses[fault.code] ?? 500)
     .type('application/json')
-    .send(`${JSON.stringify(wordsOf(fault))}\n`);
+    .send(`${JSON.stringify(errorBodyOf(fault))}\n`);
 }
 
-const wordsOf = ({ code, message }: Fault) => ({ code, message });
+const errorBodyOf = ({ code, message }: Fault) => ({ code, message });

@@ -2,19 +2,19 @@
 import {
   child,
   envelope,
-  escaped,
+  escapeXml,
   readEnvelope,
   soapFault,
   soapNamespace,
   VersionMismatchError,
   type XmlElement,
-} from '../../kernel/lib/soap.ts';
+} from '../../kernel/lib/encoding/soap.ts';
 import type { Job, JobSpec } from '../../sdk/types.ts';
-import { parseTyped } from '../../text/typed-json.ts';
-import { lineOf } from '../reading.ts';
+import { parseTypedJson } from '../../text/json/typed-json.ts';
+import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { serviceNamespace } from './wsdl.ts';
 
-export interface SoapAnswer {
+export interface SoapResponse {
   /** The HTTP status. */
   readonly status: number;
   readonly text: string;
@@ -29,24 +29,24 @@ const soap11Namespace = 'http://schemas.xmlsoap.org/soap/envelope/';
 const roles = ['', `${soapNamespace}/role/next`, `${soapNamespace}/role/ultimateReceiver`];
 
 /** Error codes for which the network is at fault, not the caller. */
-const ours = new Set(['unreachable', 'too-late', 'overloaded', 'storage', 'internal']);
+const receiverFaults = new Set(['unreachable', 'too-late', 'overloaded', 'storage', 'internal']);
 
 /** Handles a request envelope and returns the response envelope. */
-export async function answerSoap(text: string, submit: (spec: JobSpec) => Promise<Job>): Promise<SoapAnswer> {
+export async function handleSoapRequest(text: string, submit: (spec: JobSpec) => Promise<Job>): Promise<SoapResponse> {
   try {
     const { header, body } = readEnvelope(text);
     const mandatory = header.filter(isMandatory);
     if (mandatory.length > 0) return notUnderstood(mandatory);
     const job = await submit(jobOf(body));
-    const values = await Promise.all((await job.values()).map((value) => lineOf(value)));
-    const elements = values.map((value) => `<value>${escaped(value.trimEnd())}</value>`).join('');
+    const values = await Promise.all((await job.values()).map((value) => toJsonLine(value)));
+    const elements = values.map((value) => `<value>${escapeXml(value.trimEnd())}</value>`).join('');
     return { status: 200, job: job.id, text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`) };
   } catch (error) {
     if (error instanceof VersionMismatchError) return versionMismatch(error);
     const { code = 'bad-input', message, errors: [first] = [] } = error as { code?: string; message: string; errors?: readonly Error[] };
-    const isOurs = ours.has(code);
-    const fault = soapFault(isOurs, serviceNamespace, first === undefined ? code : 'item-failed', first?.message ?? message);
-    return { status: isOurs ? 500 : 400, text: envelope('', fault) };
+    const isReceiverFault = receiverFaults.has(code);
+    const fault = soapFault(isReceiverFault, serviceNamespace, first === undefined ? code : 'item-failed', first?.message ?? message);
+    return { status: isReceiverFault ? 500 : 400, text: envelope('', fault) };
   }
 }
 
@@ -54,23 +54,23 @@ const isMandatory = ({ attributes: { mustUnderstand = '', role = '' } }: XmlElem
   ['true', '1'].includes(mustUnderstand.trim()) && roles.includes(role);
 
 const processingFault = (code: string, message: string) =>
-  `<env:Fault><env:Code><env:Value>env:${code}</env:Value></env:Code><env:Reason><env:Text xml:lang="en">${escaped(message)}</env:Text></env:Reason></env:Fault>`;
+  `<env:Fault><env:Code><env:Value>env:${code}</env:Value></env:Code><env:Reason><env:Text xml:lang="en">${escapeXml(message)}</env:Text></env:Reason></env:Fault>`;
 
 /** The gateway understands no header block (SOAP 1.2 part 1, section 5.4.8). */
-function notUnderstood(blocks: readonly XmlElement[]): SoapAnswer {
+function notUnderstood(blocks: readonly XmlElement[]): SoapResponse {
   const header = blocks.map(({ name, namespace }) =>
     namespace === ''
-      ? `<env:NotUnderstood qname="${escaped(name)}"/>`
-      : `<env:NotUnderstood qname="h:${escaped(name)}" xmlns:h="${escaped(namespace)}"/>`,
+      ? `<env:NotUnderstood qname="${escapeXml(name)}"/>`
+      : `<env:NotUnderstood qname="h:${escapeXml(name)}" xmlns:h="${escapeXml(namespace)}"/>`,
   );
   return { status: 500, text: envelope(header.join(''), processingFault('MustUnderstand', 'A mandatory header block is not understood.')) };
 }
 
 /** A SOAP 1.1 client gets the fault in its own version (appendix A). */
-function versionMismatch({ namespace, message }: VersionMismatchError): SoapAnswer {
+function versionMismatch({ namespace, message }: VersionMismatchError): SoapResponse {
   const upgrade = `<env:Upgrade xmlns:env="${soapNamespace}"><env:SupportedEnvelope qname="env:Envelope"/></env:Upgrade>`;
   if (namespace !== soap11Namespace) return { status: 500, text: envelope(upgrade, processingFault('VersionMismatch', message)) };
-  const fault = `<s:Fault><faultcode>s:VersionMismatch</faultcode><faultstring>${escaped(message)}</faultstring></s:Fault>`;
+  const fault = `<s:Fault><faultcode>s:VersionMismatch</faultcode><faultstring>${escapeXml(message)}</faultstring></s:Fault>`;
   const text = `<?xml version="1.0"?><s:Envelope xmlns:s="${soap11Namespace}"><s:Header>${upgrade}</s:Header><s:Body>${fault}</s:Body></s:Envelope>`;
   return { status: 500, type: 'text/xml', text };
 }
@@ -87,7 +87,7 @@ function jobOf([call]: readonly XmlElement[]): JobSpec {
     code: textOf('code') ?? '',
     ...(runtime !== undefined && { runtime: runtime as 'js' }),
     ...(seed !== undefined && { seed }),
-    inputs: { items: all('item').map((item) => parseTyped(item.text)) },
+    inputs: { items: all('item').map((item) => parseTypedJson(item.text)) },
     shared: Object.fromEntries(all('shared').map(({ attributes: { path = '', object } }) => [path, { object } as never])),
   };
 }

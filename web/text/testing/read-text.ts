@@ -1,7 +1,7 @@
-import { rowOf } from '../../kernel/lib/table-row.ts';
-import type { TableOptions } from '../table-options.ts';
-import { openText } from '../table-source.ts';
-import { readTable, type Table } from '../table.ts';
+import { rowOf } from '../../kernel/lib/encoding/table-row.ts';
+import type { TableOptions } from '../table/options.ts';
+import { openText } from '../table/open-table.ts';
+import { readTable, type Table } from '../table/read-table.ts';
 
 export const rowsIn = ({ lines, cellsAt }: Table) => lines.map((line) => rowOf(cellsAt(line)));
 

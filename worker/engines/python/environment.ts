@@ -1,7 +1,7 @@
 // Python's sources of time and entropy. Pyodide reads them from JavaScript's globals, which are redirected to the running job's environment.
-import { ItemClock, type ClockState } from '../../item-clock.ts';
-import { itemRandom } from '../../item-random.ts';
-import type { Surroundings } from '../engine.ts';
+import { ItemClock, type ClockState } from '../../item/clock.ts';
+import { itemRandom } from '../../item/random.ts';
+import type { EngineContext } from '../engine.ts';
 
 interface Item {
   readonly index: number;
@@ -20,18 +20,18 @@ export class Environment {
   /** The same in every worker of a job, so that all of them load the same module. */
   readonly #loadRandom: () => number;
 
-  private constructor(private readonly around: Surroundings) {
-    this.#loadRandom = around.version === undefined ? itemRandom('0'.repeat(64), 0) : itemRandom(around.seed, -1, undefined, 'globals');
+  private constructor(private readonly context: EngineContext) {
+    this.#loadRandom = context.version === undefined ? itemRandom('0'.repeat(64), 0) : itemRandom(context.seed, -1, undefined, 'globals');
   }
 
   /** Call it before each start of Python. */
-  static activate(around: Surroundings): Environment {
-    return (current = new Environment(around));
+  static activate(context: EngineContext): Environment {
+    return (current = new Environment(context));
   }
 
   beginItem(item: Item, clock?: ClockState): void {
     this.#item = item;
-    this.#clock = clock && new ItemClock(this.around, item.index, clock);
+    this.#clock = clock && new ItemClock(this.context, item.index, clock);
   }
 
   clockState(): ClockState | undefined {
@@ -47,11 +47,11 @@ export class Environment {
   }
 
   nowMs(): number {
-    const { version, checked, seeded } = this.around;
+    const { version, checked, seeded } = this.context;
     if (version === undefined) return this.#item?.now() ?? realNow();
     // File timestamps must not advance a virtual clock: the first item of a worker touches more files than the others.
     if (!isReadingClock) return realNow();
-    if (checked || seeded) return Number((this.#clock ??= new ItemClock(this.around, this.#item?.index ?? 0)).read('wall')) / 1e6;
+    if (checked || seeded) return Number((this.#clock ??= new ItemClock(this.context, this.#item?.index ?? 0)).read('wall')) / 1e6;
     // Browsers count whole milliseconds, which would give many items the same time-based seed.
     const now = realNow();
     return (this.#lastMs = Math.floor(this.#lastMs) === now ? Math.min(this.#lastMs + 0.001, now + 0.999) : now + Math.random() / 2);

@@ -3,13 +3,13 @@ import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/python/encoded-value.ts';
 import { decodeItemForPython } from '../../../web/kernel/lib/python/item.ts';
-import { encodeValue } from '../../../web/kernel/lib/value-codec.ts';
-import type { ClockState } from '../../item-clock.ts';
-import type { Program, Surroundings } from '../engine.ts';
+import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import type { ClockState } from '../../item/clock.ts';
+import type { Program, EngineContext } from '../engine.ts';
 import { Environment } from './environment.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { forPython } from './values.ts';
-import { Meter } from '../../meter.ts';
+import { Meter } from '../../item/usage-meter.ts';
 
 /** The part of an item's task that this engine uses. */
 interface Task {
@@ -46,38 +46,38 @@ interface Installer {
 let task: Task | undefined;
 
 /** Runs the job's module. @throws the load error, with a name, a message and a traceback */
-export async function openProgram(around: Surroundings, start: () => Promise<PyodideAPI>): Promise<Program> {
+export async function openProgram(context: EngineContext, start: () => Promise<PyodideAPI>): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined = await opened();
 
   async function opened(): Promise<Program> {
-    const environment = Environment.activate(around);
+    const environment = Environment.activate(context);
     const python = await start();
     heap = (python as unknown as { readonly _module: typeof heap })._module;
-    await putFiles(python, around);
-    return programIn(python, around, environment, () => (running = undefined));
+    await putFiles(python, context);
+    return programIn(python, context, environment, () => (running = undefined));
   }
 
   return {
     meter: new Meter({ memory: true }),
-    ...(around.version && { decode: decodeItemForPython }),
+    ...(context.version && { decode: decodeItemForPython }),
     clockReadsNow: true,
     memoryBytes: () => heap.HEAP8.length,
-    run: (item, itsTask) => {
-      if (running !== undefined) return running.run(item, itsTask);
+    run: (item, itemTask) => {
+      if (running !== undefined) return running.run(item, itemTask);
       // The previous item crashed the interpreter.
-      return opened().then((program) => (running = program).run(item, itsTask));
+      return opened().then((program) => (running = program).run(item, itemTask));
     },
   };
 }
 
 /** Writes shared files where `open(path)` finds them, and installs wheels for `import`. */
-async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Promise<void> {
+async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Promise<void> {
   const { FS } = python;
   const { install, sitePackages } = (python as unknown as { readonly _api: Installer })._api;
   FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
-  for (const [place, { role, path, bytes }] of shared.entries()) {
-    const content = bytes === 0 ? new Uint8Array(0) : await read(place, 0, bytes);
+  for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
+    const content = bytes === 0 ? new Uint8Array(0) : await read(fileIndex, 0, bytes);
     if (role === 'package') {
       // A few packages need a library that is not a wheel.
       await install(content, path, path.endsWith('.zip') ? '/usr/lib' : sitePackages, new Map());
@@ -88,7 +88,7 @@ async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Pro
   }
 }
 
-function programIn(python: PyodideAPI, around: Surroundings, environment: Environment, onCrash: () => void): Program {
+function programIn(python: PyodideAPI, context: EngineContext, environment: Environment, onCrash: () => void): Program {
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -97,11 +97,11 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     throw thrown;
   };
   const program = python.pyimport('lull_program') as ProgramModule;
-  const isExact = around.version !== undefined;
+  const isExact = context.version !== undefined;
   const functions = {
     fail: (name: string, message: string, stack: string) => void (failure = { name, message, stack }),
     progress: (fraction: number) => task?.progress(fraction),
-    log: around.log,
+    log: context.log,
     checkpoint: (state: unknown) =>
       void task?.checkpoint(isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state),
     slept: (seconds: number) => environment.slept(seconds),
@@ -113,7 +113,7 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     set: (values: unknown[]) => new Set(values),
     file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) => new File([bytes], name, { type }),
   };
-  program.open_job(around.code, functions, around.version ?? 2, around.checked === true, around.seeded === true);
+  program.open_job(context.code, functions, context.version ?? 2, context.checked === true, context.seeded === true);
   check();
 
   const { run } = program;
@@ -140,25 +140,25 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
   let argsAreSet = false;
   let wasRestored = false;
   return {
-    run(item, itsTask) {
-      task = itsTask as Task;
-      const given = forPython(item);
-      if (!argsAreSet || given instanceof Promise || task.restored !== undefined || wasRestored) return withFiles(given, task);
+    run(item, itemTask) {
+      task = itemTask as Task;
+      const input = forPython(item);
+      if (!argsAreSet || input instanceof Promise || task.restored !== undefined || wasRestored) return withFiles(input, task);
       environment.beginItem(task);
-      return compute(given);
+      return compute(input);
     },
   };
 
   /** The slow path: for items with files, the first item, a resumed item and the one after it. */
-  async function withFiles(item: unknown, itsTask: Task) {
-    const { args, restored } = itsTask;
+  async function withFiles(item: unknown, itemTask: Task) {
+    const { args, restored } = itemTask;
     const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };
     if (!argsAreSet) program.set_args(await forPython(args));
     check();
     argsAreSet = true;
     if (wasRestored || restored !== undefined) program.restore(await forPython(checkpoint?.state));
     wasRestored = restored !== undefined;
-    environment.beginItem(itsTask, checkpoint?.clock);
+    environment.beginItem(itemTask, checkpoint?.clock);
     return compute(await item);
   }
 

@@ -2,19 +2,19 @@
 import { withClockHook } from './environment.ts';
 
 /** The base URL of the files. It is never requested over a network. */
-export const place = 'https://files.invalid/';
+export const filesUrl = 'https://files.invalid/';
 
 const files = new Map<string, Uint8Array<ArrayBuffer>>();
 
 async function fetch(url: unknown) {
-  const bytes = files.get(String(url).slice(place.length));
+  const bytes = files.get(String(url).slice(filesUrl.length));
   return { ok: bytes !== undefined, bytes, arrayBuffer: async () => bytes!.buffer };
 }
 
-const standIns = [
+const shims = [
   // Pyodide checks whether `self` is an instance of this.
   [globalThis, 'WorkerGlobalScope', { [Symbol.hasInstance]: () => true, prototype: {} }],
-  [globalThis, 'location', new URL(place)],
+  [globalThis, 'location', new URL(filesUrl)],
   [globalThis, 'fetch', fetch],
   [
     WebAssembly,
@@ -24,11 +24,11 @@ const standIns = [
   ],
 ] as const;
 
-function put(): () => void {
-  const before = standIns.map(([owner, name]) => Object.getOwnPropertyDescriptor(owner, name));
-  for (const [owner, name, value] of standIns) Object.defineProperty(owner, name, { value, configurable: true, writable: true });
+function installShims(): () => void {
+  const before = shims.map(([owner, name]) => Object.getOwnPropertyDescriptor(owner, name));
+  for (const [owner, name, value] of shims) Object.defineProperty(owner, name, { value, configurable: true, writable: true });
   return () => {
-    for (const [at, [owner, name]] of standIns.entries()) {
+    for (const [at, [owner, name]] of shims.entries()) {
       const old = before[at];
       if (old === undefined) Reflect.deleteProperty(owner, name);
       else Object.defineProperty(owner, name, old);
@@ -37,16 +37,16 @@ function put(): () => void {
 }
 
 /** Call once Pyodide's script has been evaluated. */
-export const takeAway = put();
+export const removeShims = installShims();
 
 /** Runs `load`, which can fetch these files under `filesUrl` and nothing else. */
-export async function amongFiles<T>(given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>, load: () => Promise<T>): Promise<T> {
+export async function withShimmedFetch<T>(given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>, load: () => Promise<T>): Promise<T> {
   for (const [name, bytes] of Object.entries(given)) files.set(name, bytes);
-  const takeBack = put();
+  const uninstall = installShims();
   try {
     return await load();
   } finally {
-    takeBack();
+    uninstall();
     files.clear();
   }
 }

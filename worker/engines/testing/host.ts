@@ -1,9 +1,9 @@
 // Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task runtime does.
-import { decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
-import { heldFiles } from '../../held-files.ts';
-import { itemRandom } from '../../item-random.ts';
+import { decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
+import { itemRandom } from '../../item/random.ts';
 import type { Engine, Program } from '../engine.ts';
-import type { Asked, HostPort, Opened } from './node-worker.ts';
+import type { EngineRequest, HostPort, TestEngineJob } from './node-worker.ts';
 
 const { port, engine } = (globalThis as unknown as { host: { port: HostPort; engine: string } }).host;
 Object.assign(globalThis, heldFiles);
@@ -18,7 +18,7 @@ let saved: Uint8Array | undefined;
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
 
 const jobs = {
-  async open({ code, shared, args: given, assets, semantics, prestart }: Opened) {
+  async open({ code, shared, args: given, assets, semantics, prestart }: TestEngineJob) {
     const loaded = (await import(/* @vite-ignore */ engine)) as { readonly default: Engine };
     saved = undefined;
     seed = semantics?.seed ?? '5'.repeat(64);
@@ -58,7 +58,7 @@ const jobs = {
   },
 };
 
-port.on('message', ({ id, name, given }: Asked) => {
+port.on('message', ({ id, name, given }: EngineRequest) => {
   const answer = (message: object) => {
     port.postMessage({ id, logs, ...message });
     logs = [];

@@ -2,12 +2,12 @@
 // Runs the engine script that the site serves in a Node Worker that mimics a browser's, which starts fast enough for unit tests.
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
-import { decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
-import type { SharedFile } from '../../../web/kernel/protocol/job-manifest.ts';
-import type { Semantics } from '../../../web/kernel/protocol/sandbox.ts';
-import { scriptOf } from '../../engines-plugin.ts';
+import { decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import type { SharedFile } from '../../../web/kernel/protocol/jobs/job-manifest.ts';
+import type { Semantics } from '../../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { bundleEngineScript } from '../../../web/build/engines-plugin.ts';
 
-export interface Opened {
+export interface TestEngineJob {
   readonly code: string;
   readonly shared: readonly (Pick<SharedFile, 'path' | 'role'> & { readonly content: Uint8Array<ArrayBuffer> })[];
   readonly args?: Uint8Array;
@@ -15,16 +15,16 @@ export interface Opened {
   readonly prestart?: boolean;
   readonly assets: Readonly<Record<string, Uint8Array>>;
 }
-export interface Asked {
+export interface EngineRequest {
   readonly id: number;
   readonly name: 'open' | 'run';
   readonly given: unknown;
 }
 export interface HostPort {
-  on(event: 'message', listen: (message: Asked) => void): void;
+  on(event: 'message', listen: (message: EngineRequest) => void): void;
   postMessage(message: unknown): void;
 }
-interface Answered {
+interface EngineResponse {
   readonly id: number;
   readonly logs: readonly string[];
   readonly value?: Uint8Array;
@@ -42,7 +42,7 @@ import(host);
 `;
 
 /** The engine's files as they reach the sandbox. */
-export const unpacked = (assets: Readonly<Record<string, Uint8Array>>): Opened['assets'] =>
+export const unpacked = (assets: Readonly<Record<string, Uint8Array>>): TestEngineJob['assets'] =>
   Object.fromEntries(
     Object.entries(assets).map(([name, bytes]) => (name.endsWith('.gz') ? [name.slice(0, -3), gunzipSync(bytes)] : [name, bytes])),
   );
@@ -50,24 +50,24 @@ export const unpacked = (assets: Readonly<Record<string, Uint8Array>>): Opened['
 export class EngineInNode {
   #worker: Worker;
   #nextId = 0;
-  readonly #waiting = new Map<number, (answer: Answered) => void>();
+  readonly #waiting = new Map<number, (response: EngineResponse) => void>();
   /** The log lines of the last call. */
   logs: readonly string[] = [];
 
   private constructor(worker: Worker) {
     this.#worker = worker;
-    worker.on('message', (answer: Answered) => this.#waiting.get(answer.id)?.(answer));
+    worker.on('message', (response: EngineResponse) => this.#waiting.get(response.id)?.(response));
   }
 
   static async start(engine: string): Promise<EngineInNode> {
-    const workerData = { engine: await scriptOf(engine), host: await scriptOf('engines/testing/host.ts') };
+    const workerData = { engine: await bundleEngineScript(engine), host: await bundleEngineScript('engines/testing/host.ts') };
     const worker = new Worker(start, { eval: true, workerData });
     await new Promise((resolve, reject) => worker.once('message', resolve).once('error', reject));
     return new EngineInNode(worker);
   }
 
-  async open(job: Omit<Opened, 'args'> & { readonly args?: unknown }): Promise<void> {
-    await this.#ask('open', { ...job, args: encodeValue(job.args) });
+  async open(job: Omit<TestEngineJob, 'args'> & { readonly args?: unknown }): Promise<void> {
+    await this.#request('open', { ...job, args: encodeValue(job.args) });
   }
 
   async run(item: unknown, index = 0): Promise<unknown> {
@@ -75,22 +75,22 @@ export class EngineInNode {
   }
 
   async runEncoded(item: Uint8Array, index = 0): Promise<Uint8Array> {
-    return (await this.#ask('run', { index, item }))!;
+    return (await this.#request('run', { index, item }))!;
   }
 
   async end(): Promise<void> {
     await this.#worker.terminate();
   }
 
-  async #ask(name: Asked['name'], given: unknown): Promise<Uint8Array | undefined> {
+  async #request(name: EngineRequest['name'], given: unknown): Promise<Uint8Array | undefined> {
     const id = this.#nextId++;
-    const answer = await new Promise<Answered>((resolve) => {
+    const response = await new Promise<EngineResponse>((resolve) => {
       this.#waiting.set(id, resolve);
       this.#worker.postMessage({ id, name, given });
     });
     this.#waiting.delete(id);
-    this.logs = answer.logs;
-    if (answer.thrown !== undefined) throw Object.assign(new Error(answer.thrown.message), answer.thrown);
-    return answer.value;
+    this.logs = response.logs;
+    if (response.thrown !== undefined) throw Object.assign(new Error(response.thrown.message), response.thrown);
+    return response.value;
   }
 }

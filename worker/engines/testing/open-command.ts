@@ -1,10 +1,10 @@
 // Opens the WASI engine in the test's own thread, with one program called `tool`.
-import type { Program, Surroundings } from '../engine.ts';
+import type { Program, EngineContext } from '../engine.ts';
 import engine from '../wasi.ts';
 
 export function openCommand(
   bytes: Uint8Array,
-  overrides: Partial<Surroundings> = {},
+  overrides: Partial<EngineContext> = {},
   role: 'program' | 'stoppable' = 'program',
 ): Promise<Program> {
   return engine.open({

@@ -1,13 +1,13 @@
 /// <reference types="node" />
 // The Python engine for the tests in web/python: one request and one response per line, in typed JSON.
 import { createInterface } from 'node:readline';
-import { decodeForPython, decodeValue, encodeValue } from '../../../web/kernel/lib/value-codec.ts';
-import { plain } from '../../../web/text/plain.ts';
-import { parseTyped, typed } from '../../../web/text/typed-json.ts';
+import { decodeForPython, decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { plainJsonReplacer } from '../../../web/text/json/plain-json.ts';
+import { parseTypedJson, typedJsonReplacer } from '../../../web/text/json/typed-json.ts';
 import { pythonAssets } from '../python-assets.ts';
-import { EngineInNode, unpacked, type Opened } from './node-worker.ts';
+import { EngineInNode, unpacked, type TestEngineJob } from './node-worker.ts';
 
-interface Job extends Pick<Opened, 'code' | 'shared' | 'semantics'> {
+interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
   readonly args: unknown;
   readonly items: readonly (readonly [index: number, item: unknown])[];
 }
@@ -32,8 +32,8 @@ async function compute({ items, ...job }: Job): Promise<object[]> {
 }
 
 for await (const line of createInterface(process.stdin)) {
-  const request = parseTyped(line) as Job | { readonly show: unknown };
-  if ('show' in request) console.log(JSON.stringify(decodeValue(encodeValue(request.show)), plain));
-  else console.log(JSON.stringify(await compute(request).catch((error: Error) => [{ index: 0, ...failure(error) }]), typed));
+  const request = parseTypedJson(line) as Job | { readonly show: unknown };
+  if ('show' in request) console.log(JSON.stringify(decodeValue(encodeValue(request.show)), plainJsonReplacer));
+  else console.log(JSON.stringify(await compute(request).catch((error: Error) => [{ index: 0, ...failure(error) }]), typedJsonReplacer));
 }
 await engine.end();

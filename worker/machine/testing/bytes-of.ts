@@ -1,5 +1,5 @@
 // For comparing two machines: equal states have equal bytes.
-import { concatBytes } from '../../../web/kernel/lib/bytes.ts';
+import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import type { Machine } from '../machine.ts';
 import { Snapshots } from '../snapshot.ts';
 

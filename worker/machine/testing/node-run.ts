@@ -9,14 +9,14 @@ import { WASI } from 'node:wasi';
 // With fast API calls, node:wasi crashes Node 20 with a segmentation fault under memory pressure.
 setFlagsFromString('--no-turbo-fast-api-calls');
 
-export interface Ran {
+export interface ProgramOutput {
   readonly exitCode: number;
   readonly stdout: string;
   /** Under `out`, by path. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-export async function ranInNode(
+export async function runInNodeWasi(
   module: WebAssembly.Module,
   args: readonly string[],
   {
@@ -24,7 +24,7 @@ export async function ranInNode(
     files = {},
     env = {},
   }: { readonly stdin?: string; readonly files?: Readonly<Record<string, string>>; env?: Record<string, string> } = {},
-): Promise<Ran> {
+): Promise<ProgramOutput> {
   const root = mkdtempSync(path.join(tmpdir(), 'lull-wasi-'));
   const [folder, input, output] = ['files', 'stdin', 'stdout'].map((name) => path.join(root, name)) as [string, string, string];
   for (const name of ['out', 'tmp']) mkdirSync(path.join(folder, name), { recursive: true });

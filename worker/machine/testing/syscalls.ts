@@ -1,10 +1,10 @@
 // Calls a machine's WASI functions directly, as a program would.
-import type { WasiFunction } from '../../../web/kernel/lib/wasm-program.ts';
-import { ItemClock } from '../../item-clock.ts';
+import type { WasiFunction } from '../../../web/kernel/lib/wasi/program-check.ts';
+import { ItemClock } from '../../item/clock.ts';
 import { kernel } from '../kernel.ts';
 import { layered } from '../layers.ts';
-import { addProcess, makeMachine, newFile, opened, type Machine, type MachineOptions } from '../machine.ts';
-import { restored } from '../snapshot.ts';
+import { addProcess, makeMachine, newFile, openEntry, type Machine, type MachineOptions } from '../machine.ts';
+import { restoreSnapshot } from '../snapshot.ts';
 import { posixFunctions } from '../wasi-posix.ts';
 import { bytesOf } from './bytes-of.ts';
 
@@ -20,13 +20,13 @@ export class Syscalls {
 
   constructor(options: Partial<MachineOptions> = {}) {
     const machine = makeMachine({ posix: true, outputMax: 2 ** 20, filesMax: 2 ** 20, sideBySide: false, ...options });
-    const stdin = opened(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
+    const stdin = openEntry(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
     addProcess(machine, {
       program: 'x',
       args: [],
       environment: [],
       stdin,
-      stdout: opened(machine.output, '/dev/stdout', { writes: true }),
+      stdout: openEntry(machine.output, '/dev/stdout', { writes: true }),
     });
     this.machine = machine;
     this.#functions = this.#link();
@@ -51,7 +51,7 @@ export class Syscalls {
 
   /** Continues from a snapshot. */
   migrate(): void {
-    this.machine = restored([bytesOf(this.machine, new Map())]).machine;
+    this.machine = restoreSnapshot([bytesOf(this.machine, new Map())]).machine;
     this.#functions = this.#link();
   }
 

@@ -80,6 +80,6 @@ function rowTimes(field: Field, row: Row, matrix: readonly Row[]): Row {
 }
 
 export function checkCode(k: number, n: number): void {
-  const whole = Number.isInteger(k) && Number.isInteger(n);
-  if (!whole || k < 1 || n < k || n > slicesMax) throw new RangeError(`invalid erasure code parameters: k = ${k}, n = ${n}`);
+  const areIntegers = Number.isInteger(k) && Number.isInteger(n);
+  if (!areIntegers || k < 1 || n < k || n > slicesMax) throw new RangeError(`invalid erasure code parameters: k = ${k}, n = ${n}`);
 }

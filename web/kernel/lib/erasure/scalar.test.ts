@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { subsets } from '../../testing/subsets.ts';
-import { equalBytes } from '../bytes.ts';
+import { equalBytes } from '../bytes/bytes.ts';
 import { encodeScalar, recoverScalar } from './scalar.ts';
 import { joinSlices, sliceBytes } from './slices.ts';
 

@@ -1,6 +1,6 @@
 // Decodes an item for Python: Python values stay encoded, and table rows keep their column order and floats.
-import { cellsOf, decodeItem } from '../table-row.ts';
-import { decodeForPython } from '../value-codec.ts';
+import { cellsOf, decodeItem } from '../encoding/table-row.ts';
+import { decodeForPython } from '../encoding/value-codec.ts';
 
 export interface PythonRow {
   readonly 'lull:row': readonly (readonly [column: string, value: unknown, float: boolean])[];

@@ -1,6 +1,6 @@
 // NumPy values in JavaScript: numeric arrays are typed arrays, nested in lists if they have several dimensions.
-import { bytesIn } from '../bytes-in.ts';
-import { fromFloat16 } from '../float16.ts';
+import { bytesIn } from '../bytes/buffer-views.ts';
+import { fromFloat16 } from '../bytes/float16.ts';
 import { entriesOf, first, scalar, utcDay, type Allocate, type Converters } from './converter.ts';
 import { dateOnly, withNanoseconds } from './exact-date.ts';
 

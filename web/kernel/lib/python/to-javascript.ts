@@ -1,6 +1,6 @@
 // Converts an encoded Python value (docs/protocol.md) to the closest JavaScript value, for pages, CSV and the SDK.
-import { bytesIn } from '../bytes-in.ts';
-import { makeFile } from '../files.ts';
+import { bytesIn } from '../bytes/buffer-views.ts';
+import { makeFile } from '../encoding/file-values.ts';
 import { dictionary, first, scalar, utcDay, type Allocate, type Converters, type Entry } from './converter.ts';
 import { dateOnly, withNanoseconds } from './exact-date.ts';
 import { numpyConverters, typedArray } from './numpy.ts';

@@ -1,10 +1,10 @@
 // Contract of the abuse service: the operator's signed lists, and abuse reports to the operator.
 import * as v from 'valibot';
-import { accessListSchema } from '../access-list.ts';
-import { codePolicySchema } from '../code-policy.ts';
+import { accessListSchema } from '../operator/access-list.ts';
+import { codePolicySchema } from '../operator/code-policy.ts';
 import { contract, operation } from '../contract.ts';
 import { denyEntriesMax } from '../../limits.ts';
-import { denyEntrySchema, reportReasonSchema, reportSchema, reportWordsMax, signedDenyListSchema } from '../deny-list.ts';
+import { denyEntrySchema, reportReasonSchema, reportSchema, reportCharsMax, signedDenyListSchema } from '../operator/deny-list.ts';
 import { amount, empty, identityIdSchema, jobIdSchema, listOf, natural, peerIdSchema, positive, text } from '../schemas.ts';
 
 /** A list that failed validation. */
@@ -60,7 +60,7 @@ export const abuseContract = contract({
           job: jobIdSchema,
           manifest: v.pick(reportSchema, ['name', 'submitter', 'codeHash']),
           reason: reportReasonSchema,
-          words: text(reportWordsMax),
+          words: text(reportCharsMax),
           submitter: v.boolean(),
         }),
         v.strictObject({ sent: v.boolean(), why: text(300) }),

@@ -4,7 +4,7 @@ import {
   appCallerSchema,
   appManifestSchema,
   callsSchema,
-  callsTogetherMax,
+  callsPerBatchMax,
   certificateSchema,
   historySchema,
   logMessageSchema,
@@ -36,14 +36,14 @@ export const standingSchema = v.strictObject({
   /** Why it cannot respond or be saved. With `warningPrefix` it is a warning, for which older tabs accept no field. */
   problem: v.optional(why),
 });
-export type Standing = v.InferOutput<typeof standingSchema>;
+export type ReplicaSetStatus = v.InferOutput<typeof standingSchema>;
 
 export const toldAppSchema = v.strictObject({
   app: signedAppSchema,
   standing: v.nullable(standingSchema),
   revision: v.optional(revisionSchema),
 });
-export type ToldApp = v.InferOutput<typeof toldAppSchema>;
+export type AppAnnouncement = v.InferOutput<typeof toldAppSchema>;
 
 /** What the owner changes. New `code` makes a new version. */
 export const appChangeSchema = v.strictObject({
@@ -56,7 +56,7 @@ export type AppChange = v.InferOutput<typeof appChangeSchema>;
 
 /** A replica's condition. 'ready': it could take over immediately. 'busy': its user needs the machine. 'leaving': its user no longer wants the app. 'broken': the app does not run there. 'full': its log cannot grow. 'store': a store node, which votes but runs nothing. */
 const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken', 'full', 'store']);
-export type Condition = v.InferOutput<typeof conditionSchema>;
+export type ReplicaCondition = v.InferOutput<typeof conditionSchema>;
 
 /** A store's log of an app. `members` is empty while the log is not in use; `state` is that of its snapshot. */
 const logStatusSchema = v.strictObject({
@@ -147,7 +147,7 @@ export const appsContract = contract({
       submit: operation(
         'member',
         v.strictObject({ app: id, calls: callsSchema, pass: v.optional(passSchema) }),
-        v.strictObject({ answers: v.nullable(listOf(answer, callsTogetherMax)), ...redirect }),
+        v.strictObject({ answers: v.nullable(listOf(answer, callsPerBatchMax)), ...redirect }),
       ),
     },
     usage: {

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { buffersPerMessageMax, bundleObjectsMax, objectHoldersMax, segmentBytesMax, slicesPerSegmentMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { objectManifestSchema } from '../object.ts';
+import { objectManifestSchema } from '../objects/object-manifest.ts';
 import {
   amount,
   bufferIndex,
@@ -52,7 +52,7 @@ const health = { k: positive, n: positive, held: natural, online: natural, lossE
 export const objectRefSchema = v.strictObject({ id: objectIdSchema, size: natural, copies });
 /** The encoded manifest; its SHA-256 is the object's id. A small one fits in a body, a large one is sent as a buffer. */
 const manifestBytes = bytes(manifestInlineBytesMax);
-const givenSlice = v.strictObject({
+const offeredSlice = v.strictObject({
   /** The leaf hash of the slice. With k = 1 the slice is the segment itself. */
   hash: hashSchema,
   expires: amount,
@@ -156,7 +156,7 @@ export const blocksContract = contract({
       /** Hints that these groups hold these objects. Reads try them before the tracker and the neighbours. */
       update: operation('local', v.strictObject({ ids: listOf(objectIdSchema, locationsPerUpdateMax), groups }), empty),
     },
-    /** Many small objects and an opaque header, stored as one object (protocol/bundle.ts). */
+    /** Many small objects and an opaque header, stored as one object (protocol/objects/bundle.ts). */
     bundles: {
       /** Small objects are inlined, large ones referenced. Those that cannot be read are left out, and listed as `missing`. */
       create: operation(
@@ -200,7 +200,7 @@ export const blocksContract = contract({
       get: operation('member', v.strictObject({ object: objectIdSchema, segment: natural }), v.strictObject({ data: bufferIndex })),
       query: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject(health)),
     },
-    /** Code and shared files (services/blocks/swarm.ts). `groups` are the caller's location hints. */
+    /** Code and shared files (services/blocks/read/swarm.ts). `groups` are the caller's location hints. */
     swarm: {
       /** From a member to its gateway. */
       lookup: operation('member', v.strictObject({ id: objectIdSchema, groups }), v.strictObject({ manifest: bufferIndex })),
@@ -218,11 +218,11 @@ export const blocksContract = contract({
     },
     slices: {
       /** Durable before the reply. A small manifest comes with the last slice. Slices of an unknown object are stored only temporarily. */
-      insert: operation('member', givenSlice, empty),
+      insert: operation('member', offeredSlice, empty),
       /** A batch of small slices. `kept` has the indexes of those that are now durable. */
       create: operation(
         'member',
-        v.strictObject({ slices: listOf(givenSlice, buffersPerMessageMax) }),
+        v.strictObject({ slices: listOf(offeredSlice, buffersPerMessageMax) }),
         v.strictObject({ kept: listOf(natural, buffersPerMessageMax) }),
       ),
       /** The slice is the concatenation of the reply's buffers. Each is one chunk, so the caller can store them as they arrive. */
@@ -234,7 +234,7 @@ export const blocksContract = contract({
         v.strictObject({ held: listOf(natural, sliceQueryHashesMax), store: v.nullable(storeIdSchema) }),
       ),
     },
-    /** The slices of an object under another k (protocol/object.ts). Its manifest must be sent first. */
+    /** The slices of an object under another k (protocol/objects/object-manifest.ts). Its manifest must be sent first. */
     recodings: {
       insert: operation('member', v.strictObject({ recoding: bufferIndex, signature: bytes(64) }), empty),
       get: operation(
@@ -243,7 +243,7 @@ export const blocksContract = contract({
         v.strictObject({ recoding: bufferIndex, signature: bytes(64) }),
       ),
     },
-    /** Which slots a store has, in 256 buckets by the first byte of the object's id, compared by digests (services/blocks/slot-set.ts). */
+    /** Which slots a store has, in 256 buckets by the first byte of the object's id, compared by digests (services/blocks/holdings/slot-set.ts). */
     holdings: {
       /** `digests` is what the caller has: nothing, one digest for everything, or one for each bucket. In the last case the buckets that differ are returned in full, starting with bucket `from`. `same`: nothing differs. `next`: the bucket to continue from, with per-bucket digests. */
       query: operation(

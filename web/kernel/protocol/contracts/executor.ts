@@ -1,11 +1,11 @@
 // Contract of the executor service, which runs claimed parts in sandboxes.
 import * as v from 'valibot';
-import { sharedFilesMax, statePiecesMax } from '../../limits.ts';
+import { sharedFilesMax, checkpointChainMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { runtimes } from '../../lib/runtimes.ts';
-import { storedAnswerSchema } from '../votes.ts';
-import { checkpointsPerAnswerMax } from './queue.ts';
-import { sharedFileSchema } from '../job-manifest.ts';
+import { runtimes } from '../../lib/jobs/runtimes.ts';
+import { storedAnswerSchema } from '../jobs/votes.ts';
+import { checkpointsPerReplyMax } from './queue.ts';
+import { sharedFileSchema } from '../jobs/job-manifest.ts';
 import {
   amount,
   bufferIndex,
@@ -21,7 +21,7 @@ import {
   recordIdSchema,
   text,
 } from '../schemas.ts';
-import { receiptsSchema } from '../stretch-receipts.ts';
+import { receiptsSchema } from '../checkpoints/donor-receipts.ts';
 import { usedSchema } from '../usage.ts';
 
 export const runningSchema = v.strictObject({
@@ -41,8 +41,8 @@ export const runningSchema = v.strictObject({
 export type Running = v.InferOutput<typeof runningSchema>;
 
 /** How many items one trial run may have, and how many lines their code may log. */
-export const triedItemsMax = 16;
-export const triedLogsMax = 200;
+export const trialItemsMax = 16;
+export const trialLogsMax = 200;
 
 /**
  * Result blobs, in order, one for each run of consecutive finished items in one batch of input. Each lists the failed items in it. It also
@@ -68,13 +68,13 @@ const savedStateSchema = v.nullable(
     item: natural,
     step: natural,
     before: natural,
-    data: listOf(bufferIndex, statePiecesMax),
-    inherited: listOf(objectIdSchema, statePiecesMax),
+    data: listOf(bufferIndex, checkpointChainMax),
+    inherited: listOf(objectIdSchema, checkpointChainMax),
   }),
 );
 export type SavedState = v.InferOutput<typeof savedStateSchema>;
 
-/** How a run has ended, and its results. The values are in packed result blobs (lib/result-blob.ts). */
+/** How a run has ended, and its results. The values are in packed result blobs (lib/jobs/result-blob.ts). */
 export const runOutcomeSchema = v.strictObject({
   ended: v.picklist([
     'finished', // every item has an outcome
@@ -97,7 +97,11 @@ export type RunOutcome = v.InferOutput<typeof runOutcomeSchema>;
 /** A run that checks work instead of computing items. Each item's result is `true` if the check holds. */
 const checkSchema = v.variant('kind', [
   /** Whether the item gets from one state to the other. An empty `from` is its initial state. */
-  v.strictObject({ kind: v.literal('interval'), from: listOf(objectIdSchema, statePiecesMax), to: listOf(objectIdSchema, statePiecesMax) }),
+  v.strictObject({
+    kind: v.literal('interval'),
+    from: listOf(objectIdSchema, checkpointChainMax),
+    to: listOf(objectIdSchema, checkpointChainMax),
+  }),
   /** Whether the job's comparator considers the values of two results equal. */
   v.strictObject({ kind: v.literal('comparison'), own: storedAnswerSchema, other: storedAnswerSchema }),
 ]);
@@ -148,11 +152,11 @@ export const executorContract = contract({
               v.strictObject({
                 item: natural,
                 step: natural,
-                objects: listOf(objectIdSchema, statePiecesMax),
+                objects: listOf(objectIdSchema, checkpointChainMax),
                 journey: text(2_000),
                 receipts: v.optional(receiptsSchema),
               }),
-              checkpointsPerAnswerMax,
+              checkpointsPerReplyMax,
             ),
           ),
         }),
@@ -177,9 +181,9 @@ export const executorContract = contract({
       /** The running item's latest state; for a stoppable program, its current state. 'not-found' if the run has ended. */
       get: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ saved: savedStateSchema })),
       /** Fetches the state and the programs of an item that is about to move here. */
-      create: operation('local', v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, statePiecesMax) }), empty),
+      create: operation('local', v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, checkpointChainMax) }), empty),
     },
-    /** Runs the user's own code outside the queue, such as a reduce step, so it needs no consent. Each buffer of `values` is a packed run (lib/packed.ts) of encoded values (lib/value-codec.ts), as in a result blob. The code's default function is called once, with a list of all these values in order and a task like that of an item (with `args` in it). `data` is its encoded result. */
+    /** Runs the user's own code outside the queue, such as a reduce step, so it needs no consent. Each buffer of `values` is a packed run (lib/bytes/packed-list.ts) of encoded values (lib/encoding/value-codec.ts), as in a result blob. The code's default function is called once, with a list of all these values in order and a task like that of an item (with `args` in it). `data` is its encoded result. */
     evaluations: {
       submit: operation(
         'local',
@@ -198,7 +202,7 @@ export const executorContract = contract({
           ...ownProgram,
           args: bytes(64 * 1024),
           values: bufferIndex,
-          indices: v.pipe(listOf(natural, triedItemsMax), v.minLength(1)),
+          indices: v.pipe(listOf(natural, trialItemsMax), v.minLength(1)),
           itemMs: positive,
         }),
         v.strictObject({
@@ -212,9 +216,9 @@ export const executorContract = contract({
               error: v.nullable(v.strictObject({ name: text(200), message: text(4_000), stack: text(20_000) })),
               data: v.nullable(bufferIndex),
             }),
-            triedItemsMax,
+            trialItemsMax,
           ),
-          logs: listOf(v.strictObject({ index: natural, text: text(4_000) }), triedLogsMax),
+          logs: listOf(v.strictObject({ index: natural, text: text(4_000) }), trialLogsMax),
         }),
       ),
     },

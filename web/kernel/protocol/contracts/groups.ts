@@ -5,7 +5,7 @@
 import * as v from 'valibot';
 import { groupPeersMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { donorStates } from '../offer.ts';
+import { donorStates } from '../donors/offer.ts';
 import { amount, empty, groupIdSchema, identityIdSchema, listOf, natural, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
 
 /** The most neighbours of a group, including those added while the server is down. */
@@ -13,19 +13,19 @@ export const neighboursMax = 6;
 /** How many members of a group are named for others to dial. */
 export const contactsMax = 4;
 /** How many group ids one group can represent: its own and those merged into it. */
-export const answersForMax = 16;
+export const groupAliasesMax = 16;
 /** A group may be larger than its limit for a while, until it is split. */
 export const groupMembersMax = 2 * groupPeersMax;
 
 /** A peer of another group. The identity is unverified until the handshake of a link proves it. */
 export const outsiderSchema = v.strictObject({ peer: peerIdSchema, identity: identityIdSchema, store: v.nullable(storeIdSchema) });
-export type Outsider = v.InferOutput<typeof outsiderSchema>;
+export type RemotePeer = v.InferOutput<typeof outsiderSchema>;
 
 const detailsVersion = text(16);
 
 /** The rarely changing facts about a group. They are sent only to peers that lack this version. */
 export const groupDetailsSchema = v.strictObject({
-  answersFor: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
+  answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
   members: listOf(outsiderSchema, groupMembersMax),
   /** Its neighbours and some of their members, to fall back on when one's own neighbours are gone. */
   neighbours: listOf(v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }), neighboursMax),
@@ -33,7 +33,7 @@ export const groupDetailsSchema = v.strictObject({
 export type GroupDetails = v.InferOutput<typeof groupDetailsSchema>;
 
 /** Sent instead of a version: the receiver follows another bridge for that group. */
-export const detailsOfAnother = '';
+export const detailsFromOtherBridge = '';
 
 /** What has changed in a group since version `of` of its details. */
 export const detailsChangeSchema = v.strictObject({
@@ -73,7 +73,7 @@ export const bridgeWordsSchema = v.strictObject({
   /** Which version of the receiver's details the sender has. */
   have: v.nullable(detailsVersion),
 });
-export type BridgeWords = v.InferOutput<typeof bridgeWordsSchema>;
+export type BridgeReport = v.InferOutput<typeof bridgeWordsSchema>;
 
 /** What a bridge reports to its own members about one neighbour. */
 export const neighbourNewsSchema = v.strictObject({
@@ -89,7 +89,7 @@ export const neighbourNewsSchema = v.strictObject({
   details: v.nullable(groupDetailsSchema),
   change: v.nullable(detailsChangeSchema),
 });
-export type NeighbourNews = v.InferOutput<typeof neighbourNewsSchema>;
+export type NeighbourUpdate = v.InferOutput<typeof neighbourNewsSchema>;
 
 export const bridgeSchema = v.strictObject({
   /** A member of this group. */
@@ -104,7 +104,7 @@ export type BridgeLink = v.InferOutput<typeof bridgeSchema>;
 export const neighbourSchema = v.strictObject({
   group: groupIdSchema,
   name: text(60),
-  answersFor: listOf(groupIdSchema, answersForMax),
+  answersFor: listOf(groupIdSchema, groupAliasesMax),
   /** As last reported by that group. Empty before its first report. */
   members: listOf(outsiderSchema, groupMembersMax),
   /** One for each of `members`, or none at all. */
@@ -122,7 +122,7 @@ export type Neighbour = v.InferOutput<typeof neighbourSchema>;
 export const groupsViewSchema = v.strictObject({
   group: groupIdSchema,
   /** This group comes first. It is the home of all jobs whose home is one of these groups. */
-  answersFor: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
+  answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
   /** The load of this group, as this tab counts it. */
   load: loadSchema,
   /** Sorted by group id. */
@@ -148,7 +148,7 @@ export const groupsContract = contract({
         'member',
         v.strictObject({
           group: groupIdSchema,
-          answersFor: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
+          answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
           neighbours: listOf(neighbourNewsSchema, neighboursMax),
         }),
         /** For each reported group: which version of its details the receiver has, or `detailsFromOtherBridge`. */

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { eventsPerExchangeMax, eventsPerJobMax } from '../../limits.ts';
 import { operation } from '../contract.ts';
-import { aboutPart, clockSchema, signedEventSchema } from '../event.ts';
+import { aboutPart, clockSchema, signedEventSchema } from '../jobs/ledger-event.ts';
 import {
   amount,
   bufferIndex,
@@ -16,9 +16,9 @@ import {
   rangeSchema,
   text,
 } from '../schemas.ts';
-import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, previousGroupsMax, shardSchema } from '../shard.ts';
-import { tabVersionSchema } from '../tab-version.ts';
-import { answersForMax } from './groups.ts';
+import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, previousGroupsMax, shardSchema } from '../jobs/shard.ts';
+import { tabVersionSchema } from '../jobs/tab-version.ts';
+import { groupAliasesMax } from './groups.ts';
 import { reportsMax } from './shards.ts';
 
 export const freeSpansMax = 2_048;
@@ -83,7 +83,7 @@ export const shardResources = {
     /** With `groups`, only their leases and no free items. */
     query: operation(
       'local',
-      v.strictObject({ job: jobIdSchema, groups: v.optional(listOf(groupIdSchema, answersForMax)) }),
+      v.strictObject({ job: jobIdSchema, groups: v.optional(listOf(groupIdSchema, groupAliasesMax)) }),
       rootStatusSchema,
     ),
     /** Groups that had these items before, and may hold their checkpoints. */

@@ -29,8 +29,8 @@ export const teamGiftSchema = v.strictObject({
   items: natural,
   parts: natural,
 });
-export type TeamGift = v.InferOutput<typeof teamGiftSchema>;
-export const teamGiftsMax = 20_000;
+export type TeamContribution = v.InferOutput<typeof teamGiftSchema>;
+export const teamContributionsMax = 20_000;
 
 /** A computed event, whether or not it has decided anything. */
 export const computedPartSchema = v.strictObject({
@@ -46,7 +46,7 @@ export const computedPartSchema = v.strictObject({
   team: v.optional(teamMarkSchema),
 });
 export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
-export const partsPerAnswerMax = 512;
+export const partsPerReplyMax = 512;
 
 /** A delivery, and the items that have their outcome from it. */
 export const countedDeliverySchema = v.strictObject({ event: eventIdSchema, group: groupIdSchema, ranges: v.array(rangeSchema) });

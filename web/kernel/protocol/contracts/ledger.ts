@@ -1,10 +1,10 @@
 // Contract of the ledger service: each job's signed events, replicated to every member, and the fold that yields the job's state (rules 1, 6, 9, 10, 12).
 import * as v from 'valibot';
-import { actorsPerJobMax, appendsPerJobMax, eventsPerExchangeMax, exchangeBytesMax, jobsMax, knownPeopleMax } from '../../limits.ts';
+import { actorsPerJobMax, appendsPerJobMax, eventsPerExchangeMax, exchangeBytesMax, jobsMax, knownDonorsMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { aboutPart, auditStateSchema, clockSchema, eventBodySchema, signedEventSchema } from '../event.ts';
-import { layerSchema, layersMax } from '../layers.ts';
-import { inputBatchSchema, jobManifestSchema, signedJobSchema } from '../job-manifest.ts';
+import { aboutPart, auditStateSchema, clockSchema, eventBodySchema, signedEventSchema } from '../jobs/ledger-event.ts';
+import { layerSchema, layersMax } from '../jobs/layers.ts';
+import { inputBatchSchema, jobManifestSchema, signedJobSchema } from '../jobs/job-manifest.ts';
 import {
   amount,
   bytes,
@@ -23,26 +23,26 @@ import {
   text,
 } from '../schemas.ts';
 import {
-  checksPerAnswerMax,
+  checksPerReplyMax,
   closingCheckSchema,
   comparisonSchema,
   evidenceSchema,
   findingsSchema,
-  peopleMax,
+  donorRecordsMax,
   personSchema,
-  saidMax,
+  votersMax,
   saidSchema,
-} from '../votes.ts';
-import { deliverySchema } from '../shard.ts';
-import { answersForMax } from './groups.ts';
+} from '../jobs/votes.ts';
+import { deliverySchema } from '../jobs/shard.ts';
+import { groupAliasesMax } from './groups.ts';
 import { shardResources } from './ledger-shards.ts';
 import {
   computedPartSchema,
   contributorSchema,
   countedDeliverySchema,
-  partsPerAnswerMax,
+  partsPerReplyMax,
   teamGiftSchema,
-  teamGiftsMax,
+  teamContributionsMax,
 } from './ledger-work.ts';
 
 export * from './ledger-work.ts';
@@ -50,7 +50,7 @@ export * from './ledger-work.ts';
 /** How many event numbers one search for forks compares. */
 export const forkNumbersMax = 1_024;
 /** The most batches in one reply. That is far more than a part, or a page of results, touches. */
-export const batchesPerAnswerMax = 512;
+export const batchesPerReplyMax = 512;
 
 export const jobStates = ['queued', 'running', 'paused', 'done', 'failed', 'cancelled'] as const;
 
@@ -90,7 +90,7 @@ export const jobSummarySchema = v.strictObject({
   endedAt: v.nullable(amount),
   events: natural,
   /** Donors caught returning results that disagree with all others. They get no more of its parts. */
-  caught: v.optional(listOf(identityIdSchema, saidMax)),
+  caught: v.optional(listOf(identityIdSchema, votersMax)),
   /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
@@ -131,7 +131,7 @@ export const decidedSpanSchema = v.strictObject({
       /** The items that `resultHash` covers. */
       range: rangeSchema,
       /** The other donors that agree, and their result objects. */
-      others: listOf(v.strictObject({ by: identityIdSchema, result: objectIdSchema, resultHash: hashSchema }), saidMax),
+      others: listOf(v.strictObject({ by: identityIdSchema, result: objectIdSchema, resultHash: hashSchema }), votersMax),
     }),
   ),
 });
@@ -140,7 +140,7 @@ export type DecidedSpan = v.InferOutput<typeof decidedSpanSchema>;
 /** An item that donors had to interrupt repeatedly, and its longest run. */
 export const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
 export type LongItem = v.InferOutput<typeof longItemSchema>;
-export const longItemsPerAnswerMax = 256;
+export const longItemsPerReplyMax = 256;
 
 export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
@@ -170,7 +170,7 @@ export type LookupScope = (typeof lookupScopes)[number];
 
 export const foundJobsMax = 64;
 /** How many dropped jobs one message may name. */
-export const overMax = 256;
+export const expiredJobsMax = 256;
 /** How many children a node of the hash tree over all jobs has: one for each hex digit. */
 export const nodeChildren = 16;
 /** How many bytes of SHA-256 are used. To find two sets of jobs with the same hash takes about 2^64 tries. */
@@ -184,7 +184,7 @@ const findFields = {
 
 /**
  * Events of one job, at most `eventsPerExchangeMax`. Some are as they were signed; computed ones are packed
- * (services/ledger/packed-events.ts).
+ * (services/ledger/events/packed-events.ts).
  */
 const someEvents = {
   events: listOf(signedEventSchema, eventsPerExchangeMax),
@@ -256,7 +256,7 @@ export const ledgerContract = contract({
             10_000,
           ),
           /** Of the items from `from` to `end`, in ascending order. */
-          long: listOf(longItemSchema, longItemsPerAnswerMax),
+          long: listOf(longItemSchema, longItemsPerReplyMax),
           /** With scope 'queueable': smaller parts would fill the ledger before the job ends. */
           partItemsMin: v.optional(positive),
         }),
@@ -287,7 +287,7 @@ export const ledgerContract = contract({
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ people: listOf(personSchema, peopleMax), evidence: evidenceSchema, findings: v.nullable(findingsSchema) }),
+        v.strictObject({ people: listOf(personSchema, donorRecordsMax), evidence: evidenceSchema, findings: v.nullable(findingsSchema) }),
       ),
       get: operation(
         'local',
@@ -295,7 +295,7 @@ export const ledgerContract = contract({
         personSchema,
       ),
       /** Donors that this tab's own stored jobs have shown to be reliable, the most reliable first. */
-      lookup: operation('local', empty, v.strictObject({ known: listOf(identityIdSchema, knownPeopleMax) })),
+      lookup: operation('local', empty, v.strictObject({ known: listOf(identityIdSchema, knownDonorsMax) })),
     },
     votes: {
       /** The votes on exactly this part; null if there are none. */
@@ -309,10 +309,10 @@ export const ledgerContract = contract({
         'local',
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({
-          closing: listOf(closingCheckSchema, checksPerAnswerMax),
+          closing: listOf(closingCheckSchema, checksPerReplyMax),
           /** Parts that this tab has voted on, and that need another donor to reach a quorum. */
-          ties: listOf(closingCheckSchema, checksPerAnswerMax),
-          comparisons: listOf(comparisonSchema, checksPerAnswerMax),
+          ties: listOf(closingCheckSchema, checksPerReplyMax),
+          comparisons: listOf(comparisonSchema, checksPerReplyMax),
         }),
       ),
     },
@@ -325,7 +325,7 @@ export const ledgerContract = contract({
       ),
     },
     /** Team contributions to all jobs known here. */
-    teams: { query: operation('local', empty, v.strictObject({ gifts: listOf(teamGiftSchema, teamGiftsMax) })) },
+    teams: { query: operation('local', empty, v.strictObject({ gifts: listOf(teamGiftSchema, teamContributionsMax) })) },
     ...shardResources,
     deliveries: {
       /** In the order of their items. Fetches nothing. */
@@ -345,13 +345,13 @@ export const ledgerContract = contract({
     },
     /** Where the values of a job's items are. */
     batches: {
-      /** The batches that touch [from, end), in ascending order, at most `batchesPerAnswerMax`. */
+      /** The batches that touch [from, end), in ascending order, at most `batchesPerReplyMax`. */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema, from: natural, end: natural }),
-        v.strictObject({ batches: listOf(inputBatchSchema, batchesPerAnswerMax), items: natural }),
+        v.strictObject({ batches: listOf(inputBatchSchema, batchesPerReplyMax), items: natural }),
       ),
-      /** Which of these appends are in effect. If two follow the same one, only one of them is (services/ledger/chain.ts). */
+      /** Which of these appends are in effect. If two follow the same one, only one of them is (services/ledger/fold/append-chain.ts). */
       lookup: operation(
         'local',
         v.strictObject({ job: jobIdSchema, batches: listOf(eventIdSchema, appendsPerJobMax) }),
@@ -368,7 +368,7 @@ export const ledgerContract = contract({
           /** Reads one of this group's open shards instead of the root ledger. */
           lease: v.optional(eventIdSchema),
         }),
-        v.strictObject({ parts: listOf(computedPartSchema, partsPerAnswerMax), next: natural }),
+        v.strictObject({ parts: listOf(computedPartSchema, partsPerReplyMax), next: natural }),
       ),
       /** Numbers, signs and stores an event, and sends it to the members. Replies when `ackStoresMin` identities hold it (or all there are, including this one), or after `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the highest so far, and a new round gets its number here. An append or a close that does not follow the last append is 'refused'. For an `accepted` event, or with `acknowledged: false`, it replies once the event is durable here (if the store is), so that readers of results need not wait for other peers. */
       create: operation(
@@ -394,7 +394,7 @@ export const ledgerContract = contract({
           window: v.nullable(v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) })),
           clocks: listOf(exchange, 256),
           /** Jobs in the window that the caller has dropped because they had expired. */
-          over: listOf(jobIdSchema, overMax),
+          over: listOf(jobIdSchema, expiredJobsMax),
         }),
         v.strictObject({
           same: v.boolean(),
@@ -405,7 +405,7 @@ export const ledgerContract = contract({
           /** Jobs in the window that the caller did not name. */
           jobs: listOf(signedJobSchema, 64),
           /** Named jobs that were dropped here, because they had expired. */
-          over: listOf(jobIdSchema, overMax),
+          over: listOf(jobIdSchema, expiredJobsMax),
         }),
       ),
       /** Compares one node of the hash tree: returns the next digits after `prefix` under which the two peers' jobs differ. */
@@ -413,7 +413,7 @@ export const ledgerContract = contract({
         'member',
         v.strictObject({
           prefix: v.pipe(v.string(), v.regex(/^[0-9a-f]{0,8}$/)),
-          /** For each next digit, a hash over those jobs (services/ledger/hash-tree.ts). */
+          /** For each next digit, a hash over those jobs (services/ledger/sync/merkle-tree.ts). */
           children: v.pipe(bytes(hashBytesOfNode * nodeChildren), v.minLength(hashBytesOfNode * nodeChildren)),
         }),
         v.strictObject({ unlike: listOf(v.pipe(v.string(), v.regex(/^[0-9a-f]$/)), nodeChildren) }),
@@ -437,7 +437,7 @@ export const ledgerContract = contract({
       create: operation('local', v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: peerIdSchema }), empty),
     },
     /** The groups that this tab represents. Tabs that predate shards lack this resource, which is how they are recognised. */
-    aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, answersForMax) })) },
+    aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, groupAliasesMax) })) },
     /** The newest manifest version that this tab reads. Tabs that predate version 4 lack this resource. */
     versions: { get: operation('member', empty, v.strictObject({ manifest: natural })) },
     /** Equal clocks with different digests mean that an author has signed two events with one number. Both are found and stored. */

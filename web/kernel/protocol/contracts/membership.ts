@@ -2,8 +2,8 @@
 import * as v from 'valibot';
 import { groupPeersMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { offerSchema } from '../offer.ts';
-import { answersForMax, contactsMax, neighboursMax } from './groups.ts';
+import { offerSchema } from '../donors/offer.ts';
+import { groupAliasesMax, contactsMax, neighboursMax } from './groups.ts';
 import { amount, empty, groupIdSchema, identityIdSchema, listOf, natural, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
 
 export const memberStatuses = ['alive', 'suspect'] as const;
@@ -45,7 +45,7 @@ export const rumourSchema = v.strictObject({
   offer: v.nullable(offerSchema),
 });
 export type Rumour = v.InferOutput<typeof rumourSchema>;
-const wordsFields = {
+const gossipFields = {
   group: groupIdSchema,
   rumours: listOf(rumourSchema, 64),
   /** Which incarnation of the receiver's offer the sender has; 0 for none. The offer is only sent again once it has changed. */
@@ -53,15 +53,15 @@ const wordsFields = {
   /** A digest of the sender's live and suspected members. If the receiver's differs, one of them requests a full sync. */
   view: natural,
 };
-const words = v.strictObject(wordsFields);
+const gossip = v.strictObject(gossipFields);
 /** `all` requests the full member list. A new member sets it, and so does one whose view differs. */
-const probe = v.strictObject({ ...wordsFields, all: v.optional(v.boolean()) });
+const probe = v.strictObject({ ...gossipFields, all: v.optional(v.boolean()) });
 
 /** The directory's latest information about the neighbours of `group`. */
 export const neighbourhoodSchema = v.strictObject({
   group: groupIdSchema,
   /** Groups that were merged into this one. */
-  absorbed: listOf(groupIdSchema, answersForMax - 1),
+  absorbed: listOf(groupIdSchema, groupAliasesMax - 1),
   neighbours: listOf(v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }), neighboursMax),
 });
 
@@ -70,7 +70,7 @@ export const membershipContract = contract({
   resources: {
     /** The kernel replies to probes itself. Both directions carry gossip. */
     probes: {
-      query: operation('member', probe, words),
+      query: operation('member', probe, gossip),
       /** Asks another member to probe `target` for this tab. */
       lookup: operation('member', v.strictObject({ target: peerIdSchema }), v.strictObject({ alive: v.boolean() })),
     },

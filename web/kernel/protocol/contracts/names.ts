@@ -1,6 +1,6 @@
 // Contract of the names service: users' display names. Each is signed by its user, so any peer may forward it. Tabs of the first release lack this service and reply 'unknown-uri', which is harmless.
 import * as v from 'valibot';
-import { encodeWire } from '../../lib/wire-codec.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { contract, operation } from '../contract.ts';
 import { bytes, empty, identityIdSchema, listOf, natural, text } from '../schemas.ts';
 

@@ -1,9 +1,9 @@
 // Contract of the queue service: the ordered queue of parts, with holders, locks, leases and fencing numbers (rules 2 to 5, 7).
 import * as v from 'valibot';
 import { jobsMax, recordsPerJobMax } from '../../limits.ts';
-import { checkpointSchema, newCheckpointSchema } from '../checkpoint.ts';
+import { checkpointSchema, newCheckpointSchema } from '../checkpoints/checkpoint.ts';
 import { contract, operation } from '../contract.ts';
-import { recordsPerMessageMax, labelsSchema, recordSliceBytesMax } from '../record.ts';
+import { recordsPerMessageMax, labelsSchema, recordSliceBytesMax } from '../jobs/queue-record.ts';
 import {
   amount,
   bytes,
@@ -59,8 +59,8 @@ export type Forgery = v.InferOutput<typeof forgerySchema>;
 export const forgeriesMax = 64;
 
 /** The most checkpoints in one reply. */
-export const checkpointsPerAnswerMax = 1_024;
-const checkpoints = v.strictObject({ checkpoints: listOf(checkpointSchema, checkpointsPerAnswerMax) });
+export const checkpointsPerReplyMax = 1_024;
+const checkpoints = v.strictObject({ checkpoints: listOf(checkpointSchema, checkpointsPerReplyMax) });
 const itemsOfJob = v.strictObject({ job: jobIdSchema, range: rangeSchema });
 
 export const queueContract = contract({

@@ -2,8 +2,8 @@
 import * as v from 'valibot';
 import { isHex32, isHex64 } from '../../lib/ids.ts';
 import { contract, operation } from '../contract.ts';
-import { donorStates } from '../offer.ts';
-import { reasonCodes } from '../reasons.ts';
+import { donorStates } from '../donors/offer.ts';
+import { reasonCodes } from '../donors/idle-reasons.ts';
 import { amount, empty, identityIdSchema, jobIdSchema, listOf, natural, positive, text } from '../schemas.ts';
 
 export const neverMax = 512;

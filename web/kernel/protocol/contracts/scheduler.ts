@@ -20,7 +20,7 @@ import { jobStates } from './ledger.ts';
 
 /** The handover of stopped items' states to other peers. `ms` is the elapsed time. */
 const handOverSchema = v.strictObject({ state: v.picklist(['sending', 'done', 'failed']), ms: amount, bytes: amount, leftBytes: amount });
-export type HandOver = v.InferOutput<typeof handOverSchema>;
+export type HandoverProgress = v.InferOutput<typeof handOverSchema>;
 
 /** An item of a job with checkpoints, as the tab that computes it sees it. */
 const runningItemSchema = v.strictObject({
@@ -58,15 +58,15 @@ export const receiptSchema = v.strictObject({
 });
 export type Receipt = v.InferOutput<typeof receiptSchema>;
 
-export const standingRunsMax = 64;
+export const statusRunsMax = 64;
 /** What one tab is doing for a job. */
 export const standingSchema = v.strictObject({
   known: v.boolean(),
   /** Whether the job's steward has allocated this tab to it; null if no live steward has decided. */
   allocated: v.nullable(v.boolean()),
   claimed: natural,
-  runs: listOf(v.strictObject({ range: rangeSchema, items: natural, finished: natural, phase: text(20) }), standingRunsMax),
-  /** Why it is not working on the job: a code from exclusions.ts, possibly from a newer version; '' if it is working. */
+  runs: listOf(v.strictObject({ range: rangeSchema, items: natural, finished: natural, phase: text(20) }), statusRunsMax),
+  /** Why it is not working on the job: a code from job-exclusions.ts, possibly from a newer version; '' if it is working. */
   excludedBy: text(60),
 });
 
@@ -88,11 +88,7 @@ export const schedulerContract = contract({
       ),
     },
     items: {
-      query: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ items: listOf(runningItemSchema, standingRunsMax) }),
-      ),
+      query: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ items: listOf(runningItemSchema, statusRunsMax) })),
       /** The submitter requests that a running item be moved. Replies as the move begins; `left` is false if it does not run here, or saves no state. */
       delete: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ left: v.boolean() })),
     },

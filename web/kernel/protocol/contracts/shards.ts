@@ -2,12 +2,12 @@
 import * as v from 'valibot';
 import { eventsPerExchangeMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { clockSchema, signedEventSchema } from '../event.ts';
-import { signedJobSchema } from '../job-manifest.ts';
+import { clockSchema, signedEventSchema } from '../jobs/ledger-event.ts';
+import { signedJobSchema } from '../jobs/job-manifest.ts';
 import { amount, empty, eventIdSchema, groupIdSchema, identityIdSchema, jobIdSchema, listOf, natural, positive, text } from '../schemas.ts';
-import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, shardSchema, shardsPerGroupMax } from '../shard.ts';
-import { tabVersionSchema } from '../tab-version.ts';
-import { answersForMax } from './groups.ts';
+import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, shardSchema, shardsPerGroupMax } from '../jobs/shard.ts';
+import { tabVersionSchema } from '../jobs/tab-version.ts';
+import { groupAliasesMax } from './groups.ts';
 
 export const offersMax = 32;
 /** A merged group has the shards of both halves. */
@@ -30,7 +30,7 @@ export type ShardReport = v.InferOutput<typeof shardReportSchema>;
 const heartbeatSchema = v.strictObject({
   job: jobIdSchema,
   /** The caller's group, then those that were merged into it. */
-  groups: v.pipe(listOf(groupIdSchema, answersForMax), v.minLength(1)),
+  groups: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
   /** Workers that are willing to run the job, and how many identities they belong to. */
   workers: natural,
   identities: natural,

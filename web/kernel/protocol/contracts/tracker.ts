@@ -1,6 +1,6 @@
 // Contract of the tracker service: which groups hold a key, whom to dial in them, and which need workers. Replies are hints: signatures and hashes decide.
 import * as v from 'valibot';
-import { censusSchema } from '../census.ts';
+import { censusSchema } from '../signaling/census.ts';
 import { contract, operation } from '../contract.ts';
 import { empty, groupIdSchema, jobIdSchema, listOf, natural, peerIdSchema, text } from '../schemas.ts';
 import { contactsMax, groupMembersMax } from './groups.ts';

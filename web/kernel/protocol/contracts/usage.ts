@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
 import { amount, bufferIndex, bytes, empty, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
 import { usageLineSchema } from '../usage.ts';
-import { findingsSchema } from '../votes.ts';
+import { findingsSchema } from '../jobs/votes.ts';
 import { contributorSchema, teamGiftSchema } from './ledger.ts';
 
 export const statementSchema = v.object({

@@ -1,32 +1,32 @@
 // The abuse service: maintains the operator's signed lists and sends donors' reports to the operator. Lists come from the server or from other tabs, and only their signature is trusted. The ledger, blocks, apps and the kernel enforce them.
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { encodeWire } from '../../lib/wire-codec.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { denyListFetchEveryMs } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import { abuseContract, type DeniedState } from '../../protocol/contracts/abuse.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
-import { reportStatement, type Report, type SignedDenyList } from '../../protocol/deny-list.ts';
-import { accessListKind, codePolicyKind, denyListKind, type ListKind, type Versioned } from '../../protocol/operator-lists.ts';
+import { reportStatement, type Report, type SignedDenyList } from '../../protocol/operator/deny-list.ts';
+import { accessListKind, codePolicyKind, denyListKind, type ListKind, type Versioned } from '../../protocol/operator/signed-lists.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
-import { Gossip } from './gossip.ts';
-import { ListKeeper } from './list-keeper.ts';
-import { Outbox } from './outbox.ts';
+import { ListGossip } from './list-gossip.ts';
+import { SignedListStore } from './signed-list-store.ts';
+import { ReportOutbox } from './report-outbox.ts';
 
 /** Jitter for the first fetch, so that tabs opened together do not hit the server together. */
 const firstFetchMsMax = 3_000;
 
-type A = typeof abuseContract;
+type AbuseApi = typeof abuseContract;
 
-export const abuseService: ServiceFactory<A> = (context): Service<A> => {
+export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseApi> => {
   const { operator, clock, random } = context.platform;
   const cancels: Cancel[] = [];
   let running = false;
-  let fetching: Cancel | undefined;
+  let fetchTimer: Cancel | undefined;
 
-  const outbox = operator === undefined ? undefined : new Outbox(context.platform, operator, () => publish());
+  const outbox = operator === undefined ? undefined : new ReportOutbox(context.platform, operator, () => publish());
   const denyList = follow(denyListKind);
   const accessList = follow(accessListKind);
   const codePolicy = follow(codePolicyKind);
@@ -34,26 +34,26 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
 
   /** Keeps one list up to date, from the server and from other tabs. */
   function follow<List extends Versioned>(kind: ListKind<List>) {
-    const keeper = operator === undefined ? undefined : new ListKeeper(context.platform, operator.key, kind);
-    const take = async (list: SignedDenyList, by: PeerId | null) => {
-      const taken = running && (await keeper?.offer(list, by)) === true;
+    const keeper = operator === undefined ? undefined : new SignedListStore(context.platform, operator.key, kind);
+    const accept = async (list: SignedDenyList, by: PeerId | null) => {
+      const accepted = running && (await keeper?.offer(list, by)) === true;
       publish();
-      return taken;
+      return accepted;
     };
-    const gossip = new Gossip(context, kind.resource, () => keeper?.version ?? 0, take);
+    const gossip = new ListGossip(context, kind.resource, () => keeper?.version ?? 0, accept);
     /** An unreachable server is not reported: other tabs have the list too. */
     const fetch = async () => {
-      const answer = await operator?.fetchList(kind);
-      if (answer?.ok === true && answer.value !== null && (await take(answer.value, null))) gossip.spread(undefined);
+      const reply = await operator?.fetchList(kind);
+      if (reply?.ok === true && reply.value !== null && (await accept(reply.value, null))) gossip.announce(undefined);
     };
-    const handlers: Service<A>['handlers']['list'] = {
+    const handlers: Service<AbuseApi>['handlers']['list'] = {
       query: ({ version }, call) => {
         if (keeper === undefined) return { list: null };
-        gossip.heard(call.from, version);
+        gossip.onVersion(call.from, version);
         return { list: version < keeper.version ? keeper.signed! : null };
       },
       update: ({ version }, call) => {
-        if (keeper !== undefined) gossip.heard(call.from, version);
+        if (keeper !== undefined) gossip.onVersion(call.from, version);
         return {};
       },
     };
@@ -81,7 +81,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
   }
 
   function fetchAfter(ms: number): void {
-    fetching = clock.after(ms, () => {
+    fetchTimer = clock.after(ms, () => {
       fetchAfter(denyListFetchEveryMs * (0.75 + random.fraction() / 2));
       void fetchLists();
     });
@@ -99,7 +99,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
         create: async ({ job, manifest, reason, words, submitter: theirs }) => {
           const { submitter, name, codeHash } = manifest;
           if (submitter === context.self.identity) throw new FaultError('refused', 'You cannot report your own job.');
-          await never(context, theirs ? [job, submitter] : [job]);
+          await blockLocally(context, theirs ? [job, submitter] : [job]);
           if (outbox === undefined) throw new FaultError('refused', 'This site does not accept reports. The job will not run here again.');
           const { identity: reporter, network } = context.self;
           const report: Report = { v: 1, reporter, network, job, name, submitter, codeHash, reason, words, at: clock.wall() };
@@ -129,8 +129,8 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
     stop: () => {
       running = false;
       for (const cancel of cancels.splice(0)) cancel();
-      fetching?.();
-      fetching = undefined;
+      fetchTimer?.();
+      fetchTimer = undefined;
       for (const { gossip } of lists) gossip.stop();
       outbox?.stop();
     },
@@ -138,7 +138,7 @@ export const abuseService: ServiceFactory<A> = (context): Service<A> => {
 };
 
 /** Adds these ids to the user's own block list. */
-async function never(context: ServiceContext<A>, ids: readonly string[]): Promise<void> {
+async function blockLocally(context: ServiceContext<AbuseApi>, ids: readonly string[]): Promise<void> {
   const { limits } = unwrap(await context.ask(resourcesContract, 'state', 'get', {})).body;
   const list = [...limits.never.filter((id) => !ids.includes(id)), ...ids].slice(-neverMax);
   unwrap(await context.ask(resourcesContract, 'limits', 'update', { never: list }));

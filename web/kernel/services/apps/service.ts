@@ -13,20 +13,20 @@ import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../store-nodes.ts';
-import { Cores } from './cores.ts';
-import { Forks } from './forks.ts';
+import { CoreLeases } from './replica/core-leases.ts';
+import { ForkTracker } from './keeper/fork-tracker.ts';
 import { createAppClientHandlers } from './handlers/client-handlers.ts';
 import { createAppReplicationHandlers } from './handlers/replication-handlers.ts';
-import type { KeeperNeeds } from './keeper.ts';
-import { Keepers } from './keepers.ts';
-import { membersOf, replacedState, warningOf, type KnownApp } from './known.ts';
-import { AppObjects } from './objects.ts';
-import { OperatorRules } from './operator-rules.ts';
-import { Owner } from './owner.ts';
-import { Primaries } from './primaries.ts';
-import { noMajority, Registry } from './registry.ts';
+import type { KeeperDeps } from './keeper/keeper.ts';
+import { KeeperManager } from './keeper/keeper-manager.ts';
+import { appMembersOf, replacedState, appWarningOf, type RegisteredApp } from './registry/registered-app.ts';
+import { AppObjects } from './snapshots/app-objects.ts';
+import { OperatorRules } from './registry/operator-rules.ts';
+import { AppOwner } from './client/app-owner.ts';
+import { PrimaryRouter } from './client/primary-router.ts';
+import { noMajorityMessage, AppRegistry } from './registry/app-registry.ts';
 
-const lookEveryMs = 500;
+const tickEveryMs = 500;
 const findOwnEveryMs = 30_000;
 const findStoresEveryMs = 15_000;
 
@@ -36,14 +36,14 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const stores = { peers: [] as readonly PeerId[], searchAt: -Infinity };
   const cancels: Cancel[] = [];
   let resources: ResourceState | undefined;
-  let looking: Cancel | undefined;
+  let tickTimer: Cancel | undefined;
   let findOwnAt = -Infinity;
   let loaded: Promise<unknown> = Promise.resolve();
 
   const rules = new OperatorRules();
-  const whyDenied = (app: KnownApp) => rules.whyNotRun(app);
+  const whyDenied = (app: RegisteredApp) => rules.whyNotRun(app);
 
-  const hindrance: KeeperNeeds['hindrance'] = (app) => {
+  const hindrance: KeeperDeps['hindrance'] = (app) => {
     const {
       id,
       manifest: { owner },
@@ -57,61 +57,62 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     return workersAllowed === 0 || anyway?.alone === true || whyDenied(app) !== undefined ? 'busy' : undefined;
   };
 
-  const cores = new Cores(context);
+  const cores = new CoreLeases(context);
   const objects = new AppObjects(context);
-  const forks = new Forks(context);
-  const onLearned = (app: KnownApp, before: KnownApp | undefined) => {
+  const forks = new ForkTracker(context);
+  const onAppUpdated = (app: RegisteredApp, before: RegisteredApp | undefined) => {
     const { history } = app.signed;
     if (history.number !== before?.signed.history.number) {
       // The owner may be in another group, and reach only the members.
-      if (kept.has(app.id)) registry.tell(app);
-      if (before !== undefined) keepers.look();
+      if (runningKeepers.has(app.id)) registry.gossip(app);
+      if (before !== undefined) keepers.tick();
       if (history.members.includes(self.peer)) keepers.join(app, false);
     } else {
       const replaced = replacedState(before.standing, app.standing);
       if (replaced !== null) void dropState(app, replaced, app.source);
     }
     // Members in other groups count as gone until they have been polled.
-    const hasNewMembers = app.standing !== null && membersOf(app).join() !== (before && membersOf(before).join());
-    if (hasNewMembers && registry.isAlive(app.standing.primary) && registry.problemOf(app) === noMajority) void registry.refresh(app);
-    changed();
+    const hasNewMembers = app.standing !== null && appMembersOf(app).join() !== (before && appMembersOf(before).join());
+    if (hasNewMembers && registry.isAlive(app.standing.primary) && registry.problemOf(app) === noMajorityMessage)
+      void registry.refresh(app);
+    publish();
   };
-  const registry: Registry = new Registry(
+  const registry: AppRegistry = new AppRegistry(
     context,
-    onLearned,
-    () => changed(),
-    (id) => kept.get(id)?.primary,
+    onAppUpdated,
+    () => publish(),
+    (id) => runningKeepers.get(id)?.primary,
   );
-  const primaries = new Primaries(clock, registry);
-  const owner = new Owner(context, registry, primaries, (app) => rules.whyNotHosted(app));
+  const primaries = new PrimaryRouter(clock, registry);
+  const owner = new AppOwner(context, registry, primaries, (app) => rules.whyNotHosted(app));
 
-  const changed = () => {
-    primaries.changed();
+  const publish = () => {
+    primaries.notifyChanged();
     context.publish('apps', {
       apps: registry.all.map((app) => ({
         id: app.id,
         manifest: app.manifest,
         history: app.signed.history,
         standing: app.standing,
-        here: kept.has(app.id),
-        answered: kept.get(app.id)?.replica.answeredHere ?? 0,
+        here: runningKeepers.has(app.id),
+        answered: runningKeepers.get(app.id)?.replica.callsServed ?? 0,
         problem: rules.whyNotCalled(app) ?? registry.problemOf(app),
-        warning: warningOf(app),
+        warning: appWarningOf(app),
       })),
     });
   };
 
-  const look = () => {
-    looking?.();
-    looking = clock.after(lookEveryMs, look);
-    if (registry.forgetExpired()) changed();
+  const tick = () => {
+    tickTimer?.();
+    tickTimer = clock.after(tickEveryMs, tick);
+    if (registry.evictExpired()) publish();
     if (clock.now() >= findOwnAt) {
       findOwnAt = clock.now() + findOwnEveryMs;
       void registry.findOwn();
     }
     const { awaited } = primaries;
     for (const app of registry.all) if (awaited.has(app.id)) void registry.refresh(app);
-    keepers.look();
+    keepers.tick();
   };
 
   /** The result of the last search. Only a tab that leads an app triggers searches. */
@@ -122,16 +123,16 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     }
     return stores.peers;
   };
-  const keepers: Keepers = new Keepers(
+  const keepers: KeeperManager = new KeeperManager(
     { context, platform, registry, objects, forks, cores, whyDenied, hindrance, storeNodes },
     rules,
-    changed,
+    publish,
   );
-  const kept = keepers.running;
+  const runningKeepers = keepers.running;
 
   /** A store with a log drops a snapshot only at the request of its own leader. Snapshots that an earlier history needs are retained. */
-  const dropState = async ({ id, signed }: KnownApp, state: ObjectId, source: PeerId | undefined) => {
-    if (keepers.hasCurrentLog(id) && (source === undefined || source !== kept.get(id)?.primary)) return;
+  const dropState = async ({ id, signed }: RegisteredApp, state: ObjectId, source: PeerId | undefined) => {
+    if (keepers.hasCurrentLog(id) && (source === undefined || source !== runningKeepers.get(id)?.primary)) return;
     if (!(await objects.isPartOf(state, [signed.history.state, ...keepers.fencedSnapshots(id)]))) objects.drop(id, state);
   };
 
@@ -148,35 +149,35 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       primaries.running = true;
       cancels.push(
         context.watch(membershipContract, 'view', ({ members }) => {
-          if (registry.meet(members) && registry.all.length > 0) changed();
+          if (registry.setGroupMembers(members) && registry.all.length > 0) publish();
         }),
         context.watch(groupsContract, 'view', ({ neighbours }) => {
-          registry.abroad = neighbours.filter(({ up }) => up).map(({ members }) => members.map(({ peer }) => peer));
+          registry.neighbourMembers = neighbours.filter(({ up }) => up).map(({ members }) => members.map(({ peer }) => peer));
         }),
         context.watch(abuseContract, 'denied', (state) => {
           rules.update(state);
-          changed();
+          publish();
         }),
         context.watch(executorContract, 'running', ({ running }) => cores.setRuns(running)),
         context.watch(resourcesContract, 'state', (state) => {
           resources = state;
           cores.limit(state.workersAllowed, state.limits.shareOfTime);
-          if (kept.size > 0) look();
+          if (runningKeepers.size > 0) tick();
         }),
       );
       findOwnAt = clock.now() + findOwnEveryMs;
       loaded = Promise.all([keepers.open(), registry.load()]);
       void loaded.then(() => {
-        keepers.look();
+        keepers.tick();
         return registry.findOwn();
       });
-      look();
-      changed();
+      tick();
+      publish();
     },
     stop: () => {
       primaries.running = false;
       for (const cancel of cancels.splice(0)) cancel();
-      looking?.();
+      tickTimer?.();
       keepers.close();
     },
   };

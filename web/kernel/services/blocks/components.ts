@@ -2,25 +2,25 @@
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import type { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Handlers, ServiceContext } from '../../service.ts';
-import { Abroad } from './abroad.ts';
-import { createAdmission } from './admission.ts';
-import { Announcer } from './announcer.ts';
-import { Bundles } from './bundles.ts';
-import { Copier } from './copier.ts';
-import { Gather } from './gather.ts';
-import { Handover } from './handover.ts';
-import { copiesOf, healthOf, heldOf, lossEstimate } from './health.ts';
-import { Holdings } from './holdings.ts';
-import { Locations } from './locations.ts';
-import { Neighbours } from './neighbours.ts';
-import { Placer } from './placer.ts';
-import { nMaxOf } from './redundancy.ts';
-import { Repair } from './repair.ts';
-import { Scattered } from './scattered.ts';
-import { SliceStore } from './slice-store.ts';
-import { spareBy } from './spare.ts';
-import { Swarm } from './swarm.ts';
-import { createUploads } from './uploads.ts';
+import { RemoteGroupReader } from './read/remote-group-reader.ts';
+import { createAdmission } from './store/admission.ts';
+import { TrackerAnnouncer } from './holdings/tracker-announcer.ts';
+import { BundleCache } from './read/bundle-cache.ts';
+import { ObjectCopier } from './repair/object-copier.ts';
+import { ObjectReader } from './read/object-reader.ts';
+import { GroupHandover } from './repair/group-handover.ts';
+import { copiesOf, objectHealthOf, distinctHoldersOf, lossEstimate } from './holdings/object-health.ts';
+import { HoldingsSync } from './holdings/holdings-sync.ts';
+import { ObjectLocator } from './read/object-locator.ts';
+import { MemberView } from './member-view.ts';
+import { SlicePlacer } from './write/slice-placer.ts';
+import { nMaxOf } from './coding/redundancy-policy.ts';
+import { RepairScheduler } from './repair/repair-scheduler.ts';
+import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
+import { SliceStore } from './store/slice-store.ts';
+import { createEvictionPolicy } from './store/eviction-policy.ts';
+import { Swarm } from './read/swarm.ts';
+import { createUploads } from './write/uploads.ts';
 
 /** Updated by the service, and read by its components and handlers. */
 export interface BlocksState {
@@ -47,33 +47,45 @@ export function createBlocksComponents(
   const isStoreNode = platform.profileRole === 'store';
 
   const store = new SliceStore(platform, onUsageChanged);
-  const members = new Neighbours(context, clock, onUsageChanged);
+  const members = new MemberView(context, clock, onUsageChanged);
   const own = { store: () => ownStore, keeps: () => (state.donating || isStoreNode) && ownStore !== null };
-  const placer = new Placer(platform, context, store, members, own);
-  const holdings = new Holdings(platform, context, store, () => members.members(), own.store);
+  const placer = new SlicePlacer(platform, context, store, members, own);
+  const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);
   const admission = createAdmission(platform, self, store, own, onOverShare);
-  const locations = new Locations(clock, context);
-  const remoteReader = new Abroad(platform, context, members, locations);
-  const announcer = new Announcer(clock, context, store, holdings);
-  const scattered = new Scattered(platform, context, locations, holdings);
-  const reader = new Gather(platform, context, store, members, holdings, remoteReader, scattered, (id) => announcer.pinned(id));
+  const locations = new ObjectLocator(clock, context);
+  const remoteReader = new RemoteGroupReader(platform, context, members, locations);
+  const announcer = new TrackerAnnouncer(clock, context, store, holdings);
+  const scattered = new ScatteredSliceReader(platform, context, locations, holdings);
+  const reader = new ObjectReader(platform, context, store, members, holdings, remoteReader, scattered, (id) => announcer.onPinned(id));
   const swarm = new Swarm(platform, context, store, members, holdings, locations, remoteReader, reader);
-  const handover = new Handover(context, store, members, holdings, locations, () => state.mayUpload);
-  const bundles = new Bundles(platform, store, reader, locations);
-  const copier = new Copier(platform, context, reader, admission, locations, members, holdings, own);
-  const onForged = (identity: IdentityId, what: string) => members.forged(identity, what, clock.wall());
+  const handover = new GroupHandover(context, store, members, holdings, locations, () => state.mayUpload);
+  const bundles = new BundleCache(platform, store, reader, locations);
+  const copier = new ObjectCopier(platform, context, reader, admission, locations, members, holdings, own);
+  const onForged = (identity: IdentityId, what: string) => members.recordForger(identity, what, clock.wall());
   const isForeign = (id: ObjectId) =>
     locations.neighbours().length > 0 && holdings.of(id).length === 0 && store.facts(id)?.by !== self.identity;
-  const repair = new Repair(platform, context, store, members, holdings, reader, placer, own.store, onUsageChanged, onForged, isForeign);
+  const repair = new RepairScheduler(
+    platform,
+    context,
+    store,
+    members,
+    holdings,
+    reader,
+    placer,
+    own.store,
+    onUsageChanged,
+    onForged,
+    isForeign,
+  );
   const uploads = createUploads(platform, store, placer, holdings, repair, announcer);
   // A store node must outlast all other holders, so their copies never replace its own.
-  if (!isStoreNode) store.spare = spareBy((id) => holdings.of(id), ownStore);
+  if (!isStoreNode) store.evictionPolicy = createEvictionPolicy((id) => holdings.of(id), ownStore);
 
   /** An object's health in this group, according to the announced holdings. */
   const currentHealth = (id: ObjectId, k: number, n: number) => {
     const held = holdings.of(id);
-    const health = healthOf(held, k);
-    const others = heldOf(
+    const health = objectHealthOf(held, k);
+    const others = distinctHoldersOf(
       held.filter(({ identity, status }) => (identity !== self.identity || ownStore === null) && status === 'alive'),
       health.k,
     );

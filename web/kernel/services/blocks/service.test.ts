@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { bytesOfHex } from '../../lib/bytes.ts';
+import { bytesOfHex } from '../../lib/bytes/bytes.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { segmentBytes, stewardDelayMs } from '../../limits.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { BlocksWorld as World, bytesOf, day, slicesOf, type Keeper } from '../../testing/blocks-world.ts';
+import { BlocksCluster as World, bytesOf, day, slicesOf, type BlocksTab } from '../../testing/blocks-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
-import { leafHash } from './leaf-hash.ts';
-import { objectionMs } from './neighbours.ts';
+import { leafHash } from './coding/leaf-hash.ts';
+import { refutationGraceMs } from './member-view.ts';
 
 const MiB = 1024 * 1024;
 
@@ -114,7 +114,7 @@ describe('objects', () => {
     two.suspect = true;
     world.view();
     expect((await put).copies).toBe(0);
-    expect(world.clock.now() - at).toBeLessThan(objectionMs + 500);
+    expect(world.clock.now() - at).toBeLessThan(refutationGraceMs + 500);
   });
 
   it('are counted by identity: two tabs of one user are one copy', async () => {
@@ -178,7 +178,7 @@ describe('reading', () => {
     world.view();
     const refs = [await world.put(keepers[0]!, [bytesOf(1_000)]), await world.put(keepers[0]!, [bytesOf(1_001)])] as const;
     // Two of the three holders forge every response.
-    const lying = (keeper: Keeper) => {
+    const lying = (keeper: BlocksTab) => {
       const { dispatcher } = keeper.tab;
       const receive = dispatcher.receive.bind(dispatcher);
       dispatcher.receive = async (message, from) => {
@@ -362,7 +362,7 @@ describe('the storage quota', () => {
 });
 
 describe('a failed put', () => {
-  const begin = async (keeper: Keeper, segments: readonly Uint8Array[]) => {
+  const begin = async (keeper: BlocksTab, segments: readonly Uint8Array[]) => {
     const { bus } = keeper.tab;
     const created = bus.ask(blocksContract, 'puts', 'create', { name: '', type: '', expires: world.clock.wall() + day });
     const { put } = unwrap(await world.clock.finish(created)).body;
@@ -433,7 +433,7 @@ describe('a list of objects', () => {
   it('is paged by id, separates own objects from those held for others, and tolerates concurrent changes', async () => {
     world = new World('list');
     const [one, two] = [await world.add('one'), await world.add('two')];
-    const put = async (keeper: Keeper, bytes: number) => (await world.put(keeper, [bytesOf(bytes)])).id;
+    const put = async (keeper: BlocksTab, bytes: number) => (await world.put(keeper, [bytesOf(bytes)])).id;
     const mine = [await put(one, 100), await put(one, 101), await put(one, 102)];
     const theirs = [await put(two, 200), await put(two, 201)];
     const page = async (of: 'mine' | 'kept' | 'all', after?: (typeof mine)[number]) => {
@@ -562,7 +562,7 @@ describe('messages from members', () => {
     world = new World('hoarder');
     const [hoarder, donor, other] = [await world.add('hoarder'), await world.add('donor', { storageMiB: 8 }), await world.add('other')];
     const watcher = await world.add('watcher', { donating: false, storageMiB: 8 });
-    const insert = async (from: Keeper, to: Keeper, n: number, over: object = {}) => {
+    const insert = async (from: BlocksTab, to: BlocksTab, n: number, over: object = {}) => {
       const bytes = bytesOf(MiB, `junk ${n}`);
       const request = {
         hash: await leafHash(from.tab.platform.digest, bytes),

@@ -1,10 +1,10 @@
 // The blocks service stores content-addressed objects. An object is cut into segments, and each segment is erasure-coded into slices on several stores, any k of which restore it. This file has the lifecycle and publishes the usage.
-import { atMost } from '../../lib/at-most.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { storeReadMsMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { Denied } from '../../protocol/deny-list.ts';
+import { Denied } from '../../protocol/operator/deny-list.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { createBlocksComponents, type BlocksState } from './components.ts';
@@ -90,8 +90,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         locations.watch(),
         members.watch(() => {
           if (!isLoaded) return;
-          holdings.viewed();
-          repair.viewed();
+          holdings.onView();
+          repair.onView();
         }),
       ];
       cancelSweep = clock.after(sweepEveryMs, sweep);
@@ -106,7 +106,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       };
       const begun = state.loaded.then(begin);
       begun.catch((error: unknown) => platform.report('bug', 'The store could not be read.', error));
-      await atMost(clock, storeReadMsMax, begun);
+      await waitAtMost(clock, storeReadMsMax, begun);
     },
 
     stop() {

@@ -1,18 +1,18 @@
 // Calls the user's own code once with a list of values: to reduce collected results, or to generate a job's input.
-import { concatBytes } from '../../lib/bytes.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { unpack } from '../../lib/packed.ts';
+import { unpack } from '../../lib/bytes/packed-list.ts';
 import { bufferBytesMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
-import type { SandboxEvent } from '../../protocol/sandbox.ts';
-import { openOwn, type OwnCode } from './own-program.ts';
-import type { Taking } from './sandbox-pool.ts';
+import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
+import { openLocalSandbox, type LocalCode } from './local-sandbox.ts';
+import type { SandboxHandle } from './sandbox-pool.ts';
 
 export const evaluationBytesMax = 256 * 1024 * 1024;
-export const atOnceMax = 2;
+export const localRunsMax = 2;
 
 export interface EvaluationRequest {
-  readonly own: OwnCode;
+  readonly own: LocalCode;
   /** Encoded: the code sees them as `task.args`. */
   readonly args: Uint8Array;
   /** Encoded: the argument that the code is called with. */
@@ -20,7 +20,7 @@ export interface EvaluationRequest {
   readonly itemMs: number;
 }
 
-export interface Evaluated {
+export interface EvaluationResult {
   readonly ok: boolean;
   readonly message: string;
   readonly data: Uint8Array | null;
@@ -43,25 +43,25 @@ export function listOfPacks(packs: readonly Uint8Array[]): Uint8Array<ArrayBuffe
       'too-large',
       `The values total ${Math.ceil(size / 2 ** 20)} MiB, but the limit for one run is ${evaluationBytesMax / 2 ** 20} MiB.`,
     );
-  return concatBytes([arrayHead(count), ...parts]);
+  return concatBytes([arrayHeader(count), ...parts]);
 }
 
 /** The MessagePack header of an array of `count` values. */
-function arrayHead(count: number): Uint8Array {
+function arrayHeader(count: number): Uint8Array {
   if (count < 16) return Uint8Array.of(0x90 | count);
   if (count < 65_536) return Uint8Array.of(0xdc, count >> 8, count & 255);
   return Uint8Array.of(0xdd, count >>> 24, (count >> 16) & 255, (count >> 8) & 255, count & 255);
 }
 
 /** Never rejects, and always ends, because every wait inside the sandbox has a timeout. `handle` can kill it. */
-export async function evaluate(platform: Platform, request: EvaluationRequest, taking: Taking): Promise<Evaluated> {
+export async function evaluate(platform: Platform, request: EvaluationRequest, handle: SandboxHandle): Promise<EvaluationResult> {
   const { own, args, list, itemMs } = request;
-  const failed = (message: string): Evaluated => ({ ok: false, message: message.slice(0, 2_000), data: null });
+  const failed = (message: string): EvaluationResult => ({ ok: false, message: message.slice(0, 2_000), data: null });
   return new Promise((resolve) => {
-    let result: Evaluated | undefined;
-    const end = (with_: Evaluated) => {
-      taking.kill();
-      resolve(with_);
+    let result: EvaluationResult | undefined;
+    const end = (outcome: EvaluationResult) => {
+      handle.kill();
+      resolve(outcome);
     };
     let start: (() => void) | undefined;
     let ready = false;
@@ -87,9 +87,9 @@ export async function evaluate(platform: Platform, request: EvaluationRequest, t
           return undefined;
       }
     };
-    void openOwn(platform, own, { args, itemMs, resultItemBytesMax: bufferBytesMax }, onEvent).then((opened) => {
+    void openLocalSandbox(platform, own, { args, itemMs, resultItemBytesMax: bufferBytesMax }, onEvent).then((opened) => {
       if (!opened.ok) return end(failed(opened.fault.message));
-      taking.hold(opened.value);
+      handle.attach(opened.value);
       start = () =>
         opened.value.run({
           first: 0,

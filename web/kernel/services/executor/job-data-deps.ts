@@ -1,15 +1,15 @@
 // The dependencies through which a run reads its job's manifest, code, input and shared files.
 import { FaultError } from '../../lib/outcome.ts';
-import { hasTrait } from '../../lib/runtimes.ts';
-import { isStoppable, sharedFilesOf } from '../../protocol/job-manifest.ts';
-import { preloadedModulesOf } from '../../protocol/layer-modules.ts';
-import type { RunNeeds } from './run.ts';
-import { sharedReader } from './shared-reader.ts';
-import type { Source } from './source.ts';
+import { hasTrait } from '../../lib/jobs/runtimes.ts';
+import { isStoppable, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
+import { preloadedModulesOf } from '../../protocol/jobs/layer-modules.ts';
+import type { RunDeps } from './run.ts';
+import { createSharedFileReader } from './shared-file-reader.ts';
+import type { JobDataSource } from './job-data-source.ts';
 
 const noInput = () => Promise.reject(new FaultError('malformed', 'A job over a range has no input object.'));
 
-export function jobDataDepsOf(source: Source): Pick<RunNeeds, 'manifest' | 'code' | 'batches' | 'reader' | 'fetchAhead' | 'shared'> {
+export function jobDataDepsOf(source: JobDataSource): Pick<RunDeps, 'manifest' | 'code' | 'batches' | 'reader' | 'fetchAhead' | 'shared'> {
   return {
     manifest: (job) => source.job(job),
     code: (manifest) => source.code(manifest),
@@ -22,10 +22,10 @@ export function jobDataDepsOf(source: Source): Pick<RunNeeds, 'manifest' | 'code
         : sharedFilesOf(manifest).filter(
             ({ role, path }) => role !== 'data' || !isStoppable(manifest) || preloadedModulesOf(manifest).includes(path),
           );
-      return source.fetchAhead(needed.map(({ object }) => object));
+      return source.prefetch(needed.map(({ object }) => object));
     },
     shared: (manifest) =>
-      sharedReader(
+      createSharedFileReader(
         sharedFilesOf(manifest).map(({ object }) => object),
         (object) => source.shared(object),
       ),

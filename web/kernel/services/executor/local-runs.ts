@@ -1,15 +1,15 @@
 // Handles requests to run the user's own code outside the queue: evaluations and trials. They need no consent to donate, and no worker slot.
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { unpack } from '../../lib/packed.ts';
-import { encodeValue } from '../../lib/value-codec.ts';
+import { unpack } from '../../lib/bytes/packed-list.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import type { Platform } from '../../platform.ts';
 import type { executorContract } from '../../protocol/contracts/executor.ts';
 import { WithBuffers, type Handlers } from '../../service.ts';
-import { atOnceMax, evaluate, listOfPacks } from './evaluation.ts';
-import { Taking } from './sandbox-pool.ts';
-import type { SharedObject } from './shared-reader.ts';
-import { runTrial } from './trial.ts';
+import { localRunsMax, evaluate, listOfPacks } from './evaluation.ts';
+import { SandboxHandle } from './sandbox-pool.ts';
+import type { SharedObject } from './shared-file-reader.ts';
+import { runTrial } from './trial-run.ts';
 
 const noBytes = new Uint8Array(0);
 
@@ -19,19 +19,19 @@ export interface LocalRuns {
 }
 
 export function createLocalRuns(platform: Platform, objectOf: (object: ObjectId) => SharedObject): LocalRuns {
-  const sandboxes = new Set<Taking>();
+  const sandboxes = new Set<SandboxHandle>();
   return {
     handlers: {
       evaluations: {
         submit: async ({ args, values, itemMs, ...program }, call) => {
-          if (sandboxes.size >= atOnceMax)
+          if (sandboxes.size >= localRunsMax)
             throw new FaultError('overloaded', 'This tab is already running two local tasks. Wait for one to finish.');
           const packs = values.map((index) => {
             const buffer = call.buffers[index];
             if (buffer === undefined) throw new FaultError('malformed', 'A buffer of values is missing.');
             return buffer;
           });
-          const handle = new Taking();
+          const handle = new SandboxHandle();
           sandboxes.add(handle);
           try {
             const { ok, message, data } = await evaluate(
@@ -47,12 +47,12 @@ export function createLocalRuns(platform: Platform, objectOf: (object: ObjectId)
       },
       trials: {
         submit: async ({ args, values, indices, itemMs, ...program }, call) => {
-          if (sandboxes.size >= atOnceMax)
+          if (sandboxes.size >= localRunsMax)
             throw new FaultError('overloaded', 'This tab is already running two local tasks. Wait for one to finish.');
           const packed = unpack(call.buffers[values] ?? noBytes);
           if (packed === undefined || packed.ends.length !== indices.length)
             throw new FaultError('malformed', 'The trial items must be one packed buffer with one value per index.');
-          const handle = new Taking();
+          const handle = new SandboxHandle();
           sandboxes.add(handle);
           try {
             const { items, logs, ...rest } = await runTrial(

@@ -1,20 +1,20 @@
 // Collects a run's results into blobs: one per sequence of consecutive items from one input batch, split where it would grow too large to transfer.
-import { concatBytes } from '../../lib/bytes.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
-import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/result-blob.ts';
+import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/jobs/result-blob.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
-import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox.ts';
-import type { Checkpoint } from '../../protocol/checkpoint.ts';
-import { encodeReceipts } from '../../protocol/stretch-receipts.ts';
+import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
+import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
+import { encodeReceipts } from '../../protocol/checkpoints/donor-receipts.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { FileUses } from '../../lib/metered.ts';
-import { addUsed, type Used } from '../../lib/used.ts';
+import { FileUses } from '../../lib/usage/sandbox-metering.ts';
+import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
 
 /** A blob of this size still fits a segment with one more item (resultItemBytes) and the header. */
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;
-const logsDropped = '(Log limit reached: some lines of this item and of others in its part were dropped.)';
+const logsDroppedMessage = '(Log limit reached: some lines of this item and of others in its part were dropped.)';
 
 export interface CollectedBlob {
   readonly range: Range;
@@ -22,19 +22,19 @@ export interface CollectedBlob {
   readonly batch: EventId | null;
   readonly failed: readonly Range[];
   readonly tookMs: number;
-  readonly used: Used;
+  readonly used: ResourceUsage;
   readonly hasReceipts: boolean;
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
 export class ResultCollector {
-  readonly #done: CollectedBlob[] = [];
+  readonly #closed: CollectedBlob[] = [];
   #batch: EventId | null = null;
   #results: SandboxResults[] = [];
   #first = 0;
   #next = 0;
   #size = 0;
-  #used: Used = {};
+  #used: ResourceUsage = {};
   readonly #files = new FileUses();
   #errors: ItemError[] = [];
   /** The logs of items whose blob is still open. Those of a rerun item are retained, because they may explain the rerun. */
@@ -50,7 +50,7 @@ export class ResultCollector {
 
   /** Sets the input batch of the results that follow. */
   begin(batch: EventId | null): void {
-    if (batch !== this.#batch) this.#cut();
+    if (batch !== this.#batch) this.#closeBlob();
     this.#batch = batch;
   }
 
@@ -64,7 +64,7 @@ export class ResultCollector {
     const failedAt = new Map(results.errors.map((error) => [error.index - results.first, error]));
     const close = () => {
       if (end > at) {
-        this.#take(some(results, at, end), size);
+        this.#append(sliceResults(results, at, end), size);
         const share = (end - at) / count;
         const inputBytes = span && inputBytesBefore(span, results.first + end) - inputBytesBefore(span, results.first + at);
         this.#used = addUsed(addUsed(this.#used, { inputBytes }), results.metered?.used ?? {}, share);
@@ -81,7 +81,7 @@ export class ResultCollector {
       const failures = continues ? this.#errors.length : 0;
       if (held + size > 0 && (held + size + bytes > blobBytesMax || failures + errors + 1 > blobErrorsMax)) {
         close();
-        this.#cut();
+        this.#closeBlob();
       }
       size += bytes;
       if (error !== undefined) errors++;
@@ -98,7 +98,7 @@ export class ResultCollector {
   log(index: number, text: string): void {
     const left = this.#logsLeft;
     if (left.lines <= 0 || left.chars < text.length) {
-      if (!this.#hasDroppedLogs) this.#logs.push({ index, text: logsDropped });
+      if (!this.#hasDroppedLogs) this.#logs.push({ index, text: logsDroppedMessage });
       this.#hasDroppedLogs = true;
       return;
     }
@@ -108,17 +108,17 @@ export class ResultCollector {
   }
 
   get blobs(): number {
-    return this.#done.length + (this.#results.length > 0 ? 1 : 0);
+    return this.#closed.length + (this.#results.length > 0 ? 1 : 0);
   }
 
   /** All blobs, in order of arrival. The collector is empty afterwards. */
   finish(): readonly CollectedBlob[] {
-    this.#cut();
-    return this.#done.splice(0);
+    this.#closeBlob();
+    return this.#closed.splice(0);
   }
 
-  #take(results: SandboxResults, size: number): void {
-    if (results.first !== this.#next) this.#cut();
+  #append(results: SandboxResults, size: number): void {
+    if (results.first !== this.#next) this.#closeBlob();
     if (this.#results.length === 0) this.#first = results.first;
     this.#results.push(results);
     this.#errors.push(...results.errors);
@@ -128,7 +128,7 @@ export class ResultCollector {
     this.bytes += size;
   }
 
-  #cut(): void {
+  #closeBlob(): void {
     if (this.#results.length === 0) return;
     const count = this.#next - this.#first;
     const ends = new Uint32Array(count);
@@ -145,7 +145,7 @@ export class ResultCollector {
     this.#logs = this.#logs.filter(({ index }) => index < this.#first || index >= this.#next);
     const receipts = [...this.receipts().values()].flat().filter((one) => one.item >= this.#first && one.item < this.#next);
     const hasReceipts = receipts.length > 0;
-    this.#done.push({
+    this.#closed.push({
       range: [this.#first, this.#next],
       batch: this.#batch,
       failed: rangesOf(this.#errors),
@@ -171,7 +171,7 @@ const inputBytesBefore = ({ first, inputs }: SandboxSpan, item: number): number 
 const errorBytes = (error: ItemError) => 32 + 3 * (error.name.length + error.message.length + error.stack.length);
 
 /** Items [at, end) of a batch. */
-function some(results: SandboxResults, at: number, end: number): SandboxResults {
+function sliceResults(results: SandboxResults, at: number, end: number): SandboxResults {
   if (at === 0 && end === results.ends.length) return results;
   const from = at === 0 ? 0 : results.ends[at - 1]!;
   return {

@@ -1,13 +1,13 @@
 // Converts a run's results and saved state to reply bodies, which refer to their bytes by buffer index.
 import type { Range } from '../../protocol/schemas.ts';
 import type { CollectedBlob } from './result-collector.ts';
-import type { SavedHere } from './states.ts';
+import type { LocalItemState } from './item-states.ts';
 
 export const blobBuffersOf = (blobs: readonly CollectedBlob[]) => blobs.map(({ bytes }) => bytes);
 
 const pair = ([first, end]: Range): [number, number] => [first, end];
 
-export const describeItemState = (saved: SavedHere | undefined, first: number) =>
+export const describeItemState = (saved: LocalItemState | undefined, first: number) =>
   saved === undefined
     ? null
     : {

@@ -1,7 +1,7 @@
 // Runs a set of items: range by range, span by span, in as many sandboxes as it takes (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under closer supervision. After `shorten`, later items are not started, and any that the sandbox has started die with it.
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
-import { resultItemBytesMax, segmentBytesMax, takedownsMax } from '../../limits.ts';
+import { resultItemBytesMax, segmentBytesMax, sandboxCrashesMax } from '../../limits.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
 import {
   hasCheckpoints,
@@ -10,18 +10,18 @@ import {
   type InputBatch,
   type JobInput,
   type JobManifest,
-} from '../../protocol/job-manifest.ts';
-import { semanticsOf } from '../../protocol/job-semantics.ts';
-import { preloadedModulesOf } from '../../protocol/layer-modules.ts';
-import type { Layer } from '../../lib/layer.ts';
-import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox.ts';
+} from '../../protocol/jobs/job-manifest.ts';
+import { semanticsOf } from '../../protocol/jobs/job-semantics.ts';
+import { preloadedModulesOf } from '../../protocol/jobs/layer-modules.ts';
+import type { Layer } from '../../lib/wasi/layer.ts';
+import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { blameError, verdictOn, type Cause } from './blame.ts';
-import { batchSpans, type InputSpan, type BatchSpan, type SegmentReader } from './inputs.ts';
+import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
+import { batchSpans, type InputSpan, type BatchSpan, type SegmentReader } from './input-spans.ts';
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
-import type { Loadable, LoadedSandbox } from './sandbox-pool.ts';
-import { RunEnd, Seat, type SeatNeeds } from './seat.ts';
-import { States, type SavedElsewhere, type SavedHere } from './states.ts';
+import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
+import { RunEndError, WorkerSlot, type WorkerSlotDeps } from './worker-slot.ts';
+import { ItemStates, type RemoteItemState, type LocalItemState } from './item-states.ts';
 
 /** One result and its blob's header must fit one segment. */
 export const itemResultBytesMax = Math.min(resultItemBytesMax, segmentBytesMax - 128 * 1024);
@@ -29,9 +29,9 @@ export const itemResultBytesMax = Math.min(resultItemBytesMax, segmentBytesMax -
 export const runResultBytesMax = 48 * 1024 * 1024;
 /** Below the limit of one reply, because the last results may open two more blobs. */
 export const runBlobsMax = 1_000;
-export const deathsPerRunMax = 8;
+export const crashesPerRunMax = 8;
 
-export interface RunNeeds extends Pick<SeatNeeds, 'clock' | 'pool'> {
+export interface RunDeps extends Pick<WorkerSlotDeps, 'clock' | 'pool'> {
   manifest(job: JobId): Promise<JobManifest>;
   code(manifest: JobManifest): Promise<Uint8Array | string>;
   /** The batches of input that hold the range. */
@@ -40,7 +40,7 @@ export interface RunNeeds extends Pick<SeatNeeds, 'clock' | 'pool'> {
   /** Fetches the shared files that are needed before the first item. */
   fetchAhead(manifest: JobManifest): Promise<void>;
   /** Serves a sandbox's reads of the job's shared files. */
-  shared(manifest: JobManifest): Loadable['read'];
+  shared(manifest: JobManifest): LoadableJob['read'];
   /** The job's current system call layers. Undefined for a job that cannot have any. */
   layers(job: JobId): readonly Layer[] | undefined;
   /** Fetches a saved state of an item. */
@@ -61,7 +61,7 @@ export interface RunRequest {
   readonly job: JobId;
   readonly record: RecordId;
   readonly ranges: readonly Range[];
-  readonly saved?: readonly SavedElsewhere[];
+  readonly saved?: readonly RemoteItemState[];
 }
 
 export interface RunResult {
@@ -70,7 +70,7 @@ export interface RunResult {
   readonly workerMs: number;
   readonly interrupted: RunOutcome['interrupted'];
   readonly blobs: readonly CollectedBlob[];
-  readonly saved: SavedHere | undefined;
+  readonly saved: LocalItemState | undefined;
 }
 
 type SpanEnd =
@@ -78,7 +78,7 @@ type SpanEnd =
   | { readonly type: 'full' }
   /** The run was shortened and all its remaining items have an outcome, but the sandbox is still running later ones. */
   | { readonly type: 'shortened' }
-  | { readonly type: 'dead'; readonly cause: Cause; readonly message: string };
+  | { readonly type: 'dead'; readonly cause: CrashCause; readonly message: string };
 
 export class Run {
   readonly #collector = new ResultCollector(() => this.#states.receipts);
@@ -87,41 +87,41 @@ export class Run {
   #end: number;
   /** The first item without an outcome in the current span, or in the run before its first span. */
   #next: number;
-  readonly #seat: Seat;
+  readonly #slot: WorkerSlot;
   #progress: number | null = null;
   /** The earliest time that the current item can have started: with its span, or at the last result. */
   #itemSince: number | undefined;
   #interrupted: RunOutcome['interrupted'] = null;
-  readonly #states: States;
+  readonly #states: ItemStates;
   /** Why the run should stop as soon as that loses no work; '' while it may continue. */
-  #leaves = '';
+  #stopReason = '';
   /** The sandbox whose item can be stopped between two instructions. */
   #stoppable: LoadedSandbox | undefined;
-  #standsStill = false;
+  #isSuspending = false;
   #computedMs = 0;
   #accountedMs = 0;
 
   constructor(
     readonly id: number,
     readonly request: RunRequest,
-    private readonly needs: RunNeeds,
+    private readonly deps: RunDeps,
   ) {
-    this.#startedAt = needs.clock.now();
+    this.#startedAt = deps.clock.now();
     this.#end = request.ranges.at(-1)![1];
     this.#next = request.ranges[0]![0];
-    const { clock, pool } = needs;
-    this.#states = new States(
+    const { clock, pool } = deps;
+    this.#states = new ItemStates(
       request.saved ?? [],
-      needs.state,
+      deps.state,
       () => clock.now(),
-      (item, text) => this.#tell(item, text),
+      (item, text) => this.#log(item, text),
     );
-    this.#seat = new Seat(request.job, {
+    this.#slot = new WorkerSlot(request.job, {
       clock,
       pool,
-      enter: (alone) => needs.enter(this, alone),
-      leave: () => needs.leave(this),
-      changed: () => needs.changed(true),
+      enter: (alone) => deps.enter(this, alone),
+      leave: () => deps.leave(this),
+      changed: () => deps.changed(true),
     });
   }
 
@@ -130,20 +130,20 @@ export class Run {
     let ended: RunOutcome['ended'] = 'finished';
     let message = '';
     try {
-      await this.#whole();
+      await this.#runAll();
     } catch (error) {
-      if (error instanceof RunEnd) [ended, message] = [error.ended, error.message];
+      if (error instanceof RunEndError) [ended, message] = [error.ended, error.message];
       else if (error instanceof FaultError) [ended, message] = ['no-data', error.message];
       else throw error;
     } finally {
-      this.#seat.drop();
-      this.#seat.leave();
+      this.#slot.killSandbox();
+      this.#slot.leave();
     }
     const interrupted = ended === 'stopped' ? this.#interrupted : null;
     return {
       ended,
       message: message.slice(0, 2_000),
-      workerMs: this.#seat.workerMs,
+      workerMs: this.#slot.workerMs,
       interrupted,
       blobs: this.#collector.finish(),
       saved: this.#states.latest,
@@ -152,14 +152,14 @@ export class Run {
 
   /** Gives up the items from `end` on, but retains the one in progress and at least one in all. Returns the first item given up, or undefined once the run is over. */
   shorten(end: number): number | undefined {
-    if (this.#seat.stopped || this.#next >= this.#end) return undefined;
+    if (this.#slot.stopped || this.#next >= this.#end) return undefined;
     this.#end = Math.min(this.#end, Math.max(end, this.#next + 1));
     return this.#end;
   }
 
   /** Removes and returns the results so far; `result` returns the later ones. Undefined once the run is over. */
-  take(): readonly CollectedBlob[] | undefined {
-    return this.#seat.stopped || this.#next >= this.#end ? undefined : this.#collector.finish();
+  takeFinished(): readonly CollectedBlob[] | undefined {
+    return this.#slot.stopped || this.#next >= this.#end ? undefined : this.#collector.finish();
   }
 
   /** Whether any of its work would survive a stop. */
@@ -169,35 +169,35 @@ export class Run {
 
   /** How long the run has held a core since the last call, and how much of that it computed. */
   takeTimes(): { readonly computedMs: number; readonly heldMs: number } {
-    const times = { computedMs: this.#computedMs, heldMs: this.#seat.workerMs - this.#accountedMs };
-    [this.#computedMs, this.#accountedMs] = [0, this.#seat.workerMs];
+    const times = { computedMs: this.#computedMs, heldMs: this.#slot.workerMs - this.#accountedMs };
+    [this.#computedMs, this.#accountedMs] = [0, this.#slot.workerMs];
     return times;
   }
 
   /** The latest state of the current item. A stoppable program is saved on the spot. */
-  async save(): Promise<SavedHere | undefined> {
+  async save(): Promise<LocalItemState | undefined> {
     await this.#save(this.#stoppable, false);
     return this.#states.latest;
   }
 
   /** Kills the sandbox before returning. The exception is a stoppable item, which gets a moment to suspend and save its state, so that no work is lost. */
   stop(why: string): void {
-    if (this.#standsStill) return;
+    if (this.#isSuspending) return;
     const sandbox = this.#stoppable;
-    if (sandbox === undefined || this.#seat.stopped) return this.kill(why);
-    this.#standsStill = true;
+    if (sandbox === undefined || this.#slot.stopped) return this.kill(why);
+    this.#isSuspending = true;
     void this.#save(sandbox, true).then(() => this.kill(why));
   }
 
   kill(why: string): void {
-    if (this.#seat.stopped) return;
+    if (this.#slot.stopped) return;
     if (this.#itemSince !== undefined)
       this.#interrupted = {
         item: this.#next,
-        ranMs: Math.max(0, this.needs.clock.now() - Math.max(this.#itemSince, this.#states.savedAt)),
+        ranMs: Math.max(0, this.deps.clock.now() - Math.max(this.#itemSince, this.#states.savedAt)),
       };
-    this.#computedMs += this.needs.clock.now() - (this.#itemSince ?? this.needs.clock.now());
-    this.#seat.stop(why);
+    this.#computedMs += this.deps.clock.now() - (this.#itemSince ?? this.deps.clock.now());
+    this.#slot.stop(why);
   }
 
   /** The submitter has changed the job's layers. */
@@ -206,8 +206,8 @@ export class Run {
   }
 
   /** Stops as soon as the current item has a saved state that others can resume from. */
-  leave(why: string): void {
-    this.#leaves = why;
+  stopAtCheckpoint(why: string): void {
+    this.#stopReason = why;
     if (why !== '' && this.#stoppable !== undefined) this.stop(why);
   }
 
@@ -218,7 +218,7 @@ export class Run {
     else if (saved.index >= this.#next) this.#states.save(saved);
   }
 
-  running(): Running {
+  status(): Running {
     const { job, record, ranges } = this.request;
     return {
       job,
@@ -229,100 +229,101 @@ export class Run {
         this.#collector.items,
         ranges.reduce((sum, [first, end]) => sum + Math.max(0, Math.min(end, this.#end) - first), 0),
       ),
-      phase: this.#seat.phase,
-      startedAgoMs: Math.max(0, this.needs.clock.now() - this.#startedAt),
+      phase: this.#slot.phase,
+      startedAgoMs: Math.max(0, this.deps.clock.now() - this.#startedAt),
       progress: this.#progress,
       item: this.#next,
     };
   }
 
-  async #whole(): Promise<void> {
+  async #runAll(): Promise<void> {
     const { ranges } = this.request;
-    const manifest = await this.#seat.unlessStopped(this.needs.manifest(this.request.job));
-    const code = await this.#seat.unlessStopped(this.needs.code(manifest));
-    await this.#seat.unlessStopped(this.needs.fetchAhead(manifest));
-    const spans = ahead(this.#spans(manifest, ranges));
+    const manifest = await this.#slot.unlessStopped(this.deps.manifest(this.request.job));
+    const code = await this.#slot.unlessStopped(this.deps.code(manifest));
+    await this.#slot.unlessStopped(this.deps.fetchAhead(manifest));
+    const spans = withReadAhead(this.#spans(manifest, ranges));
     // Fetched before taking a worker, so that no core waits for the network.
-    await this.#seat.unlessStopped(Promise.all([spans.peek(), this.#states.ready(this.#next)]));
-    await this.#seat.enter();
-    const loadable = loadableOf(this.request.job, manifest, code, this.needs);
+    await this.#slot.unlessStopped(Promise.all([spans.peek(), this.#states.load(this.#next)]));
+    await this.#slot.enter();
+    const loadable = loadableOf(this.request.job, manifest, code, this.deps);
     while (this.#next < this.#end) {
-      const span = await this.#seat.unlessStopped(spans.next());
+      const span = await this.#slot.unlessStopped(spans.next());
       if (span === undefined || span.first >= this.#end) break;
-      await this.#span(span, loadable, isStoppable(manifest));
+      await this.#runSpan(span, loadable, isStoppable(manifest));
     }
     this.#next = this.#end;
-    this.#seat.release();
+    this.#slot.releaseSandbox();
   }
 
   async *#spans(manifest: JobManifest, ranges: readonly Range[]): AsyncGenerator<BatchSpan, void, void> {
     for (const range of ranges) {
-      const batches = await this.needs.batches(this.request.job, manifest, range);
-      yield* batchSpans(batches, range, (input) => this.needs.reader(input));
+      const batches = await this.deps.batches(this.request.job, manifest, range);
+      yield* batchSpans(batches, range, (input) => this.deps.reader(input));
     }
   }
 
   /** Runs until every item of the span has an outcome, in this sandbox or its replacements. */
-  async #span(input: BatchSpan, code: Loadable, stoppable: boolean): Promise<void> {
+  async #runSpan(input: BatchSpan, code: LoadableJob, stoppable: boolean): Promise<void> {
     this.#collector.begin(input.batch);
     this.#next = input.first;
     const { itemMs } = code.job;
     while (this.#next < Math.min(input.end, this.#end)) {
-      if (stoppable && this.#leaves !== '') throw new RunEnd('stopped', this.#leaves);
-      const loadingSince = this.needs.clock.now();
-      const sandbox = await this.#seat.sandbox(code);
+      if (stoppable && this.#stopReason !== '') throw new RunEndError('stopped', this.#stopReason);
+      const loadingSince = this.deps.clock.now();
+      const sandbox = await this.#slot.sandbox(code);
       // Starting an engine and loading the code use the core too.
-      this.#computedMs += this.needs.clock.now() - loadingSince;
-      const saved = await this.#seat.unlessStopped(this.#states.ready(this.#next));
+      this.#computedMs += this.deps.clock.now() - loadingSince;
+      const saved = await this.#slot.unlessStopped(this.#states.load(this.#next));
       const until = this.#states.endFrom(this.#next, this.#end);
       const span: SandboxSpan = {
-        ...spanOf(input, this.#next, until, this.#seat.watch.careful),
+        ...spanOf(input, this.#next, until, this.#slot.supervision.careful),
         ...(saved !== undefined && { restored: saved.pieces }),
       };
       this.#states.begin(span);
-      this.#itemSince = this.needs.clock.now();
+      this.#itemSince = this.deps.clock.now();
       if (stoppable) this.#stoppable = sandbox;
-      const layers = this.needs.layers(this.request.job);
+      const layers = this.deps.layers(this.request.job);
       if (layers !== undefined) sandbox.setLayers(layers);
-      const end = await this.#seat.unlessStopped(
-        new Promise<SpanEnd>((resolve) => sandbox.run(this.needs.amend?.(span) ?? span, (event) => this.#on(event, span, resolve))),
+      const end = await this.#slot.unlessStopped(
+        new Promise<SpanEnd>((resolve) => sandbox.run(this.deps.amend?.(span) ?? span, (event) => this.#onEvent(event, span, resolve))),
       );
       this.#itemSince = this.#stoppable = undefined;
       // `stop` is saving the state, and kills the sandbox afterwards.
-      if (this.#standsStill) await this.#seat.unlessStopped(new Promise(() => undefined));
+      if (this.#isSuspending) await this.#slot.unlessStopped(new Promise(() => undefined));
       if (end.type === 'shortened') {
-        this.#seat.drop();
+        this.#slot.killSandbox();
         return;
       }
-      if (end.type === 'full') throw new RunEnd('stopped', 'The part reached its result size limit. The remaining items were released.');
+      if (end.type === 'full')
+        throw new RunEndError('stopped', 'The part reached its result size limit. The remaining items were released.');
       if (end.type === 'finished') continue;
-      this.#seat.drop();
-      const verdict = verdictOn(end.cause, this.#seat.watch, span.end - this.#next);
-      if (verdict.blamed && !this.#states.blames(this.#next)) {
+      this.#slot.killSandbox();
+      const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
+      if (verdict.blamed && !this.#states.discardAfterFailure(this.#next)) {
         this.#collector.fail(blameError(end.cause, this.#next, itemMs, end.message), end.cause === 'item-time' ? itemMs : 0);
         this.#next++;
-        if (end.cause === 'unresponsive' && this.needs.recordCrash(this.request.job) >= takedownsMax)
-          throw new RunEnd('unloadable', `The code crashed its sandbox ${takedownsMax} times on this donor.`);
+        if (end.cause === 'unresponsive' && this.deps.recordCrash(this.request.job) >= sandboxCrashesMax)
+          throw new RunEndError('unloadable', `The code crashed its sandbox ${sandboxCrashesMax} times on this donor.`);
       }
-      if (this.#seat.died() >= deathsPerRunMax && verdict.blamed)
-        throw new RunEnd('stopped', 'Too many items crashed their sandbox. The remaining items were released.');
-      await this.#seat.watchAs(verdict.watch);
+      if (this.#slot.recordCrash() >= crashesPerRunMax && verdict.blamed)
+        throw new RunEndError('stopped', 'Too many items crashed their sandbox. The remaining items were released.');
+      await this.#slot.setSupervision(verdict.watch);
     }
   }
 
-  #tell(index: number, text: string): void {
+  #log(index: number, text: string): void {
     this.#collector.log(index, text);
-    this.needs.log(this.request.job, index, text);
+    this.deps.log(this.request.job, index, text);
   }
 
-  #on(event: SandboxEvent, span: SandboxSpan, resolve: (end: SpanEnd) => void): void {
+  #onEvent(event: SandboxEvent, span: SandboxSpan, resolve: (end: SpanEnd) => void): void {
     switch (event.type) {
       case 'results': {
         const { results } = event;
         // An item that fails after resuming is retried with the next span.
         const [error] = results.errors;
-        if (error !== undefined && this.#states.blames(this.#next))
-          return this.#tell(
+        if (error !== undefined && this.#states.discardAfterFailure(this.#next))
+          return this.#log(
             this.#next,
             `The item failed after resuming from a checkpoint, so it restarts from an earlier point: ${error.message}`,
           );
@@ -330,9 +331,9 @@ export class Run {
         this.#computedMs += results.tookMs.reduce((sum, ms) => sum + ms, 0);
         this.#next += results.ends.length;
         this.#states.done(this.#next);
-        this.#itemSince = this.needs.clock.now();
+        this.#itemSince = this.deps.clock.now();
         this.#progress = null;
-        this.needs.changed(false);
+        this.deps.changed(false);
         if (this.#end < span.end && this.#next >= this.#end) resolve({ type: 'shortened' });
         if (this.#collector.bytes > runResultBytesMax || this.#collector.blobs >= runBlobsMax) resolve({ type: 'full' });
         return;
@@ -340,12 +341,12 @@ export class Run {
       case 'checkpoint':
         if (event.index < this.#next) return undefined;
         this.#states.save(event);
-        return this.#leaves === '' ? undefined : this.stop(this.#leaves);
+        return this.#stopReason === '' ? undefined : this.stop(this.#stopReason);
       case 'progress':
         this.#progress = event.fraction;
-        return this.needs.changed(false);
+        return this.deps.changed(false);
       case 'log':
-        for (const { index, text } of event.lines) this.#tell(index, text);
+        for (const { index, text } of event.lines) this.#log(index, text);
         return undefined;
       case 'finished':
         return resolve(event);
@@ -358,10 +359,10 @@ export class Run {
   }
 }
 
-export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | string, needs: Pick<RunNeeds, 'shared'>): Loadable {
+export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | string, deps: Pick<RunDeps, 'shared'>): LoadableJob {
   const shared = sharedFilesOf(manifest);
   const modules = preloadedModulesOf(manifest);
-  const job: Loadable['job'] = {
+  const job: LoadableJob['job'] = {
     runtime: manifest.runtime,
     code,
     args: manifest.args,
@@ -373,7 +374,7 @@ export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | 
     resultItemBytesMax: itemResultBytesMax,
     ...(hasCheckpoints(manifest) && { checkpoints: true }),
   };
-  return { job, read: needs.shared(manifest) };
+  return { job, read: deps.shared(manifest) };
 }
 
 /** Items [next, end) of a span, clipped to it. The bytes are copied, because the whole buffer is sent to the sandbox. */
@@ -386,19 +387,19 @@ export function spanOf({ first, end: last, offset, inputs }: InputSpan, next: nu
 }
 
 /** Prefetches one value beyond the one in use. */
-function ahead<T>(source: AsyncGenerator<T, void, void>): { peek(): Promise<void>; next(): Promise<T | undefined> } {
+function withReadAhead<T>(source: AsyncGenerator<T, void, void>): { peek(): Promise<void>; next(): Promise<T | undefined> } {
   const fetch = () => {
-    const coming = source.next();
-    coming.catch(() => undefined);
-    return coming;
+    const pending = source.next();
+    pending.catch(() => undefined);
+    return pending;
   };
-  let coming = fetch();
+  let pending = fetch();
   return {
-    peek: async () => void (await coming),
+    peek: async () => void (await pending),
     next: async () => {
-      const { done, value } = await coming;
+      const { done, value } = await pending;
       if (done === true) return undefined;
-      coming = fetch();
+      pending = fetch();
       return value;
     },
   };

@@ -1,8 +1,16 @@
 // Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run of the same job. It is never reused for another job.
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
-import { hasTrait } from '../../lib/runtimes.ts';
+import { hasTrait } from '../../lib/jobs/runtimes.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
-import type { EngineKind, Pace, ProbeReading, SandboxError, SandboxEvent, SandboxJob, SandboxSpan } from '../../protocol/sandbox.ts';
+import type {
+  EngineKind,
+  Pace,
+  ProbeMeasurement,
+  SandboxError,
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+} from '../../protocol/sandbox/sandbox-types.ts';
 
 export const idleSandboxMs = 10_000;
 
@@ -11,7 +19,7 @@ type Listener = (event: SandboxEvent) => void;
 /** A sandbox with its code loaded, in use by one run. */
 export interface LoadedSandbox {
   run(span: SandboxSpan, listen: Listener): void;
-  preload(pieces: readonly Uint8Array[]): void;
+  preload(chunks: readonly Uint8Array[]): void;
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
   /** Returns it to the pool for the next run of the same job. It must have finished its span. */
@@ -19,13 +27,13 @@ export interface LoadedSandbox {
   kill(): void;
 }
 
-export type Loaded =
+export type SandboxLoadResult =
   | { readonly state: 'ready'; readonly sandbox: LoadedSandbox }
   | { readonly state: 'unloadable'; readonly error: SandboxError }
   /** It died while loading. */
   | { readonly state: 'died'; readonly message: string };
 
-interface Kept {
+interface IdleSandbox {
   readonly key: string;
   readonly instance: SandboxInstance;
   readonly cancelIdle: Cancel;
@@ -33,13 +41,13 @@ interface Kept {
 }
 
 /** A job's code, and the reader for its shared files. */
-export interface Loadable {
+export interface LoadableJob {
   readonly job: SandboxJob;
   readonly read: NonNullable<SandboxHost['read']>;
 }
 
 /** Lets the caller of `acquire` abort: `kill` works immediately, even while the sandbox is still loading. */
-export class Taking {
+export class SandboxHandle {
   #instance: SandboxInstance | undefined;
   killed = false;
 
@@ -47,14 +55,14 @@ export class Taking {
     this.killed = true;
     this.#instance?.kill();
   }
-  hold(instance: SandboxInstance): void {
+  attach(instance: SandboxInstance): void {
     this.#instance = instance;
     if (this.killed) instance.kill();
   }
 }
 
 export class SandboxPool {
-  readonly #idle: Kept[] = [];
+  readonly #idle: IdleSandbox[] = [];
   #latest: EngineKind | undefined;
 
   /** `pace` is read at the start of every span. */
@@ -62,21 +70,21 @@ export class SandboxPool {
     private readonly sandbox: Sandbox,
     private readonly clock: Clock,
     private readonly pace: () => Pace,
-    private readonly onProbe: (reading: ProbeReading) => void,
+    private readonly onProbe: (measurement: ProbeMeasurement) => void,
   ) {}
 
   /** Returns an idle sandbox for `key`, or opens a new one. Killing `handle` may leave the promise unsettled. */
-  async take(key: string, code: Loadable, taking: Taking): Promise<Outcome<Loaded>> {
-    const at = this.#idle.findIndex((kept) => kept.key === key);
-    const kept = at >= 0 ? this.#idle.splice(at, 1)[0] : undefined;
-    if (kept !== undefined) {
-      kept.cancelIdle();
-      taking.hold(kept.instance);
-      return success({ state: 'ready', sandbox: kept.sandbox });
+  async acquire(key: string, code: LoadableJob, handle: SandboxHandle): Promise<Outcome<SandboxLoadResult>> {
+    const at = this.#idle.findIndex((idle) => idle.key === key);
+    const idle = at >= 0 ? this.#idle.splice(at, 1)[0] : undefined;
+    if (idle !== undefined) {
+      idle.cancelIdle();
+      handle.attach(idle.instance);
+      return success({ state: 'ready', sandbox: idle.sandbox });
     }
     // Frees the memory of sandboxes that are idle for other jobs.
     this.killIdle();
-    return this.#open(key, code, taking);
+    return this.#open(key, code, handle);
   }
 
   /** Starts an engine for a job like the latest, since one often follows another. At most once per sandbox that was opened. */
@@ -92,7 +100,7 @@ export class SandboxPool {
     }
   }
 
-  #open(key: string, { job, read }: Loadable, taking: Taking): Promise<Outcome<Loaded>> {
+  #open(key: string, { job, read }: LoadableJob, handle: SandboxHandle): Promise<Outcome<SandboxLoadResult>> {
     const { runtime, memoryMiB } = job;
     this.#latest = { runtime, ...(memoryMiB !== undefined && { memoryMiB }) };
     return new Promise((resolve) => {
@@ -107,7 +115,7 @@ export class SandboxPool {
           listen = next;
           instance?.run({ ...span, pace: this.pace() });
         },
-        preload: (pieces) => instance!.preload?.(pieces),
+        preload: (chunks) => instance!.preload?.(chunks),
         save: (stay) => instance!.save(stay),
         setLayers: (layers) => instance!.setLayers(layers),
         release: () => {
@@ -129,7 +137,7 @@ export class SandboxPool {
         (opened) => {
           if (!opened.ok) return resolve(opened);
           instance = opened.value;
-          return taking.hold(instance);
+          return handle.attach(instance);
         },
         (error: unknown) => resolve(failure('internal', `The sandbox could not be opened: ${String(error)}`)),
       );
@@ -137,7 +145,7 @@ export class SandboxPool {
   }
 
   #drop(instance: SandboxInstance): void {
-    const at = this.#idle.findIndex((kept) => kept.instance === instance);
+    const at = this.#idle.findIndex((idle) => idle.instance === instance);
     if (at >= 0) this.#idle.splice(at, 1)[0]?.cancelIdle();
   }
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { concatBytes, hexOf } from '../../lib/bytes.ts';
+import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
-import { pack } from '../../lib/packed.ts';
-import { decodeResultBlob } from '../../lib/result-blob.ts';
-import { decodeValue, encodeValue } from '../../lib/value-codec.ts';
-import { encodeWire } from '../../lib/wire-codec.ts';
+import { pack } from '../../lib/bytes/packed-list.ts';
+import { decodeResultBlob } from '../../lib/jobs/result-blob.ts';
+import { decodeValue, encodeValue } from '../../lib/encoding/value-codec.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { Dispatcher } from '../../dispatcher.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Platform } from '../../platform.ts';
@@ -14,17 +14,17 @@ import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { executorContract, type RunOutcome, type Running } from '../../protocol/contracts/executor.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import type { InputBatch, JobManifest } from '../../protocol/job-manifest.ts';
-import type { Answer } from '../../protocol/message.ts';
+import type { InputBatch, JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import type { Answer } from '../../protocol/transport/message.ts';
 import { SecurityManager } from '../../security-manager.ts';
 import { WithBuffers, type Service } from '../../service.ts';
-import { madeUpResources } from '../../testing/made-up-resources.ts';
+import { fakeResourceState } from '../../testing/fake-resources.ts';
 import { scriptedSandbox, type Scripted, type ScriptedOptions } from '../../testing/scripted-sandbox.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { deathsPerRunMax } from './run.ts';
+import { crashesPerRunMax } from './run.ts';
 import { idleSandboxMs } from './sandbox-pool.ts';
 import { executorService } from './service.ts';
 
@@ -148,7 +148,7 @@ async function setUp(world: World = {}) {
   const allow = (workersAllowed: number, sentence = '', finishing = false) =>
     resources.publish(
       'state',
-      madeUpResources({
+      fakeResourceState({
         state: workersAllowed > 0 ? 'idle' : 'in use',
         reason: { code: '', sentence },
         workersAllowed,
@@ -508,7 +508,7 @@ test('ends a run early with its results so far if all items hang', async () => {
   const { run } = await setUp({ script: () => 'hang', itemMs: 1_000 });
   const { ended, errors } = await run([[0, 100]]);
   expect(ended).toBe('stopped');
-  expect(errors.size).toBe(deathsPerRunMax - 1);
+  expect(errors.size).toBe(crashesPerRunMax - 1);
 });
 
 test('ends the run with the load error if the code cannot be loaded', async () => {

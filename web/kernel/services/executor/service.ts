@@ -5,26 +5,26 @@ import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import type { Layer } from '../../lib/layer.ts';
-import type { Pace } from '../../protocol/sandbox.ts';
+import type { Layer } from '../../lib/wasi/layer.ts';
+import type { Pace } from '../../protocol/sandbox/sandbox-types.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
-import { Arrival } from './arrival.ts';
-import { needsOfCheck } from './check-needs.ts';
+import { MigrationPrefetch } from './migration-prefetch.ts';
+import { runDepsOfCheck } from './check-deps.ts';
 import { jobDataDepsOf } from './job-data-deps.ts';
 import { createLocalRuns } from './local-runs.ts';
 import { blobBuffersOf, describeBlobs, describeItemState } from './run-replies.ts';
-import { Run, type RunNeeds } from './run.ts';
+import { Run, type RunDeps } from './run.ts';
 import { SandboxPool } from './sandbox-pool.ts';
 import { SharedCores } from './shared-cores.ts';
-import { admitted, evicted, type Ticket } from './slots.ts';
-import { Source } from './source.ts';
+import { runsToAdmit, runsToEvict, type RunTicket } from './run-admission.ts';
+import { JobDataSource } from './job-data-source.ts';
 
 /** Waiting and running together. A tab claims far fewer ahead. */
 export const runsMax = 256;
 const publishEveryMs = 200;
 const takedownJobsMax = 256;
 
-interface Entry {
+interface RunEntry {
   readonly run: Run;
   admit: (() => void) | undefined;
   isPreempted?: true;
@@ -39,11 +39,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       platform.sandbox,
       clock,
       () => pace,
-      (reading) => context.tell(resourcesContract, 'probes', 'insert', reading, context.self.peer),
+      (measurement) => context.tell(resourcesContract, 'probes', 'insert', measurement, context.self.peer),
     );
   const [pool, comparators] = [newPool(), newPool()];
-  const source = new Source(context);
-  const entries = new Map<number, Entry>();
+  const source = new JobDataSource(context);
+  const entries = new Map<number, RunEntry>();
   const localRuns = createLocalRuns(platform, (object) => source.shared(object));
   /** The current system call layers of each job. */
   const layers = new Map<JobId, readonly Layer[]>();
@@ -51,30 +51,30 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const takedowns = new Map<JobId, number>();
   let nextId = 1;
   let allowed = 0;
-  let finishes = false;
+  let isFinishing = false;
   /** In order of starting and of arrival, respectively. */
-  let running: readonly Ticket[] = [];
-  let waiting: readonly Ticket[] = [];
+  let running: readonly RunTicket[] = [];
+  let waiting: readonly RunTicket[] = [];
   let unwatch: Cancel | undefined;
   let unwatchJobs: Cancel | undefined;
-  let publishing: Cancel | undefined;
+  let publishTimer: Cancel | undefined;
   let publishedAt = -Infinity;
 
   const publish = () => {
-    publishing?.();
-    publishing = undefined;
+    publishTimer?.();
+    publishTimer = undefined;
     publishedAt = clock.now();
-    const runs = [...entries.values()].map(({ run }) => run.running());
+    const runs = [...entries.values()].map(({ run }) => run.status());
     const count = (phase: string) => runs.filter((run) => run.phase === phase).length;
     context.publish('running', { running: runs });
     const workers = { claimed: runs.length, running: count('running'), stopping: count('stopping') };
     context.tell(resourcesContract, 'activity', 'update', { workers }, context.self.peer);
   };
-  const changed = (atOnce: boolean) => {
-    if (atOnce) return publish();
+  const changed = (immediately: boolean) => {
+    if (immediately) return publish();
     const waitMs = publishedAt + publishEveryMs - clock.now();
     if (waitMs <= 0) return publish();
-    publishing ??= clock.after(waitMs, publish);
+    publishTimer ??= clock.after(waitMs, publish);
   };
 
   const cores = new SharedCores(clock, {
@@ -89,7 +89,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   });
   const admit = () => {
     cores.schedule();
-    for (const ticket of admitted({ allowed: cores.forJobs, running, waiting })) {
+    for (const ticket of runsToAdmit({ allowed: cores.forJobs, running, waiting })) {
       waiting = waiting.filter(({ id }) => id !== ticket.id);
       running = [...running, ticket];
       entries.get(ticket.id)?.admit?.();
@@ -108,22 +108,22 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   };
   /** Runs synchronously when the resource state is published: whatever must stop is dead when it returns. */
   const allow = (count: number, why: string) => {
-    const less = count < allowed;
+    const isReduced = count < allowed;
     allowed = count;
     cores.limit(allowed, pace.shareOfTime);
     // Apps release their surplus leases themselves.
-    const kept = Math.min(allowed, Math.max(1, allowed - cores.leased));
-    for (const ticket of evicted({ allowed: kept, running, waiting })) entries.get(ticket.id)?.run.stop(why);
+    const retained = Math.min(allowed, Math.max(1, allowed - cores.leased));
+    for (const ticket of runsToEvict({ allowed: retained, running, waiting })) entries.get(ticket.id)?.run.stop(why);
     // Runs that are still fetching would only end up waiting.
     if (allowed === 0) for (const { run } of entries.values()) run.stop(why);
-    if (less) {
-      arrival.drop();
+    if (isReduced) {
+      prefetch.clear();
       pool.killIdle();
       comparators.killIdle();
     }
     // The warm frame is closed too: while any frame lives, their shared process may keep computing.
     platform.sandbox.warm(allowed > 0);
-    if (allowed === 0) source.forget();
+    if (allowed === 0) source.clearCaches();
     admit();
   };
 
@@ -145,12 +145,12 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     }
   };
 
-  const needs: RunNeeds = {
+  const deps: RunDeps = {
     clock,
     pool,
     ...jobDataDepsOf(source),
     layers: (job) => layers.get(job),
-    state: async (object) => arrival.take(object) ?? source.state(object),
+    state: async (object) => prefetch.take(object) ?? source.state(object),
     enter: (run, alone) =>
       new Promise((resolve) => {
         const entry = entries.get(run.id)!;
@@ -169,7 +169,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     changed,
     log: (job, index, text) => context.publish('logs', { job, index, text }),
   };
-  const arrival: Arrival = new Arrival(needs);
+  const prefetch: MigrationPrefetch = new MigrationPrefetch(deps);
 
   return {
     contract: executorContract,
@@ -177,7 +177,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       runs: {
         submit: async ({ job, record, ranges, saved, check }) => {
           if (entries.size >= runsMax) throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
-          if (allowed === 0 || finishes)
+          if (allowed === 0 || isFinishing)
             return {
               ended: 'stopped',
               message: 'This tab does not allow computing now.',
@@ -189,7 +189,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           const run = new Run(
             nextId++,
             { job, record, ranges, ...(saved && { saved }) },
-            check ? needsOfCheck(check, ranges[0]!, needs, comparators) : needs,
+            check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : deps,
           );
           entries.set(run.id, { run, admit: undefined });
           changed(true);
@@ -204,10 +204,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
             entries.delete(run.id);
             changed(true);
             // Prestarting uses a core that is not accounted for, so it needs one that is idle and donated in full.
-            if (entries.size < cores.forJobs && pace.shareOfTime === 100 && !finishes) pool.prestart();
+            if (entries.size < cores.forJobs && pace.shareOfTime === 100 && !isFinishing) pool.prestart();
           }
         },
-        query: () => ({ running: [...entries.values()].map(({ run }) => run.running()) }),
+        query: () => ({ running: [...entries.values()].map(({ run }) => run.status()) }),
         update: ({ record, end }) => {
           const shortened = runOf(record)?.shorten(end);
           if (shortened === undefined) throw notRunning();
@@ -230,7 +230,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       },
       finished: {
         delete: ({ record }) => {
-          const blobs = runOf(record)?.take();
+          const blobs = runOf(record)?.takeFinished();
           if (blobs === undefined) throw notRunning();
           return new WithBuffers({ blobs: describeBlobs(blobs) }, blobBuffersOf(blobs));
         },
@@ -238,7 +238,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       states: {
         create: async ({ job, objects }) => {
           if (running.length >= allowed) throw new FaultError('refused', 'This tab has no free worker.');
-          await arrival.expect(job, objects);
+          await prefetch.prefetch(job, objects);
           return {};
         },
         get: async ({ record }) => {
@@ -254,9 +254,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       unwatch ??= context.watch(resourcesContract, 'state', ({ workersAllowed, finishing, reason, limits }) => {
         pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
         allow(workersAllowed, reason.sentence);
-        finishes = finishing;
+        isFinishing = finishing;
         if (finishing) stopWaiting(reason.sentence);
-        for (const { run } of entries.values()) run.leave(finishing ? reason.sentence : '');
+        for (const { run } of entries.values()) run.stopAtCheckpoint(finishing ? reason.sentence : '');
       });
       unwatchJobs ??= context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
       publish();
@@ -270,8 +270,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       for (const { run } of entries.values()) run.kill('The tab is closing.');
       localRuns.killAll();
       cores.stop();
-      publishing?.();
-      publishing = undefined;
+      publishTimer?.();
+      publishTimer = undefined;
     },
   };
 };

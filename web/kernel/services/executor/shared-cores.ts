@@ -1,7 +1,7 @@
 // Shares the donor's cores between jobs and apps. Runs may not use cores that are leased to apps, or that are cooling down to respect the donor's share of time.
 //
 // An app gets the next free core, and after a grace period takes one from the youngest run. Apps and jobs alternate on the last core.
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 
@@ -9,7 +9,7 @@ import type { Cancel, Clock } from '../../platform.ts';
 const graceMs = 2_000;
 const backoffJobsMax = 256;
 
-export interface Runs {
+export interface CoreSharingHost {
   /** The jobs of the runs that hold a core, oldest first. */
   running(): readonly JobId[];
   isWaiting(): boolean;
@@ -19,7 +19,7 @@ export interface Runs {
   changed(): void;
 }
 
-interface Request {
+interface LeaseRequest {
   readonly lease: number;
   readonly at: number;
   readonly grant: () => void;
@@ -28,11 +28,11 @@ interface Request {
 export class SharedCores {
   #allowed = 0;
   #shareOfTime = 100;
-  #requests: Request[] = [];
+  #requests: LeaseRequest[] = [];
   /** For each lease, the cooldown that its core still owes. */
   readonly #leases = new Map<number, number>();
   /** When each core in cooldown is free again. */
-  #rests: number[] = [];
+  #cooldowns: number[] = [];
   /** How often each job was preempted before it had made any progress. */
   readonly #backoff = new Map<JobId, number>();
   #isJobsTurn = false;
@@ -40,7 +40,7 @@ export class SharedCores {
 
   constructor(
     private readonly clock: Clock,
-    private readonly runs: Runs,
+    private readonly runs: CoreSharingHost,
   ) {}
 
   get leased(): number {
@@ -49,11 +49,11 @@ export class SharedCores {
 
   /** How many cores runs may hold now. */
   get forJobs(): number {
-    return Math.max(0, this.#allowed - this.#leases.size - this.#rests.length);
+    return Math.max(0, this.#allowed - this.#leases.size - this.#cooldowns.length);
   }
 
   limit(allowed: number, shareOfTime: number): void {
-    if (shareOfTime !== this.#shareOfTime) this.#rests = [];
+    if (shareOfTime !== this.#shareOfTime) this.#cooldowns = [];
     [this.#allowed, this.#shareOfTime] = [allowed, shareOfTime];
   }
 
@@ -68,7 +68,7 @@ export class SharedCores {
   release(lease: number): void {
     this.#requests.find((request) => request.lease === lease)?.grant();
     this.#requests = this.#requests.filter((request) => request.lease !== lease);
-    this.#rest(this.#leases.get(lease) ?? 0);
+    this.#startCooldown(this.#leases.get(lease) ?? 0);
     if (this.#leases.delete(lease)) this.#isJobsTurn = true;
     this.runs.changed();
   }
@@ -76,20 +76,20 @@ export class SharedCores {
   /** A run leaves a core that it has held for `heldMs`, of which it computed for `computedMs`. */
   vacate(computedMs: number, heldMs: number): void {
     this.#isJobsTurn = false;
-    this.#rest((Math.min(computedMs, heldMs) * 100) / this.#shareOfTime - heldMs);
+    this.#startCooldown((Math.min(computedMs, heldMs) * 100) / this.#shareOfTime - heldMs);
   }
 
   /** Doubles the job's grace period, so that an item of any length eventually finishes. */
   backOff(job: JobId): void {
     this.#backoff.set(job, (this.#backoff.get(job) ?? 0) + 1);
-    forgetOldest(this.#backoff, backoffJobsMax);
+    evictOldest(this.#backoff, backoffJobsMax);
   }
 
   /** Grants leases to waiting apps. */
   schedule(): void {
     const now = this.clock.now();
     this.#timer?.();
-    this.#rests = this.#rests.filter((until) => until > now);
+    this.#cooldowns = this.#cooldowns.filter((until) => until > now);
     let dueAt = Infinity;
     while (this.#requests.length > 0) {
       const request = this.#requests[0]!;
@@ -100,22 +100,22 @@ export class SharedCores {
         this.#grant(0);
         continue;
       }
-      const isLastRun = running.length === 1 && this.#rests.length === 0;
+      const isLastRun = running.length === 1 && this.#cooldowns.length === 0;
       if ((isLastRun && this.#leases.size > 0) || this.#leases.size >= this.#allowed) break;
       const at = request.at + ((graceMs * 100) / this.#shareOfTime) * 2 ** (isLastRun ? (this.#backoff.get(running[0]!) ?? 0) : 0);
       if (at > now) dueAt = at;
-      else if (this.#rests.length > 0 && running.length + this.#leases.size < this.#allowed) {
-        this.#grant(this.#rests.shift()! - now);
+      else if (this.#cooldowns.length > 0 && running.length + this.#leases.size < this.#allowed) {
+        this.#grant(this.#cooldowns.shift()! - now);
         continue;
       } else if (running.length > 0) this.runs.preempt();
       break;
     }
-    dueAt = Math.min(dueAt, ...this.#rests);
+    dueAt = Math.min(dueAt, ...this.#cooldowns);
     this.#timer = dueAt === Infinity ? undefined : this.clock.after(dueAt - now, () => this.runs.changed());
   }
 
   stop(): void {
-    this.#rests = [];
+    this.#cooldowns = [];
     this.schedule();
   }
 
@@ -125,7 +125,7 @@ export class SharedCores {
     grant();
   }
 
-  #rest(ms: number): void {
-    if (ms >= 1) this.#rests.push(this.clock.now() + ms);
+  #startCooldown(ms: number): void {
+    if (ms >= 1) this.#cooldowns.push(this.clock.now() + ms);
   }
 }

@@ -1,13 +1,13 @@
 // Dials the neighbouring groups for which this tab is an elected bridge, and exchanges heartbeats with them.
-import { backOffMs } from '../../lib/back-off.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { bridgeBeatMs, bridgesPerNeighbour, connectTimeoutMs } from '../../limits.ts';
+import { bridgeHeartbeatMs, bridgesPerNeighbour, connectTimeoutMs } from '../../limits.ts';
 import { contactsMax, groupsContract, neighboursMax } from '../../protocol/contracts/groups.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { ServiceContext } from '../../service.ts';
-import { chooseThere } from './bridges.ts';
-import type { Entry } from './neighbour-book.ts';
+import { chooseRemotePeer } from './bridge-election.ts';
+import type { NeighbourEntry } from './neighbour-table.ts';
 import type { LocalGroup } from './local-group.ts';
 
 export const groupsTickMs = 500;
@@ -36,12 +36,12 @@ export class BridgeConnector {
   ) {}
 
   /** If this tab is elected and reaches none of the neighbour's bridges, contacts a linked peer there or dials one. */
-  connect(entry: Entry): void {
+  connect(entry: NeighbourEntry): void {
     const now = this.#now;
     const rank = now < this.local.settledAt ? undefined : this.local.neighbours.rank(entry, now);
     if (rank === undefined) return void this.#dials.delete(entry.group);
-    const live = this.local.neighbours.heardThere(entry.group, now);
-    const order = this.local.neighbours.far(entry).filter((peer) => !this.local.isMember(peer));
+    const live = this.local.neighbours.livePeersIn(entry.group, now);
+    const order = this.local.neighbours.dialOrder(entry).filter((peer) => !this.local.isMember(peer));
     const due = order.slice(0, bridgesPerNeighbour);
     if (live.some((peer) => due.includes(peer))) return void this.#dials.delete(entry.group);
     let attempt = this.#dials.get(entry.group);
@@ -51,7 +51,12 @@ export class BridgeConnector {
     if (attempt.inProgress || now - attempt.since < waitMs) return;
     const taken = new Set(this.local.neighbours.bridges(entry, now).map(({ there }) => there));
     const backedOff = new Set([...this.#failures].filter(([, { until }]) => until > now).map(([peer]) => peer));
-    const there = chooseThere(rank, { order: live.length > 0 ? due : order, taken, linked: new Set(this.local.links.keys()), backedOff });
+    const there = chooseRemotePeer(rank, {
+      order: live.length > 0 ? due : order,
+      taken,
+      linked: new Set(this.local.links.keys()),
+      backedOff,
+    });
     if (there === undefined || this.#inFlight.has(there)) return;
     if (this.local.links.has(there)) void this.#exchange(entry, there);
     else void this.#dial(entry, attempt, there);
@@ -60,19 +65,19 @@ export class BridgeConnector {
   /** Keeps the needed sessions alive. A peer that has just sent a request got this group's state in the reply, and is skipped. */
   heartbeat(): void {
     const now = this.#now;
-    for (const [peer, session] of this.local.neighbours.talks) {
+    for (const [peer, session] of this.local.neighbours.sessions) {
       const entry = this.local.neighbours.entries.get(session.group);
-      const due = now - Math.max(session.heardAt, this.#requestedAt.get(peer) ?? -Infinity) >= bridgeBeatMs - groupsTickMs / 2;
+      const due = now - Math.max(session.heardAt, this.#requestedAt.get(peer) ?? -Infinity) >= bridgeHeartbeatMs - groupsTickMs / 2;
       if (entry === undefined || !due || this.#inFlight.has(peer) || !this.local.links.has(peer)) continue;
       // A bridge that is no longer elected continues until others have taken over.
       const replaced =
         this.local.neighbours.rank(entry, now) === undefined && this.local.neighbours.bridges(entry, now).length > bridgesPerNeighbour;
-      const remoteBridges = this.local.neighbours.far(entry).slice(0, bridgesPerNeighbour);
+      const remoteBridges = this.local.neighbours.dialOrder(entry).slice(0, bridgesPerNeighbour);
       const spare =
-        !remoteBridges.includes(peer) && this.local.neighbours.heardThere(entry.group, now).some((other) => remoteBridges.includes(other));
-      if (!replaced && !spare && this.local.neighbours.isWanted(entry, now)) void this.#exchange(entry, peer);
+        !remoteBridges.includes(peer) && this.local.neighbours.livePeersIn(entry.group, now).some((other) => remoteBridges.includes(other));
+      if (!replaced && !spare && this.local.neighbours.isNeeded(entry, now)) void this.#exchange(entry, peer);
     }
-    for (const peer of this.#requestedAt.keys()) if (!this.local.neighbours.talks.has(peer)) this.#requestedAt.delete(peer);
+    for (const peer of this.#requestedAt.keys()) if (!this.local.neighbours.sessions.has(peer)) this.#requestedAt.delete(peer);
   }
 
   onGroupChange(): void {
@@ -88,29 +93,30 @@ export class BridgeConnector {
   }
 
   /** Exchanges group state with `peer`, a member of the neighbour. */
-  async #exchange(entry: Entry, peer: PeerId): Promise<void> {
+  async #exchange(entry: NeighbourEntry, peer: PeerId): Promise<void> {
     this.#inFlight.add(peer);
     this.#requestedAt.set(peer, this.#now);
     const from = this.local.id;
-    const request = this.local.bridgeMessage(peer, entry, this.local.neighbours.talks.get(peer)?.has ?? null);
-    const reply = await this.context.ask(groupsContract, 'bridges', 'query', request, { peer, timeoutMs: bridgeBeatMs });
+    const request = this.local.bridgeMessage(peer, entry, this.local.neighbours.sessions.get(peer)?.has ?? null);
+    const reply = await this.context.ask(groupsContract, 'bridges', 'query', request, { peer, timeoutMs: bridgeHeartbeatMs });
     this.#inFlight.delete(peer);
     if (!this.local.running || this.local.id !== from) return;
-    const accepted = reply.ok && this.local.neighbours.spoke(peer, reply.value.body, this.#now, this.context.platform.clock.wall());
+    const accepted =
+      reply.ok && this.local.neighbours.onBridgeMessage(peer, reply.value.body, this.#now, this.context.platform.clock.wall());
     if (!accepted || reply.value.body.group !== entry.group) this.#backOff(peer);
     else this.#failures.delete(peer);
     // The peer does not take part or has changed groups, so it cannot be a bridge end.
-    if (!reply.ok && reply.fault.code === 'conflict') this.local.neighbours.talks.delete(peer);
+    if (!reply.ok && reply.fault.code === 'conflict') this.local.neighbours.sessions.delete(peer);
     if (accepted) this.onExchange();
   }
 
   #backOff(peer: PeerId): void {
     const times = (this.#failures.get(peer)?.times ?? 0) + 1;
-    this.#failures.set(peer, { times, until: this.#now + backOffMs(times, 2_000, 60_000) });
-    forgetOldest(this.#failures, 4 * neighboursMax * contactsMax);
+    this.#failures.set(peer, { times, until: this.#now + backoffMs(times, 2_000, 60_000) });
+    evictOldest(this.#failures, 4 * neighboursMax * contactsMax);
   }
 
-  async #dial(entry: Entry, attempt: DialState, peer: PeerId): Promise<void> {
+  async #dial(entry: NeighbourEntry, attempt: DialState, peer: PeerId): Promise<void> {
     attempt.inProgress = true;
     const reply = await this.context.ask(networkContract, 'links', 'insert', { peer }, { timeoutMs: 2 * connectTimeoutMs });
     attempt.inProgress = false;

@@ -1,13 +1,13 @@
 // The state of this tab's own group that the components of the groups service share, and its description for neighbours.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { neighbourNewsEveryMs } from '../../limits.ts';
-import { contactsMax, type groupsContract, type BridgeWords, type GroupDetails, type GroupLoad } from '../../protocol/contracts/groups.ts';
+import { neighbourUpdateEveryMs } from '../../limits.ts';
+import { contactsMax, type groupsContract, type BridgeReport, type GroupDetails, type GroupLoad } from '../../protocol/contracts/groups.ts';
 import type { GroupView } from '../../protocol/contracts/membership.ts';
 import type { LinkInfo } from '../../protocol/contracts/network.ts';
 import type { ServiceContext } from '../../service.ts';
-import { AnswersFor } from './answers-for.ts';
-import { NeighbourBook, versionOf, type Entry } from './neighbour-book.ts';
-import { loadOf, statesText } from './load.ts';
+import { GroupAliases } from './group-aliases.ts';
+import { NeighbourTable, detailsVersionOf, type NeighbourEntry } from './neighbour-table.ts';
+import { groupLoadOf, encodeMemberStates } from './group-load.ts';
 
 export class LocalGroup {
   running = false;
@@ -18,14 +18,14 @@ export class LocalGroup {
   waitingFunctions = 0;
   /** Until then the members are not known yet, and every tab would elect itself as a bridge. */
   settledAt = 0;
-  neighbours: NeighbourBook;
-  readonly aliases: AnswersFor;
+  neighbours: NeighbourTable;
+  readonly aliases: GroupAliases;
   #contacts: { readonly list: GroupDetails['neighbours']; readonly at: number } = { list: [], at: -Infinity };
 
   constructor(private readonly context: ServiceContext<typeof groupsContract>) {
     this.id = context.self.group();
-    this.aliases = new AnswersFor(this.id);
-    this.neighbours = new NeighbourBook(context.self.peer, this.id);
+    this.aliases = new GroupAliases(this.id);
+    this.neighbours = new NeighbourTable(context.self.peer, this.id);
   }
 
   isMember(peer: PeerId): boolean {
@@ -33,20 +33,27 @@ export class LocalGroup {
   }
 
   get load(): GroupLoad {
-    return loadOf(this.members, this.waitingFunctions);
+    return groupLoadOf(this.members, this.waitingFunctions);
   }
 
   /** The bridge message for `to`, a neighbour's member that has version `has` of this group's details. */
-  bridgeMessage(to: PeerId, entry: Entry, has: string | null): BridgeWords {
+  bridgeMessage(to: PeerId, entry: NeighbourEntry, has: string | null): BridgeReport {
     const members = this.members.toSorted((a, b) => (a.peer < b.peer ? -1 : 1));
     const details: GroupDetails = {
       answersFor: this.aliases.list(this.context.platform.clock.now()),
       members: members.map(({ peer, identity, store }) => ({ peer, identity, store })),
       neighbours: this.#neighbourContacts(),
     };
-    const version = versionOf(details);
+    const version = detailsVersionOf(details);
     const have = entry.source === to ? entry.version : null;
-    return { group: this.id, load: this.load, states: statesText(members), version, details: has === version ? null : details, have };
+    return {
+      group: this.id,
+      load: this.load,
+      states: encodeMemberStates(members),
+      version,
+      details: has === version ? null : details,
+      have,
+    };
   }
 
   /** This group's neighbours and whom to dial there, for groups that lack neighbours. Cached for a while, so that the details do not get a new version each time. */
@@ -56,10 +63,10 @@ export class LocalGroup {
     const cached = this.#contacts;
     const groups = [...neighbours.entries.keys()];
     const isSame = cached.list.length === groups.length && cached.list.every(({ group }, at) => group === groups[at]);
-    if (!isSame || now - cached.at >= neighbourNewsEveryMs) {
+    if (!isSame || now - cached.at >= neighbourUpdateEveryMs) {
       const list = [...neighbours.entries.values()].map((entry) => ({
         group: entry.group,
-        contacts: neighbours.far(entry).slice(0, contactsMax),
+        contacts: neighbours.dialOrder(entry).slice(0, contactsMax),
       }));
       this.#contacts = { list, at: now };
     }

@@ -1,9 +1,9 @@
 // Reports the state of the neighbours that this tab bridges to, to every member of its own group.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { neighbourNewsEveryMs } from '../../limits.ts';
-import { detailsOfAnother, groupsContract, type NeighbourNews } from '../../protocol/contracts/groups.ts';
+import { neighbourUpdateEveryMs } from '../../limits.ts';
+import { detailsFromOtherBridge, groupsContract, type NeighbourUpdate } from '../../protocol/contracts/groups.ts';
 import type { ServiceContext } from '../../service.ts';
-import { roughly } from './load.ts';
+import { loadMagnitudes } from './group-load.ts';
 import type { LocalGroup } from './local-group.ts';
 
 /** Minimum interval between reports of a neighbour's changed member list, which changes constantly in a busy group. */
@@ -13,7 +13,7 @@ const statesEveryMs = 4_000;
 /** A new member most likely has a direct link within this time. Until then nothing is relayed to it. */
 const linkGraceMs = 2_500;
 
-const hasDetails = ({ details, change }: NeighbourNews) => details !== null || change !== null;
+const hasDetails = ({ details, change }: NeighbourUpdate) => details !== null || change !== null;
 
 export class NeighbourReporter {
   readonly #lastSent = new Map<
@@ -34,21 +34,21 @@ export class NeighbourReporter {
   tick(): void {
     const now = this.#now;
     for (const entry of this.local.neighbours.entries.values())
-      if (this.local.neighbours.heardThere(entry.group, now).length > 0) this.#bridged.add(entry.group);
+      if (this.local.neighbours.livePeersIn(entry.group, now).length > 0) this.#bridged.add(entry.group);
     for (const other of this.#bridged) if (!this.local.neighbours.entries.has(other)) this.#bridged.delete(other);
-    const updates = [...this.#bridged].map((other): NeighbourNews => {
+    const updates = [...this.#bridged].map((other): NeighbourUpdate => {
       const entry = this.local.neighbours.entries.get(other)!;
       const heardMsAgo = Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, now - entry.heardAt));
-      const there = this.local.neighbours.heardThere(other, now).toSorted();
+      const there = this.local.neighbours.livePeersIn(other, now).toSorted();
       const { load, states, version, details } = entry;
       return { group: other, there, heardMsAgo, load, states, version: version ?? '', details: details ?? null, change: null };
     });
-    const own = this.local.aliases.told();
+    const own = this.local.aliases.advertised();
     if (updates.length === 0 && own.length === 1) return;
     const summary = JSON.stringify([
       this.local.id,
       own,
-      updates.map(({ group: of, there, load, version }) => [of, there, version === '', roughly(load)]),
+      updates.map(({ group: of, there, load, version }) => [of, there, version === '', loadMagnitudes(load)]),
     ]);
     const versions = updates.map(({ version }) => version).join(' ');
     const states = updates.map((one) => one.states).join(' ');
@@ -57,12 +57,12 @@ export class NeighbourReporter {
       if (peer === this.context.self.peer || status !== 'alive') continue;
       const last = this.#lastSent.get(peer);
       if (this.local.links.has(peer)) {
-        const dueMs = last?.versions !== versions ? detailsEveryMs : last.states === states ? neighbourNewsEveryMs : statesEveryMs;
+        const dueMs = last?.versions !== versions ? detailsEveryMs : last.states === states ? neighbourUpdateEveryMs : statesEveryMs;
         if (last !== undefined && last.summary === summary && now - last.at < dueMs) continue;
       } else if (last === undefined) {
-        this.#lastSent.set(peer, { summary: '', versions: '', states: '', at: now + linkGraceMs - neighbourNewsEveryMs });
+        this.#lastSent.set(peer, { summary: '', versions: '', states: '', at: now + linkGraceMs - neighbourUpdateEveryMs });
         continue;
-      } else if (now - last.at < neighbourNewsEveryMs) continue;
+      } else if (now - last.at < neighbourUpdateEveryMs) continue;
       this.#lastSent.set(peer, { summary, versions, states, at: now });
       void this.#sendTo(peer, own, updates);
     }
@@ -86,13 +86,14 @@ export class NeighbourReporter {
   }
 
   /** Omits the details that `peer` already has, according to its last reply. */
-  #deltaFor(peer: PeerId, one: NeighbourNews): NeighbourNews {
+  #deltaFor(peer: PeerId, one: NeighbourUpdate): NeighbourUpdate {
     const has = this.#memberVersions.get(peer)?.versions.get(one.group);
-    const change = has === one.version || has === detailsOfAnother ? null : this.local.neighbours.changeSince(one.group, has, one.version);
+    const change =
+      has === one.version || has === detailsFromOtherBridge ? null : this.local.neighbours.changeSince(one.group, has, one.version);
     return change === undefined ? one : { ...one, details: null, change };
   }
 
-  async #sendTo(peer: PeerId, own: GroupId[], updates: readonly NeighbourNews[]): Promise<void> {
+  async #sendTo(peer: PeerId, own: GroupId[], updates: readonly NeighbourUpdate[]): Promise<void> {
     // Most members have the details from another bridge, so the first report only asks for their versions.
     const isFirst = !this.#memberVersions.has(peer);
     const sent = updates.map((one) => (isFirst ? { ...one, details: null } : this.#deltaFor(peer, one)));
@@ -102,11 +103,11 @@ export class NeighbourReporter {
     if (more.some(hasDetails)) await this.#send(peer, own, more.filter(hasDetails));
   }
 
-  async #send(peer: PeerId, own: GroupId[], neighbours: NeighbourNews[]): Promise<void> {
+  async #send(peer: PeerId, own: GroupId[], neighbours: NeighbourUpdate[]): Promise<void> {
     const body = { group: this.local.id, answersFor: own, neighbours };
     // Usually sent one-way: a direct link is reliable, and the reply would rarely have changed. A reply is still requested periodically.
     const cached = this.#memberVersions.get(peer);
-    const isFresh = cached !== undefined && this.#now - cached.at < neighbourNewsEveryMs;
+    const isFresh = cached !== undefined && this.#now - cached.at < neighbourUpdateEveryMs;
     if (isFresh && this.local.links.has(peer) && !neighbours.some(hasDetails))
       return this.context.tell(groupsContract, 'neighbours', 'insert', body, peer);
     const reply = await this.context.ask(groupsContract, 'neighbours', 'insert', body, { peer, timeoutMs: 2_000 });

@@ -1,25 +1,25 @@
-// The groups service: maintains this tab's bridges to neighbouring groups, and publishes the view of those groups. neighbour-book.ts and bridges.ts make the decisions; bridge-connector.ts and neighbour-reporter.ts carry them out.
+// The groups service: maintains this tab's bridges to neighbouring groups, and publishes the view of those groups. neighbour-table.ts and bridge-election.ts make the decisions; bridge-connector.ts and neighbour-reporter.ts carry them out.
 import { isHex32, type GroupId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { bridgeBeatMs } from '../../limits.ts';
+import { bridgeHeartbeatMs } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
-import { answersForMax, groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
+import { groupAliasesMax, groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { PublicationOf } from '../../protocol/contract.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { NeighbourBook } from './neighbour-book.ts';
-import { roughly } from './load.ts';
+import { NeighbourTable } from './neighbour-table.ts';
+import { loadMagnitudes } from './group-load.ts';
 import { BridgeConnector, groupsTickMs } from './bridge-connector.ts';
 import { LocalGroup } from './local-group.ts';
 import { NeighbourReporter } from './neighbour-reporter.ts';
 
 const viewEveryMs = 250;
 const settleMs = 1_500;
-const idleLookEveryMs = 5_000;
+const idleCheckEveryMs = 5_000;
 const metaKey = 'absorbed';
 
-type Around = PublicationOf<typeof membershipContract, 'neighbourhood'>;
+type Neighbourhood = PublicationOf<typeof membershipContract, 'neighbourhood'>;
 
 export const groupsService: ServiceFactory<typeof groupsContract> = (context) => {
   const { platform, self } = context;
@@ -30,10 +30,10 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   let cancelView: Cancel | undefined;
   let cancelIdle: Cancel | undefined;
   let publishedAt = -Infinity;
-  let publishedGist = '';
-  let around: Around | undefined;
-  let last: ReturnType<typeof asRemembered>;
-  let knownLoad = '';
+  let publishedFingerprint = '';
+  let neighbourhood: Neighbourhood | undefined;
+  let storedAliases: ReturnType<typeof parseStoredAliases>;
+  let lastLoad = '';
   let lastPinned = '';
   const local = new LocalGroup(context);
   const connector = new BridgeConnector(context, local, () => changedIfNew());
@@ -45,14 +45,14 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   };
 
   /** Changes whenever the view does, ignoring times and exact loads. */
-  const gist = (now: number) => `${local.aliases.list(now).join(' ')}|${local.neighbours.gist(now)}`;
+  const fingerprint = (now: number) => `${local.aliases.list(now).join(' ')}|${local.neighbours.fingerprint(now)}`;
 
   const publish = () => {
     cancelView?.();
     cancelView = undefined;
     publishedAt = clock.now();
     const body = view();
-    publishedGist = gist(publishedAt);
+    publishedFingerprint = fingerprint(publishedAt);
     context.publish('view', body);
   };
 
@@ -63,7 +63,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
 
   /** Minor changes, such as exact loads, are published periodically. */
   const changedIfNew = () => {
-    if (gist(clock.now()) !== publishedGist) changed();
+    if (fingerprint(clock.now()) !== publishedFingerprint) changed();
   };
 
   const tick = () => {
@@ -75,13 +75,13 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     reporter.tick();
     pinLinks();
     // Silences and loads change without any message.
-    if (now - publishedAt >= bridgeBeatMs || gist(now) !== publishedGist) changed();
+    if (now - publishedAt >= bridgeHeartbeatMs || fingerprint(now) !== publishedFingerprint) changed();
   };
 
   const pinLinks = () => {
     const pinned = {
       members: [...local.memberPeers],
-      bridgeEnds: [...local.neighbours.talks.keys()].filter((peer) => local.neighbours.hears(peer, clock.now())),
+      bridgeEnds: [...local.neighbours.sessions.keys()].filter((peer) => local.neighbours.isLive(peer, clock.now())),
     };
     const text = JSON.stringify(pinned);
     if (text !== lastPinned) void context.ask(networkContract, 'links', 'update', pinned);
@@ -89,48 +89,48 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   };
 
   const closeIdle = () => {
-    cancelIdle = clock.after(idleLookEveryMs, closeIdle);
+    cancelIdle = clock.after(idleCheckEveryMs, closeIdle);
     void context.ask(networkContract, 'links', 'drop', {});
   };
 
-  const remember = () => {
-    const value = { group: local.id, absorbed: [...local.aliases.certain] };
+  const persistAliases = () => {
+    const value = { group: local.id, absorbed: [...local.aliases.confirmed] };
     void platform.storage.write([{ table: 'meta', key: metaKey, value }]).then((outcome) => {
       if (!outcome.ok) platform.report('warning', 'The list of merged groups could not be saved.', outcome.fault);
     });
   };
 
   /** The directory's list may arrive before or after the membership view of its group. */
-  const listed = () => {
-    if (around?.group !== local.id) return;
-    const before = last?.group === local.id ? last.absorbed : [];
-    if (local.aliases.absorbed(local.id, [...before, ...around.absorbed])) remember();
-    local.neighbours.listed(around.neighbours, clock.now());
+  const applyDirectoryList = () => {
+    if (neighbourhood?.group !== local.id) return;
+    const before = storedAliases?.group === local.id ? storedAliases.absorbed : [];
+    if (local.aliases.mergeAbsorbed(local.id, [...before, ...neighbourhood.absorbed])) persistAliases();
+    local.neighbours.onDirectoryList(neighbourhood.neighbours, clock.now());
     changed();
   };
 
-  const within = (next: GroupView) => {
+  const onMembershipView = (next: GroupView) => {
     const moved = next.group !== local.id;
     local.id = next.group;
     local.members = next.members;
     const alive = local.members.filter(({ status }) => status === 'alive');
     local.memberPeers = new Set(local.members.map(({ peer }) => peer));
     pinLinks();
-    const isNew = local.neighbours.within(
+    const isNew = local.neighbours.setOwnGroup(
       local.id,
       local.memberPeers,
       alive.map(({ peer }) => peer),
     );
     // Loads change all the time, so only a change in their order of magnitude is published immediately.
-    const load = roughly(local.load).join();
-    const another = load !== knownLoad;
-    knownLoad = load;
-    if (!moved) return isNew || another ? changed() : undefined;
+    const load = loadMagnitudes(local.load).join();
+    const hasLoadChanged = load !== lastLoad;
+    lastLoad = load;
+    if (!moved) return isNew || hasLoadChanged ? changed() : undefined;
     local.settledAt = clock.now() + settleMs;
-    local.aliases.absorbed(local.id, last?.group === local.id ? last.absorbed : []);
+    local.aliases.mergeAbsorbed(local.id, storedAliases?.group === local.id ? storedAliases.absorbed : []);
     connector.onGroupChange();
     reporter.onGroupChange();
-    listed();
+    applyDirectoryList();
     // Publish immediately, so that other services do not mistake this group's jobs for remote ones.
     publish();
   };
@@ -149,8 +149,8 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
           if (!local.running) throw new FaultError('refused', 'This tab is leaving.');
           if (call.local || theirs.group === local.id || local.isMember(call.from))
             throw new FaultError('conflict', 'A bridge cannot connect two members of the same group.');
-          const isNew = !local.neighbours.talks.has(call.from);
-          if (!local.neighbours.spoke(call.from, theirs, clock.now(), clock.wall()))
+          const isNew = !local.neighbours.sessions.has(call.from);
+          if (!local.neighbours.onBridgeMessage(call.from, theirs, clock.now(), clock.wall()))
             throw new FaultError('overloaded', 'This group has reached its neighbour limit.');
           if (isNew) changed();
           const entry = local.neighbours.entries.get(theirs.group)!;
@@ -161,10 +161,10 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
         insert: ({ group: theirs, answersFor: groups, neighbours }, call) => {
           if (!local.running) throw new FaultError('refused', 'This tab is leaving.');
           if (theirs !== local.id || !local.isMember(call.from)) throw new FaultError('conflict', 'This tab is in another group.');
-          local.aliases.heard(call.from, groups, clock.now());
-          local.neighbours.told(call.from, neighbours, clock.now(), clock.wall());
+          local.aliases.onGossip(call.from, groups, clock.now());
+          local.neighbours.onMemberReport(call.from, neighbours, clock.now(), clock.wall());
           changedIfNew();
-          return { have: local.neighbours.versionsHere(call.from, neighbours, clock.now()) };
+          return { have: local.neighbours.versionsFor(call.from, neighbours, clock.now()) };
         },
         query: () => view(),
       },
@@ -174,24 +174,24 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       if (local.running) return;
       local.running = true;
       local.id = self.group();
-      local.neighbours = new NeighbourBook(self.peer, local.id);
-      local.aliases.absorbed(local.id, []);
-      const remembered = await platform.storage.get('meta', metaKey);
-      last = remembered.ok ? asRemembered(remembered.value) : undefined;
+      local.neighbours = new NeighbourTable(self.peer, local.id);
+      local.aliases.mergeAbsorbed(local.id, []);
+      const loaded = await platform.storage.get('meta', metaKey);
+      storedAliases = loaded.ok ? parseStoredAliases(loaded.value) : undefined;
       if (!local.running) return;
       cancels.push(
-        context.watch(membershipContract, 'view', within),
+        context.watch(membershipContract, 'view', onMembershipView),
         context.watch(membershipContract, 'neighbourhood', (next) => {
-          around = next;
-          listed();
+          neighbourhood = next;
+          applyDirectoryList();
         }),
         context.watch(networkContract, 'links', ({ links: open }) => {
           local.links = new Map(open.map((link) => [link.peer, link]));
-          local.neighbours.links(new Set(local.links.keys()));
+          local.neighbours.setLinks(new Set(local.links.keys()));
           changed();
         }),
       );
-      cancelIdle = clock.after(idleLookEveryMs, closeIdle);
+      cancelIdle = clock.after(idleCheckEveryMs, closeIdle);
       tick();
       publish();
     },
@@ -211,10 +211,10 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   };
 };
 
-function asRemembered(value: unknown): { group: GroupId; absorbed: GroupId[] } | undefined {
+function parseStoredAliases(value: unknown): { group: GroupId; absorbed: GroupId[] } | undefined {
   if (typeof value !== 'object' || value === null || !('group' in value) || !('absorbed' in value)) return undefined;
   const { group, absorbed } = value;
   if (typeof group !== 'string' || !isHex32(group) || !Array.isArray(absorbed)) return undefined;
-  const ids = absorbed.filter((id): id is GroupId => typeof id === 'string' && isHex32(id)).slice(-(answersForMax - 1));
+  const ids = absorbed.filter((id): id is GroupId => typeof id === 'string' && isHex32(id)).slice(-(groupAliasesMax - 1));
   return { group: group as GroupId, absorbed: ids };
 }

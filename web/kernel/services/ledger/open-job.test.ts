@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import type { EventId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { encodeWire } from '../../lib/wire-codec.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { actorsPerIdentityMax, jobsPublishEveryMs } from '../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import type { EventBody } from '../../protocol/event.ts';
-import { Cluster, type Tab } from '../../testing/ledger-cluster.ts';
-import { computed, eventOf, manifestOf, someActor, someEvent, someIdentity, someJob } from '../../testing/made-up-jobs.ts';
+import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+import { LedgerCluster, type LedgerTab } from '../../testing/ledger-cluster.ts';
+import { computed, eventOf, manifestOf, someActor, someEvent, someIdentity, someJob } from '../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { JobLog } from './job-log.ts';
-import { Shares } from './shares.ts';
+import { JobLog } from './storage/job-log.ts';
+import { IdentityQuotas } from './storage/identity-quotas.ts';
 
-const cluster = (seed: string) => new Cluster(new VirtualClock(), seed);
+const cluster = (seed: string) => new LedgerCluster(new VirtualClock(), seed);
 const append = (after: EventId | null, first: number, items: number): EventBody => ({
   kind: 'setting',
   version: 1,
@@ -19,11 +19,11 @@ const append = (after: EventId | null, first: number, items: number): EventBody 
 });
 
 /** The event's id, or why it was not written. */
-async function write(group: Cluster, tab: Tab, job: JobId, body: EventBody): Promise<string> {
+async function write(group: LedgerCluster, tab: LedgerTab, job: JobId, body: EventBody): Promise<string> {
   const outcome = await group.clock.finish(group.write(tab, job, body));
   return outcome.ok ? outcome.value.body.event : outcome.fault.message;
 }
-const batchesOf = async (tab: Tab, job: JobId, from = 0, end = 1_000) =>
+const batchesOf = async (tab: LedgerTab, job: JobId, from = 0, end = 1_000) =>
   unwrap(await tab.bus.ask(ledgerContract, 'batches', 'query', { job, from, end })).body.batches;
 
 describe('an open job in the ledger', () => {
@@ -152,18 +152,18 @@ describe('ledger quotas', () => {
       const identity = someIdentity(by);
       return { ...from(by, 0), actor: `${identity.slice(0, 32)}-ffffffffffffffff` as ReturnType<typeof someActor> };
     };
-    expect(log.refusal(another(1))).toBe(`A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`);
-    expect(log.refusal(another(2))).toBeUndefined();
-    expect(log.refusal(another(0))).toBeUndefined();
-    const bytes = new Map(log.bytesOf());
+    expect(log.rejectionOf(another(1))).toBe(`A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`);
+    expect(log.rejectionOf(another(2))).toBeUndefined();
+    expect(log.rejectionOf(another(0))).toBeUndefined();
+    const bytes = new Map(log.bytesByIdentity());
     expect(bytes.get(someIdentity(1))).toBe(log.bytes / 2);
   });
 
   it('are released when events are dropped', () => {
-    const shares = new Shares(100);
+    const shares = new IdentityQuotas(100);
     shares.charge(someIdentity(1), 80);
-    expect([shares.hasRoom(someIdentity(1), 21), shares.hasRoom(someIdentity(2), 100)]).toEqual([false, true]);
+    expect([shares.fits(someIdentity(1), 21), shares.fits(someIdentity(2), 100)]).toEqual([false, true]);
     shares.charge(someIdentity(1), -80);
-    expect(shares.hasRoom(someIdentity(1), 100)).toBe(true);
+    expect(shares.fits(someIdentity(1), 100)).toBe(true);
   });
 });

@@ -3,7 +3,7 @@ import { makePeerId, type JobId } from '../../lib/ids.ts';
 import { failure, unwrap } from '../../lib/outcome.ts';
 import {
   ackWaitMs,
-  afterLifeMs,
+  expiryGraceMs,
   clockExchangeEveryMs,
   eventsAheadMax,
   jobsInFlightPerIdentityMax,
@@ -11,29 +11,34 @@ import {
 } from '../../limits.ts';
 import type { Storage } from '../../platform.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import type { EventBody } from '../../protocol/event.ts';
-import { Cluster, type Tab } from '../../testing/ledger-cluster.ts';
-import { computed, hexNumber, manifestOf, someGroup, someObject } from '../../testing/made-up-jobs.ts';
+import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+import { LedgerCluster, type LedgerTab } from '../../testing/ledger-cluster.ts';
+import { computed, hexNumber, manifestOf, someGroup, someObject } from '../../testing/fake-jobs.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { openJob, signEvent, signJob } from './signed.ts';
+import { verifyJob, signEvent, signJob } from './events/signatures.ts';
 
-const cluster = (seed: string) => new Cluster(new VirtualClock(), seed);
-const insertsOf = (group: Cluster) => group.sent.filter((sent) => sent.what === 'events insert');
+const cluster = (seed: string) => new LedgerCluster(new VirtualClock(), seed);
+const insertsOf = (group: LedgerCluster) => group.sent.filter((sent) => sent.what === 'events insert');
 const cancel: EventBody = { kind: 'setting', version: 1, cancelled: true };
 
-async function written(group: Cluster, tab: Tab, job: JobId, body: EventBody): Promise<{ event: string; acknowledged: number }> {
+async function written(
+  group: LedgerCluster,
+  tab: LedgerTab,
+  job: JobId,
+  body: EventBody,
+): Promise<{ event: string; acknowledged: number }> {
   return unwrap(await group.clock.finish(group.write(tab, job, body))).body;
 }
 
 /** An event signed by `tab` with an arbitrary number, as a misbehaving tab would send. */
-async function forged(tab: Tab, job: JobId, n: number, body: EventBody, actor = tab.peer) {
+async function forged(tab: LedgerTab, job: JobId, n: number, body: EventBody, actor = tab.peer) {
   const event = { v: 1, job, actor, n, identity: tab.platform.signer.identity, at: 0, body } as const;
   return unwrap(await signEvent(tab.platform, event));
 }
 
 /** Makes the tab's storage reject all further writes. */
-function fill(tab: Tab): void {
+function fill(tab: LedgerTab): void {
   (tab.storage as { write: Storage['write'] }).write = () => Promise.resolve(failure('storage', 'The disk is full.'));
 }
 
@@ -52,7 +57,7 @@ describe('a ledger', () => {
     const other = await group.clock.finish(
       tabs[1]!.bus.ask(ledgerContract, 'jobs', 'get', { job: created.body.job }, { peer: tabs[2]!.peer }),
     );
-    expect(unwrap(await openJob(tabs[1]!.platform, unwrap(other).body)).id).toBe(created.body.job);
+    expect(unwrap(await verifyJob(tabs[1]!.platform, unwrap(other).body)).id).toBe(created.body.job);
     await group.stop();
   });
 
@@ -188,7 +193,7 @@ describe('a ledger', () => {
     const again = await group.add('bob', bob!.storage);
     expect(again.reports.some((report) => report.includes('damaged'))).toBe(true);
     expect((await group.summary(again, job))?.committed).toBe(0);
-    await group.meet();
+    await group.publishMembers();
     await group.clock.until(() => group.agree([job]), 5_000);
     await group.stop();
   });
@@ -203,7 +208,7 @@ describe('a ledger', () => {
     );
     await written(group, ada!, jobs[1]!, { kind: 'setting', version: 1, paused: true });
     const late = await group.add('cyd');
-    await group.meet();
+    await group.publishMembers();
     await group.clock.until(() => group.agree(jobs), 5_000);
     expect(await group.summary(late, jobs[0]!)).toMatchObject({ state: 'done', committed: 4_000, events: 2_000 });
     expect((await group.summary(late, jobs[1]!))?.state).toBe('paused');
@@ -236,7 +241,7 @@ describe('a ledger', () => {
     const jobs: JobId[] = [];
     for (let i = 0; i < 600; i++) jobs.push(await group.createJob(ada!, 1));
     const bob = await group.add('bob');
-    await group.meet();
+    await group.publishMembers();
     await group.clock.until(() => bob.reports.length === 0 && group.agree(jobs), 30_000);
     expect(Math.max(...group.sent.map((sent) => sent.bytes))).toBeLessThan(256 * 1024);
     await group.stop();
@@ -265,7 +270,7 @@ describe('a ledger', () => {
       Object.assign(group, { lossShare: 0.25, doubleShare: 0.2, jitterMs: 400 });
       const submitter = group.tabs[0]!;
       const jobs = [await group.createJob(submitter, 60), await group.createJob(submitter, 60)];
-      const writes: ReturnType<Cluster['write']>[] = [];
+      const writes: ReturnType<LedgerCluster['write']>[] = [];
       for (let step = 0; step < 60; step++) {
         const live = group.tabs.filter((tab) => tab.alive);
         const tab = live[pick(live.length)]!;
@@ -281,12 +286,12 @@ describe('a ledger', () => {
         await group.clock.advance(pick(300));
         if (step === 20) {
           await group.add('eve');
-          await group.meet();
+          await group.publishMembers();
         }
         if (step === 30) await group.leave(group.tabs[1]!);
         if (step === 40) {
           await group.add('bob', group.tabs[1]!.storage);
-          await group.meet();
+          await group.publishMembers();
         }
         // A partition in the middle, healed before the end.
         group.cut = step > 25 && step < 45 ? (from, to) => from.name < 'c' !== to.name < 'c' : () => false;
@@ -476,7 +481,7 @@ describe('a ledger', () => {
       fault: { message: 'The job was cancelled.' },
     });
     group.cut = () => false;
-    const keys = async (tab: Tab) => unwrap(await tab.storage.keys('events', '')).length;
+    const keys = async (tab: LedgerTab) => unwrap(await tab.storage.keys('events', '')).length;
     await group.clock.until(
       async () => (await Promise.all(group.tabs.map(keys))).every((count) => count === 1),
       30_000,
@@ -496,7 +501,7 @@ describe('a ledger', () => {
     await written(group, ada!, job, computed([0, 1]));
     // Jump the wall clock instead of simulating a day of exchanges.
     const wall = group.clock.wall.bind(group.clock);
-    group.clock.wall = () => wall() + 120_000 + afterLifeMs;
+    group.clock.wall = () => wall() + 120_000 + expiryGraceMs;
     await group.clock.advance(3 * clockExchangeEveryMs);
     for (const tab of group.tabs) {
       expect(await group.summary(tab, job)).toBeUndefined();
@@ -510,13 +515,13 @@ describe('a ledger', () => {
     const group = cluster('ahead');
     const [ada] = await group.of('ada');
     const bob = await group.add('bob', undefined, undefined, 600_000);
-    await group.meet();
+    await group.publishMembers();
     const job = await group.createJob(ada!, 10, { expires: group.clock.wall() + 60_000 });
     const later = await group.createJob(ada!, 10, { expires: group.clock.wall() + 9_000_000 });
     await written(group, ada!, job, computed([0, 1]));
     const wall = group.clock.wall.bind(group.clock);
     // Five minutes before expiry by ada's clock, five after it by bob's.
-    group.clock.wall = () => wall() + afterLifeMs - 240_000;
+    group.clock.wall = () => wall() + expiryGraceMs - 240_000;
     group.sent.length = 0;
     await group.clock.advance(10 * clockExchangeEveryMs);
     for (const tab of [ada!, bob]) {
@@ -534,9 +539,9 @@ describe('a ledger', () => {
     await written(group, ada!, job, computed([0, 1]));
     const wall = group.clock.wall.bind(group.clock);
     // Half an hour before expiry by ada's clock.
-    group.clock.wall = () => wall() + afterLifeMs - 1_800_000;
+    group.clock.wall = () => wall() + expiryGraceMs - 1_800_000;
     await group.add('bob', undefined, undefined, 3_600_000);
-    await group.meet();
+    await group.publishMembers();
     await group.clock.until(async () => (await group.summary(ada!, job)) === undefined, 10 * clockExchangeEveryMs);
     await group.stop();
   });
@@ -549,7 +554,7 @@ describe('a ledger', () => {
     const signed = unwrap(await ada!.bus.ask(ledgerContract, 'jobs', 'get', { job })).body;
     const wall = group.clock.wall.bind(group.clock);
     // Half an hour before expiry.
-    group.clock.wall = () => wall() + afterLifeMs - 1_800_000;
+    group.clock.wall = () => wall() + expiryGraceMs - 1_800_000;
     const naming = { jobsKnown: hexNumber(0), window: null, clocks: [], over: [job] };
     unwrap(await group.clock.finish(bob!.bus.ask(ledgerContract, 'clocks', 'query', naming, { peer: ada!.peer })));
     expect(await group.summary(ada!, job)).toBeUndefined();
@@ -602,7 +607,7 @@ describe('a ledger', () => {
     const job = await group.createJob(ada!, 1_000);
     for (let i = 0; i < 80; i++) await written(group, ada!, job, computed([10 * i, 10 * i + 10]));
     const late = await group.add('cyd');
-    await group.meet();
+    await group.publishMembers();
     await group.clock.until(async () => (await group.summary(late, job))?.committed === 800, 10_000, 'what was done before');
     expect((await group.summary(late, job))!.ratePerSecond).toBe(0);
     await written(group, ada!, job, computed([800, 810]));

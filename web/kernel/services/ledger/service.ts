@@ -1,6 +1,6 @@
 // The ledger service: the signed events of each job, replicated to every member, and the fold that turns them into the job's state (rules 1, 6, 9, 10, 12). This file wires the components together: the store persists events, the writer creates them, anti-entropy fetches missing ones, and the publisher notifies the rest of the tab.
 import type { JobId, PeerId } from '../../lib/ids.ts';
-import { atMost } from '../../lib/at-most.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
@@ -9,41 +9,41 @@ import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/bloc
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { Denied } from '../../protocol/deny-list.ts';
-import { Restrictions } from '../../protocol/restrictions.ts';
-import type { SignedJob } from '../../protocol/job-manifest.ts';
+import { Denied } from '../../protocol/operator/deny-list.ts';
+import { Restrictions } from '../../protocol/operator/restrictions.ts';
+import type { SignedJob } from '../../protocol/jobs/job-manifest.ts';
 import type { Call, Handlers, ServiceFactory } from '../../service.ts';
-import { AntiEntropy } from './anti-entropy.ts';
-import { Book } from './book.ts';
-import { BundleReader } from './bundle-reader.ts';
-import { Election } from './election.ts';
-import type { Piece } from './event-table.ts';
-import { Finder } from './finder.ts';
-import { GroupSync } from './group-sync.ts';
-import { HashTree } from './hash-tree.ts';
+import { AntiEntropy } from './sync/anti-entropy.ts';
+import { LedgerStore } from './storage/ledger-store.ts';
+import { BundleReader } from './sharding/bundle-reader.ts';
+import { LeaderElection } from './replication/leader-election.ts';
+import type { EventChunk } from './events/event-table.ts';
+import { JobFinder } from './replication/job-finder.ts';
+import { GroupSync } from './replication/group-sync.ts';
+import { LedgerMerkleTree } from './sync/merkle-tree.ts';
 import { decisionHandlers } from './handlers/decisions.ts';
 import { eventHandlers } from './handlers/events.ts';
 import type { LedgerHandlerDeps } from './handlers/handler-deps.ts';
 import { jobHandlers } from './handlers/jobs.ts';
 import { voteHandlers } from './handlers/votes.ts';
-import type { JobLog } from './job-log.ts';
-import { JobRouter } from './job-router.ts';
-import { LocalShards } from './local-shards.ts';
-import { Locator } from './locator.ts';
-import { Members } from './members.ts';
-import { Publisher } from './publisher.ts';
-import { Relations } from './relations.ts';
-import { Replication } from './replication.ts';
-import { Roles } from './roles.ts';
-import { shardHandlers } from './shard-handlers.ts';
-import { Writer } from './writer.ts';
+import type { JobLog } from './storage/job-log.ts';
+import { JobRouter } from './sharding/job-router.ts';
+import { LocalShards } from './sharding/local-shards.ts';
+import { ObjectLocator } from './replication/object-locator.ts';
+import { LedgerMembers } from './sync/group-members.ts';
+import { JobPublisher } from './job-publisher.ts';
+import { SyncStatuses } from './replication/sync-statuses.ts';
+import { ReplicationManager } from './replication/replication-manager.ts';
+import { JobRoles } from './replication/job-roles.ts';
+import { shardHandlers } from './handlers/shards.ts';
+import { EventWriter } from './events/event-writer.ts';
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self } = context;
-  const members = new Members(self, platform.clock);
-  const roles = new Roles(self, platform.profileRole === 'store');
-  const election = new Election(context, members);
-  const store: Book = new Book(platform, self.network, {
+  const members = new LedgerMembers(self, platform.clock);
+  const roles = new JobRoles(self, platform.profileRole === 'store');
+  const election = new LeaderElection(context, members);
+  const store: LedgerStore = new LedgerStore(platform, self.network, {
     changed: (log, decided, endedNow) => {
       if (log.scope !== undefined) {
         const root = store.get(log.scope.job);
@@ -55,7 +55,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       if (endedNow) shards.sweep();
     },
     dropped: (job) => {
-      writer.forget(job);
+      writer.dropJob(job);
       publisher.dropped(job);
       shards.sweep();
     },
@@ -63,20 +63,20 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) => publisher.changed(root, [], false));
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
-  const publisher = new Publisher(platform, context, store, describe);
-  const writer = new Writer(platform, self, store, (log, events) =>
-    members.spread(
+  const publisher = new JobPublisher(platform, context, store, describe);
+  const writer = new EventWriter(platform, self, store, (log, events) =>
+    members.broadcast(
       (peer) => send(peer, log, events),
       (peer) => context.tell(ledgerContract, 'events', 'insert', { job: log.id, ...events }, peer),
     ),
   );
-  const tree = new HashTree(platform.digest, store);
+  const tree = new LedgerMerkleTree(platform.digest, store);
   const antiEntropy = new AntiEntropy(platform, context, store, tree, members, send);
-  const relations = new Relations(platform.clock);
+  const relations = new SyncStatuses(platform.clock);
   const groups = new GroupSync(context, store, relations, antiEntropy, send);
-  const locator = new Locator(context, roles, groups, shards);
-  const finder = new Finder(context, store, roles, groups, locator);
-  const replication = new Replication({ context, roles, groups, writer, members }, store, election, relations);
+  const locator = new ObjectLocator(context, roles, groups, shards);
+  const finder = new JobFinder(context, store, roles, groups, locator);
+  const replication = new ReplicationManager({ context, roles, groups, writer, members }, store, election, relations);
   let loading: Promise<void> | undefined;
   let running = false;
   let isLoadingSlowly = false;
@@ -86,9 +86,9 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     const placement = router.describe(log);
     if (log.isExcerpt && roles.isFollowed(log) && !log.ended)
       return { ...placement, reason: "Waiting for a group that has the job's ledger." };
-    const noMemory = log.ended ? undefined : store.noRoomFor(self.identity, eventBytesMax);
+    const noMemory = log.ended ? undefined : store.quotaError(self.identity, eventBytesMax);
     if (noMemory !== undefined) return { ...placement, unwritable: true, reason: `${noMemory} The job waits until older jobs expire.` };
-    const isOverQuota = placement.sharding === undefined && log.quotaOf({ identity: self.identity, actor: self.peer }) !== undefined;
+    const isOverQuota = placement.sharding === undefined && log.quotaError({ identity: self.identity, actor: self.peer }) !== undefined;
     return isOverQuota ? { ...placement, unwritable: true } : placement;
   }
 
@@ -101,7 +101,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     return context.ask(ledgerContract, 'jobs', 'insert', signed, { peer, timeoutMs: ackWaitMs });
   }
 
-  async function send(peer: PeerId, log: JobLog, events: Piece): Promise<Outcome<void>> {
+  async function send(peer: PeerId, log: JobLog, events: EventChunk): Promise<Outcome<void>> {
     const insert = () => context.ask(ledgerContract, 'events', 'insert', { job: log.id, ...events }, { peer, timeoutMs: ackWaitMs });
     let reply = await insert();
     if (!reply.ok && reply.fault.code === 'not-found' && log.scope === undefined) {
@@ -150,7 +150,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         void deny(new Denied(state.entries));
       }),
       context.watch(membershipContract, 'view', (view) => {
-        for (const member of members.replace(view.members)) antiEntropy.meet(member.peer);
+        for (const member of members.replace(view.members)) antiEntropy.onJoin(member.peer);
       }),
       context.watch(groupsContract, 'view', (view) => {
         const hasMoved = view.answersFor.join() !== roles.view?.answersFor.join();
@@ -205,7 +205,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       running = true;
       const begun = loading.then(begin);
       begun.catch((error: unknown) => platform.report('bug', 'The ledger could not be read.', error));
-      return atMost(platform.clock, storeReadMsMax, begun, () => (isLoadingSlowly = true));
+      return waitAtMost(platform.clock, storeReadMsMax, begun, () => (isLoadingSlowly = true));
     },
     stop: () => {
       running = false;

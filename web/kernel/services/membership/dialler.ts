@@ -4,10 +4,10 @@ import { connectTimeoutMs } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Bus } from '../../service.ts';
-import { LinkPlan } from './link-plan.ts';
+import { DialPlanner } from './dial-planner.ts';
 
 export class MemberDialler {
-  #planner: LinkPlan;
+  #planner: DialPlanner;
 
   constructor(
     private readonly bus: Bus,
@@ -15,16 +15,16 @@ export class MemberDialler {
     private readonly mayDial: () => boolean,
     private readonly onFailed: (peer: PeerId) => void,
   ) {
-    this.#planner = new LinkPlan(bus.self.peer);
+    this.#planner = new DialPlanner(bus.self.peer);
   }
 
-  get planner(): LinkPlan {
+  get planner(): DialPlanner {
     return this.#planner;
   }
 
   /** Drops all candidates. Dials in flight report to the old planner. */
   reset(): void {
-    this.#planner = new LinkPlan(this.bus.self.peer);
+    this.#planner = new DialPlanner(this.bus.self.peer);
   }
 
   dialMore(): void {
@@ -35,8 +35,8 @@ export class MemberDialler {
   async #dial(peer: PeerId): Promise<void> {
     const planner = this.#planner;
     const reply = await this.bus.ask(networkContract, 'links', 'insert', { peer }, { timeoutMs: 2 * connectTimeoutMs });
-    if (reply.ok) return planner.dialled(peer);
-    planner.failed(peer, this.clock.now());
+    if (reply.ok) return planner.onDialled(peer);
+    planner.onDialFailed(peer, this.clock.now());
     this.onFailed(peer);
     // The next candidate replaces it immediately.
     if (planner === this.#planner) this.dialMore();

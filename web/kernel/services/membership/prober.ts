@@ -6,7 +6,7 @@ import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Handlers, ServiceContext } from '../../service.ts';
 import type { Swim } from './swim.ts';
-import type { SwimEvent, Words } from './swim-events.ts';
+import type { SwimEvent, GossipPayload } from './swim-events.ts';
 
 const ackTimeoutMs = probeEveryMs;
 /** How late an ack may arrive and still count, so that members on slow connections keep seeing each other. */
@@ -27,7 +27,7 @@ export interface ProberHost {
   onForeign(peer: PeerId): void;
 }
 
-const bodyOf = ({ rumours, seen, view }: Words) => ({ rumours: [...rumours], seen, view });
+const bodyOf = ({ rumours, seen, view }: GossipPayload) => ({ rumours: [...rumours], seen, view });
 
 export function createProber(context: ServiceContext<typeof membershipContract>, host: ProberHost) {
   const { clock } = context.platform;
@@ -35,7 +35,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
   let servedPingReqs = 0;
 
   /** `all` requests the target's full member list. */
-  const ping = async (target: PeerId, gossip: Words, all: boolean): Promise<void> => {
+  const ping = async (target: PeerId, gossip: GossipPayload, all: boolean): Promise<void> => {
     const isCurrent = host.guard();
     const sentAt = clock.now();
     const reportTimeout = async () => {
@@ -77,7 +77,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       // The sender cannot claim another identity than its link has proved.
       const valid = rumours.filter(({ peer, identity }) => peer !== call.from || identity === call.identity);
       host.feed({ type: 'ping', from: call.from, gossip: { rumours: valid, seen, view } });
-      return { group, ...bodyOf(host.swim().tell(call.from, all === true || isNew)) };
+      return { group, ...bodyOf(host.swim().gossipFor(call.from, all === true || isNew)) };
     },
     lookup: async ({ target }, call) => {
       if (!host.isRunning() || servedPingReqs >= pingReqsMax)
@@ -85,7 +85,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       if (target === self.peer || target === call.from) return { alive: target === self.peer };
       servedPingReqs++;
       try {
-        const request = { group: host.group(), ...bodyOf(host.swim().tell(target, false)) };
+        const request = { group: host.group(), ...bodyOf(host.swim().gossipFor(target, false)) };
         const ack = await context.ask(membershipContract, 'probes', 'query', request, { peer: target, timeoutMs: indirectPingTimeoutMs });
         return { alive: ack.ok };
       } finally {

@@ -5,13 +5,13 @@ import { membershipContract, type GroupView } from '../../protocol/contracts/mem
 import { networkContract, type LinkInfo } from '../../protocol/contracts/network.ts';
 import type { Directory } from '../../platform.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
-import { JoinedTabs, type JoinedTab } from '../../testing/joined-tabs.ts';
+import { ConnectedDispatchers, type DispatcherTab } from '../../testing/connected-dispatchers.ts';
 import { MemoryDirectory } from '../../testing/memory-directory.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { membershipService } from './service.ts';
 
 interface Member {
-  readonly tab: JoinedTab;
+  readonly tab: DispatcherTab;
   readonly service: Service<typeof membershipContract>;
   view(): GroupView;
   views: GroupView[];
@@ -19,20 +19,20 @@ interface Member {
 
 class Group {
   readonly clock = new VirtualClock();
-  readonly tabs: JoinedTabs;
+  readonly tabs: ConnectedDispatchers;
   readonly directory: MemoryDirectory;
   readonly links = new Map<PeerId, Set<PeerId>>();
   readonly publishers = new Map<PeerId, () => void>();
   readonly dials: string[] = [];
 
   constructor(seed: string, groupPeersMax?: number) {
-    this.tabs = new JoinedTabs(this.clock, seed);
+    this.tabs = new ConnectedDispatchers(this.clock, seed);
     this.directory = new MemoryDirectory(this.clock, this.tabs.random, groupPeersMax === undefined ? {} : { groupPeersMax });
   }
 
   /** A stub of the network manager, whose links open in 50 ms. */
   readonly network =
-    (tab: JoinedTab): ServiceFactory<typeof networkContract> =>
+    (tab: DispatcherTab): ServiceFactory<typeof networkContract> =>
     (context) => {
       const mine = new Set<PeerId>();
       const info = (peer: PeerId): LinkInfo => ({
@@ -99,7 +99,7 @@ class Group {
 
   async open(
     name: string,
-    options: { readonly network?: boolean; readonly identity?: string; readonly storage?: JoinedTab['storage'] } = {},
+    options: { readonly network?: boolean; readonly identity?: string; readonly storage?: DispatcherTab['storage'] } = {},
   ): Promise<Member> {
     // One session a start.
     let session = this.directory.directory();

@@ -1,6 +1,6 @@
 // The membership service joins a group through the directory, maintains links to its members, and publishes who is there. It drives the SWIM state machine (swim.ts) and carries out its effects.
 import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
-import { groupNameOf } from '../../lib/names.ts';
+import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import type { Cancel, Neighbourhood } from '../../platform.ts';
 import { lookingForOthers, membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
@@ -9,7 +9,7 @@ import { MemberDialler } from './dialler.ts';
 import { JoinBarrier } from './join-barrier.ts';
 import { createProber } from './prober.ts';
 import { Swim, tickEveryMs } from './swim.ts';
-import type { Contact, SwimEffect, SwimEvent } from './swim-events.ts';
+import type { PeerContact, SwimEffect, SwimEvent } from './swim-events.ts';
 import { ViewPublisher } from './view-publisher.ts';
 
 type Signaling = GroupView['signaling'];
@@ -19,7 +19,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const { clock } = platform;
   // Null unless this tab is the leader of a durable store.
   const store = platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null;
-  const contact: Contact = { peer: self.peer, identity: self.identity, store };
+  const contact: PeerContact = { peer: self.peer, identity: self.identity, store };
 
   let running = false;
   /** Incremented on start and stop, so that work begun before a stop has no effect after it. */
@@ -31,7 +31,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   /** Shown as 'up' only once the tab is in a group: until then it is alone, whatever the server says. */
   let signaling: Signaling = 'none';
   let signalingReason = '';
-  let openLinks: readonly Contact[] = [];
+  let openLinks: readonly PeerContact[] = [];
   const createSwim = (incarnation: number) => new Swim(contact, () => platform.random.fraction(), clock.now(), incarnation);
   let swim = createSwim(1);
 
@@ -101,7 +101,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     cancelTick = clock.after(tickEveryMs, tick);
     feed({ type: 'tick' });
     if (mayDial()) {
-      for (const peer of swim.alive()) dialler.planner.heardOf(peer, clock.now());
+      for (const peer of swim.alive()) dialler.planner.onGossip(peer, clock.now());
       dialler.dialMore();
     }
   };
@@ -161,7 +161,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
         if (!outcome.ok) platform.report('warning', 'The group could not be saved', outcome.fault);
       });
     }
-    dialler.planner.welcomed(
+    dialler.planner.onWelcome(
       members.map(({ peer }) => peer),
       clock.now(),
     );
@@ -170,7 +170,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     dialler.dialMore();
   };
 
-  const onLinks = (links: readonly Contact[]) => {
+  const onLinks = (links: readonly PeerContact[]) => {
     openLinks = links.map(({ peer, identity, store: theirs }) => ({ peer, identity, store: theirs }));
     feed({ type: 'links', links: openLinks });
     planLinks();
@@ -178,13 +178,13 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 
   /** Links to members of other groups do not count. */
   const planLinks = () => {
-    dialler.planner.links(new Set(openLinks.map(({ peer }) => peer).filter((peer) => !swim.isForeign(peer))));
+    dialler.planner.setLinks(new Set(openLinks.map(({ peer }) => peer).filter((peer) => !swim.isForeign(peer))));
     dialler.dialMore();
   };
 
   const removePeer = (event: Extract<SwimEvent, { type: 'foreign' | 'goodbye' }>) => {
     feed(event);
-    dialler.planner.forget(event.peer);
+    dialler.planner.remove(event.peer);
     planLinks();
   };
 
@@ -204,7 +204,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
           return {};
         },
       },
-      unreached: { query: () => ({ peers: dialler.planner.missed().filter((peer) => !swim.isMember(peer)).length }) },
+      unreached: { query: () => ({ peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length }) },
       offer: {
         replace: (offer) => {
           feed({ type: 'offer', offer });
@@ -262,11 +262,11 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
             if (isCurrent() && placed) publishNeighbourhood(neighbourhood);
           },
           joined: ({ peer }) => {
-            if (isCurrent()) dialler.planner.joined(peer, clock.now());
+            if (isCurrent()) dialler.planner.onJoined(peer, clock.now());
           },
           left: (peer) => {
             if (!isCurrent()) return;
-            dialler.planner.forget(peer);
+            dialler.planner.remove(peer);
             barrier.giveUp(peer);
             feed({ type: 'left', peer });
           },

@@ -1,16 +1,16 @@
 // The input events and output effects of the SWIM state machine.
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import type { Rumour } from '../../protocol/contracts/membership.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 
-export interface Contact {
+export interface PeerContact {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly store: StoreId | null;
 }
 
 /** What is piggybacked on a ping or an ack. */
-export interface Words {
+export interface GossipPayload {
   readonly rumours: readonly Rumour[];
   /** The incarnation of the receiver's offer that the sender has. */
   readonly seen: number;
@@ -21,9 +21,9 @@ export interface Words {
 export type SwimEvent =
   | { readonly type: 'tick' }
   /** All open links, as proven by the handshake. */
-  | { readonly type: 'links'; readonly links: readonly Contact[] }
-  | { readonly type: 'ping'; readonly from: PeerId; readonly gossip: Words }
-  | { readonly type: 'ack'; readonly target: PeerId; readonly rttMs: number; readonly gossip: Words }
+  | { readonly type: 'links'; readonly links: readonly PeerContact[] }
+  | { readonly type: 'ping'; readonly from: PeerId; readonly gossip: GossipPayload }
+  | { readonly type: 'ack'; readonly target: PeerId; readonly rttMs: number; readonly gossip: GossipPayload }
   | { readonly type: 'ping-timeout'; readonly target: PeerId }
   /** A ping-req reached the target, or other traffic has arrived from it since the ping. */
   | { readonly type: 'indirect-ack'; readonly target: PeerId }
@@ -38,7 +38,7 @@ export type SwimEvent =
   | { readonly type: 'offer'; readonly offer: Offer };
 
 export type SwimEffect =
-  | { readonly type: 'ping'; readonly target: PeerId; readonly gossip: Words; readonly all: boolean }
+  | { readonly type: 'ping'; readonly target: PeerId; readonly gossip: GossipPayload; readonly all: boolean }
   | { readonly type: 'ping-req'; readonly target: PeerId; readonly helpers: readonly PeerId[] }
   /** `urgent`: a member joined, left, or is suspected. */
   | { readonly type: 'changed'; readonly urgent: boolean }

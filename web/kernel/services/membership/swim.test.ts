@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { makePeerId, type PeerId } from '../../lib/ids.ts';
 import { goneAfterMs, probeEveryMs } from '../../limits.ts';
 import type { Rumour } from '../../protocol/contracts/membership.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { membersMax, rumoursMax, Swim, tickEveryMs } from './swim.ts';
-import type { Contact, SwimEffect, SwimEvent, Words } from './swim-events.ts';
+import type { PeerContact, SwimEffect, SwimEvent, GossipPayload } from './swim-events.ts';
 
 const probeTimeoutMs = probeEveryMs;
 const offerOf = (cores: number): Offer => ({
@@ -18,10 +18,10 @@ const offerOf = (cores: number): Offer => ({
   storage: { keeps: true, usedMiB: 0, allowedMiB: 100 },
 });
 
-const saying = (rumours: readonly Rumour[]): Words => ({ rumours, seen: 0, view: 0 });
+const saying = (rumours: readonly Rumour[]): GossipPayload => ({ rumours, seen: 0, view: 0 });
 
 interface Node {
-  readonly contact: Contact;
+  readonly contact: PeerContact;
   swim: Swim;
   state: 'live' | 'frozen' | 'dead';
   /** When this node's status for a peer changed: 'peer status'. */
@@ -47,7 +47,7 @@ class Cluster {
 
   add(name: string): Node {
     const { identity } = testSigner(name);
-    const contact: Contact = { peer: makePeerId(identity, this.random.bytes(8)), identity, store: null };
+    const contact: PeerContact = { peer: makePeerId(identity, this.random.bytes(8)), identity, store: null };
     const swim = new Swim(contact, () => this.random.fraction(), this.clock.now());
     const node: Node = { contact, swim, state: 'live', log: [], seen: new Map(), waiting: [] };
     this.nodes.push(node);
@@ -102,7 +102,7 @@ class Cluster {
         probeTimeoutMs,
         (other) => {
           this.feed(other, { type: 'ping', from: node.contact.peer, gossip });
-          return other.swim.tell(node.contact.peer, all);
+          return other.swim.gossipFor(node.contact.peer, all);
         },
         (answer) => {
           this.feed(
@@ -325,7 +325,7 @@ describe('a SWIM cluster', () => {
       cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([ghost]) });
     }
     expect(one.swim.members()).toHaveLength(2);
-    expect(one.swim.tell(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(Math.min(membersMax, rumoursMax));
+    expect(one.swim.gossipFor(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(Math.min(membersMax, rumoursMax));
     await cluster.clock.advance(goneAfterMs + 1_000);
     expect(one.swim.members()).toHaveLength(2);
   });
@@ -337,11 +337,13 @@ describe('a SWIM cluster', () => {
     await cluster.clock.advance(6_000);
     const [one, two] = cluster.nodes as [Node, Node];
     const told = cluster.nodes.flatMap((node) =>
-      cluster.nodes.filter((other) => other !== node).flatMap((other) => node.swim.tell(other.contact.peer, false).rumours),
+      cluster.nodes.filter((other) => other !== node).flatMap((other) => node.swim.gossipFor(other.contact.peer, false).rumours),
     );
     expect(told).toEqual([]);
     cluster.feed(one, { type: 'offer', offer: offerOf(3) });
-    expect(one.swim.tell(two.contact.peer, false).rumours).toMatchObject([{ peer: one.contact.peer, offer: { machine: { cores: 3 } } }]);
+    expect(one.swim.gossipFor(two.contact.peer, false).rumours).toMatchObject([
+      { peer: one.contact.peer, offer: { machine: { cores: 3 } } },
+    ]);
     await cluster.clock.advance(6_000);
     // A reloaded tab knows no members, and learns all of them within a period or two.
     two.swim = new Swim(two.contact, () => cluster.random.fraction(), cluster.clock.now(), two.swim.incarnation + 1);

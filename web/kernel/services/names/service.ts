@@ -2,10 +2,10 @@
 //
 //   a tab with a name   -> every member it meets, and again when the name changes
 //   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import { ownNameOf } from '../../lib/own-name.ts';
-import { speakingBridge } from '../../lib/speaking-bridge.ts';
+import { sanitizeDisplayName } from '../../lib/identity/display-name.ts';
+import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
@@ -13,68 +13,68 @@ import { namesContract, namesMax, namesPerMessageMax, nameStatement, type Signed
 import type { Service, ServiceFactory } from '../../service.ts';
 
 /** Delay before resending to an unreachable tab. */
-const againMs = 5_000;
+const retryMs = 5_000;
 
 export const namesService: ServiceFactory<typeof namesContract> = (context): Service<typeof namesContract> => {
   const { self } = context;
   const { signer, clock } = context.platform;
   const cancels: Cancel[] = [];
   /** Ordered from least to most recently updated. */
-  const known = new Map<IdentityId, SignedName>();
+  const cached = new Map<IdentityId, SignedName>();
   /** Names received over a bridge, which this tab forwards to its own group. */
-  const brought = new Set<IdentityId>();
+  const imported = new Set<IdentityId>();
   /** The names sent to each tab, with their timestamps. */
-  const told = new Map<PeerId, Map<IdentityId, number>>();
+  const sent = new Map<PeerId, Map<IdentityId, number>>();
   let members: readonly Member[] = [];
   let bridges: readonly PeerId[] = [];
-  let again: Cancel | undefined;
+  let retryTimer: Cancel | undefined;
 
   const isMember = (peer: PeerId) => members.some((member) => member.peer === peer);
 
-  const tellAll = () => {
-    if (known.size === 0) return;
+  const sendAll = () => {
+    if (cached.size === 0) return;
     const here = new Set(members.map(({ identity }) => identity));
-    const names = [...known.values()];
-    const inside = names.filter(({ identity }) => identity === self.identity || brought.has(identity));
-    for (const { peer } of members) if (peer !== self.peer) void tell(peer, inside);
+    const names = [...cached.values()];
+    const inside = names.filter(({ identity }) => identity === self.identity || imported.has(identity));
+    for (const { peer } of members) if (peer !== self.peer) void send(peer, inside);
     const outside = names.filter(({ identity }) => here.has(identity));
-    for (const peer of bridges) void tell(peer, outside);
+    for (const peer of bridges) void send(peer, outside);
   };
 
-  const tell = async (peer: PeerId, names: readonly SignedName[]) => {
-    const has = told.get(peer) ?? new Map<IdentityId, number>();
-    const news = names.filter(({ identity, at }) => (has.get(identity) ?? -1) < at).slice(-namesPerMessageMax);
-    if (news.length === 0) return;
-    told.set(peer, has);
-    for (const { identity, at } of news) has.set(identity, at);
-    const answer = await context.ask(namesContract, 'told', 'update', { names: news }, { peer });
+  const send = async (peer: PeerId, names: readonly SignedName[]) => {
+    const sentToPeer = sent.get(peer) ?? new Map<IdentityId, number>();
+    const updates = names.filter(({ identity, at }) => (sentToPeer.get(identity) ?? -1) < at).slice(-namesPerMessageMax);
+    if (updates.length === 0) return;
+    sent.set(peer, sentToPeer);
+    for (const { identity, at } of updates) sentToPeer.set(identity, at);
+    const reply = await context.ask(namesContract, 'told', 'update', { names: updates }, { peer });
     // Do not retry a tab that lacks this service.
-    if (answer.ok || answer.fault.code === 'unknown-uri' || cancels.length === 0) return;
-    for (const { identity } of news) has.delete(identity);
-    again ??= clock.after(againMs, () => {
-      again = undefined;
-      tellAll();
+    if (reply.ok || reply.fault.code === 'unknown-uri' || cancels.length === 0) return;
+    for (const { identity } of updates) sentToPeer.delete(identity);
+    retryTimer ??= clock.after(retryMs, () => {
+      retryTimer = undefined;
+      sendAll();
     });
   };
 
   const publish = () => {
-    const names = [...known.values()].flatMap(({ identity, name: said }) => {
-      const shown = ownNameOf(said);
+    const names = [...cached.values()].flatMap(({ identity, name: chosen }) => {
+      const shown = sanitizeDisplayName(chosen);
       return shown === '' ? [] : [{ identity, name: shown }];
     });
     context.publish('names', { names });
   };
 
-  const keep = (name: SignedName) => {
+  const cache = (name: SignedName) => {
     // Reinsert, so that the least recently updated name is evicted first.
-    known.delete(name.identity);
-    known.set(name.identity, name);
-    forgetOldest(known, namesMax);
+    cached.delete(name.identity);
+    cached.set(name.identity, name);
+    evictOldest(cached, namesMax);
     publish();
   };
 
-  const forgetGone = () => {
-    for (const peer of told.keys()) if (!isMember(peer) && !bridges.includes(peer)) told.delete(peer);
+  const pruneSent = () => {
+    for (const peer of sent.keys()) if (!isMember(peer) && !bridges.includes(peer)) sent.delete(peer);
   };
 
   return {
@@ -83,23 +83,23 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
       own: {
         replace: async ({ name, at }) => {
           const own = { identity: self.identity, name, at };
-          keep({ ...own, signature: await signer.sign(nameStatement(self.network, own)) });
-          tellAll();
+          cache({ ...own, signature: await signer.sign(nameStatement(self.network, own)) });
+          sendAll();
           return {};
         },
       },
       told: {
         update: async ({ names }, { from }) => {
-          const abroad = !isMember(from);
+          const isRemote = !isMember(from);
           for (const name of names) {
             if (name.identity === self.identity) continue;
-            const isNews = () => (known.get(name.identity)?.at ?? -1) < name.at;
-            if (isNews() && !(await signer.verify(name.identity, nameStatement(self.network, name), name.signature))) continue;
-            if (isNews()) keep(name);
-            if (abroad) brought.add(name.identity);
+            const isNewer = () => (cached.get(name.identity)?.at ?? -1) < name.at;
+            if (isNewer() && !(await signer.verify(name.identity, nameStatement(self.network, name), name.signature))) continue;
+            if (isNewer()) cache(name);
+            if (isRemote) imported.add(name.identity);
           }
-          for (const identity of brought) if (!known.has(identity)) brought.delete(identity);
-          tellAll();
+          for (const identity of imported) if (!cached.has(identity)) imported.delete(identity);
+          sendAll();
           return {};
         },
       },
@@ -110,23 +110,23 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
       cancels.push(
         context.watch(membershipContract, 'view', (view) => {
           members = view.members;
-          forgetGone();
-          tellAll();
+          pruneSent();
+          sendAll();
         }),
         context.watch(groupsContract, 'view', ({ neighbours }) => {
           bridges = neighbours.flatMap(({ up, bridges: between }) => {
-            const speaking = up ? speakingBridge(between) : undefined;
+            const speaking = up ? activeBridgeOf(between) : undefined;
             return speaking?.here === self.peer ? [speaking.there] : [];
           });
-          forgetGone();
-          tellAll();
+          pruneSent();
+          sendAll();
         }),
       );
     },
     stop: () => {
       for (const cancel of cancels.splice(0)) cancel();
-      again?.();
-      again = undefined;
+      retryTimer?.();
+      retryTimer = undefined;
     },
   };
 };

@@ -4,14 +4,14 @@ import { recordId, storeId, type RecordId, type StoreId } from '../../lib/ids.ts
 import { unwrap } from '../../lib/outcome.ts';
 import { claimRetryMsMax, leaseMs } from '../../limits.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
-import type { Labels } from '../../protocol/record.ts';
-import { Cluster, singles, theJob, type Tab } from '../../testing/queue-cluster.ts';
+import type { Labels } from '../../protocol/jobs/queue-record.ts';
+import { QueueCluster, singles, theJob, type QueueTab } from '../../testing/queue-cluster.ts';
 import { testDigest } from '../../testing/test-crypto.ts';
-import { claimWindow } from './claim-order.ts';
-import { labelsOf } from './appender.ts';
-import { sealRecord } from './slices.ts';
+import { claimWindow } from './claims/claim-order.ts';
+import { labelMessages } from './records/appender.ts';
+import { encodeRecord } from './records/record-slices.ts';
 
-const claimAll = async (cluster: Cluster, tabs: readonly Tab[]) => {
+const claimAll = async (cluster: QueueCluster, tabs: readonly QueueTab[]) => {
   const asked = tabs.map((tab) =>
     tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
   );
@@ -20,13 +20,13 @@ const claimAll = async (cluster: Cluster, tabs: readonly Tab[]) => {
     reply.ok && reply.value.body.claim !== null ? [{ tab: tabs[i]!, claim: reply.value.body.claim }] : [],
   );
 };
-const tell = (cluster: Cluster, from: Tab, to: Tab, labels: Labels) =>
+const tell = (cluster: QueueCluster, from: QueueTab, to: QueueTab, labels: Labels) =>
   cluster.clock.finish(from.dispatcher.bus('test').ask(queueContract, 'records', 'insert', labels, { peer: to.peer }));
-const keptBy = async (tab: Tab) => unwrap(await tab.storage.keys('records', ''));
+const keptBy = async (tab: QueueTab) => unwrap(await tab.storage.keys('records', ''));
 
 describe('a part in a large group', () => {
   it('has six holders with one slice each, and is claimed with two slices and a majority', async () => {
-    const cluster = await Cluster.of('abcdefgh');
+    const cluster = await QueueCluster.of('abcdefgh');
     const appended = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 4))).body;
     expect(appended.holders).toHaveLength(6);
     for (const tab of cluster.tabs) expect(await keptBy(tab)).toHaveLength(appended.holders.includes(tab.storage.store) ? 4 : 0);
@@ -35,22 +35,22 @@ describe('a part in a large group', () => {
   });
 
   it('survives the loss of any two holders, but not of three', async () => {
-    const cluster = await Cluster.of('abcdefgh');
+    const cluster = await QueueCluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 2))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
     const outsider = cluster.tabs.find((tab) => !held.includes(tab))!;
     for (const tab of held.slice(0, 2)) await cluster.kill(tab);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     expect(await cluster.claim(outsider)).not.toBeNull();
     await cluster.kill(held[2]!);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     await cluster.clock.advance(12_000);
     expect(await cluster.claim(outsider)).toBeNull();
     expect((await cluster.views(outsider)).map(({ state }) => state)).toContain('lost');
   });
 
   it('is claimed although four of six holders forge their slices, and the forgers are reported', async () => {
-    const cluster = await Cluster.of('abcdefgh');
+    const cluster = await QueueCluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
     const outsider = cluster.tabs.find((tab) => !held.includes(tab))!;
@@ -67,7 +67,7 @@ describe('a part in a large group', () => {
   });
 
   it('whose slices do not decode has no owner and is reported lost, so that its items are appended again', async () => {
-    const cluster = await Cluster.of('abcdefgh');
+    const cluster = await QueueCluster.of('abcdefgh');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
     const outsider = cluster.tabs.find((tab) => !held.includes(tab))!;
@@ -83,7 +83,7 @@ describe('a part in a large group', () => {
   });
 
   it('is identified by its slices, not by a forged label', async () => {
-    const cluster = await Cluster.of('abcdefgh');
+    const cluster = await QueueCluster.of('abcdefgh');
     const [a, , , , , , liar] = cluster.tabs;
     const { holders } = unwrap(await cluster.append(a!, singles(0, 1))).body;
     const record = (await cluster.views(a!))[0]!.record;
@@ -100,7 +100,7 @@ describe('a part in a large group', () => {
         functions: [{ record, range: [500, 900], slice: null }],
       }),
     );
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     expect((await cluster.views(late))[0]!.range).toEqual([500, 900]);
     const claim = (await cluster.claim(late))!;
     expect(claim.range).toEqual([0, 1]);
@@ -109,7 +109,7 @@ describe('a part in a large group', () => {
   });
 
   it('is claimed although one member has flooded the queue with fake parts', async () => {
-    const cluster = await Cluster.of('abcdef');
+    const cluster = await QueueCluster.of('abcdef');
     const [a, b, hostile] = cluster.tabs;
     const nowhere: StoreId[] = [1, 2, 3, 4, 5, 6].map((n) => storeId(n.toString(16).padStart(32, '0')));
     const junk = Array.from({ length: 900 }, (_, n) => ({
@@ -117,7 +117,7 @@ describe('a part in a large group', () => {
       record: { job: theJob, lineage: `${hostile!.peer}.${n % 9}`, round: 0, range: [n, n + 1] as const, k: 2, holders: nowhere },
       slice: null,
     }));
-    for (const labels of labelsOf(junk)) for (const tab of [a!, b!]) unwrap(await tell(cluster, hostile!, tab, labels));
+    for (const labels of labelMessages(junk)) for (const tab of [a!, b!]) unwrap(await tell(cluster, hostile!, tab, labels));
     unwrap(await cluster.append(cluster.tabs[3]!, singles(2_000, 20)));
     const had: Claim[] = [];
     for (let call = 0; call < 12; call++) for (const { claim } of await claimAll(cluster, [a!, b!])) had.push(claim);
@@ -130,7 +130,7 @@ describe('a part in a large group', () => {
 describe('a group that restarts', () => {
   it('recovers all its parts, in whatever order its tabs return', async () => {
     for (let seed = 0; seed < 6; seed++) {
-      const cluster = await Cluster.of('abcdefgh', `home ${seed}`);
+      const cluster = await QueueCluster.of('abcdefgh', `home ${seed}`);
       const appends = [0, 1, 2, 3].map((n) => singles(100 * n, 5));
       for (const [n, ranges] of appends.entries()) unwrap(await cluster.append(cluster.tabs[2 * n]!, ranges));
       const old = cluster.tabs.slice();
@@ -138,7 +138,7 @@ describe('a group that restarts', () => {
       const order = old.toSorted(() => cluster.random.fraction() - 0.5);
       for (const tab of order) {
         await cluster.add(tab.name, tab.storage);
-        await cluster.seeEachOther();
+        await cluster.publishMembers();
         await cluster.clock.advance(cluster.random.fraction() * 4_000);
       }
       await cluster.clock.advance(2_000);
@@ -162,12 +162,12 @@ describe('two to eight concurrent claims', () => {
     const callsMax = 12;
     for (let claimants = 2; claimants <= 8; claimants++) {
       for (let seed = 0; seed < 6; seed++) {
-        const cluster = await Cluster.of('abcdefgh'.slice(0, claimants), `progress ${claimants} ${seed}`);
+        const cluster = await QueueCluster.of('abcdefgh'.slice(0, claimants), `progress ${claimants} ${seed}`);
         cluster.delayMs = cluster.random.fraction() * 30;
         cluster.jitterMs = cluster.random.fraction() * 2 * claimRetryMsMax;
         unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 3)));
         await cluster.clock.advance(500);
-        const had = new Map<RecordId, Tab>();
+        const had = new Map<RecordId, QueueTab>();
         let calls = 0;
         for (; calls < callsMax && had.size < 3; calls++) {
           for (const { tab, claim } of await claimAll(cluster, cluster.tabs)) {
@@ -185,15 +185,15 @@ describe('two to eight concurrent claims', () => {
 
 describe('order', () => {
   it('is exact for one claimant, and within the window for many', async () => {
-    const alone = await Cluster.of('abcdef', 'order of one');
+    const alone = await QueueCluster.of('abcdef', 'order of one');
     const [one] = alone.tabs;
     // The others only hold records and claim nothing.
     alone.workers = 0;
-    await alone.seeEachOther();
+    await alone.publishMembers();
     unwrap(await alone.append(alone.tabs[3]!, singles(0, 30)));
     for (let n = 0; n < 30; n++) expect((await alone.claim(one!))?.range).toEqual([n, n + 1]);
 
-    const many = await Cluster.of('abcdef', 'order of many');
+    const many = await QueueCluster.of('abcdef', 'order of many');
     many.jitterMs = 10;
     unwrap(await many.append(many.tabs[0]!, singles(0, 60)));
     const open = new Set(Array.from({ length: 60 }, (_, n) => n));
@@ -211,7 +211,7 @@ describe('order', () => {
 
 describe('an owner that dies', () => {
   it('has its part run elsewhere within five seconds of the end of its lease, and its late end is refused', async () => {
-    const cluster = await Cluster.of('abcdefgh', 'dies');
+    const cluster = await QueueCluster.of('abcdefgh', 'dies');
     const { holders } = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1))).body;
     const held = cluster.tabs.filter(({ storage }) => holders.includes(storage.store));
     const [owner, other] = cluster.tabs.filter((tab) => !held.includes(tab));
@@ -242,10 +242,10 @@ describe('an owner that dies', () => {
 });
 
 it('a label alone is not enough to forge a valid slice', async () => {
-  const cluster = await Cluster.of('abcdefgh');
+  const cluster = await QueueCluster.of('abcdefgh');
   unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
   const [view] = await cluster.views(cluster.tabs[0]!);
-  const { id } = await sealRecord(
+  const { id } = await encodeRecord(
     testDigest,
     { job: theJob, lineage: view!.lineage, round: view!.round, range: view!.range, k: 2, holders: view!.holders },
     new Uint8Array(16),

@@ -1,13 +1,13 @@
 // Handles the queue's requests: records, locks, hints, checkpoints and this tab's claims.
 import type { PeerId, RecordId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
 import type { Handlers } from '../../service.ts';
-import { labelsOf } from './appender.ts';
-import type { KeptRecord } from './book.ts';
-import { foreignCheckpoints } from './foreign-checkpoints.ts';
+import { labelMessages } from './records/appender.ts';
+import type { QueuedRecord } from './records/record-index.ts';
+import { fetchRemoteCheckpoints } from './checkpoints/remote-checkpoints.ts';
 import type { QueueDeps } from './queue-deps.ts';
-import { recordsPerPageMax } from './record-sync.ts';
+import { recordsPerPageMax } from './records/record-sync.ts';
 
 const headStartMs = 1_500;
 
@@ -23,7 +23,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
     schedule(`heir ${record}`, headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
   }
 
-  function viewOf(entry: KeptRecord, now: number): RecordView {
+  function viewOf(entry: QueuedRecord, now: number): RecordView {
     const { id, record } = entry;
     const owner = claimant.ownerOf(id) ?? (holder.holds(entry) ? holder.ownerOf(id) : null);
     const lost = () => group.holdersLost(record.holders, now) || claimant.isLost(id);
@@ -53,7 +53,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           const summary = jobs.get(job);
           return summary !== undefined && !hasEnded(summary);
         });
-        return { appends: labelsOf(page.map(({ id, record }) => ({ id, record, slice: null }))) };
+        return { appends: labelMessages(page.map(({ id, record }) => ({ id, record, slice: null }))) };
       },
       delete: async ({ record, fence }, call) => {
         await whenLoaded();
@@ -83,7 +83,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
     },
     hints: {
       update: ({ owned, released, ended }, call) => {
-        claimant.hear(call.from, owned, released);
+        claimant.onHints(call.from, owned, released);
         // Hints are advisory: a holder of the record ignores them, and if an owner is known, only the owner can end the record.
         const finished = ended.filter((id) => {
           const entry = records.get(id);
@@ -99,7 +99,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       create: async (fresh) => ({ kept: await checkpoints.announce(fresh) }),
       insert: async (checkpoint, call) => {
         await whenLoaded();
-        await checkpoints.take(checkpoint, call);
+        await checkpoints.accept(checkpoint, call);
         return {};
       },
       query: async ({ job, range }) => {
@@ -107,11 +107,11 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         return { checkpoints: checkpoints.of(job, range) };
       },
       lookup: async ({ job, range }) =>
-        checkpoints.ofAll(job, range, jobs.get(job)?.sharding && (await foreignCheckpoints(context, job, range))),
+        checkpoints.queryGroup(job, range, jobs.get(job)?.sharding && (await fetchRemoteCheckpoints(context, job, range))),
     },
     trails: {
       query: (head) => ({ checkpoints: checkpoints.trail(head) }),
-      lookup: async (head) => ({ checkpoints: await checkpoints.trailOfAll(head) }),
+      lookup: async (head) => ({ checkpoints: await checkpoints.queryGroupTrail(head) }),
     },
     claims: {
       create: async ({ jobs: requested }) => {

@@ -2,7 +2,7 @@
 import type { JobId } from '../../lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { queueContract } from '../../protocol/contracts/queue.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { ServiceContext } from '../../service.ts';
 
 /** A part may arrive before the append that brings its input, and waits this long for it. */

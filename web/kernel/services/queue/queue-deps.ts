@@ -2,25 +2,25 @@
 import type { RecordId } from '../../lib/ids.ts';
 import type { queueContract } from '../../protocol/contracts/queue.ts';
 import type { ServiceContext } from '../../service.ts';
-import type { Appender } from './appender.ts';
-import type { RecordBook } from './book.ts';
-import type { Checkpoints } from './checkpoints.ts';
-import type { Claimant } from './claimant.ts';
-import type { Group } from './group.ts';
-import type { HintBoard } from './hint-board.ts';
-import type { Holder } from './holder.ts';
+import type { RecordAppender } from './records/appender.ts';
+import type { RecordIndex } from './records/record-index.ts';
+import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';
+import type { Claimant } from './claims/claimant.ts';
+import type { QueueMembers } from './queue-members.ts';
+import type { HintBatcher } from './claims/hint-batcher.ts';
+import type { RecordHolder } from './claims/holder.ts';
 import type { JobSummaryCache } from './job-cache.ts';
 
 export interface QueueDeps {
   readonly context: ServiceContext<typeof queueContract>;
-  readonly records: RecordBook;
+  readonly records: RecordIndex;
   readonly jobs: JobSummaryCache;
-  readonly group: Group;
-  readonly holder: Holder;
+  readonly group: QueueMembers;
+  readonly holder: RecordHolder;
   readonly claimant: Claimant;
-  readonly appender: Appender;
-  readonly hints: HintBoard;
-  readonly checkpoints: Checkpoints;
+  readonly appender: RecordAppender;
+  readonly hints: HintBatcher;
+  readonly checkpoints: CheckpointStore;
   /** Resolves once the stored records and checkpoints are loaded. */
   readonly whenLoaded: () => Promise<void>;
   /** Schedules a publication of the backlog. */

@@ -6,19 +6,19 @@ import { holdersLostMs, leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../.
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Storage } from '../../platform.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
-import { Cluster, group, offer, singles, theJob, type Tab } from '../../testing/queue-cluster.ts';
+import { QueueCluster, group, offer, singles, theJob, type QueueTab } from '../../testing/queue-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testDigest } from '../../testing/test-crypto.ts';
-import { rendezvousRank } from '../../lib/rendezvous.ts';
-import { turnMs, turnsMax } from './claim-order.ts';
-import { sealRecord } from './slices.ts';
+import { rendezvousRank } from '../../lib/distributed/rendezvous-hashing.ts';
+import { claimSlotMs, claimSlotsMax } from './claims/claim-order.ts';
+import { encodeRecord } from './records/record-slices.ts';
 
 /** A part that any tab may claim, its first holder, and a tab that does not rank first for it. */
 async function contended() {
-  const cluster = await Cluster.of('abcdef');
+  const cluster = await QueueCluster.of('abcdef');
   unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
   const { record, holders } = (await cluster.views(cluster.tabs[0]!))[0]!;
-  await cluster.clock.advance(turnsMax * turnMs + 1_000);
+  await cluster.clock.advance(claimSlotsMax * claimSlotMs + 1_000);
   const first = cluster.tabs.find(({ storage }) => storage.store === holders[0])!;
   const peers = cluster.tabs.map(({ peer }) => peer);
   const claimant = cluster.tabs.find((tab) => tab !== first && rendezvousRank(record, tab.peer, peers) > 0)!;
@@ -30,7 +30,7 @@ const lateMs = 50;
 
 describe('the queue of a lone tab', () => {
   it('hands out parts exactly in order, and each once', async () => {
-    const cluster = await Cluster.of('a');
+    const cluster = await QueueCluster.of('a');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 5)));
     for (let i = 0; i < 5; i++) expect((await cluster.claim(a!))?.range).toEqual([i, i + 1]);
@@ -38,7 +38,7 @@ describe('the queue of a lone tab', () => {
   });
 
   it('hands out a released part again after its avoid time', async () => {
-    const cluster = await Cluster.of('a');
+    const cluster = await QueueCluster.of('a');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));
     const first = (await cluster.claim(a!))!;
@@ -49,12 +49,12 @@ describe('the queue of a lone tab', () => {
   });
 
   it('accepts the valid parts of a message, and reports how many it refused and why', async () => {
-    const cluster = await Cluster.of('a');
+    const cluster = await QueueCluster.of('a');
     const [a] = cluster.tabs;
     const store = a!.storage.store;
     const head = { job: theJob, lineage: 'x.1', round: 0, k: 1, holders: [store] };
     const sealed = async (range: [number, number]) => {
-      const { id, slices } = await sealRecord(testDigest, { ...head, range }, new Uint8Array(16));
+      const { id, slices } = await encodeRecord(testDigest, { ...head, range }, new Uint8Array(16));
       return { record: id, range, slice: slices[0]! };
     };
     const [good, pastTheEnd, overlapping, next] = await Promise.all(
@@ -85,7 +85,7 @@ describe('the queue of a lone tab', () => {
 describe('a tab that is not the leader of a store', () => {
   it('holds its own parts in memory when alone', async () => {
     for (const role of ['speaker', 'second'] as const) {
-      const cluster = new Cluster(`storeless ${role}`);
+      const cluster = new QueueCluster(`storeless ${role}`);
       const storage = memoryStorage(seededRandom('store'), { durable: role === 'second' });
       const tab = await cluster.add('a', storage, role);
       const member = {
@@ -108,7 +108,7 @@ describe('a tab that is not the leader of a store', () => {
 
 describe('concurrent claims', () => {
   it('give each part one owner, and miss none', async () => {
-    const cluster = await Cluster.of('abcdef');
+    const cluster = await QueueCluster.of('abcdef');
     cluster.jitterMs = 15;
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 40)));
     const owners = new Map<RecordId, string>();
@@ -136,7 +136,7 @@ describe('concurrent claims', () => {
 
   it('resolve split votes for a single part to one owner', async () => {
     for (let seed = 0; seed < 8; seed++) {
-      const cluster = await Cluster.of('abcdef', `split ${seed}`);
+      const cluster = await QueueCluster.of('abcdef', `split ${seed}`);
       cluster.jitterMs = 40;
       unwrap(await cluster.append(cluster.tabs[0]!, [[0, 100]]));
       const won: string[] = [];
@@ -156,11 +156,11 @@ describe('concurrent claims', () => {
   });
 
   it('learn from a single holder that a part is taken', async () => {
-    const cluster = await Cluster.of('abcdef');
+    const cluster = await QueueCluster.of('abcdef');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     // Free for so long that any claimant may request it.
     for (const tab of cluster.tabs) await cluster.views(tab);
-    await cluster.clock.advance(turnsMax * turnMs + 1_000);
+    await cluster.clock.advance(claimSlotsMax * claimSlotMs + 1_000);
     cluster.delayMs = 20;
     const claims = (await Promise.all(cluster.tabs.map((tab) => cluster.claim(tab)))).filter((one) => one !== null);
     expect(claims).toHaveLength(1);
@@ -190,12 +190,12 @@ describe('concurrent claims', () => {
 
   it('never have two live owners under loss and delay, and all work is still handed out', async () => {
     for (let seed = 0; seed < 6; seed++) {
-      const cluster = await Cluster.of('abcde', `loss ${seed}`);
+      const cluster = await QueueCluster.of('abcde', `loss ${seed}`);
       unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 12)));
       cluster.loss = 0.15;
       cluster.jitterMs = 120;
       const done = new Set<RecordId>();
-      const owned = new Map<RecordId, { tab: Tab; stopAt: number }>();
+      const owned = new Map<RecordId, { tab: QueueTab; stopAt: number }>();
       for (let round = 0; round < 200 && done.size < 12; round++) {
         const replies = await cluster.clock.finish(
           Promise.all(
@@ -234,7 +234,7 @@ describe('concurrent claims', () => {
 
 describe('an owner', () => {
   it('keeps its claim for as long as it renews', async () => {
-    const cluster = await Cluster.of('abcd');
+    const cluster = await QueueCluster.of('abcd');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));
     const claim = (await cluster.claim(a!))!;
@@ -248,19 +248,19 @@ describe('an owner', () => {
   });
 
   it('that dies loses its claim early when it is suspected', async () => {
-    const cluster = await Cluster.of('abcd');
+    const cluster = await QueueCluster.of('abcd');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(b!, singles(0, 1)));
     const claim = (await cluster.claim(a!))!;
     await cluster.kill(a!);
     await cluster.clock.advance(2_000);
-    await cluster.seeEachOther([a!]);
+    await cluster.publishMembers([a!]);
     const again = await cluster.claim(b!);
     expect(again?.record).toBe(claim.record);
   });
 
   it('that dies unsuspected loses its claim when the lease expires', async () => {
-    const cluster = await Cluster.of('abcdefg');
+    const cluster = await QueueCluster.of('abcdefg');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const probe = (await cluster.claim(cluster.tabs[0]!))!;
     const holders = await cluster.holdersOf(probe);
@@ -276,7 +276,7 @@ describe('an owner', () => {
   });
 
   it('cut off from its holders is told to stop before any lease ends', async () => {
-    const cluster = await Cluster.of('abcdefg');
+    const cluster = await QueueCluster.of('abcdefg');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const probe = (await cluster.claim(cluster.tabs[0]!))!;
     const holders = await cluster.holdersOf(probe);
@@ -289,13 +289,13 @@ describe('an owner', () => {
   });
 
   it('that was superseded may neither delete nor release, and is notified of the loss', async () => {
-    const cluster = await Cluster.of('abcd');
+    const cluster = await QueueCluster.of('abcd');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));
     const claim = (await cluster.claim(a!))!;
     const [holder] = (await cluster.holdersOf(claim)).filter((tab) => tab !== a && tab !== b);
     // Every tab except a wrongly suspects a.
-    await cluster.seeEachOther([a!]);
+    await cluster.publishMembers([a!]);
     const taken = (await cluster.claim(b!))!;
     expect(taken.record).toBe(claim.record);
     const late = await cluster.clock.finish(
@@ -308,7 +308,7 @@ describe('an owner', () => {
   });
 
   it('ends a finished part at every member', async () => {
-    const cluster = await Cluster.of('abcd');
+    const cluster = await QueueCluster.of('abcd');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 2)));
     const claim = (await cluster.claim(a!))!;
@@ -320,7 +320,7 @@ describe('an owner', () => {
 
 describe('a holder', () => {
   it('that restarts keeps its leases and fencing numbers', async () => {
-    const cluster = await Cluster.of('abcd');
+    const cluster = await QueueCluster.of('abcd');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const owner = cluster.tabs[0]!;
     const claim = (await cluster.claim(owner))!;
@@ -328,11 +328,11 @@ describe('a holder', () => {
     const holder = (await cluster.holdersOf(claim)).find((tab) => tab !== owner)!;
     await cluster.kill(holder);
     const back = await cluster.add(holder.name, holder.storage);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     await cluster.clock.advance(3 * leaseRenewEveryMs);
     expect(owner.lost).toEqual([]);
     const other = cluster.tabs.find((tab) => tab.alive && tab !== owner && tab !== back)!;
-    const asked = (tab: Tab) =>
+    const asked = (tab: QueueTab) =>
       cluster.clock.finish(tab.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer }));
     expect(unwrap(await asked(other)).body).toMatchObject({ granted: false, why: 'leased', owner: owner.peer });
     await cluster.end(owner, claim, 'release');
@@ -340,7 +340,7 @@ describe('a holder', () => {
   });
 
   it('drops decided records by itself, and keeps partly decided ones', async () => {
-    const cluster = await Cluster.of('abc');
+    const cluster = await QueueCluster.of('abc');
     const [a, b] = cluster.tabs;
     unwrap(
       await cluster.append(a!, [
@@ -357,7 +357,7 @@ describe('a holder', () => {
   });
 
   it('drops all records of an ended job, and their owners stop immediately', async () => {
-    const cluster = await Cluster.of('abc');
+    const cluster = await QueueCluster.of('abc');
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 4)));
     const claim = (await cluster.claim(b!))!;
@@ -369,7 +369,7 @@ describe('a holder', () => {
   });
 
   it('retries a failed deletion as soon as storage works again', async () => {
-    const cluster = new Cluster('abc');
+    const cluster = new QueueCluster('abc');
     const inner = memoryStorage(seededRandom('refusing'), { durable: true });
     let refuses = false;
     const refusing: Storage = {
@@ -377,7 +377,7 @@ describe('a holder', () => {
       write: (ops) => (refuses ? Promise.resolve(failure('storage', 'The transaction was aborted.')) : inner.write(ops)),
     };
     const a = await cluster.add('a', refusing);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     unwrap(await cluster.append(a, singles(0, 1)));
     unwrap(await cluster.append(a, singles(1, 1)));
     refuses = true;
@@ -389,22 +389,22 @@ describe('a holder', () => {
   });
 
   it('drops records that were decided while it was away', async () => {
-    const cluster = await Cluster.of('abc');
+    const cluster = await QueueCluster.of('abc');
     const [a, , c] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 3)));
     await cluster.kill(c!);
     await cluster.decide([0, 3]);
     const back = await cluster.add('c', c!.storage);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     await cluster.clock.advance(6_000);
     expect(unwrap(await back.storage.keys('records', ''))).toEqual([]);
   });
 
   it('that cannot write grants nothing, and reuses no fencing number', async () => {
-    const cluster = new Cluster('full');
+    const cluster = new QueueCluster('full');
     const storage = memoryStorage(seededRandom('full'), { durable: true, quotaBytes: 3_000 });
     const a = await cluster.add('a', storage);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     unwrap(await cluster.append(a, singles(0, 1)));
     const { usedBytes, quotaBytes } = await storage.estimate();
     const rest = new Uint8Array(Math.floor(quotaBytes - usedBytes - 40));
@@ -418,33 +418,33 @@ describe('a holder', () => {
 
 describe('records', () => {
   it('reach a member that joins later', async () => {
-    const cluster = await Cluster.of('abc');
+    const cluster = await QueueCluster.of('abc');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 900)));
     const late = await cluster.add('d');
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     await cluster.clock.advance(3_000);
     expect(await cluster.views(late)).toHaveLength(900);
     expect(await cluster.claim(late)).not.toBeNull();
   });
 
   it('are lost when no majority of their holders has been alive for a while, and not before', async () => {
-    const cluster = await Cluster.of('abcdefg');
+    const cluster = await QueueCluster.of('abcdefg');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const [view] = await cluster.views(cluster.tabs[0]!);
     const holders = cluster.tabs.filter(({ storage }) => view!.holders.includes(storage.store));
     const watcher = cluster.tabs.find((tab) => !holders.includes(tab))!;
     for (const holder of holders.slice(0, 3)) await cluster.kill(holder);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     expect((await cluster.views(watcher))[0]!.state).toBe('waiting');
     await cluster.clock.advance(holdersLostMs);
     expect((await cluster.views(watcher))[0]!.state).toBe('lost');
     await cluster.add(holders[0]!.name, holders[0]!.storage);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     expect((await cluster.views(watcher))[0]!.state).toBe('waiting');
   });
 
   it('go to other holders when the first choice does not respond', async () => {
-    const cluster = await Cluster.of('abcdefgh');
+    const cluster = await QueueCluster.of('abcdefgh');
     const [a, ...others] = cluster.tabs;
     for (const tab of others.slice(0, 4)) tab.alive = false; // dead, but not yet suspected
     const appended = unwrap(await cluster.append(a!, singles(0, 3))).body;
@@ -454,7 +454,7 @@ describe('records', () => {
   });
 
   it('are published as claimable, so that donors need not poll', async () => {
-    const cluster = await Cluster.of('ab');
+    const cluster = await QueueCluster.of('ab');
     const waiting: number[] = [];
     cluster.tabs[1]!.dispatcher.bus('test').watch(queueContract, 'changed', (change) => waiting.push(change.waiting));
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 3)));
@@ -465,14 +465,14 @@ describe('records', () => {
 
 describe('another member', () => {
   it('may not touch the claims of this tab', async () => {
-    const cluster = await Cluster.of('ab');
+    const cluster = await QueueCluster.of('ab');
     const [a, b] = cluster.tabs;
     const reply = await cluster.clock.finish(b!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}, { peer: a!.peer }));
     expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
   });
 
   it('cannot end a part by a hint if another peer owns it or this tab holds it', async () => {
-    const cluster = await Cluster.of('abcde');
+    const cluster = await QueueCluster.of('abcde');
     const [a] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 1)));
     const claim = (await cluster.claim(a!))!;

@@ -1,28 +1,28 @@
 // The queue service: the ordered queue of parts (rules 2 to 5, 7, 8). This file wires together the holder, the claimant, the appender and the sweeper, and publishes the backlog.
-import { hexOf } from '../../lib/bytes.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
 import { isHex64, identityId, storeId, type IdentityId, type JobId, type RecordId, type StoreId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { partsPerSubmitterMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
-import { hasCheckpoints } from '../../protocol/job-manifest.ts';
+import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
-import { Appender } from './appender.ts';
-import { RecordBook, type KeptRecord } from './book.ts';
-import { Checkpoints } from './checkpoints.ts';
-import { Claimant } from './claimant.ts';
-import { Forgeries } from './forgeries.ts';
-import { Group } from './group.ts';
+import { RecordAppender } from './records/appender.ts';
+import { RecordIndex, type QueuedRecord } from './records/record-index.ts';
+import { CheckpointStore } from './checkpoints/checkpoint-store.ts';
+import { Claimant } from './claims/claimant.ts';
+import { ForgeryLog } from './records/forgery-log.ts';
+import { QueueMembers } from './queue-members.ts';
 import { queueHandlers } from './handlers.ts';
-import { HintBoard } from './hint-board.ts';
-import { Holder } from './holder.ts';
+import { HintBatcher } from './claims/hint-batcher.ts';
+import { RecordHolder } from './claims/holder.ts';
 import { JobSummaryCache } from './job-cache.ts';
 import type { QueueDeps } from './queue-deps.ts';
-import { RecordSweeper } from './record-sweeper.ts';
-import { RecordSync } from './record-sync.ts';
+import { RecordSweeper } from './records/record-sweeper.ts';
+import { RecordSync } from './records/record-sync.ts';
 
 const sweepEveryMs = 5_000;
 const changedDelayMs = 20;
@@ -30,10 +30,10 @@ const changedDelayMs = 20;
 export const queueService: ServiceFactory<typeof queueContract> = (context): Service<typeof queueContract> => {
   const { clock, random, storage, profileRole } = context.platform;
   const jobs = new JobSummaryCache(context);
-  const records = new RecordBook();
+  const records = new RecordIndex();
   const isLeaderTab = profileRole !== 'second';
   const ownStore = isLeaderTab ? storage.store : storeId(hexOf(random.bytes(16)));
-  const group = new Group(context.self.peer, context.self.identity, ownStore, isLeaderTab && storage.durable);
+  const group = new QueueMembers(context.self.peer, context.self.identity, ownStore, isLeaderTab && storage.durable);
   /** How many more parts the job's submitter may queue here. While the job is unknown only the sender is charged; within a minute the job arrives or its records are dropped. */
   const quotaLeft = (job: JobId): number => {
     const submitter = jobs.get(job)?.manifest.submitter;
@@ -42,17 +42,17 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
     for (const each of records.jobs()) if (jobs.get(each)?.manifest.submitter === submitter) queued += records.ofJob(each).length;
     return partsPerSubmitterMax - queued;
   };
-  const holder = new Holder(context.platform, records, group, (job) => jobs.get(job)?.items, quotaLeft);
-  const hints = new HintBoard(clock, (message) => {
+  const holder = new RecordHolder(context.platform, records, group, (job) => jobs.get(job)?.items, quotaLeft);
+  const hints = new HintBatcher(clock, (message) => {
     for (const { peer, status } of group.others()) if (status === 'alive') context.tell(queueContract, 'hints', 'update', message, peer);
   });
   const remove = (ids: readonly RecordId[], ended: boolean) => {
-    void holder.forget(ids, ended);
+    void holder.remove(ids, ended);
     changed();
   };
-  const forgeries = new Forgeries();
+  const forgeries = new ForgeryLog();
   const reportForgery = (what: 'slice' | 'label', identity: IdentityId, store: StoreId | null, record: RecordId) => {
-    if (forgeries.note(what, identity, store, record))
+    if (forgeries.record(what, identity, store, record))
       context.platform.report('warning', `Received a forged ${what} of a part from ${identity.slice(0, 8)}.`, { record, store });
     schedule('forgeries', changedDelayMs, () => context.publish('forgeries', { forgeries: forgeries.list() }));
   };
@@ -73,13 +73,13 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
       void holder.correct(id, record).then(changed);
     },
   });
-  const appender = new Appender(context, group, (entries) => {
+  const appender = new RecordAppender(context, group, (entries) => {
     for (const entry of entries) if (!records.hasEnded(entry.id)) records.add(entry);
     changed();
   });
 
-  const ownerOf = (entry: KeptRecord) => (holder.holds(entry) ? holder.ownerOf(entry.id) : null) ?? claimant.ownerOf(entry.id);
-  const checkpoints = new Checkpoints(context, group, {
+  const ownerOf = (entry: QueuedRecord) => (holder.holds(entry) ? holder.ownerOf(entry.id) : null) ?? claimant.ownerOf(entry.id);
+  const checkpoints = new CheckpointStore(context, group, {
     wants: (job) => {
       const summary = jobs.get(job);
       return summary !== undefined && !hasEnded(summary) && hasCheckpoints(summary.manifest);
@@ -163,7 +163,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
       claimant.start();
       cancels.push(
         context.watch(membershipContract, 'view', (view) => {
-          claimant.storesBack(group.see(view));
+          claimant.onStoresBack(group.update(view));
           sync.onView(ready);
           changed();
         }),

@@ -5,23 +5,23 @@
 //
 // A constraint applies immediately, and is lifted after its clear time. If it returns soon after that, its clear time doubles.
 import { workerMiB, type Limits, type MachineSignals } from '../../protocol/contracts/resources.ts';
-import type { ReasonCode } from '../../protocol/reasons.ts';
-import { openingAt } from './schedule.ts';
+import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
+import { scheduleStatusAt } from './weekly-schedule.ts';
 
 const batteryLow = 0.2;
 const batteryCharged = 0.25;
 const heapHigh = 0.9;
 const heapLow = 0.8;
 /** How long the whole machine must be under pressure before it counts: the reports come once a second, and late. */
-export const pressedMs = 3_000;
+export const pressureDelayMs = 3_000;
 /** Above this share of the cores, our own workers explain the pressure. Their probes show whether another program runs too. */
-const ownExplains = 0.85;
+const ownLoadShare = 0.85;
 
 export const clearMsMin = 1_000;
-const clearMsUsual = 30_000;
+const clearMsDefault = 30_000;
 export const clearMsMax = 600_000;
 /** After this long without being raised, a constraint returns to the default clear time. */
-const calmMs = 60_000;
+const resetAfterMs = 60_000;
 
 export interface ConstraintFacts {
   readonly nowMs: number;
@@ -35,33 +35,33 @@ export interface ConstraintFacts {
   readonly ownWorkers: number;
 }
 
-interface Hold {
+interface ConstraintState {
   /** null while it is raised. */
   readonly clearedAtMs: number | null;
   readonly clearMs: number;
 }
-export interface Holds {
-  readonly by: Readonly<Partial<Record<ReasonCode, Hold>>>;
+export interface ConstraintStates {
+  readonly by: Readonly<Partial<Record<ReasonCode, ConstraintState>>>;
   /** Since when another program has put the machine under pressure. */
   readonly pressedAtMs: number | null;
 }
-export const noHolds: Holds = { by: {}, pressedAtMs: null };
+export const noConstraints: ConstraintStates = { by: {}, pressedAtMs: null };
 
-export interface Held {
+export interface ActiveConstraint {
   readonly code: ReasonCode;
   /** How long until it is lifted; null if that depends on an event. */
   readonly leftMs: number | null;
 }
 
-export interface Look {
-  readonly holds: Holds;
+export interface ConstraintEvaluation {
+  readonly holds: ConstraintStates;
   /** Strongest first. */
-  readonly held: readonly Held[];
+  readonly held: readonly ActiveConstraint[];
   readonly againInMs: number | null;
 }
 
 /** Strongest first. */
-const order = [
+const precedence = [
   'schedule',
   'on-battery',
   'battery-low',
@@ -74,32 +74,32 @@ const order = [
   'pressure',
 ] as const satisfies readonly ReasonCode[];
 
-export function look(before: Holds, facts: ConstraintFacts): Look {
+export function evaluateConstraints(before: ConstraintStates, facts: ConstraintFacts): ConstraintEvaluation {
   const { nowMs, limits } = facts;
-  const pressed = limits.whenBusy === 'yield' && isPressed(before, facts);
+  const pressed = limits.whenBusy === 'yield' && isUnderPressure(before, facts);
   const pressedAtMs = pressed ? (before.pressedAtMs ?? nowMs) : null;
-  const opening = openingAt(limits.schedule, facts.localMs);
+  const opening = scheduleStatusAt(limits.schedule, facts.localMs);
   const raised = raisedNow(before, facts, opening.open, pressedAtMs);
-  const usualMs = Math.max(clearMsMin, Math.min(clearMsUsual, limits.idleAfterSeconds * 1_000));
-  const by: Partial<Record<ReasonCode, Hold>> = {};
-  const held: Held[] = [];
+  const defaultMs = Math.max(clearMsMin, Math.min(clearMsDefault, limits.idleAfterSeconds * 1_000));
+  const by: Partial<Record<ReasonCode, ConstraintState>> = {};
+  const held: ActiveConstraint[] = [];
   const waits: number[] = [];
-  for (const code of order) {
-    const hold = next(before.by[code], raised.has(code), nowMs, usualMs);
+  for (const code of precedence) {
+    const hold = nextState(before.by[code], raised.has(code), nowMs, defaultMs);
     if (hold === undefined) continue;
     by[code] = hold;
-    const leftMs = leftOf(hold, nowMs);
+    const leftMs = remainingMsOf(hold, nowMs);
     if (leftMs === 0) continue;
-    const known = code === 'schedule' && hold.clearedAtMs === null ? opening.changesInMs : leftMs;
-    held.push({ code, leftMs: known });
+    const remainingMs = code === 'schedule' && hold.clearedAtMs === null ? opening.changesInMs : leftMs;
+    held.push({ code, leftMs: remainingMs });
     if (leftMs !== null) waits.push(leftMs);
   }
   if (opening.changesInMs !== null) waits.push(opening.changesInMs);
-  if (pressedAtMs !== null && !raised.has('pressure')) waits.push(pressedAtMs + pressedMs - nowMs);
+  if (pressedAtMs !== null && !raised.has('pressure')) waits.push(pressedAtMs + pressureDelayMs - nowMs);
   return { holds: { by, pressedAtMs }, held, againInMs: waits.length === 0 ? null : Math.max(1, Math.min(...waits)) };
 }
 
-function raisedNow(before: Holds, facts: ConstraintFacts, open: boolean, pressedAtMs: number | null): ReadonlySet<ReasonCode> {
+function raisedNow(before: ConstraintStates, facts: ConstraintFacts, open: boolean, pressedAtMs: number | null): ReadonlySet<ReasonCode> {
   const { limits, signals, today } = facts;
   const { battery, heapShare } = signals;
   const was = (code: ReasonCode) => before.by[code]?.clearedAtMs === null;
@@ -115,32 +115,32 @@ function raisedNow(before: Holds, facts: ConstraintFacts, open: boolean, pressed
   if (limits.memoryMiB < workerMiB) raised.add('memory-limit');
   if (heapShare !== null && heapShare > (was('memory-low') ? heapLow : heapHigh)) raised.add('memory-low');
   if (facts.storageFull) raised.add('storage-full');
-  if (pressedAtMs !== null && (was('pressure') || facts.nowMs - pressedAtMs >= pressedMs)) raised.add('pressure');
+  if (pressedAtMs !== null && (was('pressure') || facts.nowMs - pressedAtMs >= pressureDelayMs)) raised.add('pressure');
   return raised;
 }
 
-function isPressed(before: Holds, { signals, ownWorkers, coresOfMachine }: ConstraintFacts): boolean {
+function isUnderPressure(before: ConstraintStates, { signals, ownWorkers, coresOfMachine }: ConstraintFacts): boolean {
   const { pressure } = signals;
   if (before.by.pressure?.clearedAtMs === null) return pressure === 'critical' || pressure === 'serious';
-  return isOthersPressure(pressure, ownWorkers, coresOfMachine);
+  return isForeignPressure(pressure, ownWorkers, coresOfMachine);
 }
 
 /** The whole processor is busy, and our own workers are too few to explain it. */
-export function isOthersPressure(pressure: MachineSignals['pressure'], ownWorkers: number, cores: number): boolean {
-  return pressure === 'critical' && (ownWorkers + 0.5) / cores < ownExplains;
+export function isForeignPressure(pressure: MachineSignals['pressure'], ownWorkers: number, cores: number): boolean {
+  return pressure === 'critical' && (ownWorkers + 0.5) / cores < ownLoadShare;
 }
 
-function next(hold: Hold | undefined, raised: boolean, nowMs: number, usualMs: number): Hold | undefined {
-  if (hold === undefined) return raised ? { clearedAtMs: null, clearMs: usualMs } : undefined;
+function nextState(hold: ConstraintState | undefined, raised: boolean, nowMs: number, defaultMs: number): ConstraintState | undefined {
+  if (hold === undefined) return raised ? { clearedAtMs: null, clearMs: defaultMs } : undefined;
   const { clearedAtMs, clearMs } = hold;
   if (raised) {
     const again = clearedAtMs !== null && nowMs - clearedAtMs >= clearMs;
     return { clearedAtMs: null, clearMs: again ? Math.min(clearMsMax, clearMs * 2) : clearMs };
   }
   if (clearedAtMs === null) return { clearedAtMs: nowMs, clearMs };
-  return nowMs - clearedAtMs < clearMs + calmMs ? hold : undefined;
+  return nowMs - clearedAtMs < clearMs + resetAfterMs ? hold : undefined;
 }
 
 /** null while the constraint is raised, 0 once it has been lifted. */
-const leftOf = ({ clearedAtMs, clearMs }: Hold, nowMs: number) =>
+const remainingMsOf = ({ clearedAtMs, clearMs }: ConstraintState, nowMs: number) =>
   clearedAtMs === null ? null : Math.max(0, clearedAtMs + clearMs - nowMs);

@@ -1,8 +1,8 @@
 // Builds the offer that this tab advertises to its group.
 import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
-import { storeNodeReason, type Offer } from '../../protocol/offer.ts';
+import { storeNodeReason, type Offer } from '../../protocol/donors/offer.ts';
 
-export interface OfferFacts {
+export interface OfferInputs {
   readonly resources: ResourceState;
   readonly memoryMiB: number | null;
   /** Whether the store outlives the page. */
@@ -29,11 +29,11 @@ export function offerOf({
   workers,
   itemsPerSecond,
   stretchSeconds,
-}: OfferFacts): Offer {
+}: OfferInputs): Offer {
   const usedMiB = Math.round(storedBytes / mebibyte);
   const quotaMiB = quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
-  const consents = isStoreNode || (resources.donating && mayTravel(resources));
+  const consents = isStoreNode || (resources.donating && mayTransfer(resources));
   return {
     state: resources.state,
     reason: isStoreNode ? storeNodeReason : resources.reason.code,
@@ -52,8 +52,8 @@ export function offerOf({
 }
 
 /** More data is accepted only while it may be downloaded and uploaded. */
-const mayTravel = ({ reasons }: ResourceState) => !reasons.some(({ code }) => travels.has(code));
-const travels: ReadonlySet<string> = new Set(['upload-used', 'download-used', 'metered', 'storage-full']);
+const mayTransfer = ({ reasons }: ResourceState) => !reasons.some(({ code }) => transferBlockers.has(code));
+const transferBlockers: ReadonlySet<string> = new Set(['upload-used', 'download-used', 'metered', 'storage-full']);
 
 /** In steps of about an eighth, so that a growing idle period does not cause a new offer every second. */
 function rounded(seconds: number): number {

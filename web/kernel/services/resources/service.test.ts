@@ -1,20 +1,20 @@
 import { expect, test, vi } from 'vitest';
 import { Dispatcher } from '../../dispatcher.ts';
 import { groupId, jobId, makePeerId } from '../../lib/ids.ts';
-import { carryOver } from '../../carry-over.ts';
+import { migrateStorage } from '../../storage-migration.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Machine, Platform, Storage } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type MachineSignals, type ResourceState } from '../../protocol/contracts/resources.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import { SecurityManager } from '../../security-manager.ts';
 import type { Service } from '../../service.ts';
-import { madeUpResources } from '../../testing/made-up-resources.ts';
+import { fakeResourceState } from '../../testing/fake-resources.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { defaultLimits } from '../../protocol/default-limits.ts';
+import { defaultLimits } from '../../protocol/donors/default-limits.ts';
 import { resourcesService } from './service.ts';
 
 interface TabOptions {
@@ -28,7 +28,7 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   const random = seededRandom('resources');
   const signer = testSigner('donor');
   let visible = true;
-  let signals: MachineSignals = madeUpResources().signals;
+  let signals: MachineSignals = fakeResourceState().signals;
   let watcher: Parameters<Machine['watch']>[0] | undefined;
   const reports: string[] = [];
   const unused = () => {
@@ -272,7 +272,7 @@ test('a limit set before the database opens preserves the other limits and the c
   await meanwhile.service.start();
   await limit(meanwhile, { storageMiB: 256, never: ['b'.repeat(64)] });
   expect(meanwhile.last()).toMatchObject({ consent: null, limits: { schedule: [] } });
-  expect(await carryOver(memory, database)).toMatchObject({ ok: true });
+  expect(await migrateStorage(memory, database)).toMatchObject({ ok: true });
   const after = tab({ storage: database });
   await after.service.start();
   await after.clock.advance(0);

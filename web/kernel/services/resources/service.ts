@@ -1,23 +1,31 @@
 // The resources service: decides how many workers may run now. It tracks consent, limits, the last input and the machine's signals, and decides again on each event (worker-policy.ts). It publishes the result immediately, and advertises it to the group in membership's offer.
 import * as v from 'valibot';
-import { atMost } from '../../lib/at-most.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import type { Cancel } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { pauseMsMax, resourcesContract, type Limits, type ResourceState, type WorkerCounts } from '../../protocol/contracts/resources.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
-import { chosenSchema, defined, limitsKey, type Chosen } from './choices.ts';
-import { defaultLimits } from '../../protocol/default-limits.ts';
-import { decide, freshMemory, inUseMs, silentMachine, type Decision, type Facts, type Memory } from './decide.ts';
-import { ForeignLoad } from './foreign-load.ts';
+import { chosenLimitsSchema, withoutUndefined, limitsKey, type ChosenLimits } from './chosen-limits.ts';
+import { defaultLimits } from '../../protocol/donors/default-limits.ts';
+import {
+  decideWorkers,
+  initialPolicyMemory,
+  inUseMs,
+  noMachineSignals,
+  type ResourceDecision,
+  type ResourceFacts,
+  type PolicyMemory,
+} from './worker-policy.ts';
+import { ForeignLoadMonitor } from './foreign-load-monitor.ts';
 import { offerOf, sameOffer } from './offers.ts';
-import { typicalStretch, withStretch, stretchesMax } from './stretches.ts';
+import { typicalIdleSeconds, addIdlePeriod, idlePeriodsMax } from './idle-periods.ts';
 import { TrafficMeter } from './traffic-meter.ts';
 
 const consentKey = 'resources/consent';
-const stretchesKey = 'resources/stretches';
+const idlePeriodsKey = 'resources/stretches';
 const pauseKey = 'resources/pause';
 const anywayKey = 'resources/anyway';
 /** The shortest interval between offers that only update figures. A change of state is sent immediately. */
@@ -27,34 +35,34 @@ const idleAfterSecondsMax = 24 * 3_600;
 /** Workers that ran this recently may still show in what the machine reports. */
 const recentMs = 5_000;
 /** With less free storage than this, there would be no room for a result. */
-const roomBytesMin = 16 * 1024 * 1024;
+const freeBytesMin = 16 * 1024 * 1024;
 /** The system reports the user as away after a minute without input. */
 const awayMs = 60_000;
 /** A choice takes effect before it is stored, so a slow disk must not make its request time out. */
 const storeWaitMs = 2_000;
 
-const stretchesSchema = v.pipe(v.array(v.pipe(v.number(), v.finite(), v.minValue(0))), v.maxLength(stretchesMax));
+const idlePeriodsSchema = v.pipe(v.array(v.pipe(v.number(), v.finite(), v.minValue(0))), v.maxLength(idlePeriodsMax));
 
-export const resourcesService: ServiceFactory<typeof resourcesContract> = (context) => new Resources(context);
+export const resourcesService: ServiceFactory<typeof resourcesContract> = (context) => new ResourcesService(context);
 
-class Resources implements Service<typeof resourcesContract> {
+class ResourcesService implements Service<typeof resourcesContract> {
   readonly contract = resourcesContract;
   readonly handlers: Service<typeof resourcesContract>['handlers'] = {
     state: { get: () => this.#decideNow().state },
     limits: { update: (change) => this.#updateLimits(change) },
     pause: { replace: ({ ms }) => this.#pause(ms) },
-    anyway: { replace: ({ job }) => this.#insist(job) },
+    anyway: { replace: ({ job }) => this.#forceJob(job) },
     activity: {
       update: ({ workers, itemsPerSecond = this.#itemsPerSecond, storedBytes = this.#storedBytes }) => {
         [this.#itemsPerSecond, this.#storedBytes] = [itemsPerSecond, storedBytes];
         if (workers === undefined) this.#offerSoon();
-        else this.#ran(workers);
+        else this.#onWorkerCounts(workers);
         return {};
       },
     },
     probes: {
-      insert: (reading) => {
-        this.#load.probe(reading);
+      insert: (measurement) => {
+        this.#foreignLoad.onProbe(measurement);
         return {};
       },
     },
@@ -63,18 +71,18 @@ class Resources implements Service<typeof resourcesContract> {
   #started = false;
   readonly #cancels: Cancel[] = [];
   #consent: boolean | null = null;
-  #chosen: Chosen = {};
+  #chosen: ChosenLimits = {};
   #openedAt = 0;
-  #touched: { readonly atMs: number; readonly kind: 'input' | 'view' } | undefined;
-  #personWasActive = false;
+  #lastInteraction: { readonly atMs: number; readonly kind: 'input' | 'view' } | undefined;
+  #userWasActive = false;
   #finishing = false;
   /** By the wall clock, because it outlives the page. */
   #pausedUntil = 0;
-  #anyway: JobId | null = null;
-  #memory: Memory = freshMemory;
-  #stretches: readonly number[] = [];
+  #forcedJob: JobId | null = null;
+  #memory: PolicyMemory = initialPolicyMemory;
+  #idlePeriods: readonly number[] = [];
   #recent = { workers: 0, atMs: -Infinity };
-  readonly #load: ForeignLoad;
+  readonly #foreignLoad: ForeignLoadMonitor;
   readonly #traffic: TrafficMeter;
   #published: ResourceState | undefined;
   #timer: Cancel | undefined;
@@ -92,16 +100,16 @@ class Resources implements Service<typeof resourcesContract> {
 
   constructor(private readonly context: ServiceContext<typeof resourcesContract>) {
     const { clock, machine } = context.platform;
-    this.#load = new ForeignLoad({
+    this.#foreignLoad = new ForeignLoadMonitor({
       clock,
       machine,
       room: () => ({ cores: machine.cores, full: Math.min(machine.cores, this.#limits().cores), running: this.#workers() }),
-      changed: () => void this.#change(),
+      changed: () => void this.#update(),
     });
     this.#traffic = new TrafficMeter(
       context,
       () => this.#localMs(),
-      () => void this.#change(),
+      () => void this.#update(),
     );
   }
 
@@ -110,20 +118,20 @@ class Resources implements Service<typeof resourcesContract> {
     this.#started = true;
     const { platform } = this.context;
     this.#openedAt = platform.clock.now();
-    await this.#recall();
+    await this.#restore();
     if (!this.#started) return;
     this.#cancels.push(
       platform.machine.watch({
-        input: () => this.#touch('input'),
-        visible: () => this.#touch('view'),
-        signals: () => this.#signalled(),
-        slow: (ms) => this.#load.slow(ms),
+        input: () => this.#onInteraction('input'),
+        visible: () => this.#onInteraction('view'),
+        signals: () => this.#onSignals(),
+        slow: (ms) => this.#foreignLoad.onLag(ms),
       }),
     );
-    this.#personWasActive = this.#signals().person === 'active';
+    this.#userWasActive = this.#signals().person === 'active';
     this.#traffic.start();
-    this.#change();
-    void this.#estimate();
+    this.#update();
+    void this.#estimateStorage();
   }
 
   stop(): void {
@@ -132,52 +140,52 @@ class Resources implements Service<typeof resourcesContract> {
     for (const cancel of this.#cancels.splice(0)) cancel();
     for (const timer of [this.#timer, this.#offerTimer, this.#estimateTimer]) timer?.();
     this.#timer = this.#offerTimer = this.#estimateTimer = undefined;
-    this.#load.active(false);
+    this.#foreignLoad.setActive(false);
     this.#traffic.stop();
   }
 
-  async #recall(): Promise<void> {
+  async #restore(): Promise<void> {
     const { storage } = this.context.platform;
     const [consent, limits, stretches, pause, anyway] = await Promise.all([
       storage.get('meta', consentKey),
       storage.get('meta', limitsKey),
-      storage.get('meta', stretchesKey),
+      storage.get('meta', idlePeriodsKey),
       storage.get('meta', pauseKey),
       storage.get('meta', anywayKey),
-      this.#traffic.recall(),
+      this.#traffic.load(),
     ]);
     this.#consent = consent.ok && typeof consent.value === 'boolean' ? consent.value : null;
-    const parsed = v.safeParse(chosenSchema, limits.ok ? (limits.value ?? {}) : {});
+    const parsed = v.safeParse(chosenLimitsSchema, limits.ok ? (limits.value ?? {}) : {});
     if (parsed.success) this.#chosen = parsed.output;
     if (pause.ok && typeof pause.value === 'number') this.#pausedUntil = pause.value;
-    if (anyway.ok && typeof anyway.value === 'string' && isHex64(anyway.value)) this.#anyway = jobId(anyway.value);
-    const kept = v.safeParse(stretchesSchema, stretches.ok ? (stretches.value ?? []) : []);
-    if (kept.success) this.#stretches = kept.output;
+    if (anyway.ok && typeof anyway.value === 'string' && isHex64(anyway.value)) this.#forcedJob = jobId(anyway.value);
+    const periods = v.safeParse(idlePeriodsSchema, stretches.ok ? (stretches.value ?? []) : []);
+    if (periods.success) this.#idlePeriods = periods.output;
   }
 
   /** On input, and when the tab is shown or hidden. Runs inside the browser's event, so that the workers stop without delay. */
-  #touch(kind: 'input' | 'view'): void {
+  #onInteraction(kind: 'input' | 'view'): void {
     const atMs = this.context.platform.clock.now();
-    const before = this.#touched;
-    this.#touched = { atMs, kind };
+    const before = this.#lastInteraction;
+    this.#lastInteraction = { atMs, kind };
     // A pointer can move a thousand times a second. Once the state shows the user as present, the timer takes care of the next decision.
-    const told = this.#published?.reasons.some(({ code }) => code === 'in-use' || code === 'shown') === true;
-    if (told && before?.kind === kind && atMs - before.atMs < inUseMs) return;
-    this.#change();
+    const isPublished = this.#published?.reasons.some(({ code }) => code === 'in-use' || code === 'shown') === true;
+    if (isPublished && before?.kind === kind && atMs - before.atMs < inUseMs) return;
+    this.#update();
   }
 
-  #signalled(): void {
+  #onSignals(): void {
     const active = this.#signals().person === 'active';
     // The system has seen no input for a minute, so the last use was a minute ago.
-    if (this.#personWasActive && !active) {
+    if (this.#userWasActive && !active) {
       const atMs = this.context.platform.clock.now() - awayMs;
-      if (atMs > (this.#touched?.atMs ?? -Infinity)) this.#touched = { atMs, kind: 'input' };
+      if (atMs > (this.#lastInteraction?.atMs ?? -Infinity)) this.#lastInteraction = { atMs, kind: 'input' };
     }
-    this.#personWasActive = active;
-    this.#change();
+    this.#userWasActive = active;
+    this.#update();
   }
 
-  #ran(counts: WorkerCounts): void {
+  #onWorkerCounts(counts: WorkerCounts): void {
     this.#counts = counts;
     const now = this.context.platform.clock.now();
     const workers = this.#workers();
@@ -191,7 +199,7 @@ class Resources implements Service<typeof resourcesContract> {
   }
 
   #signals() {
-    return this.context.platform.machine.signals?.() ?? silentMachine;
+    return this.context.platform.machine.signals?.() ?? noMachineSignals;
   }
 
   #localMs(): number {
@@ -201,12 +209,12 @@ class Resources implements Service<typeof resourcesContract> {
 
   #limits(): Limits {
     const { cores, memoryMiB } = this.context.platform.machine;
-    const limits = { ...defaultLimits(cores, memoryMiB), ...defined(this.#chosen) };
+    const limits = { ...defaultLimits(cores, memoryMiB), ...withoutUndefined(this.#chosen) };
     // A script may allow more cores than there are.
     return { ...limits, cores: Math.min(cores, limits.cores), coresInUse: Math.min(cores, limits.coresInUse) };
   }
 
-  #facts(): Facts {
+  #facts(): ResourceFacts {
     const { clock, machine, profileRole } = this.context.platform;
     const nowMs = clock.now();
     const limits = this.#limits();
@@ -219,28 +227,28 @@ class Resources implements Service<typeof resourcesContract> {
       finishing: this.#finishing,
       // A clock that was set back must not extend the pause beyond the maximum.
       pausedMs: Math.min(pauseMsMax, Math.max(0, this.#pausedUntil - clock.wall())),
-      anyway: this.#anyway,
+      anyway: this.#forcedJob,
       visible: machine.visible(),
-      quietMs: Math.max(0, nowMs - (this.#touched?.atMs ?? this.#openedAt)),
-      touch: this.#touched?.kind ?? null,
+      quietMs: Math.max(0, nowMs - (this.#lastInteraction?.atMs ?? this.#openedAt)),
+      touch: this.#lastInteraction?.kind ?? null,
       limits,
       coresOfMachine: machine.cores,
       signals: this.#signals(),
       today: this.#traffic.today(),
-      storageFull: this.#quotaBytes > 0 && this.#quotaBytes - this.#usedBytes < roomBytesMin,
+      storageFull: this.#quotaBytes > 0 && this.#quotaBytes - this.#usedBytes < freeBytesMin,
       ownWorkers: nowMs - this.#recent.atMs < recentMs ? Math.max(this.#recent.workers, this.#workers()) : this.#workers(),
-      window: yields ? this.#load.window : Infinity,
-      windowWhy: yields ? this.#load.why : null,
-      takenByOthers: yields ? this.#load.taken : null,
+      window: yields ? this.#foreignLoad.window : Infinity,
+      windowWhy: yields ? this.#foreignLoad.why : null,
+      takenByOthers: yields ? this.#foreignLoad.taken : null,
     };
   }
 
-  #decideNow(): Decision {
-    return decide(this.#memory, this.#facts());
+  #decideNow(): ResourceDecision {
+    return decideWorkers(this.#memory, this.#facts());
   }
 
   /** Decides, publishes before returning, and sets the timer for the next decision. */
-  #change(): ResourceState {
+  #update(): ResourceState {
     const before = this.#memory;
     const { memory, state, againInMs } = this.#decideNow();
     this.#timer?.();
@@ -249,36 +257,36 @@ class Resources implements Service<typeof resourcesContract> {
     this.#memory = memory;
     this.#published = state;
     this.context.publish('state', state);
-    if (againInMs !== null) this.#timer = this.context.platform.clock.after(againInMs, () => this.#change());
-    this.#load.active(memory.started && state.limits.whenBusy === 'yield');
-    if (before.started && !memory.started && before.startedAtMs !== null && state.donating) this.#stretchEnded(before.startedAtMs);
+    if (againInMs !== null) this.#timer = this.context.platform.clock.after(againInMs, () => this.#update());
+    this.#foreignLoad.setActive(memory.started && state.limits.whenBusy === 'yield');
+    if (before.started && !memory.started && before.startedAtMs !== null && state.donating) this.#onIdlePeriodEnded(before.startedAtMs);
     this.#offerSoon();
     return state;
   }
 
-  #stretchEnded(startedAtMs: number): void {
-    const stretches = withStretch(this.#stretches, this.context.platform.clock.now() - startedAtMs);
-    if (stretches === this.#stretches) return;
-    this.#stretches = stretches;
-    void this.#remember(stretchesKey, stretches);
+  #onIdlePeriodEnded(startedAtMs: number): void {
+    const stretches = addIdlePeriod(this.#idlePeriods, this.context.platform.clock.now() - startedAtMs);
+    if (stretches === this.#idlePeriods) return;
+    this.#idlePeriods = stretches;
+    void this.#persist(idlePeriodsKey, stretches);
   }
 
   /** The donor has just made an explicit choice, so earlier reasons to hold back are cleared. */
-  #begin(): ResourceState {
-    this.#memory = freshMemory;
-    this.#load.reset();
-    return this.#change();
+  #resetAndUpdate(): ResourceState {
+    this.#memory = initialPolicyMemory;
+    this.#foreignLoad.reset();
+    return this.#update();
   }
 
-  async #updateLimits(change: Chosen): Promise<ResourceState> {
-    const merged = { ...this.#chosen, ...defined(change) };
-    const parsed = v.safeParse(chosenSchema, merged);
+  async #updateLimits(change: ChosenLimits): Promise<ResourceState> {
+    const merged = { ...this.#chosen, ...withoutUndefined(change) };
+    const parsed = v.safeParse(chosenLimitsSchema, merged);
     if (!parsed.success) throw new FaultError('malformed', `Invalid limits: ${parsed.issues[0].message}`);
     if ((parsed.output.idleAfterSeconds ?? 0) > idleAfterSecondsMax)
       throw new FaultError('malformed', 'The quiet time cannot exceed one day.');
     this.#chosen = parsed.output;
-    const state = this.#begin();
-    await this.#remember(limitsKey, parsed.output);
+    const state = this.#resetAndUpdate();
+    await this.#persist(limitsKey, parsed.output);
     return state;
   }
 
@@ -289,39 +297,39 @@ class Resources implements Service<typeof resourcesContract> {
     // If nothing runs there is nothing to finish.
     if (!donating && finish && this.#consent === true && this.#workers() > 0) {
       this.#finishing = true;
-      return this.#change();
+      return this.#update();
     }
     this.#finishing = false;
     // Starting to donate again ends a pause from last time.
     if (donating && this.#consent !== true && this.#pausedUntil !== 0) await this.#pause(0);
     this.#consent = donating;
-    if (!donating && this.#anyway !== null) await this.#insist(null);
-    const state = this.#begin();
-    await this.#remember(consentKey, donating);
+    if (!donating && this.#forcedJob !== null) await this.#forceJob(null);
+    const state = this.#resetAndUpdate();
+    await this.#persist(consentKey, donating);
     return state;
   }
 
   async #pause(ms: number): Promise<ResourceState> {
     this.#pausedUntil = ms === 0 ? 0 : this.context.platform.clock.wall() + ms;
-    const state = ms === 0 ? this.#begin() : this.#change();
-    await this.#remember(pauseKey, this.#pausedUntil);
+    const state = ms === 0 ? this.#resetAndUpdate() : this.#update();
+    await this.#persist(pauseKey, this.#pausedUntil);
     return state;
   }
 
-  async #insist(job: JobId | null): Promise<ResourceState> {
-    this.#anyway = job;
-    const state = this.#begin();
-    await this.#remember(anywayKey, job);
+  async #forceJob(job: JobId | null): Promise<ResourceState> {
+    this.#forcedJob = job;
+    const state = this.#resetAndUpdate();
+    await this.#persist(anywayKey, job);
     return state;
   }
 
   /** The choice applies immediately. If it cannot be stored, the user is asked again next time. */
-  async #remember(key: string, value: unknown): Promise<void> {
+  async #persist(key: string, value: unknown): Promise<void> {
     const { platform } = this.context;
     const stored = platform.storage.write([{ table: 'meta', key, value }]).then((outcome) => {
       if (!outcome.ok) platform.report('warning', `The setting could not be saved: ${outcome.fault.message}`);
     });
-    await atMost(platform.clock, storeWaitMs, stored);
+    await waitAtMost(platform.clock, storeWaitMs, stored);
   }
 
   #offer(): Offer {
@@ -335,7 +343,7 @@ class Resources implements Service<typeof resourcesContract> {
       quotaBytes: this.#quotaBytes,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
-      stretchSeconds: typicalStretch(this.#stretches, this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0),
+      stretchSeconds: typicalIdleSeconds(this.#idlePeriods, this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0),
     });
   }
 
@@ -367,12 +375,12 @@ class Resources implements Service<typeof resourcesContract> {
     });
   }
 
-  async #estimate(): Promise<void> {
+  async #estimateStorage(): Promise<void> {
     const { usedBytes, quotaBytes } = await this.context.platform.storage.estimate();
     this.#usedBytes = usedBytes;
     this.#quotaBytes = quotaBytes;
     if (!this.#started) return;
-    this.#change();
-    this.#estimateTimer = this.context.platform.clock.after(30_000, () => void this.#estimate());
+    this.#update();
+    this.#estimateTimer = this.context.platform.clock.after(30_000, () => void this.#estimateStorage());
   }
 }

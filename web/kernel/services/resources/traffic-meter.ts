@@ -5,17 +5,17 @@ import { networkContract } from '../../protocol/contracts/network.ts';
 import type { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { amount, natural } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
-import { count, dayOf, onDay, type Counted, type LinkBytes, type Traffic } from './traffic.ts';
+import { addLinkTraffic, dayOf, trafficOnDay, type LinkCounters, type LinkBytes, type DailyTraffic } from './daily-traffic.ts';
 
 const trafficKey = 'resources/traffic';
 const mebibyte = 1024 * 1024;
 const trafficSchema = v.strictObject({ day: natural, upBytes: amount, downBytes: amount });
 
 export class TrafficMeter {
-  #traffic: Traffic = { day: 0, upBytes: 0, downBytes: 0 };
-  #counted: Counted = new Map();
-  #kept = '';
-  #told = '';
+  #traffic: DailyTraffic = { day: 0, upBytes: 0, downBytes: 0 };
+  #counted: LinkCounters = new Map();
+  #lastStored = '';
+  #lastNotified = '';
   #running = false;
   #timer: Cancel | undefined;
   #unwatch: Cancel | undefined;
@@ -26,9 +26,9 @@ export class TrafficMeter {
     private readonly changed: () => void,
   ) {}
 
-  async recall(): Promise<void> {
-    const kept = await this.context.platform.storage.get('meta', trafficKey);
-    const parsed = v.safeParse(trafficSchema, kept.ok ? kept.value : undefined);
+  async load(): Promise<void> {
+    const stored = await this.context.platform.storage.get('meta', trafficKey);
+    const parsed = v.safeParse(trafficSchema, stored.ok ? stored.value : undefined);
     if (parsed.success) this.#traffic = parsed.output;
   }
 
@@ -36,7 +36,7 @@ export class TrafficMeter {
     this.#running = true;
     // Also counts when a link opens or closes, because a closed link's counters are gone.
     this.#unwatch = this.context.watch(networkContract, 'links', ({ links }) => this.#count(links));
-    this.#next();
+    this.#schedulePoll();
   }
 
   stop(): void {
@@ -47,35 +47,35 @@ export class TrafficMeter {
   }
 
   today(): { readonly uploadMiB: number; readonly downloadMiB: number } {
-    const { upBytes, downBytes } = onDay(this.#traffic, dayOf(this.localMs()));
+    const { upBytes, downBytes } = trafficOnDay(this.#traffic, dayOf(this.localMs()));
     return { uploadMiB: Math.floor(upBytes / mebibyte), downloadMiB: Math.floor(downBytes / mebibyte) };
   }
 
-  #next(): void {
+  #schedulePoll(): void {
     this.#timer = this.context.platform.clock.after(10_000, () => {
-      this.#next();
-      void this.#ask();
+      this.#schedulePoll();
+      void this.#poll();
     });
   }
 
-  async #ask(): Promise<void> {
+  async #poll(): Promise<void> {
     const reply = await this.context.ask(networkContract, 'links', 'query', {});
     if (!this.#running || !reply.ok) return;
     this.#count(reply.value.body.links);
-    const kept = JSON.stringify(this.#traffic);
-    if (kept === this.#kept) return;
-    this.#kept = kept;
+    const stored = JSON.stringify(this.#traffic);
+    if (stored === this.#lastStored) return;
+    this.#lastStored = stored;
     // If this write is lost, the next reload counts from the last stored totals. No user data is lost.
     await this.context.platform.storage.write([{ table: 'meta', key: trafficKey, value: this.#traffic }]);
   }
 
   #count(links: readonly LinkBytes[]): void {
-    const counted = count(this.#traffic, this.#counted, links, dayOf(this.localMs()));
+    const counted = addLinkTraffic(this.#traffic, this.#counted, links, dayOf(this.localMs()));
     this.#traffic = counted.traffic;
     this.#counted = counted.counted;
     const now = JSON.stringify(this.today());
-    if (now === this.#told) return;
-    this.#told = now;
+    if (now === this.#lastNotified) return;
+    this.#lastNotified = now;
     this.changed();
   }
 }

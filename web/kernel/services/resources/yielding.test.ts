@@ -1,8 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../testing/seeded-random.ts';
-import { roomScoutMs } from './foreign-load.ts';
-import { holdMsMax, lagged, lagMsMin, probed, scouted, takenByOthers, unhindered, type Yielding } from './yielding.ts';
+import { capacityScoutMs } from './foreign-load-monitor.ts';
+import {
+  holdMsMax,
+  afterLag,
+  lagMsMin,
+  afterProbe,
+  afterScout,
+  takenByOthers,
+  initialYieldingState,
+  type YieldingState,
+} from './yielding.ts';
 
 /** Models a processor shared fairly in 3 ms time slices: what a probe that computes for `ms` sees among `threads` busy threads. The slices of others come at random, so a short probe may see none. */
 function probeOn(cores: number, threads: number, ms: number, fraction: () => number) {
@@ -36,7 +45,7 @@ interface World {
 /** Runs the controller against such a processor: each worker probes every 100 ms, and a scout checks for capacity every second. */
 function simulate({ cores, full, others, forMs, overhead = 0.1, seed = 'yielding' }: World) {
   const random = seededRandom(seed);
-  let state = unhindered;
+  let state = initialYieldingState;
   const seen: { readonly atMs: number; readonly workers: number }[] = [];
   let suspiciousMs = 0;
   for (let atMs = 0; atMs < forMs; atMs += 50) {
@@ -48,11 +57,11 @@ function simulate({ cores, full, others, forMs, overhead = 0.1, seed = 'yielding
       if (ms === 0) continue;
       const reading = probeOn(cores, threads, ms, () => random.fraction());
       suspiciousMs = reading.gaps > 0 ? 20 : Math.max(0, suspiciousMs - ms);
-      state = probed(state, { ...reading, atMs, ownThreads: running }, room);
+      state = afterProbe(state, { ...reading, atMs, ownThreads: running }, room);
     }
     if (atMs % 1_000 === 0 && state.window < full) {
-      const reading = probeOn(cores, threads + 1, roomScoutMs(cores), () => random.fraction());
-      state = scouted(state, { ...reading, atMs, ownThreads: running + 1 }, { ...room, running: Math.min(full, state.window) });
+      const reading = probeOn(cores, threads + 1, capacityScoutMs(cores), () => random.fraction());
+      state = afterScout(state, { ...reading, atMs, ownThreads: running + 1 }, { ...room, running: Math.min(full, state.window) });
     }
     seen.push({ atMs, workers: Math.min(full, state.window) });
   }
@@ -83,13 +92,21 @@ describe('our own load', () => {
   });
 
   test('a processor that slows down shows no gaps, so nothing changes', () => {
-    // Steps that take twice as long are steps: probe.ts counts only what was interrupted.
-    const state = probed(unhindered, { atMs: 0, ranMs: 40, lostMs: 0, gaps: 0, ownThreads: 3 }, { cores: 4, full: 3, running: 3 });
+    // Steps that take twice as long are steps: contention-probe.ts counts only what was interrupted.
+    const state = afterProbe(
+      initialYieldingState,
+      { atMs: 0, ranMs: 40, lostMs: 0, gaps: 0, ownThreads: 3 },
+      { cores: 4, full: 3, running: 3 },
+    );
     expect(state.window).toBe(Infinity);
   });
 
   test('treats one long interruption as chance', () => {
-    const state = probed(unhindered, { atMs: 0, ranMs: 60, lostMs: 58, gaps: 1, ownThreads: 1 }, { cores: 2, full: 1, running: 1 });
+    const state = afterProbe(
+      initialYieldingState,
+      { atMs: 0, ranMs: 60, lostMs: 58, gaps: 1, ownThreads: 1 },
+      { cores: 2, full: 1, running: 1 },
+    );
     expect(state.window).toBe(Infinity);
   });
 });
@@ -129,27 +146,27 @@ describe('other programs', () => {
     const room = { cores: 2, full: 1, running: 0 };
     const clear = { ranMs: 30, lostMs: 0, gaps: 0, ownThreads: 1 };
     const taken = { ranMs: 42, lostMs: 12, gaps: 3, ownThreads: 1 };
-    let state = probed(unhindered, { atMs: 1_000, ranMs: 40, lostMs: 20, gaps: 9, ownThreads: 1 }, { ...room, running: 1 });
+    let state = afterProbe(initialYieldingState, { atMs: 1_000, ranMs: 40, lostMs: 20, gaps: 9, ownThreads: 1 }, { ...room, running: 1 });
     const atMs = 1_000 + holdMsMax;
     for (const [turn, scout] of [clear, taken, clear, taken, clear].entries()) {
-      state = scouted(state, { ...scout, atMs: atMs + 1_000 * turn }, room);
+      state = afterScout(state, { ...scout, atMs: atMs + 1_000 * turn }, room);
       expect(state.window).toBe(0);
     }
-    expect(scouted(state, { ...clear, atMs: atMs + 5_000 }, room).window).toBe(Infinity);
+    expect(afterScout(state, { ...clear, atMs: atMs + 5_000 }, room).window).toBe(Infinity);
   });
 
   test('backs off for longer after each mistaken increase, up to a limit', () => {
     const room = { cores: 2, full: 2, running: 2 };
     const bad = { ranMs: 40, lostMs: 20, gaps: 9, ownThreads: 2 };
-    let state: Yielding = unhindered;
+    let state: YieldingState = initialYieldingState;
     const holds: number[] = [];
     let atMs = 0;
     for (let i = 0; i < 6; i++) {
-      state = probed(state, { ...bad, atMs: (atMs += 1_000) }, room);
+      state = afterProbe(state, { ...bad, atMs: (atMs += 1_000) }, room);
       holds.push(state.holdMs);
       atMs += holdMsMax;
       for (let look = 0; look < 2; look++)
-        state = scouted(state, { atMs: ++atMs, ranMs: 20, lostMs: 0, gaps: 0, ownThreads: 1 }, { ...room, running: 0 });
+        state = afterScout(state, { atMs: ++atMs, ranMs: 20, lostMs: 0, gaps: 0, ownThreads: 1 }, { ...room, running: 0 });
     }
     expect(holds).toEqual([1_000, 2_000, 4_000, 6_000, 6_000, 6_000]);
   });
@@ -158,14 +175,14 @@ describe('other programs', () => {
 describe('page lag', () => {
   const room = { cores: 8, full: 6, running: 6 };
   test('halves the workers after two lags in quick succession, but not after one or without workers', () => {
-    const once = lagged(unhindered, 1_000, lagMsMin, room);
+    const once = afterLag(initialYieldingState, 1_000, lagMsMin, room);
     expect(once.window).toBe(Infinity);
-    expect(lagged(once, 2_000, lagMsMin, room)).toMatchObject({ window: 3, why: 'slow-page' });
-    expect(lagged(once, 9_000, lagMsMin, room).window).toBe(Infinity);
-    expect(lagged(once, 2_000, lagMsMin, { ...room, running: 0 }).window).toBe(Infinity);
+    expect(afterLag(once, 2_000, lagMsMin, room)).toMatchObject({ window: 3, why: 'slow-page' });
+    expect(afterLag(once, 9_000, lagMsMin, room).window).toBe(Infinity);
+    expect(afterLag(once, 2_000, lagMsMin, { ...room, running: 0 }).window).toBe(Infinity);
   });
   test('a machine that slept is not a slow page', () => {
-    expect(lagged(lagged(unhindered, 0, 60_000, room), 100, 60_000, room)).toEqual(unhindered);
+    expect(afterLag(afterLag(initialYieldingState, 0, 60_000, room), 100, 60_000, room)).toEqual(initialYieldingState);
   });
 });
 
@@ -180,7 +197,7 @@ test('the window stays within its bounds, and never shrinks twice within the set
   });
   fc.assert(
     fc.property(fc.array(event, { maxLength: 80 }), (events) => {
-      let state: Yielding = unhindered;
+      let state: YieldingState = initialYieldingState;
       let atMs = 0;
       let growths = 0;
       for (const { kind, afterMs, ranMs, lost, gaps, running } of events) {
@@ -188,9 +205,9 @@ test('the window stays within its bounds, and never shrinks twice within the set
         const before = state;
         const room = { cores: 8, full: 8, running: Math.min(running, Math.min(8, state.window)) };
         const probe = { atMs, ranMs, lostMs: ranMs * lost, gaps, ownThreads: Math.max(1, room.running) };
-        if (kind === 'probe') state = probed(state, probe, room);
-        else if (kind === 'scout') state = scouted(state, probe, room);
-        else state = lagged(state, atMs, ranMs * 5, room);
+        if (kind === 'probe') state = afterProbe(state, probe, room);
+        else if (kind === 'scout') state = afterScout(state, probe, room);
+        else state = afterLag(state, atMs, ranMs * 5, room);
         expect(state.window >= 0 && (state.window === Infinity || Number.isInteger(state.window))).toBe(true);
         expect(state.why === null).toBe(state.window === Infinity);
         const grew = Math.min(8, state.window) > Math.min(8, before.window);

@@ -1,5 +1,5 @@
 // How many workers may run beside other programs: additive increase, multiplicative decrease, like a TCP congestion window. Pure. The
-// evidence is the time that probes in our own workers lost because the system ran something else (worker/probe.ts). A probe counts gaps and
+// evidence is the time that probes in our own workers lost because the system ran something else (worker/timing/contention-probe.ts). A probe counts gaps and
 // not speed, so a processor that slows down, or has slow cores, is not taken for another program.
 //
 //   With w threads of ours and f of others on c cores, each gets c / (w + f): a probe runs s = max(1, (w + f) / c) times slower.
@@ -35,7 +35,7 @@ const lagWindowMs = 3_000;
 /** A longer delay means that the machine slept, or the page was frozen. */
 const lagMsMax = 5_000;
 
-export interface Yielding {
+export interface YieldingState {
   /** How many workers may run. Anything above `full` means no limit, so that a raised core limit applies immediately. */
   readonly window: number;
   readonly why: 'yielding' | 'slow-page' | null;
@@ -52,7 +52,7 @@ export interface Yielding {
   readonly laggedAtMs: number;
 }
 
-export const unhindered: Yielding = {
+export const initialYieldingState: YieldingState = {
   window: Infinity,
   why: null,
   ranMs: 0,
@@ -66,7 +66,7 @@ export const unhindered: Yielding = {
   laggedAtMs: -Infinity,
 };
 
-export interface Probe {
+export interface TimedProbe {
   readonly atMs: number;
   /** How long the probe ran (wall-clock time), how much of that the system gave to something else, and in how many gaps. */
   readonly ranMs: number;
@@ -76,7 +76,7 @@ export interface Probe {
   readonly ownThreads: number;
 }
 
-export interface Room {
+export interface WorkerCapacity {
   readonly cores: number;
   /** How many workers the donor allows. */
   readonly full: number;
@@ -93,62 +93,68 @@ export function takenByOthers(ranMs: number, lostMs: number, ownThreads: number,
 }
 
 /** Applies a probe that a worker made between two items. */
-export function probed(before: Yielding, probe: Probe, room: Room): Yielding {
+export function afterProbe(before: YieldingState, probe: TimedProbe, capacity: WorkerCapacity): YieldingState {
   if (probe.atMs - before.shedAtMs < settleMs) return before;
-  const kept = 0.5 ** (Math.max(0, probe.atMs - before.evidenceAtMs) / halfLifeMs);
+  const decay = 0.5 ** (Math.max(0, probe.atMs - before.evidenceAtMs) / halfLifeMs);
   const state = {
     ...before,
-    ranMs: before.ranMs * kept + probe.ranMs,
-    lostMs: before.lostMs * kept + probe.lostMs,
-    gaps: before.gaps * kept + probe.gaps,
+    ranMs: before.ranMs * decay + probe.ranMs,
+    lostMs: before.lostMs * decay + probe.lostMs,
+    gaps: before.gaps * decay + probe.gaps,
     evidenceAtMs: probe.atMs,
   };
-  const sureMs = state.lostMs * Math.max(0, 1 - deviations / Math.sqrt(Math.max(1, state.gaps)));
-  const taken = takenByOthers(state.ranMs, sureMs, probe.ownThreads, room.cores);
-  if (taken < takenMin || Math.min(state.window, room.full) === 0) return state;
+  const confidentMs = state.lostMs * Math.max(0, 1 - deviations / Math.sqrt(Math.max(1, state.gaps)));
+  const taken = takenByOthers(state.ranMs, confidentMs, probe.ownThreads, capacity.cores);
+  if (taken < takenMin || Math.min(state.window, capacity.full) === 0) return state;
   const slowdown = state.ranMs / Math.max(state.ranMs - state.lostMs, state.ranMs / 100);
-  const others = Math.max(0, slowdown * room.cores - probe.ownThreads);
-  return shed(state, probe.atMs, Math.floor(room.cores - others), room, 'yielding');
+  const others = Math.max(0, slowdown * capacity.cores - probe.ownThreads);
+  return decrease(state, probe.atMs, Math.floor(capacity.cores - others), capacity, 'yielding');
 }
 
 /** Applies a scout's probe. It shows what one more worker would get, so the window grows if there is capacity. */
-export function scouted(before: Yielding, probe: Probe, room: Room): Yielding {
-  const taken = takenByOthers(probe.ranMs, probe.lostMs, probe.ownThreads, room.cores);
+export function afterScout(before: YieldingState, probe: TimedProbe, capacity: WorkerCapacity): YieldingState {
+  const taken = takenByOthers(probe.ranMs, probe.lostMs, probe.ownThreads, capacity.cores);
   // While workers run, this is evidence like their own probes. If the scout ran alone, nothing has to yield, but nothing is added either.
   if (taken > clearMax) {
     const doubtful = { ...before, clears: 0 };
-    return room.running > 0 ? probed(doubtful, probe, room) : doubtful;
+    return capacity.running > 0 ? afterProbe(doubtful, probe, capacity) : doubtful;
   }
-  if (before.window >= room.full || probe.atMs - before.shedAtMs < before.holdMs) return before;
+  if (before.window >= capacity.full || probe.atMs - before.shedAtMs < before.holdMs) return before;
   const clears = before.clears + 1;
   if (clears < clearsMin) return { ...before, clears };
-  const window = before.window + Math.max(1, Math.ceil(room.full / stepsToFull));
+  const window = before.window + Math.max(1, Math.ceil(capacity.full / stepsToFull));
   const grown = { ...before, clears: 0, grownAtMs: probe.atMs };
-  return window < room.full ? { ...grown, window } : { ...grown, window: Infinity, why: null };
+  return window < capacity.full ? { ...grown, window } : { ...grown, window: Infinity, why: null };
 }
 
 /** Other programs fill the processor beside our workers. Each call halves the workers. */
-export function crowded(before: Yielding, atMs: number, room: Room): Yielding {
-  if (room.running === 0 || atMs - before.shedAtMs < settleMs) return before;
-  return shed(before, atMs, room.full, room, 'yielding');
+export function afterContention(before: YieldingState, atMs: number, capacity: WorkerCapacity): YieldingState {
+  if (capacity.running === 0 || atMs - before.shedAtMs < settleMs) return before;
+  return decrease(before, atMs, capacity.full, capacity, 'yielding');
 }
 
 /** The page responded late. */
-export function lagged(before: Yielding, atMs: number, lagMs: number, room: Room): Yielding {
+export function afterLag(before: YieldingState, atMs: number, lagMs: number, capacity: WorkerCapacity): YieldingState {
   if (lagMs < lagMsMin || lagMs > lagMsMax) return before;
   const again = atMs - before.laggedAtMs < lagWindowMs;
   const state = { ...before, laggedAtMs: atMs };
   // If no workers run, they cannot be the cause.
-  if (!again || room.running === 0) return state;
-  return shed({ ...state, laggedAtMs: -Infinity }, atMs, room.full, room, 'slow-page');
+  if (!again || capacity.running === 0) return state;
+  return decrease({ ...state, laggedAtMs: -Infinity }, atMs, capacity.full, capacity, 'slow-page');
 }
 
-function shed(state: Yielding, atMs: number, leaves: number, room: Room, why: 'yielding' | 'slow-page'): Yielding {
-  const now = Math.min(state.window, room.full, Math.max(1, room.running));
+function decrease(
+  state: YieldingState,
+  atMs: number,
+  freeCores: number,
+  capacity: WorkerCapacity,
+  why: 'yielding' | 'slow-page',
+): YieldingState {
+  const now = Math.min(state.window, capacity.full, Math.max(1, capacity.running));
   const regretted = atMs - state.grownAtMs < regretMs;
   return {
     ...state,
-    window: Math.max(0, Math.min(now >> 1, leaves)),
+    window: Math.max(0, Math.min(now >> 1, freeCores)),
     why,
     // Earlier evidence does not apply to the new window.
     ranMs: 0,

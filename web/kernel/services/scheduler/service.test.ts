@@ -4,18 +4,18 @@ import { unwrap } from '../../lib/outcome.ts';
 import { partTargetMs, itemAttemptsMax, stewardDelayMs } from '../../limits.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
-import { World, once } from '../../testing/scheduler-world.ts';
+import { SchedulerCluster, isEachItemDecidedOnce } from '../../testing/scheduler-cluster.ts';
 
 describe('a donor', () => {
   it('runs a whole job, every item once, and keeps its cores busy', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 10 });
     await world.clock.advance(2_500);
     const job = world.job(3_000);
     expect(unwrap(await tab.submit(job)).body.parts).toBeGreaterThan(0);
     const began = world.clock.now();
     await world.clock.until(() => job.state === 'done', 60_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
     const tookMs = world.clock.now() - began;
     expect(tab.busyMs / (2 * tookMs)).toBeGreaterThan(0.93);
     await world.clock.advance(1_500);
@@ -27,7 +27,7 @@ describe('a donor', () => {
   });
 
   it('rarely wakes without a job, and publishes no duplicates', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2 });
     await world.clock.advance(5_000);
     const given: unknown[] = [];
@@ -40,7 +40,7 @@ describe('a donor', () => {
   });
 
   it('claims as many parts ahead as it runs', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 3, itemMs: () => 1_000 });
     const job = world.job(40);
     await tab.submit(job);
@@ -49,7 +49,7 @@ describe('a donor', () => {
   });
 
   it('releases parts claimed ahead immediately when the worker limit drops or its tab closes', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 3, itemMs: () => 1_000 });
     const job = world.job(40);
     await tab.submit(job);
@@ -65,7 +65,7 @@ describe('a donor', () => {
   });
 
   it('claims nothing while finishing, and resumes when allowed again', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 200 });
     const job = world.job(40);
     await tab.submit(job);
@@ -78,17 +78,17 @@ describe('a donor', () => {
     expect(world.records.filter(({ owner }) => owner !== null)).toEqual([]);
     tab.allow(2);
     await world.clock.until(() => job.state === 'done', 60_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('claims nothing of an open job that waits for input, and resumes as soon as input arrives', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 10 });
     const job = world.job(40, 'submitter', true);
     const add = (items: number) => {
       job.items += items;
       world.append(tab, job.id, [[job.items - items, job.items]]);
-      world.tell();
+      world.publishJobs();
     };
     await world.clock.advance(5_000);
     expect(tab.askedFor).toEqual([]);
@@ -100,11 +100,11 @@ describe('a donor', () => {
     await world.clock.advance(10_000);
     expect(tab.askedFor).toHaveLength(asked);
     add(20);
-    await world.clock.until(() => once(job), 20_000);
+    await world.clock.until(() => isEachItemDecidedOnce(job), 20_000);
   });
 
   it('never runs an excluded job, stops it if it is running, and reports why', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 100 });
     const job = world.job(400, 'stranger');
     await tab.submit(job);
@@ -119,11 +119,11 @@ describe('a donor', () => {
     expect(tab.waitingFor).toBe('Your settings exclude all waiting jobs.');
     tab.allow(1);
     await world.clock.until(() => job.state === 'done', 60_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('runs only the forced job while the machine is in use, and all jobs again afterwards', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 100 });
     const [own, other] = [world.job(100, 'ann'), world.job(100, 'stranger')];
     await tab.submit(own);
@@ -138,11 +138,11 @@ describe('a donor', () => {
     expect(decided(other)).toBe(before);
     tab.allow(2);
     await world.clock.until(() => other.state === 'done', 60_000);
-    expect([once(own), once(other)]).toEqual([true, true]);
+    expect([isEachItemDecidedOnce(own), isEachItemDecidedOnce(other)]).toEqual([true, true]);
   });
 
   it('records receipts with the job, the submitter and the outcome', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 10 });
     const job = world.job(300);
     await tab.submit(job);
@@ -160,7 +160,7 @@ describe('a donor', () => {
   });
 
   it('counts its contribution like its receipts, including runs stopped without results', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 400 });
     const job = world.job(40);
     await tab.submit(job);
@@ -181,7 +181,7 @@ describe('a donor', () => {
   });
 
   it('commits finished items and releases the rest when the user returns', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 100 });
     const job = world.job(400);
     await tab.submit(job);
@@ -197,12 +197,12 @@ describe('a donor', () => {
     expect(tab.waitingFor).toBe('You are using this computer.');
     tab.allow(2);
     await world.clock.until(() => job.state === 'done', 60_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('stops parts whose claim was lost, and those of cancelled or paused jobs', async () => {
     for (const how of ['lost', 'cancelled', 'paused'] as const) {
-      const world = new World();
+      const world = new SchedulerCluster();
       const tab = world.tab('ann', { workers: 2, itemMs: () => 3_000 });
       const job = world.job(20);
       await tab.submit(job);
@@ -212,7 +212,7 @@ describe('a donor', () => {
       if (how === 'lost') tab.queue.publish('lost', { records: before.map(({ record }) => record) });
       else {
         job.state = how;
-        world.tell();
+        world.publishJobs();
       }
       await world.clock.advance(3_100);
       expect(tab.runs.filter((run) => before.includes(run)).length).toBe(0);
@@ -221,17 +221,17 @@ describe('a donor', () => {
   });
 
   it('retries a commit, and releases the part if the result cannot be stored', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
     tab.failStores = 4; // one more than it retries
     const job = world.job(10);
     await tab.submit(job);
     await world.clock.until(() => job.state === 'done', 60_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('announces a result that is only in memory once others store it, or if no other peer can', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
     const other = world.tab('bob', { workers: 0 });
     tab.copies = 0;
@@ -241,7 +241,7 @@ describe('a donor', () => {
     expect(world.commits).toEqual([]);
     tab.held = 2;
     await world.clock.until(() => job.state === 'done', 20_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
     tab.held = 0;
     await other.die();
     const alone = world.job(4, 'another');
@@ -250,7 +250,7 @@ describe('a donor', () => {
   });
 
   it('waits for a second store before announcing a result, with a timeout that later results skip', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
     world.tab('bob', { workers: 0 });
     [tab.copies, tab.held] = [1, 1];
@@ -260,25 +260,25 @@ describe('a donor', () => {
     expect(world.commits).toEqual([]);
     // However the job is split into parts.
     await world.clock.until(() => job.state === 'done', 15_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
     const next = world.job(4, 'another');
     await tab.submit(next);
     await world.clock.until(() => next.state === 'done', 2_000);
   });
 
   it('commits immediately without a store if only one other peer stores data', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50, storeless: true });
     world.tab('bob', { workers: 0 });
     [tab.copies, tab.held] = [1, 1];
     const job = world.job(4);
     await tab.submit(job);
     await world.clock.until(() => job.state === 'done', 2_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('without a store, waits for a storing peer besides the submitter, whose store accepts its own results', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50, storeless: true });
     world.tab('bob', { workers: 0 });
     world.tab('submitter', { workers: 0, keeps: false });
@@ -292,7 +292,7 @@ describe('a donor', () => {
   });
 
   it('backs off from a job whose code cannot be loaded, reports it once, and says why it waits', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { ends: 'unloadable', workers: 1 });
     world.tab('bob', { itemMs: () => 2_000, workers: 1 });
     const job = world.job(50);
@@ -304,7 +304,7 @@ describe('a donor', () => {
   });
 
   it('leaves a job without an engine to others, and reports no failure', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { ends: 'no-engine', workers: 1 });
     world.tab('bob', { workers: 1 });
     const job = world.job(50);
@@ -314,7 +314,7 @@ describe('a donor', () => {
   });
 
   it('reports unloadable code three times if it is the only donor, so that the job ends', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { ends: 'unloadable', workers: 1 });
     const job = world.job(50);
     await tab.submit(job);
@@ -323,7 +323,7 @@ describe('a donor', () => {
   });
 
   it('backs off if the input is unavailable', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { ends: 'no-data' });
     const job = world.job(50);
     await tab.submit(job);
@@ -339,7 +339,7 @@ describe('a donor', () => {
 
 describe('a repeatedly interrupted item', () => {
   it('goes to a donor that stays idle for longer, and to others only after a long wait', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const long = { workers: 1, itemMs: (item: number) => (item === 5 ? 20_000 : 10) };
     const ann = world.tab('ann', { ...long, stretchSeconds: 10 });
     const job = world.job(10);
@@ -363,7 +363,7 @@ describe('a repeatedly interrupted item', () => {
 
 describe('an item that throws', () => {
   it('is retried on another donor, and the other results of its part are retained', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const ann = world.tab('ann', { throws: (item) => item % 50 === 7, itemMs: () => 5 });
     world.tab('bob', { workers: 1, itemMs: () => 20 });
     const job = world.job(300);
@@ -373,11 +373,11 @@ describe('an item that throws', () => {
       expect(item % 50).toBe(7);
       expect(by.length).toBeLessThan(itemAttemptsMax);
     }
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('is deferred for a while to a donor that has not tried it, and then retried here', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const ann = world.tab('ann', { throws: (item) => item === 0, itemMs: () => 5 });
     world.tab('bob', { workers: 1, itemMs: () => 60_000 }); // busy all the time
     const job = world.job(6);
@@ -389,19 +389,19 @@ describe('an item that throws', () => {
   });
 
   it('is tried three times with a single donor, and then fails', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const ann = world.tab('ann', { throws: (item) => item === 3, itemMs: () => 5 });
     const job = world.job(20);
     await ann.submit(job);
     await world.clock.until(() => job.state === 'done', 60_000);
     expect(job.failedBy.get(3)).toHaveLength(itemAttemptsMax);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 });
 
 describe('stewards', () => {
   it('take over in order of rank, each after its delay, when the first one dies', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tabs = ['ann', 'bob', 'cyd', 'dan'].map((name) => world.tab(name, { workers: 1, itemMs: () => 100 }));
     await world.clock.advance(3_000);
     const job = world.job(2_000);
@@ -412,7 +412,7 @@ describe('stewards', () => {
     await steward.die();
     const diedAt = world.clock.now();
     await world.clock.until(() => job.state === 'done', 200_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
     const next = world.appends.find(({ at }) => at > diedAt)!;
     expect(next.by).not.toBe(first);
     // The remaining members rank again without the dead one, so its successor is first immediately.
@@ -420,7 +420,7 @@ describe('stewards', () => {
   });
 
   it('append each item once while all is well', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tabs = ['ann', 'bob', 'cyd'].map((name) => world.tab(name, { workers: 2, itemMs: () => 40 }));
     await world.clock.advance(3_000);
     const job = world.job(1_500);
@@ -433,7 +433,7 @@ describe('stewards', () => {
   });
 
   it('leave a new job to its submitter, and queue it themselves if the submitter does not', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     for (const name of ['ann', 'bob', 'cyd']) world.tab(name, { workers: 2, itemMs: () => 40 });
     await world.clock.advance(3_000);
     const job = world.job(100, 'bob');
@@ -446,7 +446,7 @@ describe('stewards', () => {
   it('do not wait for a newcomer that would rank first', async () => {
     // The rank follows from the ids: about half of these newcomers rank first.
     for (let i = 0; i < 8; i++) {
-      const world = new World();
+      const world = new SchedulerCluster();
       const ann = world.tab('ann', { workers: 1, itemMs: () => 20 });
       await world.clock.advance(5_000);
       const job = world.job(10_000);
@@ -462,14 +462,14 @@ describe('stewards', () => {
   });
 
   it('append again what vanished from the queue', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 20 });
     await world.clock.advance(3_000);
     const job = world.job(300);
     await tab.submit(job);
     world.records = world.records.filter(({ owner }) => owner !== null);
     await world.clock.until(() => job.state === 'done', 60_000);
-    expect(once(job)).toBe(true);
+    expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
   it('size parts of cheap items to about a second, and of free items to tens of thousands within seconds', async () => {
@@ -477,7 +477,7 @@ describe('stewards', () => {
       [1, 20_000, 500],
       [0, 250_000, 30_000],
     ] as const) {
-      const world = new World();
+      const world = new SchedulerCluster();
       const tab = world.tab('ann', { workers: 1, itemMs: () => itemMs });
       await world.clock.advance(3_000);
       const job = world.job(items);
@@ -492,7 +492,7 @@ describe('stewards', () => {
 
 describe('submitters', () => {
   it('share a donor fairly, however much work one of them has', async () => {
-    const world = new World();
+    const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2, itemMs: () => 50 });
     await world.clock.advance(3_000);
     const greedy = world.job(4_000, 'greedy');

@@ -8,7 +8,7 @@
 //   verification/   votes, spot checks and audits
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
@@ -18,13 +18,13 @@ import { queueContract } from '../../protocol/contracts/queue.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
-import { Words } from './allocate.ts';
-import { standingHere, standingOf } from './standing.ts';
-import { Stewardship } from './stewardship.ts';
-import { Worker } from './worker.ts';
+import { Allocations } from './planning/allocation.ts';
+import { localJobStatus, groupJobStatus } from './job-status.ts';
+import { Stewardship } from './planning/stewardship.ts';
+import { DonorLoop } from './donor/donor-loop.ts';
 
 /** The totals are republished periodically, so that the rate falls to 0 when work stops. */
-const givenIdleMs = 1_000;
+const republishEveryMs = 1_000;
 
 export const schedulerService: ServiceFactory<typeof schedulerContract> = (context): Service<typeof schedulerContract> => {
   const { clock } = context.platform;
@@ -33,111 +33,111 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
   let publishTimer: Cancel | undefined;
   let idleTimer: Cancel | undefined;
   let published = '';
-  const given = () => ({ ...worker.given.read(clock.now()), waitingFor: worker.waitingFor().slice(0, 200) });
+  const contribution = () => ({ ...donor.contribution.read(clock.now()), waitingFor: donor.idleReason().slice(0, 200) });
   const changed = () => {
     if (!running) return;
     publishTimer ??= clock.after(250, () => {
       publishTimer = undefined;
-      const now = given();
-      const gist = JSON.stringify(now);
-      if (gist === published) return;
-      published = gist;
+      const now = contribution();
+      const serialized = JSON.stringify(now);
+      if (serialized === published) return;
+      published = serialized;
       context.publish('given', now);
       context.tell(resourcesContract, 'activity', 'update', { itemsPerSecond: now.itemsPerSecond }, context.self.peer);
     });
   };
   const tick = () => {
-    idleTimer = clock.after(givenIdleMs, () => {
+    idleTimer = clock.after(republishEveryMs, () => {
       tick();
       changed();
     });
   };
-  const words = new Words();
-  const worker = new Worker(context, changed, words);
-  const stewardship = new Stewardship(context, words, worker.declines);
+  const allocations = new Allocations();
+  const donor = new DonorLoop(context, changed, allocations);
+  const stewardship = new Stewardship(context, allocations, donor.declines);
   let members: readonly Member[] = [];
   /** The job that the donor runs even while using the machine. */
   let forcedJob: JobId | undefined;
-  let jobsKnown: ReadonlyMap<JobId, JobSummary> = new Map();
+  let knownJobs: ReadonlyMap<JobId, JobSummary> = new Map();
   // The donor's own filter overrides an allocation, because the steward cannot know it.
-  const allocated = (job: JobId) => (worker.declines(job) ? false : words.allocated(job));
-  const here = (job: JobId) => standingHere(context, job, jobsKnown.has(job), allocated(job), () => worker.exclusionOf(job));
+  const allocated = (job: JobId) => (donor.declines(job) ? false : allocations.allocated(job));
+  const localStatus = (job: JobId) => localJobStatus(context, job, knownJobs.has(job), allocated(job), () => donor.exclusionOf(job));
 
   return {
     contract: schedulerContract,
     handlers: {
-      receipts: { query: async () => ({ receipts: await worker.receipts.list() }) },
+      receipts: { query: async () => ({ receipts: await donor.receipts.list() }) },
       jobs: { submit: async ({ job }) => ({ parts: await stewardship.submit(job) }) },
       team: {
         replace: ({ mark }) => {
-          worker.setTeam(mark);
+          donor.setTeam(mark);
           return {};
         },
       },
       allocations: {
         update: ({ jobs }, call) => {
           if (!members.some(({ peer }) => peer === call.from)) return { declined: [] };
-          for (const { job, allocated } of jobs) words.hear(call.from, job, allocated);
-          return { declined: jobs.flatMap(({ job, allocated }) => (allocated && worker.declines(job) ? [job] : [])) };
+          for (const { job, allocated } of jobs) allocations.record(call.from, job, allocated);
+          return { declined: jobs.flatMap(({ job, allocated }) => (allocated && donor.declines(job) ? [job] : [])) };
         },
       },
       moves: {
-        lookup: ({ job }) => worker.mover.offer(job),
-        update: async ({ job, item }, { identity }) => ({ ready: await worker.mover.expect(job, item, identity) }),
+        lookup: ({ job }) => donor.migrator.offer(job),
+        update: async ({ job, item }, { identity }) => ({ ready: await donor.migrator.prefetch(job, item, identity) }),
       },
       items: {
-        query: ({ job }) => ({ items: worker.mover.items(job) }),
+        query: ({ job }) => ({ items: donor.migrator.items(job) }),
         delete: ({ job, item }, { identity }) => {
-          const manifest = jobsKnown.get(job)?.manifest;
+          const manifest = knownJobs.get(job)?.manifest;
           if (manifest?.submitter !== identity) throw new FaultError('refused', 'Only the submitter of a job can move its items.');
-          return { left: worker.mover.move(job, item) };
+          return { left: donor.migrator.move(job, item) };
         },
       },
       standings: {
-        get: ({ job }) => here(job),
-        query: ({ job }) => standingOf(context, job, members, () => here(job)),
+        get: ({ job }) => localStatus(job),
+        query: ({ job }) => groupJobStatus(context, job, members, () => localStatus(job)),
       },
       state: {
         get: () => {
-          const { parts, items, cpuMs, waitingFor } = given();
-          return { ...worker.counts(), partsDone: parts, itemsDone: items, cpuMs, waitingFor };
+          const { parts, items, cpuMs, waitingFor } = contribution();
+          return { ...donor.counts(), partsDone: parts, itemsDone: items, cpuMs, waitingFor };
         },
       },
     },
     start: () => {
       if (running) return;
       running = true;
-      worker.start();
+      donor.start();
       stewardship.start();
       tick();
       cancels.push(
         context.watch(resourcesContract, 'state', (state) => {
           forcedJob = state.anyway?.job;
           stewardship.setWorkers(state.workersAllowed);
-          worker.setResources(state);
+          donor.setResources(state);
         }),
         context.watch(membershipContract, 'view', (view) => {
           members = view.members;
-          words.setMembers(members);
+          allocations.setMembers(members);
           stewardship.setMembers(members);
-          worker.setMembers(members);
+          donor.setMembers(members);
         }),
         context.watch(groupsContract, 'view', (view) => stewardship.setGroups(view)),
         context.watch(ledgerContract, 'jobs', (publication) => {
           const jobs = new Map<JobId, JobSummary>(publication.jobs.map((job) => [job.id, job]));
-          jobsKnown = jobs;
+          knownJobs = jobs;
           stewardship.setJobs(jobs);
-          worker.setJobs(jobs);
+          donor.setJobs(jobs);
           const forced = forcedJob && jobs.get(forcedJob);
           if (forcedJob && (!forced || hasEnded(forced))) void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
           changed();
         }),
         context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {
-          if (!ended) void stewardship.decided(job, ranges);
+          if (!ended) void stewardship.onDecided(job, ranges);
         }),
-        context.watch(queueContract, 'changed', ({ waiting }) => worker.nudge(waiting)),
-        context.watch(executorContract, 'running', ({ running: runs }) => worker.setRunning(runs)),
-        context.watch(queueContract, 'lost', ({ records }) => worker.claimsLost(records)),
+        context.watch(queueContract, 'changed', ({ waiting }) => donor.onQueueChanged(waiting)),
+        context.watch(executorContract, 'running', ({ running: runs }) => donor.setRunning(runs)),
+        context.watch(queueContract, 'lost', ({ records }) => donor.onClaimsLost(records)),
       );
     },
     stop: () => {
@@ -147,7 +147,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
       idleTimer?.();
       publishTimer = idleTimer = undefined;
       stewardship.stop();
-      worker.stop();
+      donor.stop();
     },
   };
 };

@@ -4,12 +4,12 @@ import { unwrap } from '../../lib/outcome.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
-import { tabVersionFor, type TabVersion } from '../../protocol/tab-version.ts';
-import { assumeWilling } from './census.ts';
-import { undecidedOf } from './demand.ts';
-import { isRunning, remoteTimeoutMs, type ShardHost } from './host.ts';
+import { tabVersionFor, type TabVersion } from '../../protocol/jobs/tab-version.ts';
+import { assumeWilling } from './worker-census.ts';
+import { undecidedItemCount } from './job-demand.ts';
+import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import { inFairOrder } from './offer-order.ts';
-import { Session } from './session.ts';
+import { ShardSession } from './job-session.ts';
 
 /** Donors divide their time among the jobs in the group. With more submitters than this, groups rotate among them. */
 const submittersMax = 4;
@@ -19,21 +19,21 @@ const offersEveryMs = 10_000;
 /** A shard that the agent has not confirmed for this long is unknown to it, so its holder sends a reminder. */
 const unconfirmedMs = 15_000;
 
-interface Source {
+interface OfferSource {
   readonly version: string;
   offers: readonly JobOffer[];
   dueAt: number;
 }
 
-export class Agent {
-  readonly #sessions = new Map<JobId, Session>();
-  #sources = new Map<GroupId, Source>();
+export class ShardAgent {
+  readonly #sessions = new Map<JobId, ShardSession>();
+  #sources = new Map<GroupId, OfferSource>();
   /** This tab is the agent for jobs that need this version or a later one; undefined if for none. */
   #versionMin: TabVersion | undefined;
   #isSubscribed = false;
   #remindAt = 0;
 
-  constructor(private readonly host: ShardHost) {}
+  constructor(private readonly host: ShardsContext) {}
 
   get isBusy(): boolean {
     return this.#sessions.size > 0 || (this.#isSubscribed && this.#sources.size > 0);
@@ -41,8 +41,8 @@ export class Agent {
 
   setDemand(groups: readonly GroupDemand[]): void {
     const sources = groups.map(({ group, version }) => {
-      const known = this.#sources.get(group);
-      return [group, known?.version === version ? known : { version, offers: known?.offers ?? [], dueAt: 0 }] as const;
+      const existing = this.#sources.get(group);
+      return [group, existing?.version === version ? existing : { version, offers: existing?.offers ?? [], dueAt: 0 }] as const;
     });
     this.#sources = new Map(sources);
   }
@@ -87,7 +87,7 @@ export class Agent {
   #choose(workers: number): void {
     const { context, jobs } = this.host;
     const own = [...jobs.values()]
-      .filter((job) => this.#serves(job) && !job.away && job.sharding?.active === true && isRunning(job) && undecidedOf(job) > 0)
+      .filter((job) => this.#serves(job) && !job.away && job.sharding?.active === true && isRunning(job) && undecidedItemCount(job) > 0)
       .map(({ id, priority, manifest }) => ({
         job: id,
         submitter: manifest.submitter,
@@ -97,7 +97,7 @@ export class Agent {
       }));
     const foreign = [...this.#sources].flatMap(([group, { offers }]) => offers.map((offer) => ({ ...offer, group })));
     const seed = `${context.self.group()} ${Math.floor(context.platform.clock.now() / rotateEveryMs)}`;
-    const chosen = new Set<Session>();
+    const chosen = new Set<ShardSession>();
     const demands = new Map<string, number>();
     for (const { job, submitter, group } of workers > 0 ? inFairOrder([...own, ...foreign], seed) : []) {
       const demand = demands.get(submitter) ?? 0;
@@ -112,7 +112,7 @@ export class Agent {
     for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
   }
 
-  async #refresh(group: GroupId, source: Source, versionMin: TabVersion): Promise<void> {
+  async #refresh(group: GroupId, source: OfferSource, versionMin: TabVersion): Promise<void> {
     const { context, caller } = this.host;
     const { clock } = context.platform;
     if (clock.now() < source.dueAt) return;
@@ -146,8 +146,8 @@ export class Agent {
     }
   }
 
-  #sessionOf(job: JobId): Session {
-    const session = this.#sessions.get(job) ?? new Session(this.host, job);
+  #sessionOf(job: JobId): ShardSession {
+    const session = this.#sessions.get(job) ?? new ShardSession(this.host, job);
     this.#sessions.set(job, session);
     return session;
   }

@@ -1,19 +1,19 @@
 // The coordinator is the one member of a job's home that writes its leases, revocations and deliveries to the root ledger.
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { countItems, hull, intersect, subtract, type RangeList } from '../../lib/range-list.ts';
-import { uncovered } from '../../lib/uncovered.ts';
+import { countItems, hull, intersect, subtract, type RangeList } from '../../lib/collections/range-list.ts';
+import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
 import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { reportsMax, type Grant, type Heartbeat } from '../../protocol/contracts/shards.ts';
-import type { EventBody } from '../../protocol/event.ts';
-import { hasCheckpoints, quorumOf, type JobManifest } from '../../protocol/job-manifest.ts';
-import { previousGroupsMax, shardRangesMax, shardsPerGroupMax, type Delivery } from '../../protocol/shard.ts';
-import { takeCensus, type Census } from './census.ts';
-import { isRunning, type ShardHost } from './host.ts';
+import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
+import { hasCheckpoints, quorumOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import { previousGroupsMax, shardRangesMax, shardsPerGroupMax, type Delivery } from '../../protocol/jobs/shard.ts';
+import { takeCensus, type WorkerCensus } from './worker-census.ts';
+import { isRunning, type ShardsContext } from './shards-context.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
 import { planShard, smallestShard, type GroupLoad, type JobLoad } from './planner.ts';
 
@@ -21,17 +21,17 @@ import { planShard, smallestShard, type GroupLoad, type JobLoad } from './planne
 const workersMax = 64 * groupPeersMax;
 const censusEveryMs = 2_000;
 
-export class Coordinator {
+export class ShardCoordinator {
   readonly #monitor: LeaseMonitor;
   /** Changes are serialised, so that concurrent requests get different items. */
   #lock: Promise<unknown> = Promise.resolve();
-  #census: { readonly at: number; readonly taking: Promise<Census> } | undefined;
+  #census: { readonly at: number; readonly taking: Promise<WorkerCensus> } | undefined;
   #activeGroups = 0;
   /** Whether an idle group would get a shard. */
   hasWork = true;
 
   constructor(
-    private readonly host: ShardHost,
+    private readonly host: ShardsContext,
     private readonly job: JobId,
     private readonly manifest: JobManifest,
   ) {
@@ -98,7 +98,7 @@ export class Coordinator {
         tookMs: (tookMs * countItems(ranges)) / countItems(delivery.ranges),
         shard: { lease, gaps: subtract([range], ranges), groups, ...(unsteady && { unsteady: intersect(unsteady, [range]) }) },
       });
-      this.#monitor.delivered(delivery, failed);
+      this.#monitor.onDelivery(delivery, failed);
     });
   }
 
@@ -112,12 +112,12 @@ export class Coordinator {
   async #renew({ groups, shards }: Heartbeat, workers: number): Promise<void> {
     for (const { shard, needed } of (await this.#status(groups)).leases) {
       const report = shards.find(({ lease }) => lease === shard.lease);
-      this.#monitor.heard(shard, workers, report);
+      this.#monitor.onHeartbeat(shard, workers, report);
       await this.#revoke(shard.lease, subtract(shard.open, intersect(needed, report?.open ?? needed)));
     }
   }
 
-  async #lease(groups: readonly GroupId[], workers: number, census: Census): Promise<void> {
+  async #lease(groups: readonly GroupId[], workers: number, census: WorkerCensus): Promise<void> {
     const to = groups[0]!;
     const { deliveredItems, barredUntil } = this.#monitor.group(to);
     if (this.host.context.platform.clock.now() < barredUntil) return;
@@ -136,7 +136,7 @@ export class Coordinator {
     if (stolenFrom !== undefined) await this.#revoke(stolenFrom, ranges);
   }
 
-  #loadOf(status: RootStatus, others: readonly GroupLoad[], { started }: Census): JobLoad {
+  #loadOf(status: RootStatus, others: readonly GroupLoad[], { started }: WorkerCensus): JobLoad {
     const { undecidedItems, leasedItems, itemMs, spentMs, eventsLeft } = status;
     const { totalMs = Infinity } = this.manifest;
     const unleased = uncovered(status.free, started);
@@ -172,7 +172,7 @@ export class Coordinator {
     for (let reports = unloadable; reports < itemAttemptsMax; reports++) await this.#write({ kind: 'unloadable', message });
   }
 
-  #homeCensus(): Promise<Census> {
+  #homeCensus(): Promise<WorkerCensus> {
     const { context, members } = this.host;
     const now = context.platform.clock.now();
     if (this.#census === undefined || now - this.#census.at >= censusEveryMs)

@@ -1,15 +1,15 @@
 // The coordinator's soft state: which groups are alive, and each lease's progress. Heartbeats rebuild it after a failover.
-import { backOffMs } from '../../lib/back-off.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, GroupId } from '../../lib/ids.ts';
-import { countItems, intersect, union } from '../../lib/range-list.ts';
+import { countItems, intersect, union } from '../../lib/collections/range-list.ts';
 import { heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import type { ShardReport } from '../../protocol/contracts/shards.ts';
-import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/shard.ts';
+import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
 import { shardMsMax, type GroupLoad, type LeaseLoad } from './planner.ts';
 
 type Lease = RootStatus['leases'][number];
@@ -55,7 +55,7 @@ export class LeaseMonitor {
     return this.clock.now() - this.#deliveredAt;
   }
 
-  heard(shard: Shard, workers: number, report: ShardReport | undefined): void {
+  onHeartbeat(shard: Shard, workers: number, report: ShardReport | undefined): void {
     const state = this.#lease(shard);
     state.heardAt = this.clock.now();
     state.workers = workers;
@@ -66,7 +66,7 @@ export class LeaseMonitor {
     state.report = report;
   }
 
-  delivered({ lease, groups, ranges, round }: Delivery, failed: readonly Range[]): void {
+  onDelivery({ lease, groups, ranges, round }: Delivery, failed: readonly Range[]): void {
     const now = this.clock.now();
     const state = this.#leases.get(lease);
     if (state !== undefined) state.deliveredAt = state.movedAt = now;
@@ -97,7 +97,7 @@ export class LeaseMonitor {
       if (countItems(report?.unstarted ?? []) === countItems(shard.open)) return true;
       const group = this.group(shard.to);
       group.deliveredItems = 0;
-      group.barredUntil = now + backOffMs(++group.timeouts, 5 * shardMsMax);
+      group.barredUntil = now + backoffMs(++group.timeouts, 5 * shardMsMax);
       return true;
     });
   }
@@ -127,7 +127,7 @@ export class LeaseMonitor {
   group(id: GroupId): GroupState {
     const state = this.#groups.get(id) ?? { deliveredItems: 0, timeouts: 0, barredUntil: 0, deliveredAt: -Infinity, failed: new Map() };
     this.#groups.set(id, state);
-    forgetOldest(this.#groups, groupsMax);
+    evictOldest(this.#groups, groupsMax);
     return state;
   }
 

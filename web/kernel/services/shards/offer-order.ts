@@ -1,5 +1,5 @@
 // Orders job offers so that submitters share the network equally, however many jobs each has. Pure.
-import { rankByRendezvous } from '../../lib/rendezvous.ts';
+import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import type { JobOffer } from '../../protocol/contracts/shards.ts';
 
 /** Every submitter's first job, then every second one, and so on. `seed` orders the submitters; their jobs go by priority, then by age. */

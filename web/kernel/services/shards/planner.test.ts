@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { eventId } from '../../lib/ids.ts';
-import { countItems } from '../../lib/range-list.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
 import { planShard, type GroupLoad, type JobLoad, type LeaseLoad, type Requester } from './planner.ts';
 
 const lease = eventId('1'.repeat(64));

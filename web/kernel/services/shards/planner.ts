@@ -3,10 +3,10 @@
 // Sizes follow factoring (Hummel, Schonberg and Flynn 1992): a group's share of half the remaining work. When nothing is left, an idle
 // group steals unstarted items, and after that repeats stragglers.
 import type { EventId } from '../../lib/ids.ts';
-import { countItems, subtract, takeFirst, takeLast, union, type RangeList } from '../../lib/range-list.ts';
+import { countItems, subtract, takeFirst, takeLast, union, type RangeList } from '../../lib/collections/range-list.ts';
 import { recordItemsMax } from '../../limits.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { shardRangesMax } from '../../protocol/shard.ts';
+import { shardRangesMax } from '../../protocol/jobs/shard.ts';
 
 export const shardMsMin = 10_000;
 export const shardMsMax = 60_000;
@@ -113,9 +113,9 @@ function fresh(job: JobLoad, { workers, deliveredItems }: Requester, free: Shard
   const allWorkers = job.others.reduce((sum, other) => sum + other.workers, workers);
   const share = Math.ceil((job.freeItems * workers) / (2 * allWorkers));
   // Slow start: a group is trusted with more only as it delivers.
-  const wanted = Math.min(share, itemsIn(shardMsMax, workers, job.itemMs), 2 * deliveredItems);
+  const target = Math.min(share, itemsIn(shardMsMax, workers, job.itemMs), 2 * deliveredItems);
   const items = Math.min(
-    Math.max(wanted, itemsIn(shardMsMin, workers, job.itemMs), smallestShard(job)),
+    Math.max(target, itemsIn(shardMsMin, workers, job.itemMs), smallestShard(job)),
     recordItemsMax,
     job.affordableItems,
   );

@@ -1,26 +1,26 @@
 // Spreads large jobs over all groups (rule 13). Leases make it efficient; no result depends on them.
 import { GroupCaller } from '../../group-caller.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { shardsContract } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import { isShardable } from '../../protocol/job-manifest.ts';
+import { isShardable } from '../../protocol/jobs/job-manifest.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { Agent } from './agent.ts';
-import { Home } from './home.ts';
-import { retryLater, type ShardHost } from './host.ts';
+import { ShardAgent } from './agent.ts';
+import { HomeGroup } from './home-group.ts';
+import { retryLater, type ShardsContext } from './shards-context.ts';
 
 export const busyTickMs = 250;
 const tickMs = 1_000;
 
 export const shardsService: ServiceFactory<typeof shardsContract> = (context) => {
   const view = { answersFor: [context.self.group()], neighbours: [] };
-  const host: ShardHost = { context, caller: new GroupCaller(context), jobs: new Map(), members: [], view };
-  const home = new Home(host);
-  const agent = new Agent(host);
+  const host: ShardsContext = { context, caller: new GroupCaller(context), jobs: new Map(), members: [], view };
+  const home = new HomeGroup(host);
+  const agent = new ShardAgent(host);
   let cancels: Cancel[] = [];
 
   /** Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no timer. */

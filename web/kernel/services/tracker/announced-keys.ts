@@ -1,5 +1,5 @@
 // The keys that this tab's services want announced, and how they differ from what the tracker has.
-import { keysPerFrameMax, keysPerPeerMax, type Announcement } from '../../protocol/tracker.ts';
+import { keysPerFrameMax, keysPerPeerMax, type Announcement } from '../../protocol/signaling/tracker.ts';
 
 export class AnnouncedKeys {
   readonly #byOwner = new Map<string, { readonly keys: readonly string[]; readonly shared: boolean }>();

@@ -1,7 +1,7 @@
 // Sends requests to the tracker within its rate limit, and matches results to queries.
-import { TokenBucket } from '../../lib/token-bucket.ts';
+import { TokenBucket } from '../../lib/async/token-bucket.ts';
 import type { Cancel, Clock, TrackerPort } from '../../platform.ts';
-import { trackerRequestRate, type TrackerQuery, type TrackerRequest, type TrackerResult } from '../../protocol/tracker.ts';
+import { trackerRequestRate, type TrackerQuery, type TrackerRequest, type TrackerResult } from '../../protocol/signaling/tracker.ts';
 
 /** Shorter than the default timeout of a call, so that callers get the offline result instead of a fault. */
 const queryTimeoutMs = 4_000;

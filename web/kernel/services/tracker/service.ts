@@ -1,16 +1,16 @@
 // This tab's side of the tracker: keeps the server's soft state current, and falls back on the neighbours when there is no server.
 import { sha256 } from '@noble/hashes/sha2.js';
-import { hexOf } from '../../lib/bytes.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { hexOf } from '../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { GroupId } from '../../lib/ids.ts';
-import { sample } from '../../lib/sample.ts';
-import { encodeWire } from '../../lib/wire-codec.ts';
+import { sample } from '../../lib/collections/random-sample.ts';
+import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { Cancel } from '../../platform.ts';
-import { groupStatsOf } from '../../protocol/census.ts';
+import { groupStatsOf } from '../../protocol/signaling/census.ts';
 import { contactsMax, groupsContract, type GroupsView, type Neighbour } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { statusJobsMax, trackerContract, type GroupContacts, type RunningJob } from '../../protocol/contracts/tracker.ts';
-import type { TrackerFrame, TrackerResult } from '../../protocol/tracker.ts';
+import type { TrackerFrame, TrackerResult } from '../../protocol/signaling/tracker.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { storeNodeKey } from '../../store-nodes.ts';
 import { AnnouncedKeys } from './announced-keys.ts';
@@ -132,7 +132,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   const cache = (group: GroupId, found: GroupContacts | undefined) => {
     cachedContacts.delete(group);
     if (found !== undefined) cachedContacts.set(group, found);
-    forgetOldest(cachedContacts, cachedGroupsMax);
+    evictOldest(cachedContacts, cachedGroupsMax);
   };
 
   const samplePeers = (of: readonly Pick<Member, 'peer'>[]) => sample(of, contactsMax, random).map(({ peer }) => peer);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { eventId, groupId } from '../../lib/ids.ts';
-import { countItems } from '../../lib/range-list.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
 import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { DeliveryFold, type Term } from './delivery-fold.ts';
+import { DeliveryFold, type DeliveryTerm } from './delivery-fold.ts';
 
 const deliveries = Array.from({ length: 10 }, (_, n): CountedDelivery => ({
   event: eventId(String(n).repeat(64)),
@@ -12,10 +12,10 @@ const deliveries = Array.from({ length: 10 }, (_, n): CountedDelivery => ({
 }));
 
 /** Sums items; each read takes a second. */
-function setUp(termOf: (items: number) => Term<number> | undefined) {
+function setUp(termOf: (items: number) => DeliveryTerm<number> | undefined) {
   const clock = new VirtualClock();
   const read = ({ ranges }: CountedDelivery) =>
-    new Promise<Term<number> | undefined>((resolve) => void clock.after(1_000, () => resolve(termOf(countItems(ranges)))));
+    new Promise<DeliveryTerm<number> | undefined>((resolve) => void clock.after(1_000, () => resolve(termOf(countItems(ranges)))));
   const fold = new DeliveryFold(clock, read, (values) => values.reduce((a, b) => a + b, 0));
   return { clock, sum: (waitMs: number) => fold.sum(deliveries, clock.now() + waitMs) };
 }
@@ -35,7 +35,7 @@ test('each bundle is read once, across deadlines and concurrent calls', async ()
 });
 
 test('unreachable and provisional terms are replaced later', async () => {
-  let term: Term<number> | undefined;
+  let term: DeliveryTerm<number> | undefined;
   const { clock, sum } = setUp(() => term);
   const sums = [];
   for (term of [undefined, { value: 1, isProvisional: true }, undefined, { value: 10 }]) {

@@ -1,14 +1,14 @@
 // Sums something over a job's bundles, a few at a time. Only the sum is retained, not the events behind it.
-import { atMost } from '../../lib/at-most.ts';
-import { countItems } from '../../lib/range-list.ts';
-import { once } from '../../lib/tasks.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
+import { singleFlight } from '../../lib/async/concurrency.ts';
 import type { Clock } from '../../platform.ts';
 import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
 
 const concurrency = 6;
 const retryMs = 10_000;
 
-export interface Term<T> {
+export interface DeliveryTerm<T> {
   readonly value: T;
   /** Some data was unreachable, so the value counts only until a later read replaces it. */
   readonly isProvisional?: boolean;
@@ -18,12 +18,12 @@ export class DeliveryFold<T> {
   #values: T[] = [];
   readonly #summed = new Set<string>();
   readonly #incomplete = new Map<string, { readonly retryAt: number; readonly value: T | undefined }>();
-  readonly #reading = new Map<string, Promise<void>>();
+  readonly #inFlight = new Map<string, Promise<void>>();
 
   constructor(
     private readonly clock: Clock,
     /** Undefined if the bundle is unreachable. */
-    private readonly read: (delivery: CountedDelivery) => Promise<Term<T> | undefined>,
+    private readonly read: (delivery: CountedDelivery) => Promise<DeliveryTerm<T> | undefined>,
     private readonly merge: (values: readonly T[]) => T,
   ) {}
 
@@ -42,10 +42,10 @@ export class DeliveryFold<T> {
     const queue = due.toSorted(([a], [b]) => retryAt(a) - retryAt(b)).values();
     const work = async () => {
       for (const [key, delivery] of queue)
-        if (clock.now() < until && !this.#summed.has(key)) await once(this.#reading, key, () => this.#add(key, delivery));
+        if (clock.now() < until && !this.#summed.has(key)) await singleFlight(this.#inFlight, key, () => this.#add(key, delivery));
     };
     if (due.length > 0)
-      await atMost(
+      await waitAtMost(
         clock,
         Math.max(0, until - clock.now()),
         Promise.all(Array.from({ length: concurrency }, work)).then(() => undefined),

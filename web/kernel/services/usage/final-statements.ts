@@ -2,16 +2,16 @@
 // of what had reached it, and all tabs adopt that. It is pushed once, and pulled by tabs that missed it.
 import * as v from 'valibot';
 import { GroupCaller } from '../../group-caller.ts';
-import { concatBytes, equalBytes, hexOf } from '../../lib/bytes.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { concatBytes, equalBytes, hexOf } from '../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { failure, FaultError, type Outcome } from '../../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../../lib/wire-codec.ts';
+import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { statementSchema, usageContract, type Statement } from '../../protocol/contracts/usage.ts';
 import type { ServiceContext } from '../../service.ts';
-import { signedBytesMax, type Archive, type SignedStatement } from './archive.ts';
+import { signedBytesMax, type StatementArchive, type SignedStatement } from './statement-archive.ts';
 import { callsIn } from './statement.ts';
 
 const pullEveryMs = 10_000;
@@ -35,7 +35,7 @@ export class FinalStatements {
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
-    private readonly archive: () => Promise<Archive>,
+    private readonly archive: () => Promise<StatementArchive>,
   ) {
     this.#groups = new GroupCaller(context);
   }
@@ -45,10 +45,10 @@ export class FinalStatements {
     const { context } = this;
     const bytes = encodeWire(statement);
     const signature = await context.platform.signer.sign(tagged(bytes));
-    if (!(await this.#keep(job, statement, { bytes, signature }))) return;
+    if (!(await this.#store(job, statement, { bytes, signature }))) return;
     const push = (peer: PeerId) =>
       context.ask(usageContract, 'finals', 'insert', { job: job.id, data: 0, signature }, { peer, buffers: [bytes] });
-    await Promise.all([...(await this.#others()).map(({ peer }) => push(peer)), this.#atHome(job, push)]);
+    await Promise.all([...(await this.#otherMembers()).map(({ peer }) => push(peer)), this.#sendToHome(job, push)]);
   }
 
   /** @throws FaultError unless the job's submitter has signed it for this job */
@@ -60,7 +60,7 @@ export class FinalStatements {
     const statement = decodeWire(signed.bytes);
     if (!v.is(statementSchema, statement) || statement.id !== job.id || statement.lines.some(({ taker }) => taker !== submitter))
       throw new FaultError('refused', 'The statement does not belong to this job.');
-    await this.#keep(job, statement, signed);
+    await this.#store(job, statement, signed);
   }
 
   async get(job: JobId, held: Uint8Array | undefined): Promise<SignedStatement | undefined> {
@@ -74,9 +74,9 @@ export class FinalStatements {
     const { clock, random } = context.platform;
     if (clock.now() - (this.#pulledAt.get(job.id) ?? -Infinity) < pullEveryMs) return;
     this.#pulledAt.set(job.id, clock.now());
-    forgetOldest(this.#pulledAt, pullsRememberedMax);
+    evictOldest(this.#pulledAt, pullsRememberedMax);
     const held = (await this.get(job.id, undefined))?.signature;
-    const ask = async (peer: PeerId): Promise<Outcome<unknown>> => {
+    const pullFrom = async (peer: PeerId): Promise<Outcome<unknown>> => {
       const reply = await context.ask(usageContract, 'finals', 'get', { job: job.id, ...(held && { held }) }, { peer });
       if (!reply.ok || reply.value.body.signed === null) return reply;
       const { data, signature } = reply.value.body.signed;
@@ -88,30 +88,30 @@ export class FinalStatements {
         return failure('refused', error.message);
       }
     };
-    const members = (await this.#others())
+    const members = (await this.#otherMembers())
       .map(({ peer, identity }) => ({ peer, rank: identity === job.manifest.submitter ? -1 : random.fraction() }))
       .toSorted((a, b) => a.rank - b.rank);
-    await Promise.all([...members.slice(0, membersPulledMax).map(({ peer }) => ask(peer)), this.#atHome(job, ask)]);
+    await Promise.all([...members.slice(0, membersPulledMax).map(({ peer }) => pullFrom(peer)), this.#sendToHome(job, pullFrom)]);
   }
 
-  async #keep({ events, manifest }: JobSummary, statement: Statement, signed: SignedStatement): Promise<boolean> {
+  async #store({ events, manifest }: JobSummary, statement: Statement, signed: SignedStatement): Promise<boolean> {
     const { identity } = this.context.self;
     const archive = await this.archive();
-    const kept = archive.entries.get(statement.id);
-    if (kept?.signed !== undefined && !supersedes(statement, signed, kept.statement, kept.signed)) return false;
-    const isParty = manifest.submitter === identity || kept?.statement.lines.some(({ giver }) => giver === identity) === true;
+    const existing = archive.entries.get(statement.id);
+    if (existing?.signed !== undefined && !supersedes(statement, signed, existing.statement, existing.signed)) return false;
+    const isParty = manifest.submitter === identity || existing?.statement.lines.some(({ giver }) => giver === identity) === true;
     const heldBytes = () => [...archive.entries.values()].reduce((sum, entry) => sum + (entry.signed?.bytes.length ?? 0), 0);
     if (!isParty && heldBytes() + signed.bytes.length > foreignBytesMax)
       throw new FaultError('overloaded', 'This tab cannot store any more statements.');
-    await archive.keep({ ...statement, final: true }, events, signed);
+    await archive.put({ ...statement, final: true }, events, signed);
     return true;
   }
 
-  async #atHome({ home }: JobSummary, request: (peer: PeerId) => Promise<Outcome<unknown>>): Promise<void> {
+  async #sendToHome({ home }: JobSummary, request: (peer: PeerId) => Promise<Outcome<unknown>>): Promise<void> {
     if (home !== this.context.self.group()) await this.#groups.call(home, request);
   }
 
-  async #others() {
+  async #otherMembers() {
     const view = await this.context.ask(membershipContract, 'members', 'query', {});
     return (view.ok ? view.value.body.members : []).filter(({ peer, status }) => peer !== this.context.self.peer && status === 'alive');
   }

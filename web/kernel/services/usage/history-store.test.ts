@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { identityId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { TestGroup } from '../../testing/test-group.ts';
-import { HistoryStore } from './history-store.ts';
+import { AnomalyHistoryStore } from './history-store.ts';
 
 test('persists the histories of the 32 most recently watched jobs and apps', async () => {
   const group = new TestGroup({ seed: 'histories', script: () => 'hang' });
   const { clock } = group;
   const { storage } = await group.start('tab');
-  const open = () => new HistoryStore({ clock, storage, report: (_, message) => expect.fail(message) });
+  const open = () => new AnomalyHistoryStore({ clock, storage, report: (_, message) => expect.fail(message) });
   const histories = [
     {
       donor: identityId('a'.repeat(64)),

@@ -3,8 +3,8 @@ import * as v from 'valibot';
 import type { Platform, WriteOp } from '../../platform.ts';
 import { measures } from '../../protocol/contracts/usage.ts';
 import { amount, hashSchema, identityIdSchema } from '../../protocol/schemas.ts';
-import type { SeriesHistory } from './faults/detector.ts';
-import { binMs, binsMax } from './faults/history.ts';
+import type { SeriesHistory } from './anomalies/anomaly-detector.ts';
+import { binMs, binsMax } from './anomalies/binned-history.ts';
 
 const prefix = 'series/';
 const subjectsMax = 32;
@@ -21,7 +21,7 @@ type Entry = v.InferOutput<typeof entrySchema>;
 
 const latestIn = (histories: readonly SeriesHistory[]): string => histories.map(({ bins }) => bins.at(-1)?.at).join();
 
-export class HistoryStore {
+export class AnomalyHistoryStore {
   #opening: Promise<Map<string, Entry>> | undefined;
 
   constructor(private readonly platform: Pick<Platform, 'clock' | 'storage' | 'report'>) {}

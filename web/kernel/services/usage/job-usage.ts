@@ -1,50 +1,55 @@
 // Collects one job's usage: events from the ledger, and measurements from the result objects.
-import { convictedBy } from '../../lib/evidence.ts';
+import { convictedBy } from '../../lib/verification/liar-evidence.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import type { Platform } from '../../platform.ts';
-import { ledgerContract, partsPerAnswerMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, partsPerReplyMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
 import { measures, type Contributions, type Finding, type Statement } from '../../protocol/contracts/usage.ts';
-import type { JobManifest } from '../../protocol/job-manifest.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
-import { Detector } from './faults/detector.ts';
-import { Overdue, type ObservedRun } from './faults/overdue.ts';
-import type { HistoryStore } from './history-store.ts';
-import { mergeFiles, mergeLines, Meters, type Files } from './meters.ts';
+import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
+import { OverdueRunDetector, type ObservedRun } from './anomalies/overdue-runs.ts';
+import type { AnomalyHistoryStore } from './history-store.ts';
+import { mergeFiles, mergeLines, MeasurementReader, type FileUsageResult } from './measurement-reader.ts';
 import { ShardUsage } from './shard-usage.ts';
 import { creditsOf, type Credit } from './statement.ts';
-import { mergeTallies } from './tally.ts';
+import { mergeTallies } from './contribution-tally.ts';
 
 /** A tab that begins to watch a long job looks back this many parts. */
 const lookBackParts = 4_096;
 /** How many parts are analysed before yielding to the event loop. */
-const partsPerTurn = 64;
+const partsPerYield = 64;
 
 /** Detectors for some measures, and how many of the job's parts they have seen. */
-interface Watch {
-  readonly detector: Detector;
-  readonly overdue: Overdue;
+interface Monitor {
+  readonly detector: AnomalyDetector;
+  readonly overdue: OverdueRunDetector;
   seen: number;
   done: Promise<void>;
 }
-const watchOf = (detector: Detector): Watch => ({ detector, overdue: new Overdue(), seen: 0, done: Promise.resolve() });
+const monitorOf = (detector: AnomalyDetector): Monitor => ({
+  detector,
+  overdue: new OverdueRunDetector(),
+  seen: 0,
+  done: Promise.resolve(),
+});
 
 export class JobUsage {
   readonly #parts: ComputedPart[] = [];
   #next = 0;
-  readonly #meters: Meters;
+  readonly #meters: MeasurementReader;
   readonly shards: ShardUsage;
   // A steward analyses only the times in this group's events, so that it need not wait for measurements or bundles.
-  readonly #local = watchOf(new Detector(['time']));
-  #all: Promise<Watch> | undefined;
+  readonly #local = monitorOf(new AnomalyDetector(['time']));
+  #all: Promise<Monitor> | undefined;
 
   constructor(
     private readonly bus: Bus,
     private readonly platform: Platform,
     private readonly job: JobId,
-    private readonly histories: HistoryStore,
+    private readonly histories: AnomalyHistoryStore,
   ) {
-    this.#meters = new Meters(bus, platform, job);
+    this.#meters = new MeasurementReader(bus, platform, job);
     this.shards = new ShardUsage(bus, platform, job);
   }
 
@@ -57,7 +62,7 @@ export class JobUsage {
     return { id: this.job, name: manifest.name, ...mergeLines([direct.value, value]), ...(unread > 0 && { unread }) };
   }
 
-  async files(until: number): Promise<Files> {
+  async files(until: number): Promise<FileUsageResult> {
     const [direct, { value, unread }] = await Promise.all([this.#meters.files(await this.#credits(), until), this.shards.files(until)]);
     return mergeFiles([direct.value, value, { files: [], pending: unread }]);
   }
@@ -80,48 +85,48 @@ export class JobUsage {
   }
 
   /** Brings the series up to date, and saves their histories. */
-  async sample(until: number): Promise<Watch> {
-    const watch = await (this.#all ??= this.histories.load(this.job).then((kept) => watchOf(new Detector(measures, kept))));
+  async sample(until: number): Promise<Monitor> {
+    const monitor = await (this.#all ??= this.histories.load(this.job).then((stored) => monitorOf(new AnomalyDetector(measures, stored))));
     // Half of the time is left for the measurements.
     const delivered = await this.shards.takeDeliveredParts((this.platform.clock.now() + until) / 2);
-    await this.histories.save(this.job, (await this.#judge(watch, delivered, until)).histories());
-    return watch;
+    await this.histories.save(this.job, (await this.#feed(monitor, delivered, until)).histories());
+    return monitor;
   }
 
-  async slow(): Promise<IdentityId[]> {
-    return (await this.#judge(this.#local, await this.shards.takeLocalParts())).slow();
+  async slowDonors(): Promise<IdentityId[]> {
+    return (await this.#feed(this.#local, await this.shards.takeLocalParts())).slowDonors();
   }
 
   /** Feeds new parts to the detector. With `fetchUntil`, fetches their measurements first. */
-  async #judge(watch: Watch, ofShards: readonly ComputedPart[], fetchUntil?: number): Promise<Detector> {
-    const { readings } = this.#meters;
+  async #feed(monitor: Monitor, ofShards: readonly ComputedPart[], fetchUntil?: number): Promise<AnomalyDetector> {
+    const { measurements: readings } = this.#meters;
     await this.#readParts();
-    const fresh = [...this.#parts.slice(watch.seen), ...ofShards].toSorted((a, b) => a.at - b.at).slice(-lookBackParts);
-    watch.seen = this.#parts.length;
-    await (watch.done = watch.done.then(async () => {
+    const fresh = [...this.#parts.slice(monitor.seen), ...ofShards].toSorted((a, b) => a.at - b.at).slice(-lookBackParts);
+    monitor.seen = this.#parts.length;
+    await (monitor.done = monitor.done.then(async () => {
       if (fetchUntil !== undefined)
         await readings.fetch(
           fresh.map(({ result }) => result),
           fetchUntil,
         );
       for (const [i, part] of fresh.entries()) {
-        watch.detector.add(part, readings.known.get(part.result)?.used);
-        watch.overdue.add(part);
-        if ((i + 1) % partsPerTurn === 0) await this.#pause();
+        monitor.detector.add(part, readings.values.get(part.result)?.used);
+        monitor.overdue.add(part);
+        if ((i + 1) % partsPerYield === 0) await this.#yieldToEventLoop();
       }
-      for (const { result } of ofShards) readings.known.delete(result);
+      for (const { result } of ofShards) readings.values.delete(result);
     }));
-    return watch.detector;
+    return monitor.detector;
   }
 
   async #credits(): Promise<Credit[]> {
     const spans: DecidedSpan[] = [];
     for (;;) {
-      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerAnswerMax, view: 'root' as const };
+      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerReplyMax, view: 'root' as const };
       const page = unwrap(await this.bus.ask(ledgerContract, 'decisions', 'query', request)).body.spans;
       spans.push(...page);
-      if (page.length < partsPerAnswerMax) break;
-      await this.#pause();
+      if (page.length < partsPerReplyMax) break;
+      await this.#yieldToEventLoop();
     }
     // After the decisions, so that all their events are among the parts. Deliveries are not, so they earn nothing here.
     await this.#readParts();
@@ -136,12 +141,12 @@ export class JobUsage {
       if (from !== this.#next) continue;
       this.#parts.push(...parts);
       this.#next = next;
-      if (parts.length < partsPerAnswerMax) return;
-      await this.#pause();
+      if (parts.length < partsPerReplyMax) return;
+      await this.#yieldToEventLoop();
     }
   }
 
-  #pause(): Promise<void> {
+  #yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => void this.platform.clock.after(0, resolve));
   }
 }

@@ -1,44 +1,44 @@
 // The usage service: builds statements on request, and archives those of apps and of jobs that have gone quiet.
-import { atMost } from '../../lib/at-most.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { Semaphore } from '../../lib/semaphore.ts';
+import { Semaphore } from '../../lib/async/semaphore.ts';
 import type { Cancel } from '../../platform.ts';
-import { roundUsed } from '../../lib/used.ts';
+import { roundUsed } from '../../lib/usage/resource-usage.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { measures, usageContract, type Statement } from '../../protocol/contracts/usage.ts';
 import { WithBuffers, type Service, type ServiceFactory } from '../../service.ts';
-import { Archive } from './archive.ts';
-import { AppSamples } from './faults/app-samples.ts';
-import { Detector } from './faults/detector.ts';
-import { binMs } from './faults/history.ts';
+import { StatementArchive } from './statement-archive.ts';
+import { AppSamples } from './anomalies/app-samples.ts';
+import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
+import { binMs } from './anomalies/binned-history.ts';
 import { FinalStatements } from './final-statements.ts';
-import { HistoryStore } from './history-store.ts';
+import { AnomalyHistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
 import { callsIn } from './statement.ts';
 
 /** How long one request waits for measurements. The next one continues where it stopped. */
 const fetchMsMax = 8_000;
-const fileEveryMs = 60_000;
+const archiveEveryMs = 60_000;
 const jobsInMemoryMax = 32;
 
 export const usageService: ServiceFactory<typeof usageContract> = (context): Service<typeof usageContract> => {
   const { platform, self } = context;
   const { clock } = platform;
   const inMemory = new Map<JobId, JobUsage>();
-  const histories = new HistoryStore(platform);
+  const histories = new AnomalyHistoryStore(platform);
   const appSamples = new Map<string, Promise<AppSamples>>();
-  const finding = new Semaphore(4, 64);
+  const lookups = new Semaphore(4, 64);
   /** Own jobs that were cancelled while this page was open, so that it still has their events in memory. */
   const cancelledHere = new Set<JobId>();
-  let opening: Promise<Archive> | undefined;
+  let opening: Promise<StatementArchive> | undefined;
   let unwatch: Cancel[] = [];
   let apps: readonly AppView[] = [];
-  let filing: Cancel | undefined;
+  let archiveTimer: Cancel | undefined;
 
-  const archive = () => (opening ??= Archive.open(platform));
+  const archive = () => (opening ??= StatementArchive.open(platform));
   const finals = new FinalStatements(context, archive);
   const deadline = () => clock.now() + fetchMsMax;
   const allJobs = async () => unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
@@ -47,53 +47,53 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     const usage = inMemory.get(job) ?? new JobUsage(context, platform, job, histories);
     inMemory.delete(job);
     inMemory.set(job, usage);
-    forgetOldest(inMemory, jobsInMemoryMax);
+    evictOldest(inMemory, jobsInMemoryMax);
     return usage;
   }
 
   /** A group that only computed shards of a job does not know which of them count, so it fetches the root ledger first. */
-  async function completeJobs(which: (job: JobSummary) => boolean): Promise<JobSummary[]> {
-    const partial = (await allJobs()).filter((job) => job.partial && which(job));
+  async function completeJobs(filter: (job: JobSummary) => boolean): Promise<JobSummary[]> {
+    const partial = (await allJobs()).filter((job) => job.partial && filter(job));
     const finds = partial.map(({ id }) =>
-      finding.run(() => context.ask(ledgerContract, 'finds', 'lookup', { job: id }, { timeoutMs: fetchMsMax })),
+      lookups.run(() => context.ask(ledgerContract, 'finds', 'lookup', { job: id }, { timeoutMs: fetchMsMax })),
     );
-    await atMost(
+    await waitAtMost(
       clock,
       fetchMsMax,
       Promise.allSettled(finds).then(() => undefined),
     );
-    return (await allJobs()).filter(which);
+    return (await allJobs()).filter(filter);
   }
 
   /** Brings the job's statement in the archive up to date. */
   async function update(job: JobSummary, party: IdentityId | undefined, until: number, readsBundles = true): Promise<void> {
     const { id, manifest, events, state, partial } = job;
-    const filed = await archive();
+    const archived = await archive();
     if (cancelledHere.has(id) && !partial) {
       // The first statement does not wait for measurements, in case the page is about to close.
-      if (!filed.entries.get(id)?.signed) void finals.issue(job, await usageOf(id).statement(manifest, undefined, 0, false));
+      if (!archived.entries.get(id)?.signed) void finals.issue(job, await usageOf(id).statement(manifest, undefined, 0, false));
       return finals.issue(job, await usageOf(id).statement(manifest, undefined, until, true));
     }
-    const before = filed.entries.get(id);
+    const before = archived.entries.get(id);
     if (before?.signed) return;
     const cancelled = state === 'cancelled';
     if (before?.events === events && before.statement.pending === 0 && !before.statement.unread && !cancelled) return;
-    const made = { ...(partial && { unread: 1 }), ...(await usageOf(id).statement(manifest, party, until, readsBundles)) };
-    const kept = filed.entries.get(id);
+    const fresh = { ...(partial && { unread: 1 }), ...(await usageOf(id).statement(manifest, party, until, readsBundles)) };
+    const stored = archived.entries.get(id);
     // A cancel drops the events, and measurements leave with their holders. Neither may shrink the archived statement.
-    if (kept !== undefined && (cancelled || kept.events === events)) {
-      const more = callsIn(made) - callsIn(kept.statement);
-      if (more < 0 || (more === 0 && made.pending >= kept.statement.pending && made.unread === kept.statement.unread)) return;
+    if (stored !== undefined && (cancelled || stored.events === events)) {
+      const more = callsIn(fresh) - callsIn(stored.statement);
+      if (more < 0 || (more === 0 && fresh.pending >= stored.statement.pending && fresh.unread === stored.statement.unread)) return;
     }
     // After a reload the bundles are read again. Until that has caught up, the earlier lines stand.
-    const isBehind = kept !== undefined && made.unread !== undefined && callsIn(made) < callsIn(kept.statement);
-    await filed.keep(isBehind ? { ...kept.statement, unread: made.unread } : made, events);
+    const isBehind = stored !== undefined && fresh.unread !== undefined && callsIn(fresh) < callsIn(stored.statement);
+    await archived.put(isBehind ? { ...stored.statement, unread: fresh.unread } : fresh, events);
   }
 
   async function pullFinals(jobs: readonly JobSummary[]): Promise<void> {
-    const pulls = jobs.filter(({ state }) => state === 'cancelled').map((job) => finding.run(() => finals.pull(job)));
+    const pulls = jobs.filter(({ state }) => state === 'cancelled').map((job) => lookups.run(() => finals.pull(job)));
     if (pulls.length > 0)
-      await atMost(
+      await waitAtMost(
         clock,
         fetchMsMax,
         Promise.allSettled(pulls).then(() => undefined),
@@ -101,24 +101,24 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   }
 
   function samplesOf(app: string): Promise<AppSamples> {
-    const samples = appSamples.get(app) ?? histories.load(app).then((kept) => new AppSamples(new Detector(measures, kept)));
+    const samples = appSamples.get(app) ?? histories.load(app).then((stored) => new AppSamples(new AnomalyDetector(measures, stored)));
     appSamples.delete(app);
     appSamples.set(app, samples);
-    forgetOldest(appSamples, jobsInMemoryMax);
+    evictOldest(appSamples, jobsInMemoryMax);
     return samples;
   }
 
   /** An app's counters are with its keepers. While they do not respond, the last statement stands. */
   async function updateApp({ id, manifest: { name }, history, problem }: AppView): Promise<void> {
-    const filed = await archive();
+    const archived = await archive();
     const ended = history.members.length === 0;
     const reply =
       ended || problem !== '' ? undefined : await context.ask(appsContract, 'usage', 'get', { app: id }, { timeoutMs: fetchMsMax });
-    const before = filed.entries.get(id)?.statement;
-    const made = reply?.ok
+    const before = archived.entries.get(id)?.statement;
+    const fresh = reply?.ok
       ? { id, name, lines: reply.value.body.lines.map((line) => ({ ...line, used: roundUsed(line.used) })), pending: 0 }
       : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
-    if (JSON.stringify(made) !== JSON.stringify(before)) await filed.keep(made, 0);
+    if (JSON.stringify(fresh) !== JSON.stringify(before)) await archived.put(fresh, 0);
     if (!reply?.ok) return;
     const samples = await samplesOf(id);
     samples.add(reply.value.body.lines, clock.wall());
@@ -126,7 +126,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   }
 
   /** In the background only the submitter reads bundles, and continues while that makes progress. */
-  async function fileJob(job: JobSummary): Promise<void> {
+  async function archiveJob(job: JobSummary): Promise<void> {
     const isOwn = job.manifest.submitter === self.identity;
     for (let before = Infinity; unwatch.length > 0;) {
       await update(job, self.identity, deadline(), isOwn);
@@ -137,12 +137,13 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
   }
 
   /** Runs in the background, so it fetches only the measurements of work that this identity donated or submitted. */
-  async function file(which: (job: JobSummary, filedEvents: number | undefined) => boolean): Promise<void> {
+  async function archiveJobs(filter: (job: JobSummary, archivedEvents: number | undefined) => boolean): Promise<void> {
     try {
       const { entries } = await archive();
       const jobs = await allJobs();
       for (const job of jobs)
-        if ((job.committed + job.failed > 0 || cancelledHere.has(job.id)) && which(job, entries.get(job.id)?.events)) await fileJob(job);
+        if ((job.committed + job.failed > 0 || cancelledHere.has(job.id)) && filter(job, entries.get(job.id)?.events))
+          await archiveJob(job);
       // Only a long-running job has a cycle to learn.
       for (const { id, manifest, state } of jobs)
         if (state === 'running' && manifest.submitter === self.identity && clock.wall() - manifest.createdAt > binMs)
@@ -156,13 +157,13 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     }
   }
 
-  function fileSoon(): void {
-    filing ??= clock.after(fileEveryMs, () => {
-      filing = undefined;
-      void file(({ events, ratePerSecond }, filedEvents) => ratePerSecond === 0 && events !== filedEvents);
+  function scheduleArchiving(): void {
+    archiveTimer ??= clock.after(archiveEveryMs, () => {
+      archiveTimer = undefined;
+      void archiveJobs(({ events, ratePerSecond }, archivedEvents) => ratePerSecond === 0 && events !== archivedEvents);
       const own = apps.filter(({ here, manifest, history }) => history.members.length > 0 && (here || manifest.owner === self.identity));
       for (const app of own) void updateApp(app);
-      if (own.some(({ standing }) => standing?.asleep === false)) fileSoon();
+      if (own.some(({ standing }) => standing?.asleep === false)) scheduleArchiving();
     });
   }
 
@@ -171,16 +172,16 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
     handlers: {
       statements: {
         query: async ({ of, party }) => {
-          const isAsked = ({ id }: { id: string }) => of === undefined || id === of;
-          const jobs = await completeJobs(isAsked);
+          const isRequested = ({ id }: { id: string }) => of === undefined || id === of;
+          const jobs = await completeJobs(isRequested);
           const until = deadline();
           for (const job of jobs) await update(job, party, until);
           await pullFinals(jobs.filter(({ id }) => !cancelledHere.has(id)));
           // It may be an app that this tab does not know yet. Requesting its usage registers it.
-          if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isAsked))
+          if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isRequested))
             await context.ask(appsContract, 'usage', 'get', { app: of });
-          await Promise.all(apps.filter(isAsked).map(updateApp));
-          return { statements: [...(await archive()).entries.values()].map(({ statement }) => statement).filter(isAsked) };
+          await Promise.all(apps.filter(isRequested).map(updateApp));
+          return { statements: [...(await archive()).entries.values()].map(({ statement }) => statement).filter(isRequested) };
         },
       },
       finals: {
@@ -216,31 +217,31 @@ export const usageService: ServiceFactory<typeof usageContract> = (context): Ser
           return { findings: (await samplesOf(app)).detector.findings() };
         },
       },
-      suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slow() }) },
+      suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slowDonors() }) },
     },
     start: () => {
       if (unwatch.length > 0) return;
       let live = new Set<JobId>();
       unwatch = [
-        context.watch(appsContract, 'apps', (known) => {
-          apps = known.apps;
-          if (apps.length > 0) fileSoon();
+        context.watch(appsContract, 'apps', (publication) => {
+          apps = publication.apps;
+          if (apps.length > 0) scheduleArchiving();
         }),
         context.watch(ledgerContract, 'jobs', ({ jobs }) => {
           // The events of a job that was just cancelled are only in memory, so this cannot wait.
           const cancelled = new Set(jobs.filter(({ id, state }) => state === 'cancelled' && live.has(id)).map(({ id }) => id));
           live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
           for (const { id, manifest } of jobs) if (cancelled.has(id) && manifest.submitter === self.identity) cancelledHere.add(id);
-          forgetOldest(cancelledHere, 1_000);
-          if (cancelled.size > 0) void file(({ id }) => cancelled.has(id));
-          if (jobs.length > 0) fileSoon();
+          evictOldest(cancelledHere, 1_000);
+          if (cancelled.size > 0) void archiveJobs(({ id }) => cancelled.has(id));
+          if (jobs.length > 0) scheduleArchiving();
         }),
       ];
     },
     stop: () => {
       for (const cancel of unwatch.splice(0)) cancel();
-      filing?.();
-      filing = undefined;
+      archiveTimer?.();
+      archiveTimer = undefined;
     },
   };
 };

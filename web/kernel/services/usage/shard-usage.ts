@@ -1,27 +1,27 @@
 // Gathers the parts of a job that were computed in shards: from the bundles of deliveries, and from this group's open shards.
-import { atMost } from '../../lib/at-most.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { Semaphore } from '../../lib/semaphore.ts';
-import { slowLineMsMax } from '../../limits.ts';
+import { Semaphore } from '../../lib/async/semaphore.ts';
+import { slowTransferMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import { ledgerContract, type ComputedPart, type CountedDelivery } from '../../protocol/contracts/ledger.ts';
-import type { JobManifest } from '../../protocol/job-manifest.ts';
+import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
-import { DeliveryFold, type Term } from './delivery-fold.ts';
-import { mergeFiles, mergeLines, Meters, type Files, type Lines } from './meters.ts';
+import { DeliveryFold, type DeliveryTerm } from './delivery-fold.ts';
+import { mergeFiles, mergeLines, MeasurementReader, type FileUsageResult, type UsageLinesResult } from './measurement-reader.ts';
 import { creditsOf } from './statement.ts';
-import { mergeTallies, tallyOf, type BundleContents, type Tally } from './tally.ts';
+import { mergeTallies, tallyOf, type BundleContents, type ContributionTally } from './contribution-tally.ts';
 
-const readingsMsMax = 60_000;
-const giversMax = 3;
+const measurementsMsMax = 60_000;
+const donorsMax = 3;
 const lookBackDeliveries = 32;
 
 export class ShardUsage {
-  readonly #lines = new Map<IdentityId | undefined, DeliveryFold<Lines>>();
-  readonly #files: DeliveryFold<Files>;
-  readonly #tally: DeliveryFold<Tally>;
+  readonly #lines = new Map<IdentityId | undefined, DeliveryFold<UsageLinesResult>>();
+  readonly #files: DeliveryFold<FileUsageResult>;
+  readonly #tally: DeliveryFold<ContributionTally>;
   readonly #requested = new Set<EventId>();
   readonly #arrived: ComputedPart[][] = [];
   readonly #sampling = new Semaphore(4);
@@ -34,7 +34,8 @@ export class ShardUsage {
     private readonly job: JobId,
   ) {
     this.#files = this.#fold(
-      ({ spans, parts }) => new Meters(bus, platform, job).files(creditsOf(spans, parts), platform.clock.now() + readingsMsMax),
+      ({ spans, parts }) =>
+        new MeasurementReader(bus, platform, job).files(creditsOf(spans, parts), platform.clock.now() + measurementsMsMax),
       mergeFiles,
     );
     this.#tally = this.#fold((contents) => ({ value: tallyOf(contents) }), mergeTallies);
@@ -43,10 +44,10 @@ export class ShardUsage {
   lines(manifest: JobManifest, giver: IdentityId | undefined, until: number) {
     const { bus, platform, job } = this;
     const read = ({ spans, parts }: BundleContents) =>
-      new Meters(bus, platform, job).lines(manifest, creditsOf(spans, parts), giver, platform.clock.now() + readingsMsMax);
+      new MeasurementReader(bus, platform, job).lines(manifest, creditsOf(spans, parts), giver, platform.clock.now() + measurementsMsMax);
     const fold = this.#lines.get(giver) ?? this.#fold(read, mergeLines);
     this.#lines.set(giver, fold);
-    forgetOldest(this.#lines, giversMax);
+    evictOldest(this.#lines, donorsMax);
     return this.#sum(fold, until);
   }
 
@@ -68,7 +69,7 @@ export class ShardUsage {
       else this.#arrived.push(contents.parts);
     };
     const reads = (await this.#deliveries()).slice(-lookBackDeliveries).map((delivery) => this.#sampling.run(() => read(delivery)));
-    await atMost(
+    await waitAtMost(
       this.platform.clock,
       Math.max(0, until - this.platform.clock.now()),
       Promise.all(reads).then(() => undefined),
@@ -92,7 +93,10 @@ export class ShardUsage {
     });
   }
 
-  #fold<T>(termOf: (contents: BundleContents) => Term<T> | Promise<Term<T>>, merge: (values: readonly T[]) => T): DeliveryFold<T> {
+  #fold<T>(
+    termOf: (contents: BundleContents) => DeliveryTerm<T> | Promise<DeliveryTerm<T>>,
+    merge: (values: readonly T[]) => T,
+  ): DeliveryFold<T> {
     return new DeliveryFold(
       this.platform.clock,
       (delivery) => this.#open(delivery).then((contents) => contents && termOf(contents)),
@@ -114,7 +118,13 @@ export class ShardUsage {
   }
 
   async #open({ event, ranges }: CountedDelivery): Promise<BundleContents | undefined> {
-    const reply = await this.bus.ask(ledgerContract, 'deliveries', 'get', { job: this.job, event, ranges }, { timeoutMs: slowLineMsMax });
+    const reply = await this.bus.ask(
+      ledgerContract,
+      'deliveries',
+      'get',
+      { job: this.job, event, ranges },
+      { timeoutMs: slowTransferMsMax },
+    );
     return reply.ok ? reply.value.body : undefined;
   }
 }

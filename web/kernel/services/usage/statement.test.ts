@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { eventId, identityId, jobId, objectId } from '../../lib/ids.ts';
-import { meteredIn } from '../../lib/metered.ts';
-import { resultType, usedInType } from '../../lib/result-type.ts';
-import type { Checkpoint } from '../../protocol/checkpoint.ts';
+import { parseMeteredUsage } from '../../lib/usage/sandbox-metering.ts';
+import { resultType, usedInType } from '../../lib/usage/result-media-type.ts';
+import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
-import { linesOf, type Reading } from './statement.ts';
+import { usageLinesOf, type PartMeasurement } from './statement.ts';
 
 const [giver, taker] = [identityId('a'.repeat(64)), identityId('b'.repeat(64))];
 const february = 31 * 86_400_000;
@@ -19,9 +19,9 @@ const part: ComputedPart = {
   result: objectId('f'.repeat(64)),
   tookMs: 500,
 };
-const reading: Reading = { by: giver, used: { calls: 10, outputBytes: 1_000, memoryPeakBytes: 64 } };
-const lineOf = (said: ComputedPart, items: number, read: Reading) =>
-  linesOf(manifest, [{ part: said, ranges: [[0, items]] }], new Map([[part.result, read]]))[0]!;
+const reading: PartMeasurement = { by: giver, used: { calls: 10, outputBytes: 1_000, memoryPeakBytes: 64 } };
+const lineOf = (said: ComputedPart, items: number, read: PartMeasurement) =>
+  usageLinesOf(manifest, [{ part: said, ranges: [[0, items]] }], new Map([[part.result, read]]))[0]!;
 
 test('credits a partly counted part proportionally, except for its peaks', () => {
   expect(lineOf(part, 4, reading)).toEqual({
@@ -57,14 +57,14 @@ test.each([
 ])('for a migrated item, %s', (_, receipts, cpuMs) => {
   const credit = { part, ranges: [[0, 4]] as [number, number][] };
   // As if a second voter had resumed from the same checkpoints.
-  const lines = linesOf(manifest, [credit, credit], new Map([[part.result, { ...reading, receipts }]]));
+  const lines = usageLinesOf(manifest, [credit, credit], new Map([[part.result, { ...reading, receipts }]]));
   expect(lines.filter((line) => line.giver !== giver).map(({ used }) => used.cpuMs)).toEqual(cpuMs);
 });
 
 test('does not credit a donor again for the state that an interval check resumes from', () => {
   const first = { ...part, event: eventId('d'.repeat(64)), by: ann, result: objectId('2'.repeat(64)) };
   const credits = [first, part].map((one) => ({ part: one, ranges: [[0, 1]] as [number, number][] }));
-  const lines = linesOf(manifest, credits, new Map([[part.result, { ...reading, receipts: [receipt(ann, 40, { since: 0 })] }]]));
+  const lines = usageLinesOf(manifest, credits, new Map([[part.result, { ...reading, receipts: [receipt(ann, 40, { since: 0 })] }]]));
   expect(lines.find((line) => line.giver === ann)!.used.cpuMs).toBe(50);
 });
 
@@ -94,7 +94,7 @@ test('the measurement of a day with 4 GiB and a terabyte of files fits in a medi
 
 test('accepts only plain, bounded amounts in a measurement from untrusted code', () => {
   const file = { path: 'x'.repeat(1e5), opened: 1, readBytes: 1, writtenBytes: 1, more: 1 };
-  const { used, files } = meteredIn({
+  const { used, files } = parseMeteredUsage({
     used: { readBytes: -1, systemCalls: Infinity, filesOpened: '1', cpuMs: 0, inputBytes: 5, processes: 2 },
     files: [null, { ...file, opened: Number.NaN }, ...Array.from({ length: 1_000 }, () => file)],
   });

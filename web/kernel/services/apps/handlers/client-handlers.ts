@@ -4,19 +4,19 @@ import { passStatement, type AppId } from '../../../protocol/app.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
 import { membershipContract } from '../../../protocol/contracts/membership.ts';
 import { WithBuffers, type Handlers } from '../../../service.ts';
-import { Caller } from '../caller.ts';
-import type { KeeperNeeds } from '../keeper.ts';
-import type { Keepers } from '../keepers.ts';
-import { hasEnded, opened, revised, toldOf } from '../known.ts';
-import type { OperatorRules } from '../operator-rules.ts';
-import type { Owner } from '../owner.ts';
-import { olderMember, type Primaries, type Redirect } from '../primaries.ts';
+import { AppCaller } from '../client/caller.ts';
+import type { KeeperDeps } from '../keeper/keeper.ts';
+import type { KeeperManager } from '../keeper/keeper-manager.ts';
+import { hasAppEnded, verifyApp, applyRevision, toWireApp } from '../registry/registered-app.ts';
+import type { OperatorRules } from '../registry/operator-rules.ts';
+import type { AppOwner } from '../client/app-owner.ts';
+import { olderMemberMessage, type PrimaryRouter, type PrimaryRedirect } from '../client/primary-router.ts';
 import { keeperForOwner, verifyCalls } from './guards.ts';
 
-export interface AppClientHandlerDeps extends Pick<KeeperNeeds, 'context' | 'registry' | 'hindrance' | 'whyDenied'> {
-  readonly keepers: Keepers;
-  readonly owner: Owner;
-  readonly primaries: Primaries;
+export interface AppClientHandlerDeps extends Pick<KeeperDeps, 'context' | 'registry' | 'hindrance' | 'whyDenied'> {
+  readonly keepers: KeeperManager;
+  readonly owner: AppOwner;
+  readonly primaries: PrimaryRouter;
   readonly rules: OperatorRules;
   /** Resolves once the stored apps and logs are loaded. */
   loaded(): Promise<unknown>;
@@ -31,12 +31,12 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
   const { self, platform } = context;
   const { signer } = platform;
   const { running } = keepers;
-  const callers = new Map<AppId, Caller>();
+  const callers = new Map<AppId, AppCaller>();
 
   /** @throws FaultError if retrying is pointless */
-  const redirect = (id: AppId): Redirect => {
+  const redirect = (id: AppId): PrimaryRedirect => {
     const keeper = running.get(id);
-    if (keeper?.isHopeless) throw new FaultError('refused', keeper.problem);
+    if (keeper?.isBrokenEverywhere) throw new FaultError('refused', keeper.problem);
     const primary = keeper?.primary ?? registry.get(id)?.standing?.primary ?? null;
     return { primary: primary === self.peer ? null : primary, why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem) };
   };
@@ -52,39 +52,39 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
       delete: ({ app }) => owner.end(app).then(() => ({})),
       replace: ({ app, ...options }) => owner.restart(app, options).then(() => ({})),
       query: async (received) => {
-        const app = await opened(platform, { ...received, standing: null });
+        const app = await verifyApp(platform, { ...received, standing: null });
         await loaded();
         const isWelcome = (hindrance(app) ?? 'store') === 'store' && whyDenied(app) === undefined && app.manifest.network === self.network;
-        return { keeps: isWelcome && (await keepers.promise(app.id)) };
+        return { keeps: isWelcome && (await keepers.reserve(app.id)) };
       },
-      update: (received, call) => registry.hear(received, call).then(() => ({})),
-      get: ({ app }) => toldOf(registry.get(app) ?? registry.living(app)),
+      update: (received, call) => registry.onGossip(received, call).then(() => ({})),
+      get: ({ app }) => toWireApp(registry.get(app) ?? registry.requireLive(app)),
       lookup: async ({ app }) => {
         const known = registry.get(app);
         await (known === undefined ? registry.find(app) : registry.refresh(known));
-        return { manifest: registry.living(app).manifest };
+        return { manifest: registry.requireLive(app).manifest };
       },
     },
     owned: {
       lookup: async () => {
         await context.ask(membershipContract, 'members', 'lookup', {});
-        await registry.findOwn(registry.people.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+        await registry.findOwn(registry.groupMembers.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
         return {};
       },
       query: (_, { identity }) => ({
-        apps: registry.all.filter((app) => app.manifest.owner === identity && !hasEnded(app)).map(({ id }) => id),
+        apps: registry.all.filter((app) => app.manifest.owner === identity && !hasAppEnded(app)).map(({ id }) => id),
       }),
     },
     revisions: {
       create: async ({ app, change }) => ({ manifest: await owner.change(app, change) }),
       submit: async ({ app, revision }, call) => {
         const keeper = keeperForOwner(running, app, call);
-        if (keeper?.replica.raft.leads !== true) return { done: false, ...redirect(app) };
-        if (keeper.hasOlderMember) return { done: false, primary: null, why: olderMember };
-        const next = await revised(platform, keeper.app, revision);
+        if (keeper?.replica.raft.isLeader !== true) return { done: false, ...redirect(app) };
+        if (keeper.hasOlderMember) return { done: false, primary: null, why: olderMemberMessage };
+        const next = await applyRevision(platform, keeper.app, revision);
         const done = await keeper.replica.revise(revision);
         if (done instanceof FaultError) throw done;
-        if (done) registry.tell(registry.learn({ ...next, standing: null }));
+        if (done) registry.gossip(registry.merge({ ...next, standing: null }));
         return { done: done === true, ...redirect(app) };
       },
     },
@@ -92,7 +92,7 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
       create: async ({ app, to }) => ({ to: await owner.move(app, to) }),
       submit: ({ app, to }, call) => {
         const keeper = keeperForOwner(running, app, call);
-        const leads = keeper?.replica.raft.leads === true;
+        const leads = keeper?.replica.raft.isLeader === true;
         if (leads && to !== self.peer) keeper.moveTo(to);
         return { done: leads && to === self.peer, ...redirect(app) };
       },
@@ -101,7 +101,7 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
       create: async ({ app, call, pass }, { buffers }) => {
         const denial = whyNotCalled(app);
         if (denial !== undefined) throw new FaultError('refused', denial);
-        const caller = callers.get(app) ?? new Caller(app, context, registry, primaries);
+        const caller = callers.get(app) ?? new AppCaller(app, context, registry, primaries);
         callers.set(app, caller);
         const { ok, data } = await caller.call(buffers[call] ?? noBytes, pass);
         return new WithBuffers({ ok, data: 0 }, [data]);
@@ -127,8 +127,8 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
     usage: {
       get: async ({ app }) => {
         await registry.find(app);
-        if (registry.living(app).manifest.v === 1) return { lines: [] };
-        const { body } = await primaries.ask(
+        if (registry.requireLive(app).manifest.v === 1) return { lines: [] };
+        const { body } = await primaries.request(
           app,
           (peer) => context.ask(appsContract, 'usage', 'query', { app }, { peer }),
           ({ lines }) => lines !== null,
@@ -137,7 +137,9 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
       },
       query: async ({ app }) => {
         const replica = running.get(app)?.replica;
-        return replica?.raft.isSettled ? { lines: await replica.usage(), primary: self.peer, why: '' } : { lines: null, ...redirect(app) };
+        return replica?.raft.hasCommittedInTerm
+          ? { lines: await replica.usage(), primary: self.peer, why: '' }
+          : { lines: null, ...redirect(app) };
       },
     },
   };

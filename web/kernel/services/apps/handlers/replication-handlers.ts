@@ -4,18 +4,18 @@ import { FaultError } from '../../../lib/outcome.ts';
 import type { AppId } from '../../../protocol/app.ts';
 import type { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { Call, Handlers } from '../../../service.ts';
-import type { Keeper, KeeperNeeds } from '../keeper.ts';
-import type { Keepers } from '../keepers.ts';
-import { isCertified, membersOf, type KnownApp } from '../known.ts';
-import type { Owner } from '../owner.ts';
+import type { Keeper, KeeperDeps } from '../keeper/keeper.ts';
+import type { KeeperManager } from '../keeper/keeper-manager.ts';
+import { isCertified, appMembersOf, type RegisteredApp } from '../registry/registered-app.ts';
+import type { AppOwner } from '../client/app-owner.ts';
 import { keeperForOwner, verifyCalls } from './guards.ts';
 
-export interface AppReplicationHandlerDeps extends Pick<KeeperNeeds, 'context' | 'registry' | 'forks'> {
-  readonly keepers: Keepers;
-  readonly owner: Owner;
+export interface AppReplicationHandlerDeps extends Pick<KeeperDeps, 'context' | 'registry' | 'forks'> {
+  readonly keepers: KeeperManager;
+  readonly owner: AppOwner;
   /** Resolves once the stored apps and logs are loaded. */
   loaded(): Promise<unknown>;
-  dropState(app: KnownApp, state: ObjectId, source: PeerId): Promise<void>;
+  dropState(app: RegisteredApp, state: ObjectId, source: PeerId): Promise<void>;
 }
 
 type ReplicationResource = 'certificates' | 'copies' | 'forks' | 'states' | 'log';
@@ -37,23 +37,23 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
     certificates: {
       get: async ({ app }) => {
         await loaded();
-        const certificate = registry.certificates.own(registry.living(app));
+        const certificate = registry.certificates.own(registry.requireLive(app));
         if (certificate === undefined) throw new FaultError('not-found', 'This tab has never been a keeper of the app.');
         return certificate;
       },
       update: async ({ app, certificate }) => {
         if (!keepers.expects(app)) throw new FaultError('refused', 'This tab is not a keeper of the app.');
-        await registry.certificates.accept(registry.living(app), certificate);
-        registry.remember(app);
+        await registry.certificates.accept(registry.requireLive(app), certificate);
+        registry.persist(app);
         return {};
       },
     },
     copies: {
       update: ({ app, condition }, { from }) => {
-        running.get(app)?.hear(from, condition);
+        running.get(app)?.onCondition(from, condition);
         return {};
       },
-      query: async ({ app }) => ({ copies: await owner.copies(app) }),
+      query: async ({ app }) => ({ copies: await owner.replicaHashes(app) }),
       get: async ({ app, from }, call) => {
         const copy = await keeperForOwner(running, app, call)?.replica.stateHash(from, true);
         if (copy === undefined) throw new FaultError('not-found', 'The app is not running in this tab.');
@@ -92,13 +92,13 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
           await Promise.all(message.entries.flatMap(({ body }) => (body?.kind === 'calls' ? [verifyCalls(signer, id, body.calls)] : [])));
         const app = registry.get(id);
         if (app?.signed.history.number !== history) return {};
-        if (message.t === 'append' && recipient === undefined && membersOf(app).includes(from)) keepers.join(app, true);
+        if (message.t === 'append' && recipient === undefined && appMembersOf(app).includes(from)) keepers.join(app, true);
         running.get(id)?.receive(from, message, sender, recipient);
         return {};
       },
       query: async ({ app: id, member, history }, { from }) => {
         await loaded();
-        if (member !== undefined) running.get(id)?.greet(from, member);
+        if (member !== undefined) running.get(id)?.onMemberAddress(from, member);
         const app = registry.get(id);
         return { log: keepers.status(id, history), legacy: app !== undefined && registry.legacy.includes(app) };
       },

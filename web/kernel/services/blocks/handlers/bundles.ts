@@ -1,12 +1,12 @@
 // Handlers that create and open bundles, and drop the loose results that a bundle replaces.
 import type { ObjectId } from '../../../lib/ids.ts';
-import { ignoreFault } from '../../../lib/tasks.ts';
+import { ignoreFault } from '../../../lib/async/concurrency.ts';
 import { bundleHeaderBytesMax } from '../../../limits.ts';
-import { bundleType } from '../../../protocol/bundle.ts';
+import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';
-import { bufferOf } from '../admission.ts';
-import { packBundle } from '../bundle-writer.ts';
-import { healthOf } from '../health.ts';
+import { bufferOf } from '../store/admission.ts';
+import { packBundle } from '../write/bundle-writer.ts';
+import { objectHealthOf } from '../holdings/object-health.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
 export function createBundleHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'bundles'> {
@@ -14,8 +14,8 @@ export function createBundleHandlers(components: BlocksComponents): Pick<BlocksH
 
   /** Announcements may be late, so an object that seems lost is probed. */
   const isAvailable = async (id: ObjectId) => {
-    const { online, k } = healthOf(holdings.of(id), 1);
-    return online >= k || (await reader.pieces(id, 0, false).catch(ignoreFault)) !== undefined;
+    const { online, k } = objectHealthOf(holdings.of(id), 1);
+    return online >= k || (await reader.chunks(id, 0, false).catch(ignoreFault)) !== undefined;
   };
 
   return {

@@ -1,11 +1,11 @@
 // Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for other members, full copies, and reserved space.
 import { FaultError } from '../../../lib/outcome.ts';
-import { cutPieces } from '../../../lib/pieces.ts';
-import { ignoreFault } from '../../../lib/tasks.ts';
+import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
+import { ignoreFault } from '../../../lib/async/concurrency.ts';
 import { buffersPerMessageMax, dataChunkBytes, segmentBytesMax } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
-import { bufferOf } from '../admission.ts';
-import { parseManifest, verifyRecoding } from '../manifest.ts';
+import { bufferOf } from '../store/admission.ts';
+import { parseManifest, verifyRecoding } from '../coding/manifest-codec.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
 export function createStoreHandlers(
@@ -42,13 +42,13 @@ export function createStoreHandlers(
       },
       get: async ({ hash }) => {
         await state.loaded;
-        const pieces = await store.pieces(hash);
+        const pieces = await store.chunks(hash);
         if (pieces === undefined) throw new FaultError('not-found', 'This tab does not have the slice.');
-        return new WithBuffers({}, cutPieces(pieces, dataChunkBytes, buffersPerMessageMax));
+        return new WithBuffers({}, splitBuffers(pieces, dataChunkBytes, buffersPerMessageMax));
       },
       query: async ({ hashes, kept }) => {
         await state.loaded;
-        const held = hashes.flatMap((hash, i) => ((kept === true ? store.keeps(hash) : store.has(hash)) ? [i] : []));
+        const held = hashes.flatMap((hash, i) => ((kept === true ? store.isRetained(hash) : store.has(hash)) ? [i] : []));
         return { held, store: own.store() };
       },
     },
@@ -71,10 +71,10 @@ export function createStoreHandlers(
     holdings: {
       query: async (request) => {
         await state.loaded;
-        return holdings.answer(request);
+        return holdings.respond(request);
       },
       update: (request, call) => {
-        holdings.told(call.from, request);
+        holdings.onUpdate(call.from, request);
         return {};
       },
     },

@@ -1,11 +1,11 @@
 // Handlers that store, read, list and drop objects for this tab.
-import { concatBytes } from '../../../lib/bytes.ts';
+import { concatBytes } from '../../../lib/bytes/bytes.ts';
 import { unwrap } from '../../../lib/outcome.ts';
 import { segmentBytesMax, smallBytesMax } from '../../../limits.ts';
-import { bundleType } from '../../../protocol/bundle.ts';
+import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';
-import { bufferOf } from '../admission.ts';
-import { acrossGroups } from '../health.ts';
+import { bufferOf } from '../store/admission.ts';
+import { combineGroupHealth } from '../holdings/object-health.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
 export function createObjectHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'objects' | 'puts' | 'segments' | 'locations'> {
@@ -39,7 +39,7 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
         const put = uploads.create(settings);
         const added = await Promise.all(buffers.map((buffer) => put.add(buffer)));
         const refused = added.find(({ ok }) => !ok);
-        if (refused !== undefined) await put.giveUp();
+        if (refused !== undefined) await put.abort();
         return uploads.onPlaced(unwrap(refused?.ok === false ? refused : await put.finish()));
       },
       get: async ({ id, shared }) => {
@@ -53,7 +53,12 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
         const here = currentHealth(id, k, n);
         // Bundles are stored by other groups, even if the submitter's browser has a copy too.
         const there = includeRemote && (here.online < here.k || type === bundleType) ? await remoteReader.health(id) : undefined;
-        return { ...here, ...(there && acrossGroups(here, there)), heldHereBytes: store.bytesHere(id), repairing: repair.repairing(id) };
+        return {
+          ...here,
+          ...(there && combineGroupHealth(here, there)),
+          heldHereBytes: store.storedBytesOf(id),
+          repairing: repair.repairing(id),
+        };
       },
       drop: async ({ ids: requested, type }) => {
         await state.loaded;
@@ -70,7 +75,7 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
           const { name, type, size, expires, by } = facts;
           const mine = by === self.identity;
           if (of !== 'all' && mine !== (of === 'mine')) continue;
-          const heldHereBytes = store.bytesHere(id);
+          const heldHereBytes = store.storedBytesOf(id);
           if (of === 'kept' && heldHereBytes === 0 && size > 0) continue;
           if (objects.length === max) return { objects, next: objects.at(-1)!.id };
           const { copies: _, ...health } = currentHealth(id, facts.k, facts.n);
@@ -102,7 +107,7 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
     segments: {
       get: async ({ object, segment, pin, lent, shared }) => {
         await state.loaded;
-        const pieces = await (shared ? swarm : bundles).pieces(object, segment, pin ?? false);
+        const pieces = await (shared ? swarm : bundles).chunks(object, segment, pin ?? false);
         // A reader that does not merely borrow the bytes gets a copy, because it may transfer them to a Worker.
         return new WithBuffers({ data: 0 }, lent === true ? pieces : [concatBytes(pieces)]);
       },

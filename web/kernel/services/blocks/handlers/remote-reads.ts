@@ -1,5 +1,5 @@
 // Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm tree.
-import { cutPieces } from '../../../lib/pieces.ts';
+import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
 import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
@@ -10,15 +10,15 @@ export function createRemoteReadHandlers(components: BlocksComponents): Pick<Blo
     abroad: {
       lookup: async ({ id }) => {
         await state.loaded;
-        return remoteReader.serve(async () => new WithBuffers({ manifest: 0 }, [(await reader.manifestHere(id)).bytes]));
+        return remoteReader.serve(async () => new WithBuffers({ manifest: 0 }, [(await reader.manifestInGroup(id)).bytes]));
       },
       get: async ({ object, segment }) => {
         await state.loaded;
-        return remoteReader.serve(async () => new WithBuffers({ data: 0 }, [(await reader.segmentHere(object, segment)).slice()]));
+        return remoteReader.serve(async () => new WithBuffers({ data: 0 }, [(await reader.segmentInGroup(object, segment)).slice()]));
       },
       query: async ({ id }) => {
         await state.loaded;
-        const { k, n } = (await remoteReader.serve(() => reader.manifestHere(id))).manifest;
+        const { k, n } = (await remoteReader.serve(() => reader.manifestInGroup(id))).manifest;
         const { copies: _, ...health } = currentHealth(id, k, n);
         return health;
       },
@@ -33,7 +33,7 @@ export function createRemoteReadHandlers(components: BlocksComponents): Pick<Blo
         const served = await swarm.serve(request, from);
         return 'peer' in served
           ? { referral: served }
-          : new WithBuffers({ referral: null }, cutPieces(served, dataChunkBytes, buffersPerMessageMax));
+          : new WithBuffers({ referral: null }, splitBuffers(served, dataChunkBytes, buffersPerMessageMax));
       },
     },
   };

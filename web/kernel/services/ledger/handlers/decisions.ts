@@ -1,7 +1,12 @@
 // Handles queries about a job's fold: decided and undecided items, input batches and contributions.
-import { longItemsPerAnswerMax, batchesPerAnswerMax, teamGiftsMax, type TeamGift } from '../../../protocol/contracts/ledger.ts';
-import type { VectorClock } from '../../../protocol/event.ts';
-import { endOf } from '../chain.ts';
+import {
+  longItemsPerReplyMax,
+  batchesPerReplyMax,
+  teamContributionsMax,
+  type TeamContribution,
+} from '../../../protocol/contracts/ledger.ts';
+import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
+import { batchEnd } from '../fold/append-chain.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 /** The contract's limits for one reply. */
@@ -18,16 +23,16 @@ export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decis
         if (view === 'local') return { spans: router.decidedHere(root, from, max) };
         const isFlat = view === 'root' || root.fold.leases.version === 0;
         const spans = isFlat ? root.fold.decidedSpans(from, max, end) : await bundles.decidedSpans(root, [from, end], max);
-        await locator.results(root, spans, view === 'root');
+        await locator.hintResults(root, spans, view === 'root');
         return { spans };
       },
       lookup: async ({ job, from, end, max, scope = 'job' }) => {
         const root = await logOf(job);
         const until = end ?? root.fold.items;
-        const long = router.logsOf(root).flatMap(({ fold }) => fold.longItems(from, until, longItemsPerAnswerMax));
+        const long = router.logsOf(root).flatMap(({ fold }) => fold.longItems(from, until, longItemsPerReplyMax));
         return {
           undecided: router.undecided(root, [from, until], Math.min(max, spansMax), scope),
-          long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerAnswerMax),
+          long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerReplyMax),
           ...(scope === 'queueable' && { partItemsMin: router.partItemsMin(root) }),
         };
       },
@@ -38,7 +43,7 @@ export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decis
           surplusItems: fold.surplus,
           clock: clock.toRecord() as VectorClock,
           unloadable: fold.unloadable,
-          unloadableWhy: fold.unloadableWhy,
+          unloadableWhy: fold.loadError,
           settingVersion: fold.settings.version,
           round: fold.round,
           items: fold.items,
@@ -51,12 +56,12 @@ export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decis
       query: async ({ job, from, end }) => {
         const log = await logOf(job);
         const { batches, items } = log.fold;
-        const touching = batches.filter((batch) => batch.first < end && endOf(batch) > from);
-        await locator.objects(
+        const touching = batches.filter((batch) => batch.first < end && batchEnd(batch) > from);
+        await locator.hintObjects(
           log,
           touching.flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object])),
         );
-        return { batches: touching.slice(0, batchesPerAnswerMax), items };
+        return { batches: touching.slice(0, batchesPerReplyMax), items };
       },
       lookup: async ({ job, batches }) => {
         const counting = new Set((await logOf(job)).fold.batches.map(({ batch }) => batch));
@@ -66,9 +71,9 @@ export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decis
     teams: {
       query: async () => {
         await whenLoaded();
-        const gifts: TeamGift[] = [];
+        const gifts: TeamContribution[] = [];
         for (const { id: job, fold } of store.logs())
-          for (const gift of fold.teamGifts()) if (gifts.length < teamGiftsMax) gifts.push({ job, ...gift });
+          for (const gift of fold.teamContributions()) if (gifts.length < teamContributionsMax) gifts.push({ job, ...gift });
         return { gifts };
       },
     },

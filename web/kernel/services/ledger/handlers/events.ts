@@ -1,7 +1,7 @@
 // Handles requests that write, receive and synchronise events.
-import { atMost } from '../../../lib/at-most.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { answerClocks, answerForkedActors, answerForks, piecesOf } from '../exchange.ts';
+import { replyToClocks, forkedActors, forkedEvents, chunksOf } from '../sync/clock-exchange.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 const pushWaitMs = 2_000;
@@ -20,14 +20,14 @@ export function eventHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'events' 
         const log = router.logFor(await logOf(job), body);
         if (log === undefined) throw new FaultError('refused', 'These items are no longer leased to this group.');
         const written = unwrap(await writer.write(log, body, acknowledged));
-        if (body.kind === 'setting') await atMost(platform.clock, pushWaitMs, replication.push(log));
+        if (body.kind === 'setting') await waitAtMost(platform.clock, pushWaitMs, replication.push(log));
         return written;
       },
       insert: async ({ job, ...chunk }, call) => {
         const log = await logOf(job, call);
-        const { held, fresh, freshIds, refused } = unwrap(await store.keepPiece(log, chunk, call.from));
+        const { held, fresh, freshIds, refused } = unwrap(await store.storeChunk(log, chunk, call.from));
         if (fresh > 0 && (isOutsider(call) || (call.local && roles.isPartial(log)))) {
-          for (const forwarded of piecesOf(log, log.rowsOf(freshIds))) void members.spread((peer) => send(peer, log, forwarded));
+          for (const forwarded of chunksOf(log, log.rowsOf(freshIds))) void members.broadcast((peer) => send(peer, log, forwarded));
         }
         return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
       },
@@ -35,19 +35,19 @@ export function eventHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'events' 
     clocks: {
       query: async (request, call) => {
         await whenLoaded(call);
-        const reply = answerClocks(store, request);
+        const reply = replyToClocks(store, request);
         void store.dropEarly(request.over);
-        if (reply.same) antiEntropy.agrees(call.from);
+        if (reply.same) antiEntropy.markInSync(call.from);
         return reply;
       },
       lookup: async ({ prefix, children }, call) => {
         await whenLoaded(call);
-        return { unlike: await tree.unlike(prefix, children) };
+        return { unlike: await tree.differingChildren(prefix, children) };
       },
     },
     forks: {
-      query: async ({ job, actors }, call) => ({ actors: answerForkedActors(await logOf(job, call), actors) }),
-      lookup: async (request, call) => ({ events: answerForks(await logOf(request.job, call), request) }),
+      query: async ({ job, actors }, call) => ({ actors: forkedActors(await logOf(job, call), actors) }),
+      lookup: async (request, call) => ({ events: forkedEvents(await logOf(request.job, call), request) }),
     },
   };
 }

@@ -2,44 +2,44 @@
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { SignedJob } from '../../../protocol/job-manifest.ts';
+import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import type { Call, Handlers, ServiceContext } from '../../../service.ts';
-import type { AntiEntropy } from '../anti-entropy.ts';
-import type { Book } from '../book.ts';
-import type { BundleReader } from '../bundle-reader.ts';
-import type { Piece } from '../event-table.ts';
-import type { Finder } from '../finder.ts';
-import type { GroupSync } from '../group-sync.ts';
-import type { HashTree } from '../hash-tree.ts';
-import type { JobLog } from '../job-log.ts';
-import type { JobRouter } from '../job-router.ts';
-import type { LocalShards } from '../local-shards.ts';
-import type { Locator } from '../locator.ts';
-import type { Members } from '../members.ts';
-import type { Publisher } from '../publisher.ts';
-import type { Replication } from '../replication.ts';
-import type { Roles } from '../roles.ts';
-import type { Writer } from '../writer.ts';
+import type { AntiEntropy } from '../sync/anti-entropy.ts';
+import type { LedgerStore } from '../storage/ledger-store.ts';
+import type { BundleReader } from '../sharding/bundle-reader.ts';
+import type { EventChunk } from '../events/event-table.ts';
+import type { JobFinder } from '../replication/job-finder.ts';
+import type { GroupSync } from '../replication/group-sync.ts';
+import type { LedgerMerkleTree } from '../sync/merkle-tree.ts';
+import type { JobLog } from '../storage/job-log.ts';
+import type { JobRouter } from '../sharding/job-router.ts';
+import type { LocalShards } from '../sharding/local-shards.ts';
+import type { ObjectLocator } from '../replication/object-locator.ts';
+import type { LedgerMembers } from '../sync/group-members.ts';
+import type { JobPublisher } from '../job-publisher.ts';
+import type { ReplicationManager } from '../replication/replication-manager.ts';
+import type { JobRoles } from '../replication/job-roles.ts';
+import type { EventWriter } from '../events/event-writer.ts';
 
 type AllHandlers = Handlers<typeof ledgerContract>;
 export type LedgerHandlers<Resource extends keyof AllHandlers> = Pick<AllHandlers, Resource>;
 
 export interface LedgerHandlerDeps {
   readonly context: ServiceContext<typeof ledgerContract>;
-  readonly store: Book;
-  readonly members: Members;
-  readonly roles: Roles;
+  readonly store: LedgerStore;
+  readonly members: LedgerMembers;
+  readonly roles: JobRoles;
   readonly shards: LocalShards;
   readonly router: JobRouter;
   readonly bundles: BundleReader;
-  readonly publisher: Publisher;
-  readonly writer: Writer;
-  readonly tree: HashTree;
+  readonly publisher: JobPublisher;
+  readonly writer: EventWriter;
+  readonly tree: LedgerMerkleTree;
   readonly antiEntropy: AntiEntropy;
   readonly groups: GroupSync;
-  readonly locator: Locator;
-  readonly finder: Finder;
-  readonly replication: Replication;
+  readonly locator: ObjectLocator;
+  readonly finder: JobFinder;
+  readonly replication: ReplicationManager;
   /** Waits until the ledger is loaded. If that is slow, other tabs are refused instead, so that they need not wait. @throws FaultError */
   readonly whenLoaded: (call?: Call) => Promise<void> | undefined;
   /** @throws FaultError 'not-found' */
@@ -50,5 +50,5 @@ export interface LedgerHandlerDeps {
   readonly roleChanged: (log: JobLog) => void;
   readonly sendJob: (peer: PeerId, signed: SignedJob) => Promise<Outcome<unknown>>;
   /** Sends events to a member, and first the job if the member lacks it. Succeeds only if the member then holds all of them. */
-  readonly send: (peer: PeerId, log: JobLog, events: Piece) => Promise<Outcome<void>>;
+  readonly send: (peer: PeerId, log: JobLog, events: EventChunk) => Promise<Outcome<void>>;
 }

@@ -1,7 +1,7 @@
 // Handles requests that create, list, find and replicate jobs.
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { refusalOfJob } from '../checks.ts';
-import { openJob, signJob } from '../signed.ts';
+import { validateJob } from '../events/validation.ts';
+import { verifyJob, signJob } from '../events/signatures.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases' | 'versions'> {
@@ -13,13 +13,13 @@ export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'f
       insert: async (signed, call) => {
         await whenLoaded(call);
         const before = store.size;
-        const opened = unwrap(await openJob(platform, signed));
+        const opened = unwrap(await verifyJob(platform, signed));
         // The limit applies only to jobs from their submitter. A forwarded job was accepted elsewhere, so every member should have it.
         const tooMany = call.identity === opened.manifest.submitter && store.get(opened.id) === undefined;
-        const why = tooMany ? store.refusalOfNext(call.identity) : undefined;
+        const why = tooMany ? store.submitLimitError(call.identity) : undefined;
         if (why !== undefined) throw new FaultError('overloaded', why);
-        const { id } = unwrap(await store.keepOpenedJob(opened));
-        if (store.size > before && isOutsider(call)) void members.spread((peer) => sendJob(peer, signed));
+        const { id } = unwrap(await store.storeVerifiedJob(opened));
+        if (store.size > before && isOutsider(call)) void members.broadcast((peer) => sendJob(peer, signed));
         return { job: id };
       },
       query: async () => {
@@ -29,24 +29,24 @@ export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'f
       get: async ({ job }, call) => {
         const log = await logOf(job, call);
         if (log.denial !== undefined && !call.local) throw new FaultError('refused', log.denial);
-        if (call.local) await locator.objects(log, log.inputs());
+        if (call.local) await locator.hintObjects(log, log.inputs());
         return log.signed;
       },
       lookup: async ({ submitter }, call) => {
         await whenLoaded(call);
-        return { jobs: finder.knownOf(submitter).map(({ id }) => id) };
+        return { jobs: finder.jobsOf(submitter).map(({ id }) => id) };
       },
       create: async ({ manifest }) => {
         await whenLoaded();
         if (manifest.submitter !== self.identity)
           throw new FaultError('refused', "The job's submitter does not match this tab's identity.");
         const refusal =
-          refusalOfJob(manifest, self.network, platform.clock.wall()) ?? store.restrictions.whyRefused('submit', self.identity, manifest);
+          validateJob(manifest, self.network, platform.clock.wall()) ?? store.restrictions.whyRefused('submit', self.identity, manifest);
         if (refusal !== undefined) throw new FaultError('refused', refusal);
-        const tooMany = store.refusalOfNext(self.identity);
+        const tooMany = store.submitLimitError(self.identity);
         if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);
-        const log = unwrap(await store.keepOpenedJob(unwrap(await signJob(platform, manifest))));
-        const acknowledged = await members.spread((peer) => sendJob(peer, log.signed));
+        const log = unwrap(await store.storeVerifiedJob(unwrap(await signJob(platform, manifest))));
+        const acknowledged = await members.broadcast((peer) => sendJob(peer, log.signed));
         return { job: log.id, acknowledged };
       },
     },
@@ -56,7 +56,7 @@ export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'f
         await whenLoaded(call);
         const log = await finder.find(job);
         roleChanged(log);
-        await locator.objects(log, log.inputs());
+        await locator.hintObjects(log, log.inputs());
         return log.signed;
       },
       query: async ({ submitter }, call) => {

@@ -1,6 +1,6 @@
 // Handles queries about checked jobs: the status of donors, open votes and pending checks.
-import { checksPerAnswerMax, peopleMax } from '../../../protocol/votes.ts';
-import { reliableIn } from '../reliable.ts';
+import { checksPerReplyMax, donorRecordsMax } from '../../../protocol/jobs/votes.ts';
+import { reliableDonors } from '../voting/reliable-donors.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' | 'votes' | 'lone'> {
@@ -11,7 +11,7 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
       query: async ({ job }) => {
         const { votes } = (await logOf(job)).fold;
         return {
-          people: votes?.people().slice(0, peopleMax) ?? [],
+          people: votes?.donors().slice(0, donorRecordsMax) ?? [],
           evidence: votes?.evidence() ?? [],
           findings: votes?.findings() ?? null,
         };
@@ -19,20 +19,20 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
       get: async ({ job, identity, at }) => {
         const root = await logOf(job);
         const log = at === undefined ? root : router.logAt(root, at);
-        return log?.fold.votes?.standing(identity) ?? { identity, agreed: 0, known: false, caught: false, again: 0 };
+        return log?.fold.votes?.donorStatus(identity) ?? { identity, agreed: 0, known: false, caught: false, again: 0 };
       },
       lookup: async () => {
         await whenLoaded();
         const own = [...store.logs()].filter(({ manifest }) => manifest.submitter === self.identity);
         const caught = new Set(own.flatMap((log) => bundles.caughtIn(log)));
-        return { known: reliableIn(own.flatMap(({ fold }) => fold.votes?.people() ?? [])).filter((identity) => !caught.has(identity)) };
+        return { known: reliableDonors(own.flatMap(({ fold }) => fold.votes?.donors() ?? [])).filter((identity) => !caught.has(identity)) };
       },
     },
     votes: {
       get: async ({ job, ...part }) => {
         const root = await logOf(job);
         const { fold } = router.logAt(root, part) ?? root;
-        return { said: fold.votes?.saidOf(part) ?? null, decided: fold.isDecided(...part.range) };
+        return { said: fold.votes?.voteStatusOf(part) ?? null, decided: fold.isDecided(...part.range) };
       },
       query: async ({ job }) => {
         const root = await logOf(job);
@@ -41,9 +41,9 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
         const ties = router
           .logsOf(root)
           .flatMap((log) => log.fold.votes?.tiesOf(self.identity).filter((tie) => router.logAt(root, tie) === log) ?? []);
-        return { closing, ties: ties.slice(0, checksPerAnswerMax), comparisons: comparisons.slice(0, checksPerAnswerMax) };
+        return { closing, ties: ties.slice(0, checksPerReplyMax), comparisons: comparisons.slice(0, checksPerReplyMax) };
       },
     },
-    lone: { get: async ({ job, share }) => ({ part: (await logOf(job)).fold.votes?.aloneAt(share, self.identity) ?? null }) },
+    lone: { get: async ({ job, share }) => ({ part: (await logOf(job)).fold.votes?.pickUnconfirmed(share, self.identity) ?? null }) },
   };
 }

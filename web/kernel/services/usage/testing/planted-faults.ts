@@ -1,7 +1,7 @@
 // Generates series with a trend and a daily cycle, plants faults in them, and counts how many are found. Used by the tests and the benchmark.
 import { seededRandom } from '../../../testing/seeded-random.ts';
-import type { fitBaseline, Point } from '../faults/baseline.ts';
-import { Series } from '../faults/series.ts';
+import type { fitBaseline, SeriesPoint } from '../anomalies/baseline.ts';
+import { DonorSeries } from '../anomalies/donor-series.ts';
 
 const dayMs = 86_400_000;
 const faultSamples = 10;
@@ -16,7 +16,7 @@ export function noise(seed: string, samples: number, spread: number): number[] {
 }
 
 /** Spreads logarithms unevenly over days, 24 to 144 a day. Day and night differ by 1.5 to 5 times, and the trend is up to 5 % a day. */
-export function overDays(seed: string, values: readonly number[]): Point[] {
+export function overDays(seed: string, values: readonly number[]): SeriesPoint[] {
   const { fraction } = seededRandom(`${seed} days`);
   const [perDay, size, slope] = [24 * 6 ** fraction(), 0.2 + 0.6 * fraction(), 0.1 * (fraction() - 0.5)];
   let day = fraction();
@@ -32,8 +32,8 @@ export const shareFound = (faults: readonly { found: boolean }[]): number => fau
 export const flat: typeof fitBaseline = () => () => 0;
 
 /** The samples at which an alarm is raised. */
-export function alarmsIn(points: readonly Point[], fit?: typeof fitBaseline): { sample: number; side: 'more' | 'less' }[] {
-  const series = new Series(undefined, fit);
+export function alarmsIn(points: readonly SeriesPoint[], fit?: typeof fitBaseline): { sample: number; side: 'more' | 'less' }[] {
+  const series = new DonorSeries(undefined, fit);
   return points.flatMap((point, sample) => {
     const quiet = (['more', 'less'] as const).filter((side) => !series[side].raised);
     series.add([sample, sample + 1], point);
@@ -42,7 +42,7 @@ export function alarmsIn(points: readonly Point[], fit?: typeof fitBaseline): { 
 }
 
 /** Plants faults of ten samples, and says of each whether it was found while it lasted. */
-export function faultsFound(points: readonly Point[], factor: number, fit?: typeof fitBaseline): { day: number; found: boolean }[] {
+export function faultsFound(points: readonly SeriesPoint[], factor: number, fit?: typeof fitBaseline): { day: number; found: boolean }[] {
   // At random positions, because evenly spaced faults would be a cycle.
   const { fraction } = seededRandom(`faults ${points[0]!.at}`);
   const starts = Array.from(

@@ -1,0 +1,20 @@
+// Hosts apps for tests and benchmarks. Each function returns the app's id.
+import type { Page } from 'playwright';
+import type { AppSettings } from '../../web/sdk/app-types.ts';
+
+const list = `export const onCall = (call, state) => (call === 'all' ? state.calls : (state.calls ??= []).push(call));`;
+
+/** Every call except 'all' is appended to a list, and returns its position. */
+export const hostListApp = (page: Page): Promise<string> =>
+  page.evaluate(async (code) => (await globalThis.lull.host(code, { name: 'A list' })).id, list);
+
+export const hostCommandApp = (
+  page: Page,
+  line: string,
+  programs: Readonly<Record<string, Uint8Array>>,
+  settings: AppSettings = {},
+): Promise<string> =>
+  page.evaluate(async ([command, options]) => (await globalThis.lull.host(command, options)).id, [
+    line,
+    { ...settings, programs },
+  ] as const);

@@ -1,0 +1,137 @@
+// Tabs in two home networks, each behind its own NAT router, compute for each other.
+import { writeFile } from 'node:fs/promises';
+import { expect } from '@playwright/test';
+import type { Page } from 'playwright';
+import { ensureBrowser } from '../web/node/chromium/browser.mjs';
+import { collectJobResults, submitRange, waitingCode } from './harness/cluster.ts';
+import { createHomeNetworks, type Home, type HomeNetworks } from './harness/nat-networks.ts';
+import { donate, Profile, waitForMembers } from './harness/profile.ts';
+import { lull, test, withoutBrowser } from './harness/shell.ts';
+
+let homes: HomeNetworks;
+test.beforeAll(async () => {
+  homes = createHomeNetworks();
+  await expect.poll(homes.linksAreUp).toBe(true);
+});
+test.afterAll(() => (homes as HomeNetworks | undefined)?.close());
+
+const profiles: Profile[] = [];
+test.afterEach(async () => {
+  await Promise.all(profiles.splice(0).map((profile) => profile.close()));
+});
+
+/** The Network page in a browser of each home. */
+const tabs = () => Promise.all([tab('a'), tab('b')]);
+
+async function tab(home: Home): Promise<Page> {
+  // Pages get what Lull needs by https alone; here the address stands for one.
+  const profile = await Profile.open({
+    into: homes.into(home),
+    extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
+  });
+  profiles.push(profile);
+  return profile.tab(`${homes.url}/network`);
+}
+
+async function computesFor(submitter: Page, donor: Page, way: string): Promise<void> {
+  await Promise.all([submitter, donor].map((page) => waitForMembers(page, 2, 30_000)));
+  await donate(donor);
+  const job = await submitRange(submitter, 'To another home', waitingCode(20), 50);
+  const { state, results } = await collectJobResults(submitter, job);
+  expect(state).toBe('done');
+  expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: 50 }, (_, index) => index * 2));
+  for (const page of [submitter, donor]) {
+    // The first peer is this tab itself.
+    await page.getByRole('region', { name: 'Peers' }).getByRole('button').nth(1).click();
+    await expect(page.getByRole('region', { name: 'Selected peer' })).toContainText(way);
+  }
+}
+
+test('tabs behind port-preserving NATs connect through STUN', async () => {
+  homes.routers('open');
+  await homes.serve(false);
+  await computesFor(...(await tabs()), 'directly, over the internet');
+});
+
+test('tabs behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async () => {
+  test.setTimeout(150_000);
+  homes.routers('strict');
+  await homes.serve(false);
+  const pages = await tabs();
+  for (const page of pages) {
+    await expect(page.getByRole('status').filter({ hasText: 'One more tab is here' })).toContainText('with a TURN server', {
+      timeout: 40_000,
+    });
+    await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
+  }
+  await homes.serve(true);
+  await Promise.all(pages.map((page) => page.reload()));
+  await computesFor(...pages, 'through a relay');
+});
+
+test('with UDP blocked, tabs connect through TURN over TCP', async () => {
+  homes.routers('no-udp');
+  await homes.serve(true);
+  await computesFor(...(await tabs()), 'through a relay');
+});
+
+for (const [router, hasRelay] of [
+  ['open', false],
+  ['strict', true],
+  ['no-udp', true],
+] as const)
+  test(`the command line reaches a donor in another home, behind ${router} routers`, async ({ shell }) => {
+    homes.routers(router);
+    await homes.serve(hasRelay);
+    await donate(await tab('b'));
+    await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
+    const command = [...homes.into('a').split(' '), ...lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url)];
+    // Only TURN over TCP needs a browser.
+    const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
+    await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
+    const ended = await shell.run(command, router === 'no-udp' ? { CHROMIUM: `${shell.folder}/browser` } : withoutBrowser);
+    expect(ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
+  });
+
+test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
+  test.setTimeout(150_000);
+  homes.routers('open');
+  await homes.serve(true);
+  const [submitter, donor] = await tabs();
+  await submitter.addInitScript(recordAddresses);
+  await submitter.reload();
+  const heard = async () => [...new Set(await submitter.evaluate(() => (Reflect.get(globalThis, 'heard') as string[]).splice(0)))];
+  await computesFor(submitter, donor, 'directly, over the internet');
+  const relay = new URL(homes.url).hostname;
+  expect((await heard()).filter((address) => address !== relay)).not.toEqual([]);
+
+  const peer = () => donor.evaluate(() => globalThis.lull.self.peer);
+  const before = await peer();
+  await donor.getByRole('link', { name: 'Donate' }).click();
+  await donor.getByLabel('Hide my address').check();
+  await expect.poll(peer).not.toBe(before);
+  await donor.getByRole('link', { name: 'Network' }).click();
+  await computesFor(submitter, donor, 'through a relay');
+  expect(await heard()).toEqual([relay]);
+
+  await homes.serve(false);
+  await Promise.all([submitter.reload(), donor.reload()]);
+  await expect(submitter.getByRole('status').filter({ hasText: 'One more tab is here' })).toBeVisible({ timeout: 40_000 });
+  expect(await heard()).toEqual([]);
+  await donor.getByRole('button', { name: 'Show my address and connect' }).click();
+  await waitForMembers(donor, 2, 30_000);
+});
+
+/** In a page: collects in `heard` every address that other tabs name to it, in descriptions and in single candidates. */
+function recordAddresses(): void {
+  const heard: string[] = [];
+  Object.assign(globalThis, { heard });
+  for (const method of ['setRemoteDescription', 'addIceCandidate']) {
+    const original = Reflect.get(RTCPeerConnection.prototype, method) as (told: unknown) => unknown;
+    Reflect.set(RTCPeerConnection.prototype, method, function (this: RTCPeerConnection, told: unknown) {
+      const addresses = JSON.stringify(told).match(/\d+(?:\.\d+){3}|[\w-]+\.local/g) ?? [];
+      heard.push(...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'));
+      return original.call(this, told);
+    });
+  }
+}

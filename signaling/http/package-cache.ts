@@ -1,0 +1,120 @@
+// Downloads Python packages on first use, verifies them against the lock file, and keeps them on disk. Only files of the lock file can be
+// requested, so visitors can neither choose an address nor make the cache larger than Pyodide's distribution.
+import { createHash, randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LockedPackage } from '../../web/kernel/lib/python/lock-file.ts';
+import type { ServerLimits } from '../limits.ts';
+
+export interface MirrorOptions {
+  /** Ends with a slash. */
+  readonly url: string;
+  readonly cacheDirectory: string;
+}
+
+/** Its message is shown to visitors, so it names neither the mirror nor a path. */
+export class DownloadError extends Error {}
+
+type Package = Pick<LockedPackage, 'file_name' | 'sha256'>;
+
+export class PackageCache {
+  /** By file name: verified files, and downloads in progress. */
+  readonly #paths = new Map<string, Promise<string>>();
+  readonly #closed = new AbortController();
+
+  constructor(
+    private readonly mirror: MirrorOptions,
+    private readonly limits: Pick<ServerLimits, 'packageBytesMax' | 'packageStallMs'>,
+    private readonly report: (message: string) => void,
+  ) {}
+
+  /** Concurrent requests share one download; the next request after a failure tries again. @throws DownloadError */
+  pathOf(requested: Package): Promise<string> {
+    let path = this.#paths.get(requested.file_name);
+    if (path === undefined) {
+      path = this.#load(requested);
+      this.#paths.set(requested.file_name, path);
+      path.catch(() => this.evict(requested));
+    }
+    return path;
+  }
+
+  /** For a file that was deleted while the server ran. */
+  evict({ file_name: name }: Package): void {
+    this.#paths.delete(name);
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async #load(requested: Package): Promise<string> {
+    const { cacheDirectory, url } = this.mirror;
+    // Pyodide's releases reuse file names for other contents.
+    const path = join(cacheDirectory, `${requested.sha256.slice(0, 16)}-${requested.file_name}`);
+    if ((await digestOf(path).catch(() => undefined)) === requested.sha256) return path;
+    // Several servers may share the folder.
+    const partial = `${path}.${randomUUID()}.part`;
+    try {
+      await mkdir(cacheDirectory, { recursive: true });
+      const file = await open(partial, 'wx');
+      try {
+        await this.#download(requested, file);
+      } finally {
+        await file.close();
+      }
+      await rename(partial, path);
+      return path;
+    } catch (error) {
+      await rm(partial, { force: true }).catch(() => undefined);
+      const failure = error instanceof DownloadError ? error : new DownloadError(`the file could not be saved (${codeOf(error)})`);
+      if (!this.#closed.signal.aborted)
+        this.report(`Could not download ${requested.file_name} from ${url} into ${cacheDirectory}: ${failure.message}.`);
+      throw failure;
+    }
+  }
+
+  async #download({ file_name: name, sha256 }: Package, file: FileHandle): Promise<void> {
+    const hash = createHash('sha256');
+    let bytes = 0;
+    for await (const chunk of this.#chunksOf(name)) {
+      if ((bytes += chunk.length) > this.limits.packageBytesMax) throw new DownloadError('the mirror sent a file that is too large');
+      hash.update(chunk);
+      await file.appendFile(chunk);
+    }
+    if (hash.digest('hex') !== sha256) throw new DownloadError("the file's SHA-256 differs from the lock file's");
+  }
+
+  async *#chunksOf(name: string): AsyncGenerator<Uint8Array> {
+    const request = new AbortController();
+    const abort = () => request.abort();
+    const stall = setTimeout(abort, this.limits.packageStallMs);
+    this.#closed.signal.addEventListener('abort', abort);
+    try {
+      this.#closed.signal.throwIfAborted();
+      const response = await fetch(this.mirror.url + encodeURIComponent(name), { signal: request.signal });
+      if (!response.ok || response.body === null) throw new DownloadError(`the mirror answered with status ${response.status}`);
+      for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
+        stall.refresh();
+        yield chunk;
+      }
+    } catch (error) {
+      if (error instanceof DownloadError) throw error;
+      if (request.signal.aborted) throw new DownloadError('the mirror stopped responding');
+      throw new DownloadError(`the connection to the mirror failed (${codeOf((error as Error).cause)})`);
+    } finally {
+      clearTimeout(stall);
+      this.#closed.signal.removeEventListener('abort', abort);
+      abort();
+    }
+  }
+}
+
+const codeOf = (error: unknown) => (error as NodeJS.ErrnoException | undefined)?.code ?? 'unknown';
+
+async function digestOf(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
+  return hash.digest('hex');
+}

@@ -1,0 +1,176 @@
+// Handles HTTP requests: the site, its settings, health and metrics. Apart from the operator's API, only GET and HEAD are allowed.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { promisify } from 'node:util';
+import { brotliCompress, constants } from 'node:zlib';
+import { packagesPath } from '../../web/kernel/lib/python/lock-file.ts';
+import { embedHeaders, fileHeaders, pageHeaders, sandboxHeaders, scriptHeaders, sharedHeaders } from './security-headers.ts';
+import type { OperatorApi } from '../operator/operator-api.ts';
+import type { PythonPackageServer } from './python-packages.ts';
+import type { BuiltSite, SiteFile } from './site-files.ts';
+
+export interface RequestHandlerContext {
+  readonly site: BuiltSite;
+  /** The content of /config.json. */
+  readonly config: unknown;
+  /** The content of /turn.json: new credentials for each request, or null. */
+  readonly turn: () => unknown;
+  /** If absent, the site accepts no reports and denies nothing. */
+  readonly operator?: Pick<OperatorApi, 'lists' | 'handle'> | undefined;
+  /** Python packages in addition to those built into the site. */
+  readonly packages?: PythonPackageServer | undefined;
+  /** The content of /clock.json. `clientTime` is the time by the client's clock. */
+  readonly clock: (request: IncomingMessage, clientTime: number) => unknown;
+  readonly allowedFeatures?: readonly string[] | undefined;
+  readonly health: () => unknown;
+  readonly metricsText: () => string;
+  readonly onResponse: (status: number) => void;
+}
+
+const compress = promisify(brotliCompress);
+const compressible = /^(?:text|application\/(?:javascript|typescript|json|xml|wasm)|image\/svg)/;
+const compressBytesMin = 1_024;
+
+export class RequestHandler {
+  /** Each file is compressed once, when it is first requested. */
+  readonly #compressed = new Map<SiteFile, Promise<Buffer>>();
+
+  constructor(private readonly context: RequestHandlerContext) {}
+
+  /** Never throws and never rejects. */
+  handle(request: IncomingMessage, response: ServerResponse): void {
+    response.on('finish', () => this.context.onResponse(response.statusCode));
+    response.on('error', () => response.destroy());
+    const path = (request.url ?? '/').split(/[?#]/, 1)[0] ?? '/';
+    const { operator } = this.context;
+    const operatorResponse = operator?.handle(path, request);
+    if (operatorResponse !== undefined) {
+      operatorResponse.then(
+        ({ status, text = '' }) =>
+          this.#sendText(
+            request,
+            response,
+            status,
+            text,
+            'text/plain; charset=utf-8',
+            status === 403 || status === 413 ? { Connection: 'close' } : {},
+          ),
+        () => response.destroy(),
+      );
+      return;
+    }
+    // No other request bodies are read. If one is sent, respond immediately and close the connection.
+    if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
+      response.setHeader('Connection', 'close');
+    }
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      return this.#sendText(request, response, 405, 'Only GET and HEAD are allowed.\n', 'text/plain; charset=utf-8', {
+        Allow: 'GET, HEAD',
+      });
+    }
+    switch (path) {
+      case '/deny-list.json':
+      case '/access-list.json':
+      case '/code-policy.json':
+        void (operator?.lists.get(path)?.text() ?? Promise.resolve('null')).then((list) =>
+          this.#sendText(request, response, 200, `${list}\n`, 'application/json; charset=utf-8'),
+        );
+        return;
+      case '/config.json':
+        return this.#sendJson(request, response, this.context.config);
+      case '/clock.json':
+        return this.#sendJson(
+          request,
+          response,
+          this.context.clock(request, Number.parseInt(/[?&]here=(\d{1,16})\b/.exec(request.url ?? '')?.[1] ?? '', 10)),
+        );
+      case '/turn.json':
+        return this.#sendJson(request, response, this.context.turn());
+      case '/health':
+        return this.#sendJson(request, response, this.context.health());
+      case '/metrics':
+        return this.#sendText(request, response, 200, this.context.metricsText(), 'text/plain; version=0.0.4; charset=utf-8');
+    }
+    if (path.startsWith(packagesPath) && this.context.packages?.handle(path, request, response) === true) return;
+    const file = this.#find(path);
+    if (file === undefined) return this.#sendText(request, response, 404, 'Not found.\n', 'text/plain; charset=utf-8');
+    this.#sendFile(request, response, file.path, file.file).catch(() => response.destroy());
+  }
+
+  /** The file with exactly this path. Any path without an extension gets the page, whose own router handles it. */
+  #find(path: string): { path: string; file: SiteFile } | undefined {
+    const exact = this.context.site.files.get(path === embedPath ? '/embed.html' : path);
+    if (exact !== undefined) return { path, file: exact };
+    const index = this.context.site.files.get('/index.html');
+    if (index === undefined || !path.startsWith('/') || /[.\\%]|^\/(?:assets|peerjs|directory)(?:\/|$)/.test(path)) return undefined;
+    return { path: '/index.html', file: index };
+  }
+
+  async #sendFile(request: IncomingMessage, response: ServerResponse, path: string, file: SiteFile): Promise<void> {
+    const headers: Record<string, string> = {
+      ...headersOf(path, file, request.headers.host, this.context.allowedFeatures),
+      'Cache-Control': file.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',
+      ETag: file.etag,
+      Vary: 'Accept-Encoding',
+    };
+    if (request.headers['if-none-match'] === file.etag) {
+      response.writeHead(304, headers).end();
+      return;
+    }
+    headers['Content-Type'] = file.type;
+    let body = file.bytes;
+    if (
+      body.length >= compressBytesMin &&
+      compressible.test(file.type) &&
+      /\bbr\b/.test(String(request.headers['accept-encoding'] ?? ''))
+    ) {
+      body = file.brotli ?? (await this.#brotli(file));
+      headers['Content-Encoding'] = 'br';
+    }
+    headers['Content-Length'] = String(body.length);
+    response.writeHead(200, headers).end(request.method === 'HEAD' ? undefined : body);
+  }
+
+  #brotli(file: SiteFile): Promise<Buffer> {
+    let compressed = this.#compressed.get(file);
+    if (compressed === undefined) {
+      compressed = compress(file.bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } });
+      this.#compressed.set(file, compressed);
+    }
+    return compressed;
+  }
+
+  #sendJson(request: IncomingMessage, response: ServerResponse, value: unknown): void {
+    this.#sendText(request, response, 200, `${JSON.stringify(value)}\n`, 'application/json; charset=utf-8');
+  }
+
+  #sendText(
+    request: IncomingMessage,
+    response: ServerResponse,
+    status: number,
+    text: string,
+    type: string,
+    extraHeaders: Record<string, string> = {},
+  ): void {
+    const headers = {
+      ...fileHeaders(),
+      'Cache-Control': 'no-store',
+      'Content-Type': type,
+      'Content-Length': String(Buffer.byteLength(text)),
+      ...extraHeaders,
+    };
+    response.writeHead(status, headers).end(request.method === 'HEAD' ? undefined : text);
+  }
+}
+
+/** The page that other sites embed. This is the only path that may be framed. */
+const embedPath = '/embed';
+const crossOriginPaths = new Set(['/sdk.js', '/sdk.d.ts']);
+
+function headersOf(path: string, file: SiteFile, host: string | undefined, allowedFeatures?: readonly string[]): Record<string, string> {
+  if (path === '/sandbox.html') return sandboxHeaders(file.bytes.toString());
+  if (path === embedPath) return embedHeaders(host);
+  if (crossOriginPaths.has(path) || path.startsWith('/samples/')) return sharedHeaders();
+  if (path.endsWith('.html')) return pageHeaders(host, allowedFeatures);
+  if (file.type.startsWith('text/javascript')) return scriptHeaders(host);
+  return fileHeaders();
+}

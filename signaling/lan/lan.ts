@@ -1,0 +1,59 @@
+// `start --lan`: chooses the address and certificate for serving a local network over https, and formats the instructions for visitors.
+import type { LanAddress } from './lan-address.ts';
+import { loadOrCreateLanCertificate } from './lan-certificate.ts';
+import type { ServerOptions } from '../server.ts';
+
+type ListenOptions = Pick<ServerOptions, 'host' | 'tls'>;
+
+export interface LanSetup {
+  /** Overrides the options from the environment. */
+  readonly options: ListenOptions;
+  readonly address: string;
+  readonly others: readonly LanAddress[];
+  readonly problem: string;
+}
+
+/**
+ * @param host the HOST setting; '' to use the first of `addresses`
+ * @param tls the user's own certificate; if null, one is loaded from `certificateFile` or generated
+ * @throws Error with a one-line message for the user
+ */
+export async function setUpLan(
+  addresses: readonly LanAddress[],
+  { host, tls }: { readonly host: string; readonly tls: ServerOptions['tls'] },
+  certificateFile: string,
+  now: number,
+): Promise<LanSetup> {
+  const address = host || addresses[0]?.address;
+  if (address === undefined)
+    throw new Error('This machine is not on a local network. Connect it to the same network as the other devices and try again.');
+  const others = host ? [] : addresses.slice(1);
+  // Without HOST, listen on all interfaces: the guess may be wrong.
+  const listenHost = host || '0.0.0.0';
+  if (tls !== null) return { options: { host: listenHost, tls }, address, others, problem: '' };
+  const { pem, problem } = await loadOrCreateLanCertificate(certificateFile, [address, ...others.map((other) => other.address)], now);
+  return { options: { host: listenHost, tls: { cert: pem, key: pem } }, address, others, problem };
+}
+
+/**
+ * The text below the line that names the address. With `colours`, the QR code is dark on white in any terminal; without, only in a dark
+ * one.
+ */
+export async function formatLanInstructions({ others }: LanSetup, url: string, colours: boolean): Promise<string> {
+  // Loaded only when it is needed.
+  const { renderUnicodeCompact } = await import('uqr');
+  const code = renderUnicodeCompact(url, { border: 2, invert: colours });
+  const port = new URL(url).port;
+  const lines = [
+    '',
+    ...code.split('\n').map((line) => (colours ? `\u001B[30;107m${line}\u001B[0m` : line)),
+    '',
+    'Open this address on any device in this network, or scan the QR code. Each browser warns once, because the site uses a self-signed',
+    'certificate. Press "Advanced", then "Proceed" (Chrome, Edge) or "Accept the Risk and Continue" (Firefox); in Safari "Show Details", then "visit this website".',
+  ];
+  if (others.length > 0)
+    lines.push(
+      `If the address does not open, try ${others.map(({ card, address }) => `https://${address}:${port} (${card})`).join(', ')}.`,
+    );
+  return lines.join('\n');
+}

@@ -1,0 +1,104 @@
+// Answers STUN binding requests (RFC 8489) over UDP. They tell a tab the address at which others can reach it.
+//
+//   request    type 0x0001, length, cookie, transaction; anything else is ignored
+//   response   type 0x0101, length, cookie, transaction, XOR-MAPPED-ADDRESS: where the request came from
+//
+// Headers included, a response is only a quarter longer than the request, so it is useless for amplification attacks.
+import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
+import { isIPv6 } from 'node:net';
+import { addressBytes, addressKey } from '../http/client-address.ts';
+import type { ServerLimits } from '../limits.ts';
+import type { ServerMetrics } from '../metrics.ts';
+import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
+
+export interface StunOptions {
+  /** null: the HTTP server's address. */
+  readonly host: string | null;
+  /** null: the HTTP server's port number. If that is in use, the site runs without STUN. */
+  readonly port: number | null;
+  /** The port advertised to tabs, for when a router or container maps another port to this one; null: the same port. */
+  readonly publicPort: number | null;
+}
+
+const headerBytes = 20;
+const cookie = 0x2112a442;
+const bindingRequest = 0x0001;
+const bindingResponse = 0x0101;
+const xorMappedAddress = 0x0020;
+
+/** undefined if this is not a binding request, or comes from port 0, which UDP allows for senders that want no reply. */
+export function stunResponse(request: Buffer, { address, port }: Pick<RemoteInfo, 'address' | 'port'>): Buffer | undefined {
+  if (request.length < headerBytes || request.readUInt16BE(0) !== bindingRequest || request.readUInt32BE(4) !== cookie) return undefined;
+  if (request.readUInt16BE(2) !== request.length - headerBytes) return undefined;
+  if (port === 0) return undefined;
+  const bytes = addressBytes(address);
+  const response = Buffer.alloc(headerBytes + 8 + bytes.length);
+  response.writeUInt16BE(bindingResponse, 0);
+  response.writeUInt16BE(8 + bytes.length, 2);
+  request.copy(response, 4, 4, headerBytes);
+  response.writeUInt16BE(xorMappedAddress, headerBytes);
+  response.writeUInt16BE(4 + bytes.length, headerBytes + 2);
+  response.writeUInt16BE(bytes.length === 4 ? 1 : 2, headerBytes + 4);
+  response.writeUInt16BE(port ^ (cookie >>> 16), headerBytes + 6);
+  // Cookie and transaction follow each other in the request; together they are as long as an IPv6 address.
+  bytes.forEach((byte, i) => response.writeUInt8(byte ^ request[4 + i]!, headerBytes + 8 + i));
+  return response;
+}
+
+export interface StunServer {
+  readonly port: number;
+  close(): void;
+}
+
+export interface StunContext {
+  readonly limits: ServerLimits;
+  readonly metrics: ServerMetrics;
+  readonly nowMs: () => number;
+  readonly report: (message: string) => void;
+}
+
+/** @throws Error with the system's own message */
+export async function startStun(host: string, port: number, context: StunContext): Promise<StunServer> {
+  const { limits, metrics, nowMs, report } = context;
+  const socket = await bindWithFallback(host, port);
+  const perAddress = new TokenBuckets(limits.stunRate, nowMs);
+  const all = new TokenBucket(limits.stunRateOfAll, nowMs);
+  socket.on('message', (request, from) => {
+    const response = stunResponse(request, from);
+    if (response === undefined) return;
+    if (!perAddress.take(addressKey(from.address)) || !all.take()) return metrics.refused('stun');
+    metrics.count('lull_stun_answers_total');
+    try {
+      // Delivery errors are ignored: the client retransmits.
+      socket.send(response, from.port, from.address, () => undefined);
+    } catch (error) {
+      // send() throws synchronously for a destination it rejects, and the sender chooses the destination.
+      report(`STUN: ${String(error)}`);
+    }
+  });
+  socket.on('error', (error) => report(`STUN: ${error.message}`));
+  return { port: socket.address().port, close: () => void socket.close() };
+}
+
+/** '::' means all addresses of both kinds; on a machine without IPv6, all IPv4 addresses. */
+async function bindWithFallback(host: string, port: number): Promise<Socket> {
+  try {
+    return await bind(createSocket(isIPv6(host) ? 'udp6' : 'udp4'), host, port);
+  } catch (error) {
+    if (host !== '::' || (error as NodeJS.ErrnoException).code === 'EADDRINUSE') throw error;
+    return bind(createSocket('udp4'), '0.0.0.0', port);
+  }
+}
+
+function bind(socket: Socket, host: string, port: number): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    socket.once('error', (error) => {
+      socket.close();
+      reject(error);
+    });
+    socket.bind(port, host, () => {
+      socket.removeAllListeners('error');
+      resolve(socket);
+    });
+  });
+}

@@ -1,0 +1,43 @@
+// The relay-only setting: connect only through the site's TURN server, so that other tabs never see this browser's IP address.
+import type { TextStorage } from './network-store.ts';
+import { localStorageIfAllowed } from '../storage/site-data.ts';
+
+const storageKey = 'lull-relay-only';
+
+export interface RelayOnly {
+  isOn(): boolean;
+  /** Applies to all tabs of the profile, or only to this page if storage is disabled. */
+  choose(on: boolean): void;
+  /** Called after a change in any tab of the profile. */
+  onChange(listener: () => void): void;
+}
+
+/** A tab connects as soon as it opens, so `?relay=only` in the URL enables the setting before that. */
+export function relayOnly(
+  search: string = location.search,
+  storage: TextStorage | undefined = localStorageIfAllowed(),
+  page: EventTarget = window,
+): RelayOnly {
+  const listeners: (() => void)[] = [];
+  let on = storage?.getItem(storageKey) === 'true';
+  const apply = (next: boolean) => {
+    if (next === on) return;
+    on = next;
+    for (const listener of listeners) listener();
+  };
+  const choose = (next: boolean) => {
+    try {
+      storage?.setItem(storageKey, String(next));
+    } catch {
+      // Storage is full: the setting still applies to this page.
+    }
+    apply(next);
+  };
+  if (new URLSearchParams(search).get('relay') === 'only') choose(true);
+  page.addEventListener('storage', (event) => {
+    const { key, newValue } = event as StorageEvent;
+    // Clearing site data must not expose the user's address.
+    if (key === storageKey && newValue !== null) apply(newValue === 'true');
+  });
+  return { isOn: () => on, choose, onChange: (listener) => void listeners.push(listener) };
+}

@@ -1,0 +1,72 @@
+// Loads the site's configuration before the kernel starts: ICE servers, operator, rates and the boot document.
+import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
+import type { IdentityId } from '../../kernel/lib/ids.ts';
+import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
+import { thisPagesSite, type SiteAccess } from './site-access.ts';
+import * as v from 'valibot';
+import { ratesSchema, type Rates } from '../../kernel/protocol/operator/rates.ts';
+
+const configSchema = v.object({
+  siteVersion: v.string(),
+  protocol: v.optional(v.string(), ''),
+  operator: v.optional(v.nullable(identityIdSchema), null),
+  iceServers: v.array(
+    v.object({
+      urls: v.union([v.string(), v.array(v.string())]),
+      username: v.optional(v.string()),
+      credential: v.optional(v.string()),
+    }),
+  ),
+  /** The UDP port on the page's own host at which the server answers STUN. */
+  stunPort: v.optional(v.nullable(v.number()), null),
+  /** Whether /turn.json has credentials for a TURN server. */
+  turn: v.optional(v.boolean(), false),
+  rates: v.fallback(v.nullable(ratesSchema), null),
+});
+
+export interface Site {
+  readonly siteVersion: string;
+  /** '' if the server is too old to report it. */
+  readonly protocol: string;
+  /** The public key of the site's operator; null if it has none. */
+  readonly operator: IdentityId | null;
+  readonly iceServers: RTCIceServer[];
+  readonly turn: boolean;
+  readonly rates: Rates | null;
+  /** Whether there is a TURN server at all: under /turn.json, or among `iceServers`. */
+  readonly hasRelay: boolean;
+  readonly bootDocument: string;
+}
+
+/** Faults: 'unreachable' and 'malformed', with a message for the user. */
+export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Promise<Outcome<Site>> {
+  try {
+    // Requested exactly as the page's HTML preloads them (web/build/preload-plugin.ts). The server's headers already prevent caching.
+    const [config, boot] = await Promise.all([fetch('/config.json'), fetch('/boot.xml')]);
+    if (!config.ok || !boot.ok)
+      return failure('unreachable', `The server responded with status ${config.ok ? boot.status : config.status}. Try again in a moment.`);
+    const parsed = v.safeParse(configSchema, await config.json());
+    if (!parsed.success)
+      return failure('malformed', 'The server sent a configuration that this page does not understand. Reload the page.');
+    const iceServers = parsed.output.iceServers.map(({ urls, username, credential }) => ({
+      urls,
+      ...(username !== undefined && { username }),
+      ...(credential !== undefined && { credential }),
+    }));
+    const { siteVersion, protocol, operator, stunPort, turn, rates } = parsed.output;
+    const own = stunPort === null ? [] : [{ urls: `stun:${url.hostname}:${stunPort}` }];
+    const hasRelay = turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
+    return success({
+      siteVersion,
+      protocol,
+      operator,
+      iceServers: [...own, ...iceServers],
+      turn,
+      hasRelay,
+      rates,
+      bootDocument: await boot.text(),
+    });
+  } catch {
+    return failure('unreachable', 'The server cannot be reached. Check your connection, then reload the page.');
+  }
+}

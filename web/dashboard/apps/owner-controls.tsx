@@ -1,0 +1,156 @@
+// The owner's controls for an app, used on its page and in the operator's console.
+import { useState, type FormEvent } from 'react';
+import type { App, AppInfo } from '../../sdk/app-types.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { AddForm, formValuesOf, Field, pastedId, Problem, type FormValues } from '../components/form-fields.tsx';
+import { ShareDialog } from '../share/share-dialog.tsx';
+import { useCommand } from '../shell/deps.ts';
+import { plural } from '../formatting/format.ts';
+import { AppCode } from './app-code.tsx';
+import { CollapsibleCard } from './collapsible-card.tsx';
+import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';
+
+interface OwnedAppProps {
+  readonly app: App;
+  readonly info: AppInfo;
+}
+
+export const OwnerSections = ({ app, info }: OwnedAppProps) => (
+  <>
+    <CollapsibleCard
+      title="Settings"
+      note={`${plural(info.replicas, 'copy', 'copies')}, ${info.access === 'invited' ? 'by invitation' : 'open to anybody'}`}
+    >
+      <Settings app={app} info={info} />
+    </CollapsibleCard>
+    {info.access === 'invited' ? (
+      <CollapsibleCard title="Allowed callers" note={`you and ${plural(info.callers.length, 'other')}`}>
+        <Callers app={app} info={info} />
+      </CollapsibleCard>
+    ) : null}
+    <CollapsibleCard title="Code and upgrades" note={`version ${info.version}`}>
+      <AppCode info={info} owned={app} />
+    </CollapsibleCard>
+  </>
+);
+
+function Settings({ app, info }: OwnedAppProps) {
+  const { run, busy, problem } = useCommand();
+  const [saved, setSaved] = useState(false);
+  const save = (event: FormEvent<HTMLFormElement>) => {
+    event.preventDefault();
+    const entered = formValuesOf(event.currentTarget);
+    run(async () => {
+      await app.configure(parseAppSettings(entered, info));
+      setSaved(true);
+    });
+  };
+  return (
+    <form className="stack" onSubmit={save} onChange={() => setSaved(false)}>
+      <AppSettingsFields settings={info} hasArgs={info.runtime === 'js'} />
+      <div className="button-row">
+        <button type="submit" className="btn" disabled={busy}>
+          Save
+        </button>
+        <span className="hint" role="status">
+          {saved ? 'Saved.' : ''}
+        </span>
+      </div>
+      <Problem>{problem}</Problem>
+    </form>
+  );
+}
+
+function Callers({ app, info }: OwnedAppProps) {
+  const { run, busy, problem } = useCommand();
+  const [granted, setGranted] = useState<{ name: string; credential: string }>();
+  const invite = async (entered: FormValues) => {
+    const name = entered('name');
+    if (entered('key') === '') setGranted({ name, credential: await app.grant(name) });
+    else await app.allow(name, pastedId(entered('key'), 'A public key'));
+  };
+  return (
+    <>
+      {info.callers.length === 0 ? null : (
+        <ul className="file-list">
+          {info.callers.map((name) => (
+            <li key={name}>
+              <span className="file-name">{name}</span>
+              <button
+                type="button"
+                className="btn ghost small"
+                aria-label={`Revoke ${name}`}
+                disabled={busy}
+                onClick={() => run(() => app.revoke(name))}
+              >
+                Revoke
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <Problem>{problem}</Problem>
+      <AddForm action="Invite" add={invite}>
+        <Field label="Invitee" name="name" required placeholder="a name to remember them by" />
+        <Field label="Public key" name="key" placeholder="leave empty to get a link" />
+      </AddForm>
+      {granted === undefined ? null : (
+        <ShareDialog
+          title={`The link for ${granted.name}`}
+          link={`${location.origin}/apps/${app.id}#credential=${granted.credential}`}
+          copy="Copy link"
+          onClose={() => setGranted(undefined)}
+        >
+          <p className="hint">This link is shown only once. Anyone who has it can call the app until you revoke it.</p>
+        </ShareDialog>
+      )}
+    </>
+  );
+}
+
+const destructiveActions = {
+  restart: {
+    verb: 'Restart',
+    warning:
+      'The app recovers automatically once most of its keepers are back. A restart continues from the latest copy that is online now, and loses any calls that only the offline keepers have. Do this only if they are gone for good.',
+  },
+  end: { verb: 'End', warning: 'The app stops for everyone, and its data is deleted. This cannot be undone.' },
+} as const;
+
+/** Restart is offered only while the app has a problem. */
+export function OwnerButtons({ app, info }: OwnedAppProps) {
+  const [pendingAction, setPendingAction] = useState<keyof typeof destructiveActions>();
+  const [fromSnapshot, setFromSnapshot] = useState(false);
+  const close = () => {
+    setPendingAction(undefined);
+    setFromSnapshot(false);
+  };
+  return (
+    <>
+      {info.problem === '' ? null : (
+        <button type="button" className="btn ghost" onClick={() => setPendingAction('restart')}>
+          Restart
+        </button>
+      )}
+      <button type="button" className="btn ghost" onClick={() => setPendingAction('end')}>
+        End
+      </button>
+      {pendingAction === undefined ? null : (
+        <ConfirmDialog
+          title={`${destructiveActions[pendingAction].verb} “${info.name}”?`}
+          action={`${destructiveActions[pendingAction].verb} app`}
+          yes={() => (pendingAction === 'end' ? app.end() : app.restart({ fromSnapshot })).then(close)}
+          onNo={close}
+        >
+          <p>{destructiveActions[pendingAction].warning}</p>
+          {pendingAction === 'end' ? null : (
+            <label className="tick">
+              <input type="checkbox" checked={fromSnapshot} onChange={({ target }) => setFromSnapshot(target.checked)} /> If no keeper is
+              online, use the last snapshot and lose all calls since
+            </label>
+          )}
+        </ConfirmDialog>
+      )}
+    </>
+  );
+}

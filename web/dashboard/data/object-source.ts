@@ -1,0 +1,109 @@
+// Queries the kernel about objects, and returns plain values to the components.
+import { isHex64, objectId, type ObjectId } from '../../kernel/lib/ids.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import type { ReplyOf, RequestOf } from '../../kernel/protocol/contract.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { ObjectRef } from '../../sdk/types.ts';
+import type { SliceHealth } from './health.ts';
+
+type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
+export type ObjectInfo = Page['objects'][number];
+
+export interface ObjectLookup extends SliceHealth {
+  readonly id: string;
+  readonly name: string;
+  readonly type: string;
+  readonly size: number;
+  readonly expires: number;
+  readonly by: string;
+  readonly lossEstimate: number;
+  readonly heldHereBytes: number;
+  readonly repairing: boolean;
+}
+
+export interface ObjectListing {
+  readonly objects: readonly ObjectInfo[];
+  /** More objects exist than were requested. */
+  readonly more: boolean;
+}
+
+/** Every method rejects with a message for the user. */
+export interface ObjectSource {
+  /** At most `max` of the user's objects, or of those stored for others. */
+  list(of: 'mine' | 'kept', max: number, named?: boolean): Promise<ObjectListing>;
+  /** Looks up any object in the network by its id. */
+  look(id: string): Promise<ObjectLookup>;
+  /** The reference that the SDK accepts for the object. */
+  reference(id: string): Promise<ObjectRef>;
+  /** The object's first bytes, at least one segment's worth. */
+  head(id: string): Promise<{ readonly bytes: Uint8Array; readonly size: number; readonly name: string }>;
+}
+
+/** Objects per request. The page can render between requests. */
+const pageSize = 500;
+const lookupTimeoutMs = 20_000;
+/** How many named objects that this group cannot read are looked up in neighbouring groups per poll. */
+const remoteLookupsMax = 8;
+const yieldToPage = () => new Promise<void>((resolve) => setTimeout(resolve));
+
+/** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
+export function objectSource(bus: () => Bus): ObjectSource {
+  const pageOf = async (request: RequestOf<typeof blocksContract, 'objects', 'query'>): Promise<Page> => {
+    const reply = await bus().ask(blocksContract, 'objects', 'query', request);
+    if (!reply.ok) throw new Error(reply.fault.message);
+    return reply.value.body;
+  };
+  const healthOf = (id: ObjectId) => bus().ask(blocksContract, 'objects', 'lookup', { id, abroad: true }, { timeoutMs: lookupTimeoutMs });
+  /** Replaces the health of unreadable objects with what a neighbouring group reports. */
+  const withRemoteHealth = async (objects: readonly ObjectInfo[]): Promise<readonly ObjectInfo[]> => {
+    const unreadable = objects.filter(({ k, online }) => online < k).slice(0, remoteLookupsMax);
+    const found = new Map<string, Partial<ObjectInfo>>();
+    const lookUp = async ({ id }: ObjectInfo) => {
+      const held = await healthOf(id);
+      if (!held.ok) return;
+      const { copies: _, ...health } = held.value.body;
+      found.set(id, health);
+    };
+    await Promise.all(unreadable.map(lookUp));
+    return objects.map((object) => ({ ...object, ...found.get(object.id) }));
+  };
+  const manifestOf = async (text: string) => {
+    if (!isHex64(text)) throw new Error('Invalid object reference: expected 64 hex digits.');
+    const id = objectId(text);
+    const found = await bus().ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: lookupTimeoutMs });
+    if (!found.ok) throw new Error(found.fault.message);
+    return { id, manifest: found.value.body.manifest };
+  };
+  return {
+    async list(of, max, named = false) {
+      const objects: ObjectInfo[] = [];
+      let next: Page['next'] = null;
+      do {
+        if (next !== null) await yieldToPage();
+        const page = await pageOf({ of, named, max: Math.min(pageSize, max - objects.length), ...(next !== null && { after: next }) });
+        objects.push(...page.objects);
+        next = page.next;
+      } while (next !== null && objects.length < max);
+      return { objects: named ? await withRemoteHealth(objects) : objects, more: next !== null };
+    },
+    async reference(text) {
+      const { id, manifest } = await manifestOf(text);
+      return { object: id, size: manifest.size, name: manifest.name, type: manifest.type };
+    },
+    async head(text) {
+      const { id, manifest } = await manifestOf(text);
+      const first = await bus().ask(blocksContract, 'segments', 'get', { object: id, segment: 0 }, { timeoutMs: lookupTimeoutMs });
+      if (!first.ok) throw new Error(first.fault.message);
+      const { body, buffers } = first.value;
+      return { bytes: buffers[body.data] ?? new Uint8Array(0), size: manifest.size, name: manifest.name };
+    },
+    async look(text) {
+      const { id, manifest } = await manifestOf(text);
+      const held = await healthOf(id);
+      if (!held.ok) throw new Error(held.fault.message);
+      const { name, type, size, expires, by } = manifest;
+      const { copies: _, ...health } = held.value.body;
+      return { id, name, type, size, expires, by, ...health };
+    },
+  };
+}

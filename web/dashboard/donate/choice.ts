@@ -1,6 +1,0 @@
-// Immutable updates of id lists, such as the follow and block lists.
-
-export const without = <T extends string>(list: readonly T[], id: T): T[] => list.filter((each) => each !== id);
-
-/** Appends `id`, dropping the oldest entries beyond `max`. */
-export const withOne = <T extends string>(list: readonly T[], id: T, max: number): T[] => [...without(list, id), id].slice(-max);

@@ -1,0 +1,129 @@
+// Derives the Donate page's heading and status text from the kernel's resource state.
+import type { Running } from '../../kernel/protocol/contracts/executor.ts';
+import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { countBusyCores } from '../charts/busy-cores.ts';
+import { plural, formatWholeSeconds } from '../formatting/format.ts';
+
+export interface DonationStatus {
+  readonly heading: string;
+  readonly sentence: string;
+  readonly tone: 'tide' | 'dusk' | 'mute';
+  /** The secondary reasons that limit work, one message each. */
+  readonly otherReasons: readonly string[];
+  readonly ring: { readonly share: number; readonly text: string; readonly below: string };
+}
+
+export const secondTabHeading = 'Lull is already open in another tab';
+
+const cores = (n: number) => (n === 1 ? '1 core' : `${n} cores`);
+
+/** @param ageMs how long ago `resources` was published */
+export function donationStatusOf(resources: ResourceState, running: readonly Running[], ageMs: number, waitingFor: string): DonationStatus {
+  // Nothing limits the user's own job while it is computed anyway.
+  const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
+  const status = mainStatus(resources, running, ageMs, waitingFor);
+  const otherReasons = others.map(({ sentence }) => sentence);
+  return { ...status, otherReasons };
+}
+
+function mainStatus(
+  resources: ResourceState,
+  running: readonly Running[],
+  ageMs: number,
+  waitingFor: string,
+): Omit<DonationStatus, 'otherReasons'> {
+  const { state, limits, reason } = resources;
+  const busy = countBusyCores(running);
+  const max = Math.min(limits.cores, resources.coresOfMachine);
+  switch (state) {
+    case 'stopped':
+      return {
+        heading: resources.finishing ? 'Lull is about to stop' : 'Lull is asleep',
+        sentence: reason.sentence,
+        tone: 'dusk',
+        ring: {
+          share: max === 0 ? 0 : busy / max,
+          text: resources.finishing ? 'finishing' : 'asleep',
+          below: busy > 0 ? `${plural(busy, 'part')} to go` : 'until this tab wakes up',
+        },
+      };
+    case 'constrained': {
+      const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+      return {
+        heading: 'Lull is waiting',
+        sentence: reason.sentence,
+        tone: 'dusk',
+        ring: { share: 0, text: 'waiting', below: left === null ? 'until that changes' : `resumes in ${formatWholeSeconds(left)}` },
+      };
+    }
+    case 'off':
+      return {
+        heading: 'This tab is not donating',
+        sentence: 'Start whenever you like; stop whenever you like.',
+        tone: 'mute',
+        ring: { share: 0, text: 'off', below: `${cores(max)} could help` },
+      };
+    case 'in use':
+    case 'cooling': {
+      if (resources.workersAllowed > 0) return statusWhileInUse(resources, busy, waitingFor);
+      const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+      const wait = limits.idleAfterSeconds * 1000;
+      const heading = 'Somebody is using this machine, so Lull waits';
+      // Skip a reason that only repeats the heading.
+      const why = reason.sentence === `${heading}.` ? '' : reason.sentence;
+      return {
+        heading,
+        sentence: [why, left === null ? '' : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`]
+          .filter((each) => each !== '')
+          .join(' '),
+        tone: 'dusk',
+        ring: {
+          share: left === null || wait === 0 ? 0 : 1 - Math.min(1, left / wait),
+          text: 'waiting',
+          below: left === null ? 'until nobody touches it' : `resumes in ${formatWholeSeconds(left)}`,
+        },
+      };
+    }
+    case 'idle': {
+      const always = limits.whenBusy === 'ignore';
+      const computing = `${busy} of ${cores(resources.coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing`;
+      const quiet = `idle ${formatWholeSeconds(resources.quietMs + ageMs)}`;
+      const sentence =
+        busy > 0
+          ? always
+            ? `${computing}, even while this machine is in use, as you allow.`
+            : `${reason.code === '' ? 'Nobody is using this machine, so' : `${reason.sentence} Now`} ${computing}. Touch anything and ${busy === 1 ? 'it stops' : 'they stop'} instantly.`
+          : resources.workersAllowed === 0
+            ? reason.sentence
+            : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this machine, and it is ready.') : reason.sentence} ${waitingFor || 'There is no work right now.'}`;
+      return {
+        heading: 'This tab is donating its idle time',
+        sentence,
+        tone: 'tide',
+        ring: {
+          share: max === 0 ? 0 : busy / max,
+          text: busy > 0 ? cores(busy) : 'ready',
+          below: busy > 0 ? `computing · ${quiet}` : quiet,
+        },
+      };
+    }
+  }
+}
+
+/** Busy because of other programs, not because of the user. */
+const isBusy = ({ reason: { code } }: ResourceState) => code === 'pressure' || code === 'yielding' || code === 'slow-page';
+
+/** The status while the user is present and has allowed computing. */
+function statusWhileInUse(resources: ResourceState, busy: number, waitingFor: string): Omit<DonationStatus, 'otherReasons'> {
+  const { anyway, coresOfMachine, workersAllowed } = resources;
+  const whose = anyway?.alone === true ? 'for your own job only' : 'as you allow';
+  return {
+    heading: isBusy(resources) ? 'Lull computes although this machine is busy' : 'Lull computes while you use this machine',
+    sentence:
+      busy > 0
+        ? `${busy} of ${cores(coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing, ${whose}.`
+        : `Lull may use ${cores(workersAllowed)} now, ${whose}. ${waitingFor || 'There is no work right now.'}`,
+    tone: 'tide',
+    ring: { share: busy / workersAllowed, text: busy > 0 ? cores(busy) : 'ready', below: busy > 0 ? 'computing' : 'while you are here' },
+  };
+}

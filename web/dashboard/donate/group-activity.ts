@@ -1,0 +1,28 @@
+// Live figures about the group, for the welcome page.
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+
+export interface GroupActivity {
+  readonly tabs: number;
+  /** Donating tabs, and the cores that they allow right now: none on a machine that is in use. */
+  readonly donors: number;
+  readonly cores: number;
+  /** Tabs that are computing. */
+  readonly busy: number;
+  readonly perSecond: number;
+  readonly underWay: number;
+}
+
+export function groupActivityOf(members: readonly Member[], jobs: readonly Pick<JobSummary, 'state'>[]): GroupActivity {
+  const donors = members.filter(({ offer }) => offer !== null && offer.state !== 'off');
+  const sum = (of: (offer: NonNullable<Member['offer']>) => number) =>
+    members.reduce((all, { offer }) => all + (offer === null ? 0 : of(offer)), 0);
+  return {
+    tabs: members.length,
+    donors: donors.length,
+    cores: sum((offer) => offer.sandbox.workersAllowed),
+    busy: members.filter(({ offer }) => offer !== null && offer.sandbox.workersRunning > 0).length,
+    perSecond: sum((offer) => offer.sandbox.itemsPerSecond),
+    underWay: jobs.filter(({ state }) => state === 'running' || state === 'queued').length,
+  };
+}

@@ -1,0 +1,67 @@
+// The last hour as evenly spaced samples: how many cores were busy, or why none was.
+import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
+import { reasonLabel } from '../../../kernel/protocol/donors/idle-reasons.ts';
+
+export const activitySampleMs = 15_000;
+const samplesMax = 3_600_000 / activitySampleMs;
+/** Less than this share of a core is just the tail of a stopped part. */
+const coresMin = 0.02;
+
+export interface ActivitySample {
+  /** Mean busy cores; 0 if nothing computed. */
+  readonly cores: number;
+  /** Why nothing computed: a reason code, 'ready' if there was no work, 'off' if not donating. */
+  readonly why: string;
+}
+
+export function activitySample(cores: number, resources: Pick<ResourceState, 'donating' | 'reason'> | undefined): ActivitySample {
+  if (cores >= coresMin) return { cores, why: '' };
+  return { cores: 0, why: resources?.donating !== true ? 'off' : resources.reason.code || 'ready' };
+}
+
+export const withActivitySample = (hour: readonly ActivitySample[], latest: ActivitySample): readonly ActivitySample[] => [
+  ...hour.slice(1 - samplesMax),
+  latest,
+];
+
+export type ActivityTone = 'tide' | 'dusk' | 'mute' | 'none';
+export const activityToneOf = ({ why }: ActivitySample): ActivityTone =>
+  why === '' ? 'tide' : why === 'ready' ? 'mute' : why === 'off' ? 'none' : 'dusk';
+
+/** The label for a reason, addressed to the machine's user. */
+function labelOf(why: string): string {
+  if (why === '') return 'computing';
+  if (why === 'ready') return 'no work';
+  if (why === 'off') return 'not donating';
+  return reasonLabel(why).replace('their owner', 'you').replace('their', 'your');
+}
+
+export interface ActivityTotal {
+  readonly label: string;
+  readonly tone: ActivityTone;
+  readonly ms: number;
+}
+
+/** Total time per activity, the longest first. Reasons with the same label are merged. */
+export function activityTotalsOf(hour: readonly ActivitySample[]): ActivityTotal[] {
+  const found = new Map<string, ActivityTotal>();
+  for (const each of hour) {
+    const label = labelOf(each.why);
+    found.set(label, { label, tone: activityToneOf(each), ms: (found.get(label)?.ms ?? 0) + activitySampleMs });
+  }
+  return [...found.values()].toSorted((a, b) => b.ms - a.ms);
+}
+
+/** Merges consecutive samples that look the same into one box: [first, end), counted from an hour ago. */
+export function activityBoxesOf(hour: readonly ActivitySample[]): (ActivitySample & { readonly first: number; readonly end: number })[] {
+  const boxes: (ActivitySample & { readonly first: number; end: number })[] = [];
+  const begin = samplesMax - hour.length;
+  hour.forEach(({ cores, why }, i) => {
+    const last = boxes.at(-1);
+    const rounded = Math.round(cores * 10) / 10;
+    if (last?.why === why && last.cores === rounded) last.end++;
+    else boxes.push({ cores: rounded, why, first: begin + i, end: begin + i + 1 });
+  });
+  return boxes;
+}
+export const samplesPerHour = samplesMax;

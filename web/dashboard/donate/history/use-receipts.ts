@@ -1,0 +1,19 @@
+import { useCallback } from 'react';
+import { usePolled, type Polled } from '../../data/use-polled.ts';
+import { useDeps, useSnapshot } from '../../shell/deps.ts';
+import type { Receipt } from '../donor-source.ts';
+
+/** This machine's receipts, and when they were fetched. */
+export function useReceipts(): Polled<{ readonly receipts: readonly Receipt[]; readonly at: number }> {
+  const { donor } = useDeps();
+  const started = useSnapshot(({ self }) => self !== null);
+  // Reaching for a running job stops it, so refresh then: it can still be viewed in the history.
+  const stopped = useSnapshot(({ running }) => running.value.length === 0);
+  const load = useCallback(async () => {
+    // Polled again once the kernel has started.
+    if (!started) return new Promise<never>(() => undefined);
+    return { receipts: await donor.receipts(), at: Date.now() };
+    // oxlint-disable-next-line react/exhaustive-deps -- stopping triggers a refresh
+  }, [donor, started, stopped]);
+  return usePolled(load, 3_000);
+}

@@ -1,0 +1,127 @@
+// The donor's limits. Each change is sent once the slider has settled, and the kernel stores it.
+import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
+import { useCommand, useDeps } from '../../shell/deps.ts';
+import { Notice } from '../../shell/shell.tsx';
+import { bytes, plural, formatWholeSeconds } from '../../formatting/format.ts';
+import { RelayOnlyField } from './relay-only-field.tsx';
+import { ScheduleField } from './schedule-field.tsx';
+import { IdleDetectionField } from './idle-detection-field.tsx';
+import { Slider } from './slider.tsx';
+
+const mebibyte = 2 ** 20;
+const storageSteps = [128, 256, 512, 1024, 2048, 5120, 10_240, 20_480];
+const memorySteps = [128, 256, 512, 1024, 2048, 4096, 8192, 16_384, 32_768];
+const trafficSteps = [64, 128, 256, 512, 1024, 2048, 5120, 10_240, 51_200, 102_400];
+const waitSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600];
+const shareSteps = [10, 25, 50, 75, 100];
+const nearest = (steps: readonly number[], value: number) =>
+  steps.reduce((best, step, i) => (Math.abs(step - value) < Math.abs(steps[best]! - value) ? i : best), 0);
+
+export function LimitsCard({ resources }: { resources: ResourceState }) {
+  const { donor } = useDeps();
+  const { run, problem } = useCommand();
+  const { limits, coresOfMachine, today } = resources;
+  const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
+  const stepped = (
+    label: string,
+    steps: readonly number[],
+    value: number,
+    format: (step: number) => string,
+    send: (step: number) => void,
+  ) => (
+    <Slider
+      label={label}
+      value={nearest(steps, value)}
+      min={0}
+      max={steps.length - 1}
+      format={(i) => format(steps[i]!)}
+      onChange={(i) => send(steps[i]!)}
+    />
+  );
+  const size = (mebibytes: number) => bytes(mebibytes * mebibyte);
+  return (
+    <section className="card limits" aria-label="Limits">
+      <Slider
+        label="Maximum cores"
+        value={limits.cores}
+        min={1}
+        max={coresOfMachine}
+        format={(value) => `${value} of ${coresOfMachine}`}
+        onChange={(cores) => change({ cores })}
+      />
+      {stepped(
+        'Wait after I leave',
+        waitSteps,
+        limits.idleAfterSeconds,
+        (seconds) => formatWholeSeconds(seconds * 1000),
+        (idleAfterSeconds) => change({ idleAfterSeconds }),
+      )}
+      {stepped('Maximum storage', storageSteps, limits.storageMiB, size, (storageMiB) => change({ storageMiB }))}
+      <div className="limits-always">
+        <Checkbox
+          label="Even while I use this machine"
+          on={limits.whenBusy === 'ignore'}
+          onChange={(on) => change({ whenBusy: on ? 'ignore' : 'yield' })}
+        />
+        <span className="sm mute">
+          {limits.whenBusy === 'ignore'
+            ? 'Nothing stops when you touch the machine or other programs need it, so it may become slow.'
+            : limits.coresInUse === 0
+              ? 'Without this, everything stops when you touch the machine.'
+              : `Without this, ${plural(limits.coresInUse, 'core')} may keep running when you touch the machine.`}
+        </span>
+      </div>
+      <RelayOnlyField />
+      <details className="more-limits">
+        <summary>More limits</summary>
+        <div className="limits-grid">
+          <Slider
+            label="Cores while in use"
+            value={limits.coresInUse}
+            min={0}
+            max={coresOfMachine}
+            format={(value) => (value === 0 ? 'none: everything stops' : `${value} of ${coresOfMachine}`)}
+            onChange={(coresInUse) => change({ coresInUse })}
+          />
+          {stepped(
+            'Share of the time',
+            shareSteps,
+            limits.shareOfTime,
+            (share) => (share === 100 ? 'all of it' : `${share} %: rests in between, stays cooler`),
+            (shareOfTime) => change({ shareOfTime }),
+          )}
+          {stepped('Maximum memory', memorySteps, limits.memoryMiB, size, (memoryMiB) => change({ memoryMiB }))}
+          {stepped(
+            'Upload per day',
+            trafficSteps,
+            limits.uploadMiBPerDay,
+            (step) => `${size(step)}, ${size(today.uploadMiB)} sent today`,
+            (uploadMiBPerDay) => change({ uploadMiBPerDay }),
+          )}
+          {stepped(
+            'Download per day',
+            trafficSteps,
+            limits.downloadMiBPerDay,
+            (step) => `${size(step)}, ${size(today.downloadMiB)} fetched today`,
+            (downloadMiBPerDay) => change({ downloadMiBPerDay }),
+          )}
+          <div className="ticks">
+            <Checkbox label="Also on battery" on={limits.onBattery} onChange={(onBattery) => change({ onBattery })} />
+            <Checkbox label="Also on a metered connection" on={limits.onMetered} onChange={(onMetered) => change({ onMetered })} />
+            <IdleDetectionField />
+          </div>
+          <ScheduleField schedule={limits.schedule} onChange={(schedule) => change({ schedule })} />
+        </div>
+      </details>
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+    </section>
+  );
+}
+
+function Checkbox({ label, on, onChange }: { label: string; on: boolean; onChange: (on: boolean) => void }) {
+  return (
+    <label className="tick">
+      <input type="checkbox" checked={on} onChange={(event) => onChange(event.target.checked)} /> {label}
+    </label>
+  );
+}

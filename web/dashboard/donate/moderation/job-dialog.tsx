@@ -1,0 +1,150 @@
+// A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
+import { groupNameOf, nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { followMax, neverMax, type Limits } from '../../../kernel/protocol/contracts/resources.ts';
+import { Skeleton } from '../../components/widgets.tsx';
+import { Purpose } from '../../components/job-purpose.tsx';
+import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { Link } from '../../shell/router.tsx';
+import { Notice } from '../../shell/shell.tsx';
+import { withId, withoutId } from './id-lists.ts';
+import { ReportForm } from './report-form.tsx';
+
+export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => void }) {
+  const ref = useRef<HTMLDialogElement>(null);
+  const title = useId();
+  const { donor } = useDeps();
+  const { run, busy, problem } = useCommand();
+  const own = useSnapshot((snapshot) => snapshot.self?.identity);
+  const limits = useSnapshot((snapshot) => snapshot.resources?.value.limits);
+  /** null until it is known. */
+  const takesReports = useSnapshot((snapshot) => snapshot.denied && snapshot.denied.operator !== null);
+  const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
+  const [reporting, setReporting] = useState(false);
+  const code = useCode(job);
+  // Close before unmounting, so that the browser restores the focus.
+  useLayoutEffect(() => {
+    const dialog = ref.current;
+    dialog?.showModal();
+    return () => dialog?.close();
+  }, []);
+  const { submitter } = job.manifest;
+  const change = (limit: Partial<Limits>, then: () => void = () => undefined) =>
+    run(async () => {
+      await donor.limit(limit);
+      then();
+    });
+  const followed = limits?.follow.includes(submitter) === true;
+  return (
+    <dialog
+      ref={ref}
+      className="card confirm job-dialog stack"
+      aria-labelledby={title}
+      onCancel={(event) => {
+        event.preventDefault();
+        onClose();
+      }}
+    >
+      <p id={title} className="confirm-title">
+        {job.manifest.name}
+      </p>
+      <p className="sm">
+        <span className="mute">Submitted by </span>
+        {submitter === own ? 'you' : nameOf(submitter)} <span className="mute fingerprint">{submitter.slice(0, 16)}</span>{' '}
+        <Link to={`/jobs/${job.id}`}>Open the job</Link>
+      </p>
+      <Purpose manifest={job.manifest} />
+      {reporting ? <ReportForm job={job} onBack={() => setReporting(false)} onClose={onClose} /> : null}
+      {reporting ? null : (
+        <>
+          <h2>Code</h2>
+          {code === null ? (
+            <Skeleton lines={5} />
+          ) : code.ok ? (
+            <pre className="code-read">{code.text}</pre>
+          ) : (
+            <p className="mute sm">{code.text}</p>
+          )}
+          {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+          {takesReports === false && submitter !== own ? (
+            <p className="mute sm">This site does not accept reports. You can still block a job from running here.</p>
+          ) : null}
+          <div className="actions">
+            {submitter === own || limits === undefined ? null : (
+              <>
+                <button
+                  type="button"
+                  className="btn ghost"
+                  disabled={busy}
+                  onClick={() =>
+                    change({ follow: followed ? withoutId(limits.follow, submitter) : withId(limits.follow, submitter, followMax) })
+                  }
+                >
+                  {followed ? 'Unfollow' : 'Follow'} {nameOf(submitter)}
+                </button>
+                <button
+                  type="button"
+                  className="btn ghost"
+                  disabled={busy}
+                  onClick={() => change({ never: withId(limits.never, job.id, neverMax) }, onClose)}
+                >
+                  Never run this job
+                </button>
+                <button
+                  type="button"
+                  className="btn ghost"
+                  disabled={busy}
+                  onClick={() => change({ never: withId(limits.never, submitter, neverMax) }, onClose)}
+                >
+                  Never run their jobs or apps
+                </button>
+                {job.home === ownGroup ? null : (
+                  <button
+                    type="button"
+                    className="btn ghost"
+                    disabled={busy}
+                    onClick={() => change({ never: withId(limits.never, job.home, neverMax) }, onClose)}
+                  >
+                    Never run jobs from group {groupNameOf(job.home)}
+                  </button>
+                )}
+                {takesReports ? (
+                  <button type="button" className="btn ghost" onClick={() => setReporting(true)}>
+                    Report this job
+                  </button>
+                ) : null}
+              </>
+            )}
+            <button type="button" className="btn" onClick={onClose}>
+              Close
+            </button>
+          </div>
+        </>
+      )}
+    </dialog>
+  );
+}
+
+/** The job's code as text; null while it loads. */
+function useCode(job: JobSummary): { readonly ok: boolean; readonly text: string } | null {
+  const { lull, objects } = useDeps();
+  const [code, setCode] = useState<{ readonly ok: boolean; readonly text: string } | null>(null);
+  const { code: object } = job.manifest;
+  useEffect(() => {
+    let cancelled = false;
+    const finish = (ok: boolean, text: string) => cancelled || setCode({ ok, text: text.slice(0, 100_000) });
+    objects
+      .reference(object)
+      .then((reference) => lull.get(reference))
+      .then((blob) => blob.text())
+      .then(
+        (text) => finish(true, text),
+        (error: unknown) => finish(false, `Could not load the code: ${userMessageOf(error)}`),
+      );
+    return () => {
+      cancelled = true;
+    };
+  }, [lull, objects, object]);
+  return code;
+}

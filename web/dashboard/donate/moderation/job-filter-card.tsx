@@ -1,0 +1,120 @@
+// Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the operator's deny list.
+import { isHex32 } from '../../../kernel/lib/ids.ts';
+import { groupNameOf, nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
+import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { Notice } from '../../shell/shell.tsx';
+import { withoutId } from './id-lists.ts';
+import { formatDenyListSummary, formatRefusedDenyList } from './deny-list-messages.ts';
+
+export function JobFilterCard({ resources }: { resources: ResourceState }) {
+  const { donor, lull } = useDeps();
+  const { run, problem } = useCommand();
+  const jobs = useSnapshot((snapshot) => snapshot.jobs);
+  const { limits } = resources;
+  const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
+  const displayName = (id: string) =>
+    isHex32(id)
+      ? `the group ${groupNameOf(id)}`
+      : (jobs?.find((job) => job.id === id)?.manifest.name ?? lull.app(id).info?.name ?? nameOf(id));
+  const option = (value: Limits['jobs'], words: string) => (
+    <label className="tick">
+      <input type="radio" name="whose-jobs" checked={limits.jobs === value} onChange={() => change({ jobs: value })} /> {words}
+    </label>
+  );
+  // The card stays collapsed while the defaults apply.
+  const hasChosen = limits.jobs !== 'all' || limits.follow.length + limits.never.length > 0;
+  return (
+    <details className="card fold" open={hasChosen}>
+      <summary>
+        Whose jobs may run here <span className="mute">{hasChosen ? '' : 'everybody’s'}</span>
+      </summary>
+      <div className="choice">
+        <fieldset className="whose">
+          <legend className="h2">Jobs to run</legend>
+          {option('all', 'Everybody’s jobs')}
+          {option('followed', 'Only my own and those of people I follow')}
+        </fieldset>
+        <IdList
+          title="People I follow"
+          empty="Nobody yet. Follow someone from a job that runs here to give them their own share of this machine."
+          action="Unfollow"
+          ids={limits.follow}
+          name={nameOf}
+          remove={(id) => change({ follow: withoutId(limits.follow, id) })}
+        />
+        <IdList
+          title="Never run here"
+          empty="Nothing yet. Anything you block with “Never run” is listed here."
+          action="Allow again"
+          ids={limits.never}
+          name={displayName}
+          remove={(id) => change({ never: withoutId(limits.never, id) })}
+        />
+        <DenyListSummary />
+        {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      </div>
+    </details>
+  );
+}
+
+/** Summarises the operator's deny list; renders nothing if the site has no operator. */
+function DenyListSummary() {
+  const denied = useSnapshot((snapshot) => snapshot.denied);
+  if (denied === null || denied.operator === null) return null;
+  const refused = formatRefusedDenyList(denied);
+  return (
+    <div className="denied-here sm">
+      <p className="mute">{formatDenyListSummary(denied)}</p>
+      {denied.entries.length === 0 ? null : (
+        <details>
+          <summary>Denied entries</summary>
+          <ul>
+            {denied.entries.slice(0, 100).map(({ what, id, reason }) => (
+              <li key={`${what} ${id}`}>
+                <span className="mute">
+                  {what} <span className="fingerprint">{id.slice(0, 16)}</span>
+                </span>{' '}
+                {reason}
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+      {refused === '' ? null : <p className="mute">{refused}</p>}
+    </div>
+  );
+}
+
+function IdList<T extends string>({
+  title,
+  empty,
+  action,
+  ids,
+  name,
+  remove,
+}: {
+  title: string;
+  empty: string;
+  action: string;
+  ids: readonly T[];
+  name: (id: string) => string;
+  remove: (id: T) => void;
+}) {
+  return (
+    <div className="listed">
+      <h2>{title}</h2>
+      {ids.length === 0 ? <p className="mute sm">{empty}</p> : null}
+      <ul>
+        {ids.map((id) => (
+          <li key={id}>
+            <span title={id}>{name(id)}</span>
+            <button type="button" className="link sm" aria-label={`${action}: ${name(id)}`} onClick={() => remove(id)}>
+              {action}
+            </button>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}

@@ -1,0 +1,162 @@
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { guide } from '../guide/guide.tsx';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Heading, Link, navigate } from '../shell/router.tsx';
+import { Notice } from '../shell/shell.tsx';
+import { joinedMembers } from '../snapshots.ts';
+import { bytes, plural, rate } from '../formatting/format.ts';
+import { RelayOnlyField } from './limits/relay-only-field.tsx';
+import { groupActivityOf } from './group-activity.ts';
+import { startDonating } from './start-donating.ts';
+import { PrivacyDisclosure } from './privacy-disclosure.tsx';
+
+/** The page for a visitor who has not yet decided whether to donate: what Lull is, who is online, and two ways to start. */
+export function WelcomePage() {
+  const deps = useDeps();
+  const { run, busy, problem } = useCommand();
+  // Known once the kernel runs; donating cannot start before that.
+  const limits = useSnapshot(({ resources }) => resources?.value.limits);
+  return (
+    <>
+      <div className="opening">
+        <Heading title="Donate">A computer made of everybody’s quiet moments</Heading>
+        <p className="opening-said">
+          Lull runs small programs in the browser tabs of idle machines, and returns the results to whoever submitted them. No install, no
+          account, no central computer.
+        </p>
+        <LiveActivity />
+      </div>
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      <div className="ways">
+        <section className="card stack way" aria-label="Donate time">
+          <h2 className="way-title">Donate time</h2>
+          <p>
+            While you are not using this machine, this tab computes jobs for others{limits && ` on at most ${plural(limits.cores, 'core')}`}
+            . Touch anything and it stops instantly.
+          </p>
+          <div className="actions start">
+            <button className="btn" type="button" disabled={busy || limits === undefined} onClick={() => run(() => startDonating(deps))}>
+              Start donating
+            </button>
+            <a className="sm" href="#machine">
+              What happens on my machine?
+            </a>
+          </div>
+        </section>
+        <section className="card stack way" aria-label="Run something">
+          <h2 className="way-title">Run something</h2>
+          <p>
+            Write a function, give it a thousand inputs, close the tab if you like. Your first job takes two minutes and ends in a picture.
+          </p>
+          <div className="actions start">
+            <button
+              className="btn ghost"
+              type="button"
+              onClick={() => {
+                guide.begin();
+                navigate('/jobs/new?sample=fractal');
+              }}
+            >
+              Run a first job
+            </button>
+            <Link className="sm" to="/samples">
+              See the samples
+            </Link>
+          </div>
+        </section>
+      </div>
+      <section id="machine" className="card stack" aria-label="What happens on my machine">
+        <h2>What happens on my machine</h2>
+        <dl className="machine">
+          <div>
+            <dt>What runs</dt>
+            <dd>
+              Small programs that other people submitted, only while nobody uses this machine. They run in a locked box: they cannot see
+              your files, your other pages or the network. Their code is one click away while they run: “View” shows it, and so does the
+              page of each job. This tab may also run apps, such as a shared whiteboard; they share the same cores and limits.
+            </dd>
+          </div>
+          <div>
+            <dt>What is stored</dt>
+            <dd>
+              Code and data of other people’s jobs{limits && `, at most ${bytes(limits.storageMiB * 2 ** 20)}`}, in this browser’s storage.
+            </dd>
+          </div>
+          <div>
+            <dt>What others see</dt>
+            <dd>
+              <PrivacyDisclosure />
+              <RelayOnlyField />
+            </dd>
+          </div>
+          <div>
+            <dt>How to stop</dt>
+            <dd>
+              Touch the mouse or a key and everything stops immediately, until you leave again. Press “Stop donating” or close the tab to
+              stop for good. Clearing this site’s data removes everything.
+            </dd>
+          </div>
+        </dl>
+      </section>
+    </>
+  );
+}
+
+/** With fewer members the text alone is clearer. */
+const dotsMin = 4;
+
+/** Who is online, as text, and as dots if there are many. */
+function LiveActivity() {
+  const met = useSnapshot(joinedMembers);
+  const jobs = useSnapshot((snapshot) => snapshot.jobs);
+  const members = met ?? [];
+  const { tabs, donors, cores, busy, perSecond, underWay } = groupActivityOf(members, jobs ?? []);
+  return (
+    <div className="live">
+      {members.length < dotsMin ? null : (
+        <svg
+          viewBox="0 0 600 64"
+          role="img"
+          aria-label={`${plural(tabs, 'tab')} in this group, ${busy} of them computing`}
+          preserveAspectRatio="xMidYMid meet"
+        >
+          {members.slice(0, 24).map((member, i) => {
+            const x = 300 + (i % 2 === 0 ? 1 : -1) * Math.ceil(i / 2) * 24;
+            const y = 32 + Math.sin(i * 2.4) * 13;
+            return (
+              <g
+                key={member.peer}
+                className={`live-dot ${isComputing(member) ? 'computes' : isDonating(member) ? 'gives' : 'looks'}`}
+                transform={`translate(${x} ${y.toFixed(1)})`}
+              >
+                <title>{i === 0 ? 'you' : nameOf(member.identity)}</title>
+                <circle className="live-halo" r={11} />
+                <circle className="live-core" r={i === 0 ? 7.5 : 6} />
+              </g>
+            );
+          })}
+        </svg>
+      )}
+      <p className="sm">
+        {met === undefined ? (
+          <span className="mute">Looking for others …</span>
+        ) : tabs === 1 ? (
+          'You are the only one here right now. Lull still works: your own tab can compute your jobs.'
+        ) : (
+          <>
+            <b>{plural(tabs, 'tab')} here now</b>,{' '}
+            {donors === 0
+              ? 'nobody donating'
+              : `${plural(donors, 'donates', 'donate')}${cores === 0 ? ', in use right now' : ` ${plural(cores, 'core')}`}`}
+            {perSecond > 0 ? `, ${rate(perSecond)} items a second` : ''}
+            {underWay > 0 ? ` · ${plural(underWay, 'job')} under way` : ''}
+          </>
+        )}
+      </p>
+    </div>
+  );
+}
+
+const isDonating = ({ offer }: Member) => offer !== null && offer.state !== 'off';
+const isComputing = ({ offer }: Member) => offer !== null && offer.sandbox.workersRunning > 0;

@@ -1,0 +1,32 @@
+import type { FileLike } from '../../kernel/lib/encoding/file-values.ts';
+import { objectFileName } from '../data/object-names.ts';
+import { save } from './save-blob.ts';
+import { bytes } from '../formatting/format.ts';
+import { blobOf } from '../formatting/program-output.ts';
+
+const shownMax = 50;
+
+/** Lists the files of a result, each with a Save button. */
+export function ResultFileList({ files }: { files: readonly (readonly [path: string, file: FileLike])[] }) {
+  if (files.length === 0) return null;
+  return (
+    <ul className="file-list">
+      {files.slice(0, shownMax).map(([path, file], i) => (
+        <li key={`${i} ${path}`}>
+          <span className="file-name">
+            {path} <span className="mute sm">{bytes(file.size)}</span>
+          </span>
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-label={`Save ${path}`}
+            onClick={() => save(blobOf(file), objectFileName(path.split('/').at(-1)!, 'file'))}
+          >
+            Save
+          </button>
+        </li>
+      ))}
+      {files.length > shownMax ? <li className="mute sm">and {files.length - shownMax} more: the ZIP has all of them.</li> : null}
+    </ul>
+  );
+}

@@ -1,0 +1,99 @@
+import { useState } from 'react';
+import type { Job } from '../../../sdk/types.ts';
+import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
+import { InputField } from '../../new-job/input/input-field.tsx';
+import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
+import type { SubmissionStep } from '../../new-job/submit/submission.ts';
+import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { Notice } from '../../shell/shell.tsx';
+import { bytes, plural } from '../../formatting/format.ts';
+
+/** Lets the submitter of an open job append input and close the job. */
+export function AppendInputCard({ job }: { job: Job }) {
+  const { lull, objects, trials } = useDeps();
+  const [draft, setDraft] = useState(emptyInput);
+  const [problem, setProblem] = useState<string>();
+  const [step, setStep] = useState<SubmissionStep | null>(null);
+  const [appended, setAppended] = useState('');
+  const closing = useCommand();
+  const { expires, runtime } = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
+  const isAppending = step !== null && step.kind !== 'failed';
+
+  const append = async () => {
+    const inputs = validateInput(draft, runtime);
+    if ('sentence' in inputs) {
+      setProblem(inputs.sentence);
+      return;
+    }
+    setAppended('');
+    setStep({ kind: 'reading' });
+    try {
+      const ready = await resolveInputs(
+        lull,
+        { lookUp: (object) => objects.reference(object), generate: (body) => trials.generate(body, job.args) },
+        inputs,
+        expires === undefined ? undefined : new Date(expires),
+        (doneBytes, allBytes) => setStep({ kind: 'uploading', doneBytes, allBytes }),
+      );
+      setStep({ kind: 'handing-over' });
+      await job.append(ready);
+      // Keep the input type for the next append, and any edits made in the meantime.
+      setDraft((now) => (now === draft ? { ...emptyInput, kind: now.kind } : now));
+      const items = 'items' in ready ? ready.items.length : itemCount(draft);
+      setAppended(`${items === null ? 'File' : plural(items, 'item')} appended.`);
+      setStep(null);
+    } catch (error) {
+      setStep({ kind: 'failed', sentence: userMessageOf(error) });
+    }
+  };
+
+  return (
+    <section className="card stack" aria-label="More input">
+      <div className="between">
+        <h2>Open: accepts more input</h2>
+        <button
+          type="button"
+          className="btn ghost small"
+          disabled={closing.busy || isAppending}
+          onClick={() => closing.run(() => job.close())}
+        >
+          Close job
+        </button>
+      </div>
+      <p className="mute sm">Append input here. The job ends once you have closed it and all its items are done.</p>
+      <form
+        className="append"
+        noValidate
+        onSubmit={(event) => {
+          event.preventDefault();
+          void append();
+        }}
+      >
+        <InputField
+          draft={draft}
+          rows={3}
+          problem={problem}
+          onChange={(change) => {
+            setDraft((before) => ({ ...before, ...change }));
+            setProblem(undefined);
+            setAppended('');
+            setStep((now) => (now?.kind === 'failed' ? null : now));
+          }}
+        />
+        <div className="actions end">
+          <span className="sm mute" aria-live="polite">
+            {isAppending ? formatStep(step) : appended}
+          </span>
+          <button type="submit" className="btn" disabled={isAppending}>
+            Append
+          </button>
+        </div>
+      </form>
+      {step?.kind === 'failed' ? <Notice tone="coral">{step.sentence}</Notice> : null}
+      {closing.problem === '' ? null : <Notice tone="coral">{closing.problem}</Notice>}
+    </section>
+  );
+}
+
+const formatStep = (step: SubmissionStep): string =>
+  step.kind === 'uploading' ? `Uploading, ${bytes(step.doneBytes)} of ${bytes(step.allBytes)} …` : 'Appending …';

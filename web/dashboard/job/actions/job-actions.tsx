@@ -1,0 +1,173 @@
+// The buttons at the top of a job's page: pause, resume, cancel, download, and the "More" menu.
+import { useEffect, useRef, useState } from 'react';
+import { takesOption } from '../../../api/runtimes.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { columnsOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Job } from '../../../sdk/types.ts';
+import { useCommand, useSnapshot } from '../../shell/deps.ts';
+import { navigate } from '../../shell/router.tsx';
+import { Notice } from '../../shell/shell.tsx';
+import { downloadResults, type DownloadKind } from '../results/download.ts';
+import { jobNotifications, type NotifyState } from './notify-when-done.ts';
+import { ShareJob } from './share-job.tsx';
+
+export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
+  const { run, busy, problem } = useCommand();
+  const { committed, failed } = job.progress;
+  const usual = useSnapshot((snapshot) => defaultDownloadKind(snapshot.jobs?.find(({ id }) => id === job.id)?.manifest));
+  const nothing = committed + failed === 0;
+  const open = mine && !hasEnded(job);
+  const isSubmitted = job.state !== 'uploading';
+  const columns = useSnapshot((snapshot) => {
+    const manifest = snapshot.jobs?.find(({ id }) => id === job.id)?.manifest;
+    return columnsOf(manifest);
+  });
+  const download = (kind: DownloadKind) => run(() => downloadResults(job, kind, mine, columns));
+  return (
+    <div className="job-actions">
+      <div className="actions">
+        {open && job.state !== 'paused' ? (
+          <button type="button" className="btn ghost" disabled={busy || !isSubmitted} onClick={() => run(() => job.pause())}>
+            Pause
+          </button>
+        ) : null}
+        {open && job.state === 'paused' && job.reason === '' ? (
+          <button type="button" className="btn ghost" disabled={busy} onClick={() => run(() => job.resume())}>
+            Resume
+          </button>
+        ) : null}
+        {open ? (
+          <button
+            type="button"
+            className="btn ghost"
+            disabled={busy || !isSubmitted}
+            title="Ends the job permanently and deletes its results. Download them first, or pause the job instead."
+            onClick={() => run(() => job.cancel())}
+          >
+            Cancel
+          </button>
+        ) : null}
+        <MoreMenu job={job} mine={mine} usual={usual} nothing={nothing} busy={busy} onDownload={download} />
+        {mainKinds(usual).map((kind) => (
+          <button
+            key={kind}
+            type="button"
+            className={kind === usual && hasEnded(job) ? 'btn' : 'btn ghost'}
+            disabled={busy || nothing}
+            title={`All results so far, as ${downloadDescriptions[kind]}`}
+            aria-label={`Download ${kind.toUpperCase()}`}
+            onClick={() => download(kind)}
+          >
+            <span className="wide-only">Download </span>
+            {kind.toUpperCase()}
+            <span className="phone-only"> ↓</span>
+          </button>
+        ))}
+      </div>
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+    </div>
+  );
+}
+
+const downloadDescriptions: Readonly<Record<DownloadKind, string>> = {
+  csv: 'a table for spreadsheets, R and pandas',
+  json: 'JSON, with all fields',
+  ndjson: 'JSON, one result per line',
+  zip: 'text and files in a ZIP',
+};
+const kinds = ['csv', 'json', 'ndjson', 'zip'] as const;
+
+/** The formats that have their own button. */
+const mainKinds = (usual: DownloadKind): readonly DownloadKind[] => (usual === 'zip' ? ['zip'] : ['csv', 'json']);
+const otherKinds = (usual: DownloadKind) => kinds.filter((kind) => !mainKinds(usual).includes(kind));
+
+/** ZIP for the output of programs, CSV for jobs over a table, otherwise JSON. */
+const defaultDownloadKind = (manifest: JobManifest | undefined): DownloadKind =>
+  takesOption(manifest?.runtime, 'programs') ? 'zip' : columnsOf(manifest) !== undefined ? 'csv' : 'json';
+
+const priorities = [
+  [10, 'before my other jobs'],
+  [0, 'in submission order'],
+  [-10, 'after my other jobs'],
+] as const;
+
+/** The less common actions. */
+function MoreMenu({
+  job,
+  mine,
+  usual,
+  nothing,
+  busy,
+  onDownload,
+}: {
+  job: Job;
+  mine: boolean;
+  /** The job's default download format. */
+  usual: DownloadKind;
+  nothing: boolean;
+  busy: boolean;
+  onDownload: (kind: DownloadKind) => void;
+}) {
+  const menu = useRef<HTMLDetailsElement>(null);
+  const priority = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.priority ?? 0);
+  const { run, problem } = useCommand();
+  const [notifyState, setNotifyState] = useState<NotifyState>(() => jobNotifications.of(job.id));
+  useEffect(() => {
+    const close = (event: Event) => {
+      const element = menu.current;
+      if (element === null || !element.open) return;
+      if (event instanceof KeyboardEvent ? event.key === 'Escape' : !element.contains(event.target as Node)) {
+        if (event instanceof KeyboardEvent) element.querySelector('summary')?.focus();
+        element.open = false;
+      }
+    };
+    document.addEventListener('pointerdown', close);
+    document.addEventListener('keydown', close);
+    return () => {
+      document.removeEventListener('pointerdown', close);
+      document.removeEventListener('keydown', close);
+    };
+  }, []);
+  return (
+    <details ref={menu} className="menu">
+      <summary className="btn ghost">More</summary>
+      <div className="menu-body">
+        {otherKinds(usual).map((kind) => (
+          <button key={kind} type="button" className="menu-item" disabled={busy || nothing} onClick={() => onDownload(kind)}>
+            Download {kind.toUpperCase()}
+          </button>
+        ))}
+        <hr />
+        <button type="button" className="menu-item" onClick={() => navigate(`/jobs/new?from=${job.id}`)}>
+          Clone and edit
+        </button>
+        <ShareJob job={job} />
+        {mine && !hasEnded(job) && notifyState !== 'impossible' ? (
+          <label className="menu-item">
+            <input
+              type="checkbox"
+              checked={notifyState === 'on'}
+              disabled={notifyState === 'refused'}
+              onChange={(event) => void jobNotifications.set(job.id, event.target.checked).then(setNotifyState)}
+            />{' '}
+            {notifyState === 'refused' ? 'Notifications are blocked in this browser' : 'Notify me when the job ends'}
+          </label>
+        ) : null}
+        {mine && !hasEnded(job) ? (
+          <label className="menu-item">
+            Run{' '}
+            <select value={String(priority)} onChange={(event) => run(() => job.setPriority(Number(event.target.value)))}>
+              {priorities.some(([value]) => value === priority) ? null : <option value={String(priority)}>with priority {priority}</option>}
+              {priorities.map(([value, label]) => (
+                <option key={value} value={String(value)}>
+                  {label}
+                </option>
+              ))}
+            </select>
+          </label>
+        ) : null}
+        {problem === '' ? null : <p className="sm wrong">{problem}</p>}
+      </div>
+    </details>
+  );
+}

@@ -1,0 +1,119 @@
+import { useEffect, useReducer, useState } from 'react';
+import type { Job, Overview } from '../../../sdk/types.ts';
+import { useCommand } from '../../shell/deps.ts';
+import { Notice } from '../../shell/shell.tsx';
+import { count, plural, formatInline } from '../../formatting/format.ts';
+import { failedRanges, itemsInRanges } from '../results/decided-ranges.ts';
+import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
+
+/** The maximum number of failed items that are fetched for grouping. */
+const examinedMax = 1_000;
+const inputsShown = 5;
+const perRead = 200;
+
+/** Permanently failed items, grouped by cause. Each group shows its inputs and can be retried separately. */
+export function FailuresCard({ job, overview, mine }: { job: Job; overview: Overview; mine: boolean }) {
+  const { failed } = job.progress;
+  const found = useFailed(job, failedRanges(overview.spans, examinedMax));
+  const { run, busy, problem } = useCommand();
+  if (failed === 0) return null;
+  const groups = failureGroups(found);
+  const mayRetry = mine && job.state !== 'cancelled';
+  return (
+    <section className="card stack" aria-label="Failed items">
+      <div className="between">
+        <h2>
+          {plural(failed, 'item')} failed{formatCauses(failed, groups.length)}, after several attempts
+        </h2>
+        {mayRetry ? (
+          <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => job.retry())}>
+            Retry failed items
+          </button>
+        ) : null}
+      </div>
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      <ul className="failures">
+        {groups.slice(0, 20).map((group) => (
+          <Group
+            key={group.key}
+            group={group}
+            busy={busy}
+            onRetry={mayRetry && groups.length > 1 ? () => run(() => job.retry(group.items.map(({ index }) => index))) : null}
+          />
+        ))}
+      </ul>
+      {failed > found.length && found.length >= examinedMax ? (
+        <p className="mute sm">The first {count(examinedMax)} are shown; the download lists them all.</p>
+      ) : null}
+    </section>
+  );
+}
+
+/** Empty while the failures are loading. */
+const formatCauses = (failed: number, reasons: number) =>
+  failed === 1 || reasons === 0 ? '' : reasons === 1 ? ', all for one reason' : `, for ${plural(reasons, 'reason')}`;
+
+function Group({
+  group: { name, message, stack, items },
+  busy,
+  onRetry,
+}: {
+  group: FailureGroup;
+  busy: boolean;
+  onRetry: (() => void) | null;
+}) {
+  return (
+    <li>
+      <details>
+        <summary>
+          <b>{plural(items.length, 'item')}</b> <span className="wrong">{name}:</span> {formatInline(message, 160)}
+        </summary>
+        <div className="failure-inputs">
+          <span className="mute sm">{items.length > inputsShown ? `The first ${inputsShown} inputs` : 'Inputs'}</span>
+          <ul>
+            {items.slice(0, inputsShown).map(({ index, error }) => (
+              <li key={index} className="sm">
+                <span className="mute">#{count(index)}</span> <code>{formatInline(error.input, 300)}</code>
+              </li>
+            ))}
+          </ul>
+        </div>
+        {stack === '' ? null : <pre tabIndex={0}>{stack.slice(0, 4_000)}</pre>}
+      </details>
+      {onRetry === null ? null : (
+        <button type="button" className="btn ghost small" disabled={busy} onClick={onRetry}>
+          Retry these items
+        </button>
+      )}
+    </li>
+  );
+}
+
+function useFailed(job: Job, ranges: readonly (readonly [number, number])[]): readonly FailedResult[] {
+  const [found, setFound] = useState<readonly FailedResult[]>([]);
+  const [attempt, retry] = useReducer((n: number) => n + 1, 0);
+  const stamp = ranges.join(';');
+  useEffect(() => {
+    let isActive = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const read = async () => {
+      const all: FailedResult[] = [];
+      for (const [first, end] of ranges)
+        for (let at = first; at < end && isActive; at += perRead)
+          all.push(...(await job.peek(at, Math.min(perRead, end - at))).filter((result): result is FailedResult => 'error' in result));
+      if (isActive) setFound(all);
+      return all.length < itemsInRanges(ranges);
+    };
+    void read()
+      .catch(() => true)
+      .then((isIncomplete) => {
+        if (isActive && isIncomplete) timer = setTimeout(retry, 3_000);
+      });
+    return () => {
+      isActive = false;
+      clearTimeout(timer);
+    };
+    // oxlint-disable-next-line react/exhaustive-deps -- ranges are new objects each time; `stamp` says when they differ
+  }, [job, stamp, attempt]);
+  return found;
+}

@@ -1,0 +1,74 @@
+import { useCallback } from 'react';
+import type { Job } from '../../../sdk/types.ts';
+import { SliceCells } from '../../data/health-cells.tsx';
+import { formatExpiresIn, riskExplanation, formatRisk, healthStatusOf } from '../../data/health.ts';
+import { usePolled } from '../../data/use-polled.ts';
+import { useWallClock } from '../../data/use-wall-clock.ts';
+import { usePersistenceState } from '../../data/persistent-storage.ts';
+import { identityLossWarning } from '../../data/storage-messages.ts';
+import { useDeps, useSnapshot } from '../../shell/deps.ts';
+import { Link } from '../../shell/router.tsx';
+import { formatResultHealth } from './result-health.ts';
+
+const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
+/** The expiry date and replication health of a job's results. */
+export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
+  const { keeping } = useDeps();
+  const expires = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null);
+  const { id } = job;
+  const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
+  const { value, problem } = usePolled(fetchHealth, 6_000);
+  const now = useWallClock();
+  if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
+  const weakest = value?.weakest ?? null;
+  const standing = weakest === null ? null : healthStatusOf(weakest, { whole: false, some: weakest.heldHereBytes > 0 }, weakest.repairing);
+  return (
+    <section className="card keeping" aria-label="Result storage">
+      <div>
+        <h2>{expires > now ? `Stored until ${dayOf.format(expires)}` : 'Expired'}</h2>
+        <p className="sm mute">
+          {expires <= now
+            ? 'The results have expired and will be deleted everywhere within a day.'
+            : `The results expire ${formatExpiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}
+        </p>
+        {mine ? <IdentityHint /> : null}
+      </div>
+      <div>
+        <h2>Health</h2>
+        {problem === '' ? null : <p className="sm wrong">The health check failed: {problem}</p>}
+        {value === null || standing === null || weakest === null ? (
+          <p className="sm mute">Checking where the results are stored …</p>
+        ) : (
+          <>
+            <p className="sm">{formatResultHealth(value)}</p>
+            <p className="sm keeping-weakest">
+              <SliceCells health={weakest} />
+              <span>
+                {value.objects === 1 ? '' : 'Weakest object: '}
+                <span className={standing.tone === 'tide' ? undefined : standing.tone === 'dusk' ? 'waits' : 'wrong'}>
+                  {standing.sentence}
+                </span>
+                {standing.tone === 'tide' ? null : (
+                  <span className="mute" title={riskExplanation}>
+                    {' '}
+                    Risk: {formatRisk(standing, weakest.lossEstimate)}.
+                  </span>
+                )}
+              </span>
+            </p>
+          </>
+        )}
+      </div>
+    </section>
+  );
+}
+
+/** Warns if this browser may lose the identity by which a returning user finds the job. */
+function IdentityHint() {
+  const warning = identityLossWarning(usePersistenceState());
+  return warning === '' ? null : (
+    <p className="sm mute">
+      {warning} <Link to="/settings">Export your identity</Link> to find the job from any browser, for as long as the job is stored.
+    </p>
+  );
+}

@@ -1,0 +1,104 @@
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { isStallReason } from '../../../kernel/protocol/donors/job-exclusions.ts';
+import type { Job, Overview } from '../../../sdk/types.ts';
+import { SegmentedBar } from '../../components/widgets.tsx';
+import { useSnapshot } from '../../shell/deps.ts';
+import { count, percent, plural } from '../../formatting/format.ts';
+import { formatEta, timeLeftOf } from './eta.ts';
+
+/** `idle`: no donor is working on the job, whatever claims are on record. */
+export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview: Overview | null; mine: boolean; idle: boolean }) {
+  const { items, committed, failed, etaSeconds } = job.progress;
+  const rates = useSnapshot((snapshot) => snapshot.jobRates[job.id]);
+  // A donor that still holds a part of an ended job is stopping.
+  const running = hasEnded(job) || idle ? 0 : job.progress.running;
+  const of = (n: number) => (items === 0 ? 0 : n / items);
+  const claimants = new Set(overview?.spans.filter(({ state }) => state === 'claimed').map(({ by }) => by));
+  // Donors in other groups are anonymous here, and a count without them would mislead.
+  const runners = claimants.has('') ? 0 : claimants.size;
+  // Most items of a shard wait for a core or for their delivery.
+  const isSharded = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.sharding !== undefined);
+  const isAudited = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.audit !== undefined);
+  const runningLabel = isSharded ? 'handed out' : 'running';
+  const isActive = job.state === 'running' || job.state === 'queued';
+  const waits = isActive && job.open && committed + failed >= items;
+  const isStalled = !waits && isStallReason(job.reason);
+  const left = waits
+    ? 'waiting for more input'
+    : isActive && !idle && !isStalled && committed > 0
+      ? formatEta(timeLeftOf(items - committed - failed, rates?.values ?? []), etaSeconds)
+      : '';
+  return (
+    <section className="card stack" aria-label="Progress">
+      <div className="between">
+        <span>
+          <b>{percent(of(committed + failed))}</b>{' '}
+          <span className="mute">
+            · {count(committed)} of {plural(items, 'item')}
+            {job.open ? ' so far' : ''} done{failed > 0 ? `, ${count(failed)} failed` : ''}
+            {running > 0 ? ` · ${count(running)} ${runningLabel}${runners > 0 ? ` on ${plural(runners, 'peer')}` : ''}` : ''}
+          </span>
+        </span>
+        <span className="mute">{left}</span>
+      </div>
+      <SegmentedBar
+        thick
+        label="Items done"
+        value={of(committed + failed)}
+        shares={[
+          { tone: 'tide', share: of(committed) },
+          { tone: 'coral', share: of(failed) },
+          { tone: 'dusk', share: of(running) },
+        ]}
+      />
+      <div className="between">
+        <div className="legend sm mute">
+          <span>
+            <i className="tide" />
+            done
+          </span>
+          <span>
+            <i className="dusk" />
+            {runningLabel}
+          </span>
+          <span>
+            <i className="coral" />
+            failed
+          </span>
+          <span>
+            <i />
+            waiting
+          </span>
+        </div>
+        {mine && !hasEnded(job) && job.state !== 'uploading' ? (
+          <CloseTabHint
+            closable={job.closable}
+            rest={isAudited ? 'audited' : job.state === 'paused' ? 'paused' : isStalled ? 'stalled' : idle ? 'idle' : ''}
+          />
+        ) : null}
+      </div>
+    </section>
+  );
+}
+
+const closeTabMessages = {
+  audited: 'You can close this tab, but the job ends only once you are back: this browser has to audit the results.',
+  paused: 'You can close this tab. The job waits until you resume it.',
+  stalled: 'You can close this tab. The job continues when it can, and its results then wait for you.',
+  idle: 'You can close this tab. The job waits for a donor, and its results then wait for you.',
+  '': 'You can close this tab. The job continues, and its results wait for you.',
+} as const;
+
+/** Whether the tab can be closed. Placed beside the legend, so that it causes no layout shift. */
+const CloseTabHint = ({ closable, rest }: { closable: boolean; rest: keyof typeof closeTabMessages }) =>
+  closable ? (
+    <span className="sm">
+      <i className="dot tide" />
+      {closeTabMessages[rest]}
+    </span>
+  ) : (
+    <span className="sm waits">
+      <i className="dot dusk" />
+      The job is stored only in this tab so far: keep the tab open until a donor has a copy.
+    </span>
+  );

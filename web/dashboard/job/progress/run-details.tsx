@@ -1,0 +1,24 @@
+import type { ReactNode } from 'react';
+import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import type { Overview } from '../../../sdk/types.ts';
+import { plural } from '../../formatting/format.ts';
+
+const namedMax = 3;
+
+/** 'by quiet-otter, merry-finch and 3 others'. */
+function formatDonors({ contributors }: Overview): string {
+  const names = contributors.slice(0, namedMax).map(({ identity }) => nameOf(identity));
+  const others = contributors.length - names.length;
+  if (others > 0) names.push(plural(others, 'other'));
+  return names.length === 0 ? '' : `by ${names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`}`;
+}
+
+/** The item grid and donors of a finished job. Rarely needed, so collapsed by default. */
+export const RunDetails = ({ overview, children }: { overview: Overview; children: ReactNode }) => (
+  <details className="card fold">
+    <summary>
+      Run details <span className="mute">{formatDonors(overview)}</span>
+    </summary>
+    <div className="job-middle bare">{children}</div>
+  </details>
+);

@@ -1,0 +1,157 @@
+import { useEffect, useMemo, useRef, useState, type KeyboardEvent } from 'react';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type { Job, Overview, Result } from '../../../sdk/types.ts';
+import { Skeleton } from '../../components/widgets.tsx';
+import { plainJsonReplacer } from '../../../text/json/plain-json.ts';
+import { useSnapshot } from '../../shell/deps.ts';
+import { count, plural } from '../../formatting/format.ts';
+import { columnRowsMax } from './numeric-columns.ts';
+import { decidedRanges, decidedRows } from './decided-ranges.ts';
+import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
+import { ResultsTable, type Sorting } from './results-table.tsx';
+import { useColumns, type LoadedColumns } from './use-columns.ts';
+
+const tabs = ['Table', 'Plot', 'Histogram', 'JSON'] as const;
+type Tab = (typeof tabs)[number];
+
+/** The results as a table, plot, histogram or JSON, updated as more arrive. */
+export function ResultsCard({ job, overview }: { job: Job; overview: Overview | null }) {
+  const [tab, setTab] = useState<Tab>('Table');
+  const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
+  const spans = overview?.spans ?? null;
+  const overTable = useSnapshot(({ jobs }) => {
+    const manifest = jobs?.find(({ id }) => id === job.id)?.manifest;
+    return manifest?.v !== 1 && manifest?.columns !== undefined;
+  });
+  const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
+  const loaded = useColumns(job, spans, needsColumns, overTable);
+  const rows = useMemo(() => decidedRows(decidedRanges(spans ?? [])), [spans]);
+  const { columns, version } = loaded;
+  const order = useMemo(
+    () => (sorting.key === null || !columns.has(sorting.key) ? null : columns.order(sorting.key, sorting.descending)),
+    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
+    [columns, version, sorting],
+  );
+  return (
+    <section className="card stack results-card" aria-label="Results">
+      <div className="between">
+        <h2>{hasEnded(job) ? 'Results' : 'Results so far'}</h2>
+        <Tabs tab={tab} onTab={setTab} />
+      </div>
+      <div role="tabpanel" id={`panel-${tab}`} aria-labelledby={`tab-${tab}`} className="results-panel">
+        {overview === null ? (
+          <Skeleton lines={6} label="Results are being fetched" />
+        ) : tab === 'Table' ? (
+          <>
+            {sorting.key === null ? null : <Loading loaded={loaded} of={rows.count} doing="sorted" />}
+            <ResultsTable job={job} rows={rows} order={order} sorting={sorting} keys={columns.keys} onSort={setSorting} />
+          </>
+        ) : tab === 'JSON' ? (
+          <ResultsJson job={job} rows={rows} />
+        ) : (
+          <>
+            <Loading loaded={loaded} of={rows.count} doing="drawn" />
+            {tab === 'Plot' ? (
+              <ResultsPlot columns={columns} version={version} reading={!loaded.all} name={job.name} />
+            ) : (
+              <ResultsHistogram columns={columns} version={version} reading={!loaded.all} name={job.name} />
+            )}
+          </>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function Tabs({ tab, onTab }: { tab: Tab; onTab: (tab: Tab) => void }) {
+  const list = useRef<HTMLDivElement>(null);
+  const keyDown = (event: KeyboardEvent) => {
+    const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
+    if (step === undefined) return;
+    const next = tabs[(tabs.indexOf(tab) + step + tabs.length) % tabs.length]!;
+    onTab(next);
+    list.current?.querySelector<HTMLElement>(`#tab-${next}`)?.focus();
+    event.preventDefault();
+  };
+  return (
+    <div ref={list} className="tabs" role="tablist" aria-label="Result view" onKeyDown={keyDown}>
+      {tabs.map((each) => (
+        <button
+          key={each}
+          type="button"
+          role="tab"
+          id={`tab-${each}`}
+          aria-selected={each === tab}
+          {...(each === tab && { 'aria-controls': `panel-${each}` })}
+          tabIndex={each === tab ? 0 : -1}
+          onClick={() => onTab(each)}
+        >
+          {each}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+function Loading({ loaded: { columns, all, full }, of, doing }: { loaded: LoadedColumns; of: number; doing: string }) {
+  return (
+    <p className="mute sm results-said" aria-live="polite">
+      {full && of > columnRowsMax
+        ? `The first ${count(columnRowsMax)} of ${count(of)} are ${doing}.`
+        : all
+          ? ''
+          : `${count(columns.size)} of ${plural(of, 'result')} read so far …`}
+    </p>
+  );
+}
+
+const jsonItems = 50;
+
+/** One page of results, in the format of the download. */
+function ResultsJson({ job, rows }: { job: Job; rows: { readonly count: number; itemAt(row: number): number } }) {
+  const [page, setPage] = useState(0);
+  const [text, setText] = useState<string | null>(null);
+  const pages = Math.max(1, Math.ceil(rows.count / jsonItems));
+  const first = Math.min(page, pages - 1) * jsonItems;
+  const end = Math.min(rows.count, first + jsonItems);
+  useEffect(() => {
+    let isActive = true;
+    const read = async () => {
+      const found: Result[] = [];
+      for (let row = first; row < end;) {
+        const from = rows.itemAt(row);
+        let more = 1;
+        while (row + more < end && rows.itemAt(row + more) === from + more) more++;
+        found.push(...(await job.peek(from, more)));
+        row += more;
+      }
+      if (isActive) setText(found.map((result) => JSON.stringify(result, plainJsonReplacer).slice(0, 4_000)).join('\n'));
+    };
+    read().catch(() => {
+      if (isActive) setText('The results cannot be fetched right now: their holders are not responding.');
+    });
+    return () => {
+      isActive = false;
+    };
+  }, [job, rows, first, end]);
+  return (
+    <div className="stack">
+      <pre className="json" tabIndex={0} aria-label="Results as JSON">
+        {rows.count === 0 ? (hasEnded(job) ? 'There are no results.' : 'No results yet.') : (text ?? 'Fetching the results …')}
+      </pre>
+      {pages > 1 ? (
+        <div className="pager sm">
+          <button type="button" className="btn ghost small" disabled={first === 0} onClick={() => setPage(page - 1)}>
+            Earlier items
+          </button>
+          <span className="mute nowrap">
+            page {count(page + 1)} of {count(pages)}
+          </span>
+          <button type="button" className="btn ghost small" disabled={page + 1 >= pages} onClick={() => setPage(page + 1)}>
+            Later items
+          </button>
+        </div>
+      ) : null}
+    </div>
+  );
+}

@@ -1,0 +1,135 @@
+// Scatter plots and histograms of the numbers in a job's results.
+import { useMemo, useState } from 'react';
+import { colourOf, lineColours, Plot } from '../../charts/figures.tsx';
+import { duration, formatSignificant, plural } from '../../formatting/format.ts';
+import { statisticsOf, histogramOf } from '../../charts/histogram.ts';
+import type { PlotSeries } from '../../charts/plot-chart.tsx';
+import { SaveFigure } from '../../charts/save-figure.tsx';
+import { itemKey, tookKey, type NumericColumns } from './numeric-columns.ts';
+
+interface PlotProps {
+  readonly columns: NumericColumns;
+  /** Changes whenever the columns grow, which they do in place. */
+  readonly version: number;
+  readonly reading: boolean;
+  /** The job's name, used in the names of saved figures. */
+  readonly name: string;
+}
+
+const height = 320;
+/** From this many points on, a plot by item index is drawn as a line. */
+const pointsMax = 3_000;
+
+const nameOfKey = (key: string) => (key === '' ? 'the result' : key === tookKey ? 'time taken, ms' : key === itemKey ? 'item' : key);
+const formatValue = (value: number) => formatSignificant(value, 4);
+
+export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
+  const keys = [...columns.keys, tookKey];
+  const [over, setOver] = useState(itemKey);
+  const [chosen, choose] = useState<readonly string[]>([]);
+  const available = chosen.filter((key) => keys.includes(key));
+  const ys =
+    available.length > 0 ? available : [[columns.firstComputed, ...keys].find((key) => key !== undefined && key !== over) ?? tookKey];
+  const stamp = ys.join('\n');
+  const drawn = useMemo(() => {
+    const [x, values] = columns.points(over, ys);
+    const kind = over === itemKey && x.length >= pointsMax ? 'line' : 'points';
+    const series = values.map((y, i): PlotSeries => ({ name: nameOfKey(ys[i]!), y, colour: colourOf(i), kind }));
+    return { x, series, isEmpty: !values.some((y) => y.some((value) => Number.isFinite(value))) };
+    // oxlint-disable-next-line react/exhaustive-deps -- `version` and `stamp` signal changes of the columns and `ys`
+  }, [columns, version, over, stamp]);
+  const [xLabel, yLabel] = [nameOfKey(over), ys.length === 1 ? nameOfKey(ys[0]!) : ''];
+  const toggle = (key: string) => choose(ys.includes(key) ? ys.filter((each) => each !== key) : [...ys, key].slice(-lineColours.length));
+  return (
+    <div className="stack">
+      <div className="between plot-choice">
+        <fieldset className="plot-keys">
+          <legend>Draw</legend>
+          {keys.map((key) => (
+            <label key={key} className="sm">
+              <input type="checkbox" checked={ys.includes(key)} disabled={ys.length === 1 && ys[0] === key} onChange={() => toggle(key)} />
+              <i className={ys.includes(key) ? `line${colourOf(ys.indexOf(key))}` : undefined} />
+              {nameOfKey(key)}
+            </label>
+          ))}
+        </fieldset>
+        <label className="pick sm">
+          over{' '}
+          <select value={over} onChange={(event) => setOver(event.target.value)}>
+            {[itemKey, ...keys].map((key) => (
+              <option key={key} value={key}>
+                {nameOfKey(key)}
+              </option>
+            ))}
+          </select>
+        </label>
+        <SaveFigure name={`${name} plot`} draw={({ chartSvg }) => chartSvg({ ...drawn, xLabel, yLabel })} />
+      </div>
+      {drawn.isEmpty ? (
+        <EmptyPlot reading={reading} />
+      ) : (
+        <Plot
+          label={`${ys.map(nameOfKey).join(', ')} by ${xLabel}: ${plural(drawn.x.length, 'point')}`}
+          x={drawn.x}
+          series={drawn.series}
+          xLabel={xLabel}
+          yLabel={yLabel}
+          height={height}
+        />
+      )}
+    </div>
+  );
+}
+
+export function ResultsHistogram({ columns, version, reading, name }: PlotProps) {
+  const [chosen, choose] = useState<string | null>(null);
+  const keys = [...columns.keys, tookKey];
+  const key = chosen !== null && keys.includes(chosen) ? chosen : (columns.firstComputed ?? keys[0]!);
+  const { figures, bins, x, series } = useMemo(() => {
+    const values = columns.column(key);
+    const found = histogramOf(values);
+    const bars: PlotSeries = { name: 'items', y: found.map(({ count: items }) => items), colour: '--tide', kind: 'bars' };
+    return { figures: statisticsOf(values), bins: found, x: found.map(({ from, to }) => (from + to) / 2), series: [bars] };
+    // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
+  }, [columns, version, key]);
+  const labels = { xLabel: nameOfKey(key), yLabel: 'items', zero: true };
+  const formatStatistic = (value: number) => (key === tookKey ? duration(value) : formatValue(value));
+  return (
+    <div className="stack">
+      <div className="between plot-choice">
+        <label className="pick sm">
+          Number to draw{' '}
+          <select value={key} onChange={(event) => choose(event.target.value)}>
+            {keys.map((each) => (
+              <option key={each} value={each}>
+                {nameOfKey(each)}
+              </option>
+            ))}
+          </select>
+        </label>
+        {figures === null ? null : (
+          <span className="sm mute">
+            min {formatStatistic(figures.min)} · median {formatStatistic(figures.median)} · mean {formatStatistic(figures.mean)} · max{' '}
+            {formatStatistic(figures.max)}
+          </span>
+        )}
+        <SaveFigure name={`${name} histogram`} draw={({ chartSvg }) => chartSvg({ x, series, ...labels })} />
+      </div>
+      {figures === null ? (
+        <EmptyPlot reading={reading} />
+      ) : (
+        <Plot
+          label={`Histogram of ${nameOfKey(key)}, in ${plural(bins.length, 'bin')}`}
+          x={x}
+          series={series}
+          {...labels}
+          height={height}
+        />
+      )}
+    </div>
+  );
+}
+
+const EmptyPlot = ({ reading }: { reading: boolean }) => (
+  <p className="mute sm plot-empty">{reading ? 'Loading the results …' : 'No numeric results yet.'}</p>
+);

@@ -1,0 +1,124 @@
+import { useEffect, useState } from 'react';
+import type { Job, Span } from '../../../sdk/types.ts';
+import { NumericColumns, columnRowsMax } from './numeric-columns.ts';
+import { decidedRanges, itemsInRanges, unseenRanges } from './decided-ranges.ts';
+
+const perRead = 500;
+/** A pause between reads that lets the page render. */
+const yieldMs = 12;
+const drawEveryMs = 300;
+
+type Range = readonly [first: number, end: number];
+
+export interface LoadedColumns {
+  readonly columns: NumericColumns;
+  /** Changes whenever the columns grow. */
+  readonly version: number;
+  /** All decided results are loaded, or the columns are full. */
+  readonly all: boolean;
+  readonly full: boolean;
+}
+
+/** Loads decided results into columns, page by page, while enabled. */
+export class ColumnLoader {
+  #columns = new NumericColumns();
+  #seen: Range[] = [];
+  #spans: readonly Span[] = [];
+  #enabled = false;
+  #busy = false;
+  #version = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(
+    /** With `inputs` if the inputs are table rows, which can be plotted with the results. */
+    private readonly job: Pick<Job, 'peek'> & Partial<Pick<Job, 'inputs'>>,
+    private readonly changed: (loaded: LoadedColumns) => void,
+  ) {}
+
+  update(spans: readonly Span[], enabled: boolean): void {
+    this.#spans = spans;
+    this.#enabled = enabled;
+    if (!enabled) {
+      clearTimeout(this.#timer);
+      return;
+    }
+    // Fewer decided items than were loaded: some are being recomputed.
+    if (itemsInRanges(decidedRanges(spans)) < itemsInRanges(this.#seen)) {
+      this.#columns = new NumericColumns();
+      this.#seen = [];
+    }
+    void this.#load();
+  }
+
+  state(): LoadedColumns {
+    const full = this.#columns.size >= columnRowsMax;
+    return { columns: this.#columns, version: this.#version, full, all: full || this.#missing() === undefined };
+  }
+
+  #missing(): Range | undefined {
+    return this.#columns.size >= columnRowsMax ? undefined : unseenRanges(mergeRanges(decidedRanges(this.#spans)), this.#seen)[0];
+  }
+
+  async #load(): Promise<void> {
+    if (this.#busy) return;
+    this.#busy = true;
+    clearTimeout(this.#timer);
+    let drawnAt = 0;
+    try {
+      for (let next = this.#missing(); next !== undefined && this.#enabled; next = this.#missing()) {
+        const [first, end] = [next[0], Math.min(next[1], next[0] + perRead)];
+        const [results, inputs] = await Promise.all([
+          this.job.peek(first, end - first),
+          this.job.inputs?.(first, end - first).catch(() => []) ?? [],
+        ]);
+        // Unavailable results are retried later.
+        if (results.length === 0) break;
+        this.#columns.add(
+          results,
+          results.map(({ index }) => inputs[index - first]),
+        );
+        this.#seen = mergeRanges([...this.#seen, ...results.map(({ index }): Range => [index, index + 1])]);
+        this.#version++;
+        if (performance.now() - drawnAt > drawEveryMs) {
+          drawnAt = performance.now();
+          this.changed(this.state());
+        }
+        await new Promise((resolve) => setTimeout(resolve, yieldMs));
+      }
+    } catch {
+      // The holders are offline; the timer below retries.
+    } finally {
+      this.#busy = false;
+    }
+    if (!this.#enabled) return;
+    this.changed(this.state());
+    if (this.#missing() !== undefined) this.#timer = setTimeout(() => void this.#load(), 2_000);
+  }
+}
+
+/** Loads the decided results into columns while `enabled`. `overTable` includes the input's columns. */
+export function useColumns(job: Job, spans: readonly Span[] | null, enabled: boolean, overTable: boolean): LoadedColumns {
+  const [loaded, setLoaded] = useState<LoadedColumns>(() => ({ columns: new NumericColumns(), version: 0, all: false, full: false }));
+  const [loader] = useState(
+    () =>
+      new ColumnLoader(
+        { peek: (from, max) => job.peek(from, max), ...(overTable && { inputs: (from, max) => job.inputs(from, max) }) },
+        setLoaded,
+      ),
+  );
+  useEffect(() => {
+    loader.update(spans ?? [], enabled && spans !== null);
+    return () => loader.update(spans ?? [], false);
+  }, [loader, spans, enabled]);
+  return loaded;
+}
+
+export function mergeRanges(ranges: readonly Range[]): Range[] {
+  const out: [number, number][] = [];
+  for (const [first, end] of ranges.toSorted((a, b) => a[0] - b[0])) {
+    const last = out.at(-1);
+    if (last !== undefined && first <= last[1]) last[1] = Math.max(last[1], end);
+    else out.push([first, end]);
+  }
+  return out;
+}

@@ -1,0 +1,61 @@
+import type { MemberStanding, Standing } from '../../../sdk/types.ts';
+import { PeerName, Pill, Skeleton, type Tone } from '../../components/widgets.tsx';
+import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
+
+/** What each member of the group reports doing for the job, or why it is idle. */
+export function MembersCard({ standing, own, paused }: { standing: Standing | null; own: string | undefined; paused: boolean }) {
+  return (
+    <section className="card stack" aria-label="Member activity">
+      <h2>Member activity</h2>
+      {standing === null ? (
+        <Skeleton lines={4} />
+      ) : (
+        <>
+          <p className="sm">
+            {paused ? 'The job is paused: no new parts start. ' : null}
+            {formatQueueStatus(standing)}
+            {paused || standing.sentence === '' ? null : <span className="mute"> {standing.sentence}</span>}
+          </p>
+          <div className="scroll">
+            <table className="compact">
+              <thead>
+                <tr>
+                  <th scope="col">Member</th>
+                  <th scope="col">Activity</th>
+                  <th scope="col" className="wide" title="Whether the steward has allocated this member to the job">
+                    Allocated
+                  </th>
+                </tr>
+              </thead>
+              <tbody>
+                {standing.members.map((member) => (
+                  <MemberRow key={member.peer} member={member} own={own} />
+                ))}
+              </tbody>
+            </table>
+          </div>
+        </>
+      )}
+    </section>
+  );
+}
+
+const allocations: Readonly<Record<string, readonly [tone: Tone, word: string]>> = { true: ['tide', 'yes'], false: ['mute', 'no'] };
+
+function MemberRow({ member, own }: { member: MemberStanding; own: string | undefined }) {
+  const { tone, word, more } = memberActivityOf(member);
+  const allocated = allocations[String(member.allocated)];
+  return (
+    <tr>
+      <td className="nowrap">
+        <PeerName identity={member.identity} self={own} />
+      </td>
+      <td>
+        <Pill tone={tone}>{word}</Pill> <span className="sm mute">{more}</span>
+      </td>
+      <td className="wide">
+        {allocated === undefined ? <span className="mute">–</span> : <Pill tone={allocated[0]}>{allocated[1]}</Pill>}
+      </td>
+    </tr>
+  );
+}

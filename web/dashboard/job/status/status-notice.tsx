@@ -1,0 +1,91 @@
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { Job } from '../../../sdk/types.ts';
+import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { Link } from '../../shell/router.tsx';
+import { joinedMembers } from '../../snapshots.ts';
+import { Notice } from '../../shell/shell.tsx';
+import { ComputeAnywayButton, ComputeAnywayNotice } from '../actions/compute-anyway.tsx';
+import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
+
+/** Browsers' error messages have no final full stop. */
+const withFullStop = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`);
+
+const comesBefore = (other: JobSummary, job: Job) =>
+  other.state === 'running' && other.manifest.submitter === job.submitter && other.manifest.createdAt < job.createdAt;
+
+/** A notice on what the job is waiting for, or why it failed. `waitsFor`: why the members are not working on it, if none is. */
+export function StatusNotice({ job, mine, waitsFor }: { job: Job; mine: boolean; waitsFor: string }) {
+  const behind = useSnapshot((snapshot) => job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false));
+  const { lull, durable } = useDeps();
+  const { run, busy, problem } = useCommand();
+  const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
+  const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
+  // This group's donors say nothing about a job that other groups compute.
+  const runsElsewhere = summary?.away === true || (summary?.sharding !== undefined && waitsFor === '');
+  const donors = useSnapshot((snapshot) => (runsElsewhere ? null : donorsAmong(joinedMembers(snapshot))));
+  const hasOtherGroups = useSnapshot((snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0);
+  const { items, committed, failed } = job.progress;
+  const left = items - committed - failed;
+  if (job.state === 'failed')
+    return (
+      <Notice tone="coral">
+        {withFullStop(job.reason || 'The job failed.')}
+        {job.id === '' ? null : (
+          <>
+            {' '}
+            <Link to={`/jobs/new?from=${job.id}`}>Edit and resubmit the job</Link>; finished results stay here.
+          </>
+        )}
+      </Notice>
+    );
+  if (job.state === 'uploading') return <Notice tone="tide">Uploading: keep this tab open until the job is submitted.</Notice>;
+  if (job.state === 'cancelled')
+    return (
+      <Notice tone="dusk">
+        {/* The group deletes a cancelled job's results; only a tab that already received them still has them. */}
+        The job is cancelled: nothing more is computed,{' '}
+        {committed + failed > 0
+          ? 'and the finished results exist only in this tab. Download them before you leave or reload the page.'
+          : 'and no results are kept.'}{' '}
+        <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without changes.
+      </Notice>
+    );
+  if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;
+  if (resources?.anyway?.job === job.id && job.id !== '')
+    return (
+      <Notice tone="tide">
+        <ComputeAnywayNotice name="this job" />
+      </Notice>
+    );
+  const waiting = waitingReasonOf({ job, mine, left, resources, donors, hasOtherGroups, behind: behind && !runsElsewhere, waitsFor });
+  return (
+    <>
+      {waiting === null ? null : (
+        <Notice tone="dusk">
+          <span>{waiting.message} </span>
+          {waiting.remedy === 'donate' ? (
+            <>
+              <button
+                type="button"
+                className="link"
+                disabled={busy}
+                onClick={() => {
+                  // Must be called during the user gesture, as on the Donate page.
+                  void durable.ask();
+                  run(() => lull.donate(true));
+                }}
+              >
+                Compute it in this tab
+              </button>
+              <span> while this machine is idle.</span>
+            </>
+          ) : waiting.remedy === 'anyway' ? (
+            <ComputeAnywayButton job={job.id} />
+          ) : null}
+        </Notice>
+      )}
+      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+    </>
+  );
+}

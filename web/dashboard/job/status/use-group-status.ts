@@ -1,0 +1,34 @@
+import { useMemo } from 'react';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type { Job, Standing } from '../../../sdk/types.ts';
+import { usePolled } from '../../data/use-polled.ts';
+import { hasNoWorkers } from './group-status-format.ts';
+
+/** Each poll queries every member, so polls are infrequent. */
+const pollMs = 2_500;
+
+export interface PolledGroupStatus {
+  /** null until first loaded, and for an ended job. */
+  readonly standing: Standing | null;
+  /** No workers in the last two polls. One poll could just fall between two parts. */
+  readonly idle: boolean;
+}
+
+const none: PolledGroupStatus = { standing: null, idle: false };
+
+/** Fetches the job's status and counts consecutive polls without workers. */
+function createPoller(job: Job): () => Promise<PolledGroupStatus> {
+  let idlePolls = 0;
+  return async () => {
+    const standing = await job.standing();
+    idlePolls = hasNoWorkers(standing) ? idlePolls + 1 : 0;
+    return { standing, idle: idlePolls >= 2 };
+  };
+}
+
+export function useGroupStatus(job: Job): PolledGroupStatus {
+  const shouldPoll = !hasEnded(job) && job.state !== 'uploading';
+  const poll = useMemo(() => (shouldPoll ? createPoller(job) : () => Promise.resolve(none)), [job, shouldPoll]);
+  const { value } = usePolled(poll, pollMs);
+  return shouldPoll ? (value ?? none) : none;
+}

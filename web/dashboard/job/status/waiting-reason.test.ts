@@ -1,0 +1,79 @@
+import { describe, expect, it } from 'vitest';
+import { localReasonMessage, type ReasonCode } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import { fakeResourceState } from '../../../kernel/testing/fake-resources.ts';
+import { donorsAmong, waitingReasonOf, type WaitingFacts } from './waiting-reason.ts';
+
+const held = (...codes: ReasonCode[]) => {
+  const reasons = codes.map((code) => ({ code, sentence: localReasonMessage(code) }));
+  return fakeResourceState({ workersAllowed: 0, reasons, reason: reasons[0]! });
+};
+const off = { ...held('not-donating'), donating: false };
+const of = (change: Partial<WaitingFacts>) =>
+  waitingReasonOf({
+    job: { state: 'queued', reason: '', open: false },
+    mine: true,
+    left: 5,
+    resources: fakeResourceState(),
+    donors: 0,
+    hasOtherGroups: false,
+    behind: false,
+    waitsFor: '',
+    ...change,
+  });
+
+describe('the waiting reason', () => {
+  it('offers "Compute anyway" when the machine is in use or busy', () => {
+    for (const code of ['in-use', 'cooling', 'pressure', 'yielding'] as const)
+      expect(of({ resources: held(code) })).toEqual({
+        message: `Only this tab is available for the job. ${localReasonMessage(code)}`,
+        remedy: 'anyway',
+      });
+    const among = of({ resources: held('in-use'), donors: 2, waitsFor: '3 members: in use by their owner.' });
+    expect(among).toEqual({ message: 'No donor is working on the job. 3 members: in use by their owner.', remedy: 'anyway' });
+  });
+
+  it('offers "Compute anyway" in advance too, and only to the submitter', () => {
+    expect(of({})?.remedy).toBe('anyway');
+    expect(of({ mine: false })).toBeNull();
+    expect(of({ mine: false, resources: held('in-use') })?.remedy).toBeNull();
+    expect(of({ resources: fakeResourceState({ limits: { whenBusy: 'ignore' } }) })).toBeNull();
+  });
+
+  it('offers no remedy if the settings forbid computing', () =>
+    expect(of({ resources: held('on-battery', 'in-use') })).toEqual({
+      message: `Only this tab is available for the job. ${localReasonMessage('on-battery')}`,
+      remedy: null,
+    }));
+
+  it('offers to donate when there is no donor', () => {
+    expect(of({ resources: off })).toEqual({ message: 'The job is waiting: no one in the group is donating.', remedy: 'donate' });
+    expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.remedy).toBe('donate');
+    expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({ remedy: null });
+  });
+
+  it.each([
+    ['Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.', null],
+    ['No donor is running the job. Donors report: not enough memory.', 'donate'],
+  ])('passes on the reason of the job in a group without donors: %s', (reason, remedy) => {
+    const job = { state: 'queued', reason, open: false } as const;
+    expect(of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' })).toEqual({ message: reason, remedy });
+  });
+
+  it('offers to donate when the network has no donor', () => {
+    const job = { state: 'queued', reason: 'Waiting for a donor to join.', open: false } as const;
+    expect(of({ job, resources: off, hasOtherGroups: true })?.remedy).toBe('donate');
+  });
+
+  it('is withheld until the members have reported their offers', () => {
+    expect(of({ resources: off, donors: null })).toBeNull();
+    expect(of({ resources: null })).toBeNull();
+    const silent = { offer: null };
+    const giving = { offer: { state: 'idle' } } as never;
+    expect([undefined, [silent], [silent, silent], [silent, silent, giving]].map(donorsAmong)).toEqual([null, 0, null, 1]);
+  });
+
+  it('is null for a paused job, or when all items are done', () => {
+    expect(of({ job: { state: 'paused', reason: '', open: false }, resources: off })).toBeNull();
+    expect(of({ left: 0, job: { state: 'running', reason: 'Waits for more input.', open: true } })).toBeNull();
+  });
+});

@@ -1,0 +1,91 @@
+import { describe, expect, it } from 'vitest';
+import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
+import type { ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
+import { groupId, jobId, makePeerId } from '../../kernel/lib/ids.ts';
+import { identityId } from '../../kernel/lib/ids.ts';
+import {
+  clockLines,
+  formatRelationHistory,
+  describeNeighbourLoad,
+  describeNeighbour,
+  reachabilityOf,
+  describeRelation,
+  withRelations,
+  type LedgerRelations,
+} from './neighbour-messages.ts';
+
+const peer = (digit: string) => makePeerId(identityId(digit.repeat(64)), new Uint8Array(8));
+const neighbour: Neighbour = {
+  group: groupId('b'.repeat(32)),
+  name: 'tern-07',
+  answersFor: [],
+  members: [{ peer: peer('1'), identity: identityId('1'.repeat(64)), store: null }],
+  states: ['idle'],
+  bridges: [
+    { here: peer('2'), there: peer('1'), since: 0 },
+    { here: peer('2'), there: peer('3'), since: 0 },
+  ],
+  up: true,
+  heardMsAgo: 100,
+  spareWorkers: 1,
+  waitingFunctions: 3,
+};
+const relation: ClockRelationOfJob = {
+  group: neighbour.group,
+  job: jobId('c'.repeat(64)),
+  relation: 'equal',
+  ours: 10,
+  theirs: 10,
+  mergedEvents: 4,
+  lastMergeAt: 1,
+  history: [
+    { relation: 'behind', since: 0 },
+    { relation: 'concurrent', since: 1 },
+    { relation: 'concurrent', since: 2 },
+  ],
+  words: '',
+};
+
+describe('a neighbour’s description', () => {
+  it('gives its bridges, or the time since it was cut off', () => {
+    expect(describeNeighbour(neighbour, 0)).toBe('1 tab, reached over 1 bridge.');
+    expect(describeNeighbour({ ...neighbour, up: false, heardMsAgo: 25_000 }, 5_000)).toBe(
+      'Cut off: last contact 30 s ago. Both groups continue independently.',
+    );
+    expect(describeNeighbour({ ...neighbour, heardMsAgo: null }, 0)).toBe('No member has reached this group yet.');
+    expect(reachabilityOf({ up: false, heardMsAgo: 25_000 }).word).toBe('cut off');
+    expect(reachabilityOf({ up: false, heardMsAgo: null }).word).toBe('not reached yet');
+  });
+
+  it('gives its queued parts and spare cores', () => {
+    expect(describeNeighbourLoad(neighbour)).toBe('3 parts are queued there; 1 core is spare.');
+    expect(describeNeighbourLoad({ spareWorkers: 0, waitingFunctions: 0 })).toBe('Nothing is queued there; no core is spare.');
+  });
+});
+
+describe('a job’s description', () => {
+  it('gives the recent history of its relation', () => {
+    expect(formatRelationHistory(relation)).toBe('behind, then concurrent, then equal');
+    expect(formatRelationHistory({ ...relation, history: [] })).toBe('equal');
+    const often = Array.from({ length: 16 }, (_, since) => ({ relation: since % 2 === 0 ? 'ahead' : 'equal', since }) as const);
+    expect(formatRelationHistory({ ...relation, relation: 'behind', history: often })).toBe(
+      'ahead, then equal, then ahead, then equal, then behind',
+    );
+    expect(describeRelation('concurrent')).toMatch(/^Each group/);
+  });
+
+  it('gives its vector clock, one line per tab', () => {
+    const lines = clockLines({ [peer('1')]: [[1, 3]], [peer('2')]: [[1, 20], [25, 25]] }); // prettier-ignore
+    expect(lines.map(({ events, held }) => [events, held])).toEqual([
+      [21, '1–20, 25'],
+      [3, '1–3'],
+    ]);
+  });
+
+  it('retains the last reported relation after all members have left', () => {
+    const later = { ...relation, theirs: 12, relation: 'behind' as const };
+    const elsewhere = { ...relation, group: groupId('d'.repeat(32)) };
+    const all = [[relation, elsewhere], [later], []].reduce<LedgerRelations>(withRelations, new Map());
+    expect([...all.values()]).toEqual([elsewhere, later]);
+  });
+});

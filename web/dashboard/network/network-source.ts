@@ -1,0 +1,97 @@
+// The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons, vector clocks, routes and the census. They run only while the page is open.
+import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import type { Census } from '../../kernel/protocol/signaling/census.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract, type ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
+import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import { networkContract } from '../../kernel/protocol/contracts/network.ts';
+import { trackerContract, type GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
+import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
+import type { PublicationOf } from '../../kernel/protocol/contract.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { Connectivity } from './connectivity.ts';
+
+export interface PeerActivity {
+  /** null until the peer has responded. */
+  readonly running: readonly Running[] | null;
+  readonly kept: Pick<PublicationOf<typeof blocksContract, 'usage'>, 'objects' | 'usedBytes'> | null;
+}
+
+export interface NetworkSource {
+  /** Subscribes to what a peer runs and stores. */
+  watchPeer(peer: string, listen: (activity: PeerActivity) => void): () => void;
+  /** Subscribes to how a member's ledgers compare with other groups'. */
+  watchRelations(member: string, listen: (relations: readonly ClockRelationOfJob[]) => void): () => void;
+  /** Rejects with a message for the user. */
+  clockOf(job: string): Promise<VectorClock>;
+  /** The current routes of this tab's links. Rejects with a message for the user. */
+  ways(): Promise<Connectivity>;
+  /** Every group, from the tracker. Rejects while the server is unreachable. */
+  census(): Promise<Census>;
+  /** Requested from a member of that group. Rejects if none responds. */
+  groupStatus(group: GroupId): Promise<GroupStatus>;
+}
+
+/** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
+export function networkSource(bus: () => Bus): NetworkSource {
+  /** Polling sticks to one member, so that it needs only one link. */
+  let lastContact: { readonly group: GroupId; readonly peer: PeerId } | undefined;
+  const statusFrom = async (group: GroupId, peers: readonly PeerId[]) => {
+    for (const peer of peers) {
+      const reply = await bus().ask(trackerContract, 'status', 'get', {}, { peer });
+      if (!reply.ok || reply.value.body.group !== group) continue;
+      lastContact = { group, peer };
+      return reply.value.body;
+    }
+    return undefined;
+  };
+  return {
+    async census() {
+      const { census } = unwrap(await bus().ask(trackerContract, 'census', 'get', {})).body;
+      if (census === null) throw new Error('The server cannot be reached.');
+      return census;
+    },
+    async groupStatus(requested) {
+      const { group, contacts, online } = unwrap(await bus().ask(trackerContract, 'contacts', 'get', { group: requested })).body;
+      if (online && contacts.length === 0) throw new Error('All members of this group have left.');
+      const status = await statusFrom(group, lastContact?.group === group ? [lastContact.peer, ...contacts] : contacts);
+      if (status === undefined)
+        throw new Error('No member of this group responds. They may be unreachable, or run an older version of Lull.');
+      return status;
+    },
+    watchPeer(peer, listen) {
+      const options = { peer: peerId(peer) };
+      let activity: PeerActivity = { running: null, kept: null };
+      const notify = (update: Partial<PeerActivity>) => listen((activity = { ...activity, ...update }));
+      const cancels = [
+        bus().watch(executorContract, 'running', ({ running }) => notify({ running }), options),
+        bus().watch(blocksContract, 'usage', ({ objects, usedBytes }) => notify({ kept: { objects, usedBytes } }), options),
+      ];
+      return () => {
+        for (const cancel of cancels) cancel();
+      };
+    },
+    watchRelations: (member, listen) =>
+      bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), { peer: peerId(member) }),
+    async clockOf(job) {
+      const reply = await bus().ask(ledgerContract, 'decisions', 'get', { job: jobId(job) });
+      if (!reply.ok) throw new Error(reply.fault.message);
+      return reply.value.body.clock;
+    },
+    async ways() {
+      const [links, ways, others] = await Promise.all([
+        bus().ask(networkContract, 'links', 'query', {}),
+        bus().ask(networkContract, 'routes', 'query', {}),
+        bus().ask(membershipContract, 'unreached', 'query', {}),
+      ]);
+      const { routes, obstacle } = unwrap(ways).body;
+      const by = new Map(routes.map(({ peer, route }) => [peer, route]));
+      const open = unwrap(links).body.links.map(
+        ({ peer, bytesIn, bytesOut }) => [peer, { route: by.get(peer) ?? null, bytesIn, bytesOut }] as const,
+      );
+      return { links: new Map(open), obstacle, unreached: unwrap(others).body.peers };
+    },
+  };
+}

@@ -1,0 +1,78 @@
+// The form's checking settings, and their conversion to and from job options.
+import * as v from 'valibot';
+import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
+import { closeMax, closeMin } from '../../../kernel/lib/verification/rounded-values.ts';
+import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
+import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { JobSpec } from '../../../sdk/types.ts';
+import { moduleProblem } from '../draft/code-validation.ts';
+import type { Draft } from '../draft/draft.ts';
+
+export const checkingSchema = v.strictObject({
+  method: v.picklist(['adaptive', 'intervals', 'audited', '2', '3', '4', '5']),
+  compare: v.picklist(['exact', 'close', 'sameEngine', 'module']),
+  close: v.string(),
+  module: v.string(),
+  wrongMax: v.optional(v.string()),
+});
+export type CheckingDraft = v.InferOutput<typeof checkingSchema>;
+
+export const defaultChecking: CheckingDraft = {
+  method: 'adaptive',
+  compare: 'exact',
+  close: '1e-9',
+  module: 'export default (a, b) =>\n  Math.abs(a - b) < 0.001;\n',
+};
+
+/** Interval checks need transparent checkpoints, which only programs that Lull suspends itself have. */
+export const offersIntervals = (runtime: Runtime): boolean => descriptorOf(runtime).checkpoints === 'transparent';
+
+/** Falls back to 'adaptive' if intervals were chosen under another runtime. */
+export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
+  if (method === 'intervals') return offersIntervals(runtime) ? method : 'adaptive';
+  return method === 'adaptive' || method === 'audited' ? method : Number(method);
+}
+
+/** An audit cannot use a comparison module, which may have been chosen earlier. */
+export const comparisonOf = ({ method, compare }: CheckingDraft): CheckingDraft['compare'] =>
+  method === 'audited' && compare === 'module' ? 'exact' : compare;
+
+export const wrongMaxOf = ({ wrongMax }: CheckingDraft): number => Number(wrongMax ?? wrongMaxDefault);
+
+export function checkingOptions(draft: Draft): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
+  if (!draft.checked) return {};
+  const redundancy = redundancyOf(draft);
+  const { close, module } = draft.checking;
+  const compare = comparisonOf(draft.checking);
+  const method = { redundancy, ...(redundancy === 'audited' && { wrongMax: wrongMaxOf(draft.checking) }) };
+  if (redundancy === 'intervals' || compare === 'exact') return method;
+  const ways = { close: { close: Number(close) }, module: { module }, sameEngine: { sameEngine: true } } as const;
+  return { ...method, compare: ways[compare] };
+}
+
+export function comparisonProblem(draft: Draft): string | null {
+  const { close, module } = checkingOptions(draft).compare ?? {};
+  if (close !== undefined && !(close >= closeMin && close <= closeMax))
+    return `The tolerance must be a number from ${closeMin} to ${closeMax}, such as 1e-9.`;
+  if (module === undefined) return null;
+  return module.length > comparatorCharsMax
+    ? `The comparison function must have at most ${comparatorCharsMax} characters.`
+    : moduleProblem(module, '(a, b) => true');
+}
+
+export function checkingOfJob({
+  redundancy = 1,
+  close,
+  comparator,
+  math,
+  wrongMax,
+}: Checking & Partial<Pick<JobManifest, 'redundancy'>> & { readonly wrongMax?: number | undefined }): CheckingDraft {
+  return {
+    ...defaultChecking,
+    ...(redundancy !== 1 && { method: String(redundancy) as CheckingDraft['method'] }),
+    ...(close !== undefined && { compare: 'close', close: String(close) }),
+    ...(comparator !== undefined && { compare: 'module', module: comparator }),
+    ...(wrongMax !== undefined && { wrongMax: String(wrongMax) }),
+    ...(math !== undefined && { compare: 'sameEngine' }),
+  };
+}

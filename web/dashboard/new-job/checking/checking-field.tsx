@@ -1,0 +1,149 @@
+// The form field for checking results, with the estimated cost for the donors who are online.
+import { useEffect, useState } from 'react';
+import { useDeps, useSnapshot } from '../../shell/deps.ts';
+import { joinedMembers } from '../../snapshots.ts';
+import { comparisonOf, offersIntervals, redundancyOf, wrongMaxOf, type CheckingDraft } from './checking-draft.ts';
+import { describeChecking, percentOf, recommendsAudit } from './checking-summary.ts';
+import { codeOf, type Draft } from '../draft/draft.ts';
+import { validateInput, isBlank } from '../input/input-draft.ts';
+import type { TrialResult } from '../trial/trial-source.ts';
+
+/** The latest trial, with its draft and that draft's item count. */
+export interface Trial {
+  readonly draft: Draft;
+  readonly tried: TrialResult;
+  readonly items: number | null;
+}
+
+interface Props {
+  readonly draft: Draft;
+  readonly problem: string | undefined;
+  readonly onChange: (part: Partial<Draft>) => void;
+}
+
+export function CheckingField({ trial, ...props }: Props & { readonly trial: Trial | undefined }) {
+  const { draft, onChange } = props;
+  const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
+  const items = itemsOf(draft) || (current?.items ?? 0);
+  const isAudited = draft.checked && redundancyOf(draft) === 'audited';
+  return (
+    <div className="check">
+      <input
+        id="job-checked"
+        type="checkbox"
+        checked={draft.checked}
+        aria-describedby="job-checked-hint"
+        onChange={(event) => onChange({ checked: event.target.checked })}
+      />
+      <label htmlFor="job-checked">Check the results</label>
+      <span id="job-checked-hint" className="hint">
+        {draft.checked ? (
+          <CheckingCost draft={draft} trial={current} items={items} />
+        ) : (
+          'Each item is computed once, and its result is not verified.'
+        )}
+        {recommendsAudit(items) && !isAudited
+          ? ' For thousands of items an audit is recommended: it costs little, and holds however many donors lie.'
+          : null}
+      </span>
+      {draft.checked ? <CheckingChoices {...props} /> : null}
+    </div>
+  );
+}
+
+function CheckingCost({ draft, trial, items }: { draft: Draft; trial: Trial | undefined; items: number }) {
+  const { lull, trials } = useDeps();
+  const [trusted, setTrusted] = useState<readonly string[]>([]);
+  useEffect(() => {
+    // A kernel that fails to start is reported elsewhere on the page.
+    lull.ready.then(() => trials.trusted()).then(setTrusted, () => undefined);
+  }, [lull, trials]);
+  const members = useSnapshot(joinedMembers) ?? [];
+  const donors = new Set<string>(members.filter(({ offer }) => offer !== null && offer.state !== 'off').map(({ identity }) => identity));
+  const times = trial?.tried.items.filter(({ error }) => error === null).map(({ tookMs }) => tookMs) ?? [];
+  return describeChecking(
+    redundancyOf(draft),
+    {
+      people: donors.size,
+      known: new Set(trusted.filter((identity) => donors.has(identity))).size,
+      items,
+      itemMs: times.length === 0 ? undefined : times.reduce((sum, ms) => sum + ms) / times.length,
+    },
+    wrongMaxOf(draft.checking),
+  );
+}
+
+function CheckingChoices({ draft, problem, onChange }: Props) {
+  const { checking } = draft;
+  const redundancy = redundancyOf(draft);
+  const compare = redundancy === 'intervals' ? undefined : comparisonOf(checking);
+  const wrongMax = wrongMaxOf(checking);
+  const bound = (key: keyof CheckingDraft) => ({
+    id: `job-checking-${key}`,
+    value: checking[key],
+    onChange: ({ target }: { target: { value: string } }) => onChange({ checking: { ...checking, [key]: target.value } }),
+  });
+  const typed = { 'aria-invalid': problem !== undefined, 'aria-describedby': 'job-checking-hint', spellCheck: false };
+  return (
+    <div className="checking-choices">
+      <div className="field">
+        <label htmlFor="job-checking-method">Method</label>
+        <select {...bound('method')} value={redundancy}>
+          <option value="adaptive">pairs, then spot checks</option>
+          <option value="audited">an audit on my machine</option>
+          {[2, 3, 4, 5].map((people) => (
+            <option key={people} value={people}>
+              {people} donors for every item
+            </option>
+          ))}
+          {offersIntervals(draft.runtime) ? <option value="intervals">intervals of long items</option> : null}
+        </select>
+      </div>
+      {redundancy === 'audited' ? (
+        <div className="field">
+          <label htmlFor="job-checking-wrongMax">Detects</label>
+          <select {...bound('wrongMax')} value={wrongMax}>
+            {[...new Set([0.05, 0.01, 0.001, wrongMax])].map((share) => (
+              <option key={share} value={share}>
+                {percentOf(share)} wrong results
+              </option>
+            ))}
+          </select>
+        </div>
+      ) : null}
+      {compare === undefined ? null : (
+        <div className="field">
+          <label htmlFor="job-checking-compare">Results agree if</label>
+          <select {...bound('compare')} value={compare}>
+            <option value="exact">they are equal</option>
+            <option value="sameEngine">equal, on one engine only</option>
+            <option value="close">their numbers are close</option>
+            {redundancy === 'audited' ? null : <option value="module">my function says so</option>}
+          </select>
+          {compare === 'close' ? <input type="text" aria-label="Tolerance" autoComplete="off" {...bound('close')} {...typed} /> : null}
+          {compare === 'module' ? (
+            <textarea className="code" aria-label="Comparison" rows={4} wrap="off" {...bound('module')} {...typed} />
+          ) : null}
+          <span id="job-checking-hint" className={problem === undefined ? 'hint' : 'hint wrong'}>
+            {problem ?? hints[compare]}
+          </span>
+        </div>
+      )}
+    </div>
+  );
+}
+
+const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
+  exact: 'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another comparison.',
+  sameEngine: 'Only browsers that compute the same last digits as this one take part.',
+  close: 'A relative tolerance, for every number in a result.',
+  module: 'A JavaScript module that gets two results of one item, and returns true or false.',
+};
+
+/** 0 if the form cannot know the count. */
+function itemsOf(draft: Draft): number {
+  if (isBlank(draft)) return 0;
+  const inputs = validateInput(draft);
+  if ('range' in inputs) return inputs.range[1] - inputs.range[0];
+  return 'items' in inputs ? inputs.items.length : 0;
+}

@@ -1,0 +1,139 @@
+// Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not included.
+import * as v from 'valibot';
+import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
+import { sharedFileSchema } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { byRuntime, codeOf, emptyDraft, activeFilesOf, type Draft } from './draft.ts';
+import type { DraftFile } from '../files/draft-files.ts';
+import { inputFromSaved, savedInput, savedInputSchema } from './input-serialization.ts';
+import { checkingSchema, defaultChecking } from '../checking/checking-draft.ts';
+
+const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
+const code = text(4_000_000);
+/** A file without `object` must be chosen again. */
+const { role, path, bytes, object } = sharedFileSchema.entries;
+const fileSchema = v.strictObject({ role, path, bytes, object: v.optional(object) });
+const draftSchema = v.strictObject({
+  lull: v.literal('job'),
+  v: v.literal(1),
+  name: text(400),
+  purpose: v.optional(text(1_000), ''),
+  purposeLink: v.optional(text(1_000), ''),
+  runtime: v.optional(v.picklist(runtimes), defaultRuntime),
+  code,
+  /** The code for the other runtimes. Only present in this browser's own storage. */
+  otherCode: v.optional(v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))), {}),
+  files: v.optional(v.array(fileSchema), []),
+  reduce: v.optional(text(4_000_000), ''),
+  args: v.optional(text(1_000_000), ''),
+  open: v.optional(v.boolean(), false),
+  logsFileUse: v.optional(v.boolean(), false),
+  checked: v.optional(v.boolean(), false),
+  checking: v.optional(checkingSchema, defaultChecking),
+  totalMinutes: v.optional(text(20), ''),
+  itemMinutes: v.optional(text(20), ''),
+  memoryMiB: v.optional(text(20), ''),
+  priority: v.optional(text(20), ''),
+  keepDays: v.optional(text(20), ''),
+  seed: v.optional(text(1_000), ''),
+  input: savedInputSchema,
+});
+
+/** Some apps truncate longer links. */
+export const linkCharactersMax = 30_000;
+
+/** Readable, editable JSON. `whole` includes the code and files of the other runtimes. */
+export function draftToText(draft: Draft, whole = false): string {
+  const { name, purpose, purposeLink, runtime, reduce, args, open, checked, totalMinutes, itemMinutes, memoryMiB, priority, keepDays } =
+    draft;
+  const files = (whole ? draft.files : activeFilesOf(draft)).map(({ from, ...file }) => ({
+    ...file,
+    ...(typeof from === 'string' && { object: from }),
+  }));
+  const json = {
+    lull: 'job',
+    v: 1,
+    name,
+    ...(purpose !== '' && { purpose }),
+    ...(purposeLink !== '' && { purposeLink }),
+    ...(runtime !== defaultRuntime && { runtime }),
+    code: codeOf(draft),
+    ...(whole && { otherCode: { ...draft.code, [runtime]: undefined } }),
+    ...(files.length > 0 && { files }),
+    ...(reduce !== '' && { reduce }),
+    ...(args !== '' && { args }),
+    ...(open && { open }),
+    ...(checked && { checked, checking: draft.checking }),
+    ...(totalMinutes !== '' && { totalMinutes }),
+    ...(itemMinutes !== '' && { itemMinutes }),
+    ...(memoryMiB !== '' && { memoryMiB }),
+    ...(priority !== '' && { priority }),
+    ...(keepDays !== '' && { keepDays }),
+    ...(draft.seed !== '' && { seed: draft.seed }),
+    ...(draft.logsFileUse && { logsFileUse: true }),
+    input: savedInput(draft),
+  };
+  return `${JSON.stringify(json, null, 2)}\n`;
+}
+
+/**
+ * The text is untrusted.
+ * @throws Error with a user-facing message
+ */
+export function draftFromText(text: string): Draft {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    throw new Error('The saved job is not valid JSON.');
+  }
+  const parsed = v.safeParse(draftSchema, json);
+  if (!parsed.success) throw new Error('The JSON is not a saved Lull job.');
+  const { lull: _, v: __, input, otherCode, ...rest } = parsed.output;
+  const code = { ...otherCode, [rest.runtime]: rest.code };
+  const files = rest.files.map(({ object: from, ...file }): DraftFile => ({ ...file, from: from ?? null }));
+  return { ...emptyDraft, ...rest, code, files, ...inputFromSaved(input) };
+}
+
+/** The text after `#job=`: deflated, then base64url. */
+export async function draftToFragment(draft: Draft): Promise<string> {
+  const bytes = await pipeBytes(new CompressionStream('deflate-raw'), new TextEncoder().encode(draftToText(draft)));
+  let binary = '';
+  for (let at = 0; at < bytes.length; at += 8_192) binary += String.fromCharCode(...bytes.subarray(at, at + 8_192));
+  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+/** Guards against decompression bombs. */
+const inflatedBytesMax = 24_000_000;
+
+/** @throws Error with a user-facing message */
+export async function draftFromFragment(fragment: string): Promise<Draft> {
+  let inflated: Uint8Array;
+  try {
+    const binary = atob(fragment.replaceAll('-', '+').replaceAll('_', '/'));
+    const bytes = Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
+    inflated = await pipeBytes(new DecompressionStream('deflate-raw'), bytes);
+  } catch {
+    throw new Error('The job in this link cannot be read: part of the address may have been lost when it was copied.');
+  }
+  return draftFromText(new TextDecoder().decode(inflated));
+}
+
+async function pipeBytes(stream: CompressionStream | DecompressionStream, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
+  const reader = new Blob([bytes]).stream().pipeThrough(stream).getReader();
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  for (;;) {
+    const { done, value } = await reader.read();
+    if (done) break;
+    size += value.length;
+    if (size > inflatedBytesMax) throw new Error('The decompressed draft is too large.');
+    parts.push(value);
+  }
+  const whole = new Uint8Array(size);
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
+}

@@ -1,0 +1,147 @@
+// Builds a draft from a sample, or from an earlier job.
+import { cellsOf } from '../../../kernel/lib/encoding/table-row.ts';
+import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
+import { itemMsDefault, jobLifeMsDefault } from '../../../kernel/limits.ts';
+import type { Checking, JobInput, JobManifest, Purpose, SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Sample } from '../../../samples/sample.ts';
+import type { Job } from '../../../sdk/types.ts';
+import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
+import type { DraftFile } from '../files/draft-files.ts';
+import { emptyInput, type InputDraft } from '../input/input-draft.ts';
+import { tableDraft } from '../input/table-from-rows.ts';
+import { checkingOfJob } from '../checking/checking-draft.ts';
+
+async function fetchSampleFile(path: string): Promise<Blob> {
+  const response = await fetch(path).catch(() => null);
+  if (response === null || !response.ok)
+    throw new Error('The data of this sample could not be fetched: the server is unreachable. Choose a file of your own.');
+  return response.blob();
+}
+
+const fetchSampleFiles = (role: DraftFile['role'], files: Readonly<Record<string, string>> = {}) =>
+  Object.entries(files).map(async ([path, from]): Promise<DraftFile> => {
+    const file = new File([await fetchSampleFile(from)], path);
+    return { role, path, bytes: file.size, from: file };
+  });
+
+/** @throws Error with a user-facing message if the sample's data cannot be fetched */
+export async function draftOfSample(sample: Sample): Promise<Draft> {
+  const { name, code, reduce, args, argsFile, shared, programs, input } = sample;
+  const runtime = sample.runtime ?? defaultRuntime;
+  const fullArgs =
+    argsFile === undefined ? args : { ...(args as object), [argsFile.key]: await (await fetchSampleFile(argsFile.path)).text() };
+  const files = await Promise.all([...fetchSampleFiles('data', shared), ...fetchSampleFiles('program', programs)]);
+  const draft: Draft = {
+    ...emptyDraft,
+    name,
+    runtime,
+    code: { ...emptyDraft.code, [runtime]: code },
+    files,
+    reduce: reduce ?? '',
+    args: fullArgs === null ? '' : JSON.stringify(fullArgs),
+  };
+  switch (input.kind) {
+    case 'range':
+      return { ...draft, kind: 'range', text: { ...draft.text, range: `${input.range[0]}..${input.range[1]}` } };
+    case 'lines':
+      return { ...draft, kind: 'lines', text: { ...draft.text, lines: input.text } };
+    case 'file': {
+      const file = new File([await fetchSampleFile(input.path)], input.fileName, { type: 'text/plain' });
+      if (input.table === true)
+        return { ...draft, kind: 'table', tableFile: { name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) } };
+      const chunks = input.chunkBytes === undefined ? {} : { split: 'chunks' as const, chunkKiB: String(input.chunkBytes / 1024) };
+      return { ...draft, kind: 'file', file, ...chunks };
+    }
+  }
+}
+
+/** The longest list that is fetched for editing. Each item needs its own request. */
+export const clonedItemsMax = 2_000;
+
+/** The parts of a job's summary that cloning needs. */
+export interface CloneSource {
+  readonly manifest: Pick<JobManifest, 'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'> &
+    Checking & {
+      readonly shared?: readonly SharedFile[] | undefined;
+      readonly layers?: readonly { readonly kind: string }[] | undefined;
+      readonly seed?: string | undefined;
+      readonly purpose?: Purpose | undefined;
+      readonly redundancy?: JobManifest['redundancy'];
+    };
+  readonly priority: number;
+}
+
+/**
+ * Clones a job into a draft. `sentence` reports what could not be copied, or is ''.
+ * @throws what `job.source()` throws
+ */
+export async function draftOfJob(job: Job, summary: CloneSource | undefined): Promise<{ draft: Draft; sentence: string }> {
+  const { code, reduce } = await job.source();
+  const { args } = job;
+  const manifest = summary?.manifest;
+  const runtime = manifest?.runtime ?? defaultRuntime;
+  const draft: Draft = {
+    ...emptyDraft,
+    name: job.name,
+    purpose: manifest?.purpose?.text ?? '',
+    purposeLink: manifest?.purpose?.link ?? '',
+    runtime,
+    code: { ...emptyDraft.code, [runtime]: code },
+    files: (manifest?.shared ?? []).map(({ object, ...file }) => ({ ...file, from: object })),
+    reduce: reduce ?? '',
+    args: args === undefined || args === null ? '' : (JSON.stringify(args) ?? ''),
+    open: job.open,
+    logsFileUse: (manifest?.layers ?? []).some(({ kind }) => kind === 'meter'),
+    checked: (manifest?.redundancy ?? 1) !== 1,
+    checking: checkingOfJob(manifest ?? {}),
+    totalMinutes: manifest?.totalMs === undefined ? '' : minutesOf(manifest.totalMs),
+    itemMinutes: manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),
+    memoryMiB: manifest?.memoryMiB === undefined ? '' : String(manifest.memoryMiB),
+    priority: summary === undefined || summary.priority === 0 ? '' : String(summary.priority),
+    seed: manifest?.seed ?? '',
+    keepDays: manifest === undefined ? '' : daysOf(manifest.expires - manifest.createdAt),
+  };
+  const cloned = manifest === undefined ? null : await inputOf(job, manifest.input);
+  return cloned === null
+    ? { draft, sentence: 'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.' }
+    : { draft: { ...draft, ...cloned }, sentence: '' };
+}
+
+/** '' for the default retention; otherwise at least one day. */
+function daysOf(retentionMs: number): string {
+  const days = Math.max(1, Math.round(retentionMs / dayMs));
+  return days * dayMs === jobLifeMsDefault ? '' : String(days);
+}
+
+async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
+  switch (input.kind) {
+    case 'range':
+      return { ...emptyInput, kind: 'range', text: { ...emptyInput.text, range: `${input.offset}..${input.offset + input.items}` } };
+    case 'lines':
+    case 'chunks': {
+      const from = { ...emptyInput, kind: 'object' as const, text: { ...emptyInput.text, object: input.object } };
+      return input.kind === 'lines' ? from : { ...from, split: 'chunks', chunkKiB: String(input.bytes / 1024) };
+    }
+    case 'items': {
+      if (input.items > clonedItemsMax) return null;
+      const values = await job.inputs(0, input.items);
+      const rows = values.map(cellsOf);
+      if (rows.length > 0 && rows.every((row) => row !== undefined)) return tableDraft(rows);
+      if (values.every((value) => typeof value === 'string' && !/[\r\n]/.test(value)))
+        return { ...emptyInput, kind: 'lines', text: { ...emptyInput.text, lines: values.join('\n') } };
+      const json = JSON.stringify(values);
+      // Values without a JSON form would not survive the round trip.
+      return json === undefined || values.some((value) => !isPlain(value))
+        ? null
+        : { ...emptyInput, kind: 'json', text: { ...emptyInput.text, json } };
+    }
+  }
+}
+
+function isPlain(value: unknown, depth = 0): boolean {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (typeof value !== 'object' || depth > 20) return false;
+  if (Array.isArray(value)) return value.every((each) => isPlain(each, depth + 1));
+  return Object.getPrototypeOf(value) === Object.prototype && Object.values(value).every((each) => isPlain(each, depth + 1));
+}

@@ -1,0 +1,63 @@
+// The editor's interface to a language, helpers shared by all languages, and JSON support.
+import { javascript } from '@codemirror/lang-javascript';
+import type { Diagnostic } from '@codemirror/lint';
+import type { EditorState, Extension } from '@codemirror/state';
+import { hoverTooltip, type EditorView } from '@codemirror/view';
+import type { TaskMember } from 'virtual:task-members';
+import { parseJsonField } from '../draft/parse-json-field.ts';
+import { fullSyntaxTree } from './full-syntax-tree.ts';
+
+export interface EditorLanguage {
+  readonly extensions: Extension;
+  check(view: EditorView): readonly Diagnostic[];
+}
+
+/** JSON has no completions. */
+export const jsonLanguage: EditorLanguage = {
+  extensions: javascript(),
+  check({ state: { doc } }) {
+    const json = parseJsonField(doc.toString());
+    return 'sentence' in json ? [{ from: 0, to: doc.length, severity: 'error', message: json.sentence }] : [];
+  },
+};
+
+const errorsMax = 3;
+
+export function syntaxErrors({ state }: Pick<EditorView, 'state'>, language: string): Diagnostic[] {
+  const { length } = state.doc;
+  const found: Diagnostic[] = [];
+  fullSyntaxTree(state).iterate({
+    enter: ({ type, from, to }) => {
+      if (type.isError && found.length < errorsMax)
+        found.push({
+          from: Math.max(0, Math.min(from, length - 1)),
+          to: Math.min(length, Math.max(to, from + 1)),
+          severity: 'error',
+          message: `Invalid ${language} syntax.`,
+        });
+    },
+  });
+  return found;
+}
+
+/** A hover tooltip that documents a member of `task`. */
+export const memberHelp = (
+  memberAt: (state: EditorState, at: number) => { readonly from: number; readonly to: number; readonly member: TaskMember } | undefined,
+): Extension =>
+  hoverTooltip((view, at) => {
+    const found = memberAt(view.state, at);
+    if (found === undefined) return null;
+    const { from, to, member } = found;
+    return {
+      pos: from,
+      end: to,
+      create: () => {
+        const dom = document.createElement('div');
+        dom.className = 'cm-help';
+        const type = document.createElement('code');
+        type.textContent = `task.${member.name}: ${member.type}`;
+        dom.append(type, member.about);
+        return { dom };
+      },
+    };
+  });

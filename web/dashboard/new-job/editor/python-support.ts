@@ -1,0 +1,61 @@
+// Python support for the code editor: completion, hover help and diagnostics.
+import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
+import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
+import type { EditorState } from '@codemirror/state';
+import { taskMembers, type TaskMember } from 'virtual:task-members';
+import { pythonProblem } from '../draft/code-validation.ts';
+import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
+import { analysePython } from './python-analysis.ts';
+import { fullSyntaxTree } from './full-syntax-tree.ts';
+
+/** Translates a TypeScript signature to Python's type names. */
+const toPythonType = (type: string) =>
+  type
+    .replaceAll(/\bnumber\b/g, 'float')
+    .replaceAll(/\bstring\b/g, 'str')
+    .replaceAll(/\bvoid\b/g, 'None')
+    .replaceAll(/\bunknown\b/g, 'object')
+    .replaceAll(/\bUint8Array\b/g, 'bytes')
+    .replaceAll(/Promise<(\w+)>/g, '$1')
+    .replaceAll('=>', '->');
+/** Python reads files synchronously and cannot be aborted, so it has no `signal`. */
+const members = taskMembers
+  .filter(({ name }) => name !== 'signal')
+  .map((member): TaskMember => ({ ...member, type: toPythonType(member.type) }));
+
+const analysisOf = (state: EditorState) => analysePython(fullSyntaxTree(state), state.doc.toString(), members);
+
+const completions = members.map(({ name, type, about, parameters }): Completion => ({
+  label: name,
+  detail: parameters === null ? `: ${type}` : type.replace(/ -> .*/, ''),
+  info: about,
+  type: parameters === null ? 'property' : 'function',
+  boost: 1,
+}));
+
+function completeTask(context: CompletionContext) {
+  const before = context.matchBefore(/\w+\.\w*/);
+  if (before === null || !analysisOf(context.state).tasks.has(before.text.split('.', 1)[0]!)) return null;
+  return { from: before.from + before.text.indexOf('.') + 1, options: completions, validFor: /^\w*$/ };
+}
+
+/** `name`: the function that the code must define. */
+export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
+  extensions: [
+    python(),
+    autocompletion({ override: [completeTask, localCompletionSource, globalCompletion], icons: false }),
+    memberHelp((state, at) => analysisOf(state).memberAt(at)),
+  ],
+  check(view) {
+    const { state } = view;
+    const { remarks } = analysisOf(state);
+    // Mixed tabs break the parse, so further syntax errors would be noise.
+    const errors = remarks.some(({ message }) => message.startsWith('Tabs')) ? [] : syntaxErrors(view, 'Python');
+    const problem = errors.length > 0 || state.doc.length === 0 ? null : pythonProblem(state.doc.toString(), name);
+    return [
+      ...errors,
+      ...(problem === null ? [] : [{ from: 0, to: state.doc.line(1).to, severity: 'error' as const, message: problem }]),
+      ...remarks,
+    ];
+  },
+});

@@ -1,0 +1,66 @@
+import { describe, expect, it } from 'vitest';
+import { joinModules, type ModuleFile } from './bundle-modules.ts';
+
+const files = (texts: Readonly<Record<string, string>>): ModuleFile[] => Object.entries(texts).map(([path, text]) => ({ path, text }));
+/** Runs the bundle's default export. */
+const runs = async (texts: Readonly<Record<string, string>>, item: unknown) => {
+  const { code } = joinModules(files(texts));
+  const made = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as { default: (item: unknown) => unknown };
+  return made.default(item);
+};
+
+describe('bundling modules', () => {
+  it('supports named, default, namespace, JSON and dynamic imports', async () => {
+    const texts = {
+      'job.js': `import mean, { count as counted } from './lib/stats.js';
+import * as text from './lib/text.js';
+import units from './units.json' with { type: 'json' };
+export { count } from './lib/stats.js';
+export default async (line) => {
+  const { shout } = await import('./lib/text.js');
+  const result = shout(text.words(line).map((word) => mean([word.length, 2])).join(units.between));
+  return [result, counted];
+};`,
+      'lib/stats.js': `export let count = 0;
+export default (numbers) => { count++; return numbers.reduce((a, b) => a + b, 0) / numbers.length; };`,
+      'lib/text.js': `import { end } from './end.js';
+export const words = (line) => line.split(' ');
+export const shout = (line) => line + end;`,
+      'lib/end.js': `export const end = '!';`,
+      'units.json': '{ "between": ";" }',
+    };
+    expect(await runs(texts, 'aa bbbb')).toEqual(['2;3!', 2]);
+  });
+
+  it('resolves TypeScript modules by any of their names', async () => {
+    const texts = {
+      'run.ts': `import type { Row } from './row.ts';
+import { twice } from './twice.js';
+import { one } from './one';
+export default (row: Row): number => twice(row.n as number) + one;`,
+      'twice.ts': 'export const twice = (n: number): number => 2 * n;',
+      'one.ts': 'export const one = 1 satisfies number;',
+      'row.ts': 'export interface Row { n: number }',
+    };
+    expect(await runs(texts, { n: 4 })).toBe(9);
+  });
+
+  it('leaves a single module unchanged', () => {
+    const text = 'export default (n) => n; // as it is\n';
+    expect(joinModules(files({ 'a.mjs': text }))).toEqual({ code: text, main: 'a.mjs', joined: ['a.mjs'] });
+    expect(joinModules(files({ 'a.ts': 'export default (n: number) => n;\n' })).code).toBe('export default (n) => n;\n');
+  });
+
+  it.each([
+    [
+      { 'a.js': "import _ from 'lodash'; export default _;" },
+      'a.js imports lodash, which is not one of these files. In a terminal, npx lull map a.js bundles npm packages.',
+    ],
+    [{ 'a.js': "import './b.js'; export default 1;" }, 'a.js imports ./b.js, which is not among the files'],
+    [{ 'a.js': 'export const a = 1;' }, 'None of these modules has a default export'],
+    [{ 'a.js': 'export default 1', 'b.js': 'export default 2' }, 'a.js and b.js both have a default function'],
+    [{ 'a.ts': 'export default (n: number => n;' }, 'a.ts cannot be read as TypeScript'],
+  ])('reports the problem with %j', (texts, sentence) =>
+    expect(() => joinModules(files(texts as Record<string, string>))).toThrow(sentence),
+  );
+});

@@ -1,0 +1,66 @@
+// The files attached to a draft: programs, Python packages and shared files.
+import { takesOption, type Runtime } from '../../../api/runtimes.ts';
+import { isSharedPath } from '../../../kernel/lib/jobs/shared-file-path.ts';
+import { programProblem } from '../../../kernel/lib/wasi/program-check.ts';
+import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+
+export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
+  /** A local file, the id of a stored object, or null if the file must be chosen again. */
+  readonly from: File | string | null;
+  /** Why the program cannot run, as the rest of a sentence that starts with its name. */
+  readonly problem?: string;
+}
+
+/** Programs and packages only apply to their own runtime. */
+export const isUsedByRuntime = ({ role }: DraftFile, runtime: Runtime): boolean =>
+  role === 'data' || (role === 'program' && takesOption(runtime, 'programs')) || (role === 'package' && takesOption(runtime, 'packages'));
+
+/** Converts a local name, with any folders, to the path at which the code finds the file. */
+export function sharedPathOf(name: string): string {
+  const path = name
+    .replaceAll('\\', '/')
+    .replaceAll(/\p{Cc}/gu, '')
+    .split('/')
+    .filter((part) => part !== '' && part !== '.' && part !== '..')
+    .join('/');
+  return isSharedPath(path) ? path : `file-${path.replaceAll(/[^\w.-]/g, '').slice(-60)}`;
+}
+
+/** The name by which the command line calls a program. */
+export const programName = (fileName: string): string =>
+  fileName
+    .replace(/^.*[\\/]/, '')
+    .replace(/\.wasm$/i, '')
+    .replaceAll(/[^\w.+-]+/g, '-');
+
+/** @throws Error with a user-facing message if a program cannot be read */
+export async function draftFileOf(role: DraftFile['role'], name: string, file: File): Promise<DraftFile> {
+  const chosen = { role, bytes: file.size, from: file };
+  if (role === 'data') return { ...chosen, path: sharedPathOf(name) };
+  if (role === 'package') return { ...chosen, path: name.replace(/^.*\//, '') };
+  const problem = programProblem(await readFileBytes(file));
+  return { ...chosen, path: programName(name), ...(problem !== undefined && { problem }) };
+}
+
+/** @throws Error with a user-facing message */
+export async function readFileBytes(file: File): Promise<Uint8Array<ArrayBuffer>> {
+  try {
+    return new Uint8Array(await file.arrayBuffer());
+  } catch {
+    throw new Error(`${file.name} cannot be read: it was moved or changed since it was chosen, or it is too large for this browser.`);
+  }
+}
+
+/** An added file replaces one with the same role and path. */
+export const withFiles = (files: readonly DraftFile[], added: readonly DraftFile[]): DraftFile[] => {
+  const key = ({ role, path }: DraftFile) => `${role} ${path}`;
+  return [...new Map([...files, ...added].map((file) => [key(file), file])).values()];
+};
+
+/** null if all files can be uploaded. */
+export function filesProblem(files: readonly DraftFile[]): string | null {
+  const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
+  if (missing.length > 0) return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
+  const bad = files.find(({ problem }) => problem !== undefined);
+  return bad === undefined ? null : `${bad.path} ${bad.problem}`;
+}

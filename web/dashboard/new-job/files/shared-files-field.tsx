@@ -1,0 +1,109 @@
+import { useId, useState } from 'react';
+import { takesOption, type Runtime } from '../../../api/runtimes.ts';
+import { CopyButton } from '../../data/copy-button.tsx';
+import { findObjectId } from '../../data/object-names.ts';
+import { userMessageOf, useDeps } from '../../shell/deps.ts';
+import { draftFileOf, sharedPathOf, type DraftFile } from './draft-files.ts';
+import { ChooseFiles, FileList } from './file-list.tsx';
+import { runtimeForms } from '../form/runtime-forms.ts';
+
+/** The field for shared files and Python packages, chosen locally or referenced from the Data page. */
+export function SharedFilesField({
+  runtime,
+  files,
+  problem,
+  onAdd,
+  onRemove,
+}: {
+  runtime: Runtime;
+  /** Only the files that this runtime uses. */
+  files: readonly DraftFile[];
+  problem: string | undefined;
+  onAdd: (files: readonly DraftFile[]) => void;
+  onRemove: (file: DraftFile) => void;
+}) {
+  const { objects } = useDeps();
+  const id = useId();
+  const [reference, setReference] = useState('');
+  const [refused, setRefused] = useState('');
+  const { filesHint, readsFile } = runtimeForms[runtime];
+  const hasPackages = takesOption(runtime, 'packages');
+  const roleOf = (name: string) => (hasPackages && /\.whl$/i.test(name) ? 'package' : 'data');
+  const add = async (load: () => Promise<readonly DraftFile[]>) => {
+    setRefused('');
+    await load().then(onAdd, (error: unknown) => setRefused(userMessageOf(error)));
+  };
+  const addObject = () =>
+    add(async () => {
+      const object = findObjectId(reference);
+      if (object === null) throw new Error('Paste an object’s link or 64-digit id from the Data page.');
+      const { name, size } = await objects.reference(object);
+      setReference('');
+      return [{ role: roleOf(name), path: sharedPathOf(name || object.slice(0, 12)), bytes: size, from: object }];
+    });
+  const shownProblem = problem ?? (refused === '' ? undefined : refused);
+  return (
+    <details className="field shared-files" open={files.length > 0 || problem !== undefined}>
+      <summary>{hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}</summary>
+      {files.length === 0 ? null : (
+        <FileList
+          files={files}
+          about={({ role, path }) => (role === 'package' ? null : <ReadSnippet code={readsFile(path)} />)}
+          onRemove={onRemove}
+        />
+      )}
+      <div className="add-files">
+        <ChooseFiles
+          words="Choose files"
+          label="Shared files"
+          wrong={problem !== undefined}
+          onFiles={(chosen) => void add(() => Promise.all(chosen.map(({ path, file }) => draftFileOf(roleOf(path), path, file))))}
+        />
+        <span className="mute sm">or</span>
+        <input
+          type="text"
+          value={reference}
+          aria-label="Object link or id"
+          placeholder="paste a link from the Data page"
+          autoComplete="off"
+          spellCheck={false}
+          aria-invalid={refused !== ''}
+          aria-describedby={`${id}-hint`}
+          onChange={(event) => setReference(event.target.value)}
+          onKeyDown={(event) => {
+            if (event.key !== 'Enter') return;
+            // Enter must not submit the job.
+            event.preventDefault();
+            void addObject();
+          }}
+        />
+        {reference.trim() === '' ? null : (
+          <button type="button" className="btn ghost small" onClick={() => void addObject()}>
+            Add
+          </button>
+        )}
+      </div>
+      <span id={`${id}-hint`} className={shownProblem === undefined ? 'hint' : 'hint wrong'}>
+        {shownProblem === undefined ? filesHint : <WithLinks text={shownProblem} />}
+      </span>
+    </details>
+  );
+}
+
+const ReadSnippet = ({ code }: { code: string }) => (
+  <>
+    <code>{code}</code> <CopyButton label="Copy" text={code} />
+  </>
+);
+
+/** Turns URLs into links, so that a missing package is one click away. */
+const WithLinks = ({ text }: { text: string }) =>
+  text.split(/(https:\/\/[^\s]+)/).map((part, i) =>
+    i % 2 === 0 ? (
+      part
+    ) : (
+      <a key={part} href={part} target="_blank" rel="noreferrer">
+        {decodeURIComponent(part.split('/').at(-1)!)}
+      </a>
+    ),
+  );

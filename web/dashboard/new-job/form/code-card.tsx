@@ -1,0 +1,108 @@
+import { useState, type ReactNode } from 'react';
+import { takesSource } from '../../../api/runtimes.ts';
+import { useDeps } from '../../shell/deps.ts';
+import { CodeField } from '../editor/code-field.tsx';
+import { codeOf, activeFilesOf, type Draft, type DraftField } from '../draft/draft.ts';
+import { withFiles, type DraftFile } from '../files/draft-files.ts';
+import { draftStore } from '../draft/draft-store.ts';
+import { droppedFiles } from '../files/dropped-files.ts';
+import { useMissingPackages } from '../submit/resolve-files.ts';
+import { ProgramField } from './program-field.tsx';
+import { editors } from './runtime-forms.ts';
+import { SharedFilesField } from '../files/shared-files-field.tsx';
+import type { PickedFile } from '../files/import-files.ts';
+import { RuntimeField } from './runtime-field.tsx';
+
+/** The card with the job's name, runtime, code and files. Accepts dropped files. */
+export function CodeCard({
+  draft,
+  wrong,
+  onChange,
+  onFiles,
+  children,
+}: {
+  draft: Draft;
+  wrong: (field: DraftField) => string | undefined;
+  onChange: (part: Partial<Draft>) => void;
+  onFiles: (files: Promise<readonly PickedFile[]>) => void;
+  /** Further code fields, shown at the bottom. */
+  children: ReactNode;
+}) {
+  const [over, setOver] = useState(false);
+  const { runtime } = draft;
+  const used = activeFilesOf(draft);
+  const missing = useMissingPackages(draft, useDeps());
+  const remove = (file: DraftFile) => onChange({ files: draft.files.filter((each) => each !== file) });
+  const write = (text: string) => onChange({ code: { ...draft.code, [runtime]: text } });
+  return (
+    <div
+      className={over ? 'card stack code-card over' : 'card stack code-card'}
+      onDragOver={(event) => {
+        if (!event.dataTransfer.types.includes('Files')) return;
+        event.preventDefault();
+        setOver(true);
+      }}
+      onDragLeave={(event) => setOver(event.currentTarget.contains(event.relatedTarget as Node | null))}
+      onDropCapture={(event) => {
+        setOver(false);
+        if (!event.dataTransfer.types.includes('Files')) return;
+        event.preventDefault();
+        event.stopPropagation();
+        onFiles(droppedFiles(event.dataTransfer));
+      }}
+    >
+      <div className="name-row">
+        <div className="field">
+          <label htmlFor="job-name">Name</label>
+          <input
+            id="job-name"
+            type="text"
+            value={draft.name}
+            maxLength={220}
+            autoComplete="off"
+            aria-invalid={wrong('Name') !== undefined}
+            placeholder="visible to donors"
+            aria-describedby={wrong('Name') === undefined ? undefined : 'job-name-hint'}
+            onChange={(event) => onChange({ name: event.target.value })}
+          />
+          {wrong('Name') === undefined ? null : (
+            <span id="job-name-hint" className="hint wrong">
+              {wrong('Name')}
+            </span>
+          )}
+        </div>
+        <RuntimeField runtime={runtime} onChange={(chosen) => onChange({ runtime: chosen })} />
+      </div>
+      {!takesSource(runtime) ? (
+        <ProgramField
+          command={codeOf(draft)}
+          programs={used.filter(isProgram)}
+          problem={wrong('Code')}
+          onCommand={write}
+          onRemove={remove}
+          onFiles={(chosen) => onFiles(Promise.resolve(chosen))}
+        />
+      ) : (
+        <CodeField
+          label="Code"
+          rows={16}
+          value={codeOf(draft)}
+          problem={wrong('Code')}
+          language={editors[runtime].code.language}
+          hint={`${editors[runtime].code.hint} Tab indents; press Esc, then Tab, to move on.`}
+          onChange={write}
+        />
+      )}
+      <SharedFilesField
+        runtime={runtime}
+        files={used.filter((file) => !isProgram(file))}
+        problem={wrong('Files') ?? missing}
+        onAdd={(added) => onChange({ files: withFiles(draftStore.current().draft.files, added) })}
+        onRemove={remove}
+      />
+      {children}
+    </div>
+  );
+}
+
+const isProgram = ({ role }: DraftFile) => role === 'program';

@@ -1,0 +1,67 @@
+import { useId, type ReactNode } from 'react';
+import { ChooseFiles, FileList } from '../files/file-list.tsx';
+import type { DraftFile } from '../files/draft-files.ts';
+import type { PickedFile } from '../files/import-files.ts';
+
+/** The compiled programs of a job, and its command line. */
+export function ProgramField({
+  command,
+  programs,
+  problem,
+  onCommand,
+  onRemove,
+  onFiles,
+}: {
+  command: string;
+  programs: readonly DraftFile[];
+  problem: string | undefined;
+  onCommand: (command: string) => void;
+  onRemove: (file: DraftFile) => void;
+  onFiles: (files: readonly PickedFile[]) => void;
+}) {
+  const id = useId();
+  const choose = (words: string) => <ChooseFiles words={words} label="Programs" accept=".wasm,application/wasm" onFiles={onFiles} />;
+  return (
+    <div className="field program-field">
+      {programs.length === 0 ? (
+        <div className="drop-program">
+          <p className="mute sm">Drop a .wasm file here: a command-line program compiled for WASI.</p>
+          {choose('Choose a program')}
+        </div>
+      ) : (
+        <>
+          <FileList
+            files={programs}
+            about={({ problem: why }) => (why === undefined ? null : <ErrorText>The program {why}</ErrorText>)}
+            onRemove={onRemove}
+          />
+          <div>{choose('Add another program')}</div>
+        </>
+      )}
+      <label htmlFor={id}>Command line</label>
+      <input
+        id={id}
+        type="text"
+        className="code"
+        value={command}
+        placeholder={`${programs[0]?.path ?? 'fasttree'} -nt {}`}
+        autoComplete="off"
+        autoCapitalize="off"
+        spellCheck={false}
+        aria-invalid={problem !== undefined}
+        aria-describedby={`${id}-hint`}
+        onChange={(event) => onCommand(event.target.value)}
+      />
+      <span id={`${id}-hint`} className={problem === undefined ? 'hint' : 'hint wrong'}>
+        {problem ?? (
+          <>
+            <code>{'{}'}</code> is the item, <code>{'{name}'}</code> its column of that name. Without them the program reads the item from
+            its standard input. <code>|</code> joins programs, as in a shell.
+          </>
+        )}
+      </span>
+    </div>
+  );
+}
+
+const ErrorText = ({ children }: { children: ReactNode }) => <span className="wrong">{children}</span>;

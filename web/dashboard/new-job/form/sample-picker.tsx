@@ -1,0 +1,43 @@
+import { useState } from 'react';
+import { descriptorOf } from '../../../api/runtimes.ts';
+import { gallery } from '../../../samples/gallery.ts';
+import type { Sample } from '../../../samples/sample.ts';
+import { templates } from '../../../samples/templates.ts';
+
+/** Offers minimal templates, and complete samples on real data. */
+export function SamplePicker({ pristine, disabled, onFill }: { pristine: boolean; disabled: boolean; onFill: (sample: Sample) => void }) {
+  // Closes when a sample is picked, but never while the user is typing.
+  const [open, setOpen] = useState(pristine);
+  const list = (samples: readonly Sample[], label: string) => (
+    <div className="start-row" role="group" aria-label={label}>
+      <span className="h2">{label}</span>
+      <div className="chips">
+        {samples.map((sample) => (
+          <button
+            key={sample.id}
+            type="button"
+            className="chip"
+            disabled={disabled}
+            title={sample.about}
+            onClick={() => {
+              setOpen(false);
+              onFill(sample);
+            }}
+          >
+            {sample.name}
+            {sample.runtime === undefined ? null : <span className="mute"> {descriptorOf(sample.runtime).label}</span>}
+          </button>
+        ))}
+      </div>
+    </div>
+  );
+  return (
+    <details className="start-from" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>Start from a template or a sample</summary>
+      {list(templates, 'Templates')}
+      {list(gallery, 'Samples')}
+    </details>
+  );
+}
+
+export const sampleById = (id: string | null): Sample | undefined => [...gallery, ...templates].find((sample) => sample.id === id);

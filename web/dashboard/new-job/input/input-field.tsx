@@ -1,0 +1,162 @@
+import { useId, useState, type DragEvent } from 'react';
+import { userMessageOf } from '../../shell/deps.ts';
+import { bytes, plural } from '../../formatting/format.ts';
+import { droppedFiles } from '../files/dropped-files.ts';
+import { InputFilesField } from './input-files-field.tsx';
+import { inputKinds, itemCount, type InputDraft, type InputKind } from './input-draft.ts';
+import { inputFromFiles, filesMax } from './input-from-files.ts';
+import { TableField } from './table-field.tsx';
+import { useLastParsedTable } from './parse-table.ts';
+import type { PickedFile } from '../files/import-files.ts';
+
+const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
+  lines: {
+    label: 'Lines of text',
+    hint: 'Each line is an item: your code is called once per line.',
+    placeholder: 'one item\nper line',
+  },
+  table: {
+    label: 'Table',
+    hint: 'Each row is an item: an object with a value for each column.',
+    placeholder: 'name\tdose\nAnna\t0.5',
+  },
+  files: { label: 'Multiple files', hint: 'Each file is an item, with its name and contents.', placeholder: '' },
+  json: { label: 'JSON list', hint: 'Each element of the list is an item.', placeholder: '[{ "id": 1 }, { "id": 2 }]' },
+  range: {
+    label: 'Range of numbers',
+    hint: 'Each number is an item. The end is exclusive: 0..1000 runs 0 to 999.',
+    placeholder: '0..1000',
+  },
+  generator: {
+    label: 'Generator',
+    hint: 'JavaScript that yields items. It runs once, in this tab’s sandbox, and sees the arguments as args.',
+    placeholder: 'for (let a = 0; a < 10; a++)\n  for (let b = 0; b < 10; b++)\n    yield { a, b };',
+  },
+  file: { label: 'File', hint: 'Each line of the file is an item. Plain text in UTF-8, at most 1 GB.', placeholder: '' },
+  object: {
+    label: 'Stored object',
+    hint: 'Each line of the object is an item. It is not uploaded again.',
+    placeholder: 'link or 64-digit id from the Data page',
+  },
+};
+const chunksHint = 'Each chunk is an item: your code gets its bytes as a Uint8Array. The last chunk may be shorter.';
+
+/** The input type selector and its control. Files can be dropped on it whatever the type. */
+export function InputField({
+  draft,
+  problem,
+  rows = 7,
+  onChange,
+}: {
+  draft: InputDraft;
+  problem: string | undefined;
+  /** The height of the textarea in lines. A range always has one. */
+  rows?: number;
+  onChange: (change: Partial<InputDraft>) => void;
+}) {
+  const id = useId();
+  const [over, setOver] = useState(false);
+  const { kind } = draft;
+  useLastParsedTable();
+  const items = itemCount(draft);
+  const [readError, setReadError] = useState('');
+  const take = async (given: Promise<readonly PickedFile[]>) => {
+    setReadError('');
+    try {
+      onChange(await inputFromFiles(draft, await given));
+    } catch (error) {
+      setReadError(userMessageOf(error));
+    }
+  };
+  const drop = (event: DragEvent) => {
+    event.preventDefault();
+    setOver(false);
+    void take(droppedFiles(event.dataTransfer, filesMax));
+  };
+  const shared = { id, 'aria-invalid': problem !== undefined, 'aria-describedby': `${id}-hint` };
+  return (
+    <div
+      className={over ? 'field input-field over' : 'field input-field'}
+      onDragOver={(event) => {
+        event.preventDefault();
+        setOver(true);
+      }}
+      onDragLeave={() => setOver(false)}
+      onDrop={drop}
+    >
+      <label htmlFor={`${id}-kind`}>Input type</label>
+      <select id={`${id}-kind`} value={kind} onChange={(event) => onChange({ kind: event.target.value as InputKind })}>
+        {inputKinds.map((each) => (
+          <option key={each} value={each}>
+            {kinds[each].label}
+          </option>
+        ))}
+      </select>
+      <label htmlFor={id}>{kind === 'file' ? 'Input file' : kind === 'files' ? 'Input files' : 'Input'}</label>
+      {kind === 'files' ? (
+        <InputFilesField
+          control={shared}
+          files={draft.itemFiles}
+          onFiles={(itemFiles) => onChange({ itemFiles })}
+          onPick={(given) => void take(given)}
+        />
+      ) : kind === 'table' ? (
+        <TableField
+          control={shared}
+          draft={draft}
+          rows={rows}
+          placeholder={kinds.table.placeholder}
+          onChange={onChange}
+          onPick={(given) => void take(given)}
+        />
+      ) : kind === 'file' ? (
+        <div className="drop">
+          <input
+            {...shared}
+            type="file"
+            {...(draft.split === 'lines' && { accept: 'text/*,.txt,.csv,.tsv,.jsonl,.ndjson,.log,.md' })}
+            onChange={(event) => onChange({ file: event.target.files?.[0] ?? null })}
+          />
+          <span>{draft.file === null ? 'or drop one here' : `${draft.file.name} · ${bytes(draft.file.size)}`}</span>
+        </div>
+      ) : (
+        <textarea
+          {...shared}
+          className="code"
+          rows={kind === 'range' ? 1 : kind === 'object' ? 2 : rows}
+          value={draft.text[kind]}
+          placeholder={kinds[kind].placeholder}
+          spellCheck={false}
+          wrap="off"
+          onChange={(event) => onChange({ text: { ...draft.text, [kind]: event.target.value } })}
+        />
+      )}
+      {kind === 'file' || kind === 'object' ? (
+        <div className="split" role="radiogroup" aria-label="Split into">
+          <label>
+            <input type="radio" name={`${id}-split`} checked={draft.split === 'lines'} onChange={() => onChange({ split: 'lines' })} />{' '}
+            lines
+          </label>
+          <label>
+            <input type="radio" name={`${id}-split`} checked={draft.split === 'chunks'} onChange={() => onChange({ split: 'chunks' })} />{' '}
+            chunks of
+          </label>
+          <input
+            type="text"
+            inputMode="numeric"
+            aria-label="Chunk size in kB"
+            value={draft.chunkKiB}
+            disabled={draft.split === 'lines'}
+            onChange={(event) => onChange({ chunkKiB: event.target.value })}
+          />{' '}
+          kB
+        </div>
+      ) : null}
+      <span id={`${id}-hint`} className={problem === undefined && readError === '' ? 'hint' : 'hint wrong'}>
+        {problem ??
+          (readError || undefined) ??
+          `${(kind === 'file' || kind === 'object') && draft.split === 'chunks' ? chunksHint : kinds[kind].hint}${items === null ? '' : ` That is ${plural(items, 'item')}.`}`}
+      </span>
+    </div>
+  );
+}

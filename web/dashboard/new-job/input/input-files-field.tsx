@@ -1,0 +1,80 @@
+import { useRef } from 'react';
+import { segmentBytesMax } from '../../../kernel/limits.ts';
+import { Notice } from '../../shell/shell.tsx';
+import { bytes, plural } from '../../formatting/format.ts';
+import { chosenFiles } from '../files/dropped-files.ts';
+import { oversizedFiles } from './input-draft.ts';
+import type { PickedFile } from '../files/import-files.ts';
+
+/** Attributes that tie a control to its label and hint. */
+export interface ControlProps {
+  readonly id: string;
+  readonly 'aria-invalid': boolean;
+  readonly 'aria-describedby': string;
+}
+
+/** React's types lack this attribute. */
+const folders = { webkitdirectory: '' };
+
+/** Picks files or a folder as items. Shows their count, and warns about oversized files. */
+export function InputFilesField({
+  control,
+  files,
+  onFiles,
+  onPick,
+}: {
+  control: ControlProps;
+  files: readonly File[];
+  onFiles: (files: readonly File[]) => void;
+  onPick: (given: Promise<readonly PickedFile[]>) => void;
+}) {
+  const folder = useRef<HTMLInputElement>(null);
+  const large = oversizedFiles(files);
+  const take = (input: HTMLInputElement) => {
+    const chosen = chosenFiles(input.files ?? []);
+    // Reset, so that the same files can be chosen again.
+    input.value = '';
+    if (chosen.length > 0) onPick(Promise.resolve(chosen));
+  };
+  return (
+    <div className="drop">
+      <input {...control} type="file" multiple onChange={({ currentTarget }) => take(currentTarget)} />
+      {files.length === 0 ? (
+        <span>or drop them here, or a folder</span>
+      ) : (
+        <span aria-live="polite">
+          <b>{plural(files.length, 'file')}</b> · {bytes(files.reduce((sum, { size }) => sum + size, 0))} ·{' '}
+          {files.length === 1 ? files[0]!.name : `${files[0]!.name} to ${files.at(-1)!.name}`}
+        </span>
+      )}
+      <div className="actions">
+        <button type="button" className="btn ghost small" onClick={() => folder.current?.click()}>
+          Choose a folder
+        </button>
+        {files.length === 0 ? null : (
+          <button type="button" className="btn ghost small" onClick={() => onFiles([])}>
+            Remove all
+          </button>
+        )}
+      </div>
+      <input
+        ref={folder}
+        type="file"
+        hidden
+        {...folders}
+        aria-label="Folder of items"
+        onChange={({ currentTarget }) => take(currentTarget)}
+      />
+      {large.length === 0 ? null : (
+        <Notice tone="dusk">
+          {large.length === 1 ? `${large[0]!.name} has ${bytes(large[0]!.size)}` : `${plural(large.length, 'file')} have`}
+          {large.length === 1 ? '' : ` ${bytes(segmentBytesMax)} or more`}: too large for one item. Split{' '}
+          {large.length === 1 ? 'it' : 'them'}, or use the input type “File” to read {large.length === 1 ? 'it' : 'each'} line by line.{' '}
+          <button type="button" className="link" onClick={() => onFiles(files.filter((file) => !large.includes(file)))}>
+            Leave {large.length === 1 ? 'it' : 'them'} out
+          </button>
+        </Notice>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,31 @@
+// Turns files that are dropped on the input field, or chosen for it, into an input.
+import { readFileBytes } from '../files/draft-files.ts';
+import type { InputDraft } from './input-draft.ts';
+import type { PickedFile } from '../files/import-files.ts';
+
+/** Larger inputs should be one file, split into lines or chunks. */
+export const filesMax = 20_000;
+
+const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(file.name);
+/** Hidden files and folder metadata. */
+const isSystemFile = ({ file }: PickedFile) => /^\.|^(?:Thumbs\.db|desktop\.ini)$/.test(file.name);
+
+/**
+ * Several files become one item each, a table one item per row, and any other file is split into lines or chunks.
+ * @throws Error with a user-facing message
+ */
+export async function inputFromFiles({ kind, itemFiles }: InputDraft, picked: readonly PickedFile[]): Promise<Partial<InputDraft>> {
+  const files = picked.filter((each) => !isSystemFile(each));
+  const [first] = files;
+  if (first === undefined) throw new Error('The selection contains no usable files.');
+  if (kind === 'files' || files.length > 1) {
+    // Natural order: "sample 2" before "sample 10".
+    const order = new Intl.Collator('en', { numeric: true });
+    const added = files.toSorted((a, b) => order.compare(a.path, b.path)).map(({ file }) => file);
+    const isNew = (file: File) =>
+      !itemFiles.some((each) => each.name === file.name && each.size === file.size && each.lastModified === file.lastModified);
+    return { kind: 'files', itemFiles: [...itemFiles, ...added.filter(isNew)] };
+  }
+  if (kind !== 'table' && !isTable(first)) return { kind: 'file', file: first.file };
+  return { kind: 'table', tableFile: { name: first.file.name, bytes: await readFileBytes(first.file) }, tableOptions: {} };
+}

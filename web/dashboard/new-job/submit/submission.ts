@@ -1,0 +1,77 @@
+// Tracks job submissions outside the form, so that they continue when the user navigates away.
+import { useStore } from 'zustand';
+import { createStore } from 'zustand/vanilla';
+import type { Job, JobSpec, Lull } from '../../../sdk/types.ts';
+import type { DraftFile } from '../files/draft-files.ts';
+import type { ValidatedInputs } from '../input/input-draft.ts';
+import { uploadFiles } from './upload-files.ts';
+import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
+
+export type SubmissionStep =
+  | { readonly kind: 'reading' }
+  | { readonly kind: 'uploading'; readonly doneBytes: number; readonly allBytes: number }
+  /** The code, records and manifest are being sent to their holders. `doing` describes any preparation before that. */
+  | { readonly kind: 'handing-over'; readonly doing?: string }
+  | { readonly kind: 'failed'; readonly sentence: string };
+
+export interface Submission {
+  readonly key: number;
+  readonly name: string;
+  /** The draft being submitted, so that it is not submitted twice. */
+  readonly of: unknown;
+  readonly step: SubmissionStep;
+}
+
+const store = createStore<readonly Submission[]>(() => []);
+let nextKey = 1;
+
+/** Closing the tab now would lose data that only it has. */
+const warn = (event: BeforeUnloadEvent) => event.preventDefault();
+store.subscribe((pending) => {
+  const isActive = pending.some(({ step }) => step.kind !== 'failed');
+  if (isActive) globalThis.addEventListener('beforeunload', warn);
+  else globalThis.removeEventListener('beforeunload', warn);
+});
+
+const setStep = (key: number, step: SubmissionStep) =>
+  store.setState((all) => all.map((each) => (each.key === key ? { ...each, step } : each)), true);
+const drop = (key: number) => store.setState((all) => all.filter((each) => each.key !== key), true);
+
+export const submissions = {
+  /** Uploads and submits. Resolves to the job once the tab can be closed, or to null on failure; the reason stays in the submission's step until it is dismissed. `of` is the draft. */
+  async start(
+    lull: Lull,
+    resolvers: InputResolvers,
+    spec: Omit<JobSpec, 'inputs'>,
+    inputs: ValidatedInputs,
+    files: () => Promise<readonly DraftFile[]>,
+    of: unknown,
+  ): Promise<Job | null> {
+    const key = nextKey++;
+    store.setState(
+      (all) => [...all.filter(({ step }) => step.kind !== 'failed'), { key, name: spec.name, of, step: { kind: 'reading' } }],
+      true,
+    );
+    try {
+      const uploading = (doneBytes: number, allBytes: number) => setStep(key, { kind: 'uploading', doneBytes, allBytes });
+      // Report missing files before uploading anything.
+      const draftFiles = await files();
+      const ready = await resolveInputs(lull, resolvers, inputs, spec.expiresAt, uploading);
+      const shared = await uploadFiles(lull, resolvers.lookUp, draftFiles, spec.expiresAt, uploading);
+      setStep(key, { kind: 'handing-over' });
+      const job = lull.map(spec.code, ready, { ...spec, ...shared });
+      job.subscribe(() => job.state === 'uploading' && setStep(key, { kind: 'handing-over', doing: job.reason }));
+      await job.ready;
+      drop(key);
+      return job;
+    } catch (error) {
+      setStep(key, { kind: 'failed', sentence: error instanceof Error && error.message !== '' ? error.message : String(error) });
+      return null;
+    }
+  },
+  dismiss: drop,
+};
+
+export const useSubmissions = (): readonly Submission[] => useStore(store);
+/** The pending or failed submission of this draft, if any. */
+export const useSubmissionOf = (of: unknown): Submission | undefined => useStore(store, (all) => all.find((each) => each.of === of));

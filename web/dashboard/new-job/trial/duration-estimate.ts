@@ -1,0 +1,39 @@
+// Estimates a job's duration from a local trial and the cores that the group offers now.
+import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
+
+export interface DurationEstimate {
+  /** The cores currently available. */
+  readonly cores: number;
+  /** From the mean, fastest and slowest trial item. Other machines may be slower or faster. */
+  readonly likelyMs: number;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** Time to distribute code and input, and to collect the last results. */
+const overheadMs = 1_500;
+/** The minimum share of time spent computing, after the gaps between items and parts. */
+const efficiency = 0.9;
+
+/** The cores of idle members. Machines that are in use do not count. */
+export function coresOffered(members: readonly Member[]): number {
+  return members.reduce((sum, { offer, status }) => {
+    if (offer === null || status !== 'alive' || offer.state !== 'idle') return sum;
+    return sum + offer.sandbox.workersAllowed;
+  }, 0);
+}
+
+/** null without trial items or available cores. */
+export function estimateDuration(items: number, tookMs: readonly number[], cores: number): DurationEstimate | null {
+  if (tookMs.length === 0 || cores <= 0 || items <= 0) return null;
+  const lanes = Math.min(cores, items);
+  const totalMs = (ms: number) => overheadMs + (ms * items) / lanes / efficiency;
+  const mean = tookMs.reduce((sum, ms) => sum + ms, 0) / tookMs.length;
+  // Three items are a small sample, so the range is at least 2/3 to 1.5 times the mean.
+  return {
+    cores,
+    likelyMs: totalMs(mean),
+    fromMs: totalMs(Math.min(mean / 1.5, ...tookMs)),
+    toMs: totalMs(Math.max(mean * 1.5, ...tookMs)),
+  };
+}

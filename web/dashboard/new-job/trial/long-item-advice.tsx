@@ -1,0 +1,30 @@
+// After a trial with long items, recommends checkpoints so that work survives a donor leaving.
+import { descriptorOf } from '../../../api/runtimes.ts';
+import { itemMsDefault, itemMsMax } from '../../../kernel/limits.ts';
+import { mentionsCheckpoint } from '../../../kernel/lib/jobs/runtimes.ts';
+import { codeOf, msOf, type Draft } from '../draft/draft.ts';
+import { runtimeForms } from '../form/runtime-forms.ts';
+import type { TrialResult } from './trial-source.ts';
+
+/** Checkpoints are sent this often, so shorter items gain little. */
+const longMs = 10_000;
+
+export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialResult }) {
+  const { runtime } = draft;
+  const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
+  const isSaved = isTransparent ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : mentionsCheckpoint(codeOf(draft));
+  if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
+  return (
+    <p className="sm">
+      <b>These items are long, and start over when a donor leaves.</b>{' '}
+      {isTransparent ? (
+        'Set “Item timeout” to more than a minute, and Lull saves the running program automatically.'
+      ) : (
+        <>
+          Call <code>{runtimeForms[runtime].awaitsTask ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor
+          finds that state in <code>task.restored</code>.
+        </>
+      )}
+    </p>
+  );
+}

@@ -1,0 +1,91 @@
+// Picks the items of a trial: the first, middle and last, or the first three if only the start of a file is read.
+import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
+import { LineReader, linesIn, NotTextError } from '../../../text/lines.ts';
+import type { ValidatedInputs } from '../input/input-draft.ts';
+
+export interface TrialItems {
+  readonly indices: readonly number[];
+  readonly values: readonly unknown[];
+  /** The total number of items; null if counting would mean reading the entire file. */
+  readonly of: number | null;
+}
+
+/** How much of a text file is read. */
+const headBytes = 1024 * 1024;
+
+/** The first bytes of a file or an object, and its total size. */
+interface FileHead {
+  readonly bytes: Uint8Array;
+  readonly size: number;
+}
+export type ObjectHeadReader = (object: string) => Promise<FileHead>;
+
+/** @throws Error with a user-facing message if the file is unreadable or not text, or a generator yields nothing */
+export async function pickTrialItems(
+  inputs: ValidatedInputs,
+  head: ObjectHeadReader,
+  generate: (body: string) => Promise<readonly unknown[]>,
+): Promise<TrialItems> {
+  if ('generator' in inputs) return pickTrialItems({ items: await generate(inputs.generator) }, head, generate);
+  if ('range' in inputs) {
+    const [first, end] = inputs.range;
+    const indices = firstMiddleLast(end - first);
+    return { indices, values: indices.map((i) => first + i), of: end - first };
+  }
+  if ('rows' in inputs) return { indices: firstMiddleLast(inputs.rows), values: inputs.sample, of: inputs.rows };
+  if ('items' in inputs) {
+    const indices = firstMiddleLast(inputs.items.length);
+    return { indices, values: indices.map((i) => inputs.items[i]), of: inputs.items.length };
+  }
+  const { chunkBytes } = inputs;
+  if ('file' in inputs) {
+    const { file } = inputs;
+    if (chunkBytes === null) return firstLines(await readFileHead(file));
+    const of = Math.ceil(file.size / chunkBytes);
+    const indices = firstMiddleLast(of);
+    return { indices, values: await Promise.all(indices.map((i) => readSlice(file, i * chunkBytes, (i + 1) * chunkBytes))), of };
+  }
+  const beginning = await head(inputs.object);
+  if (chunkBytes === null) return firstLines(beginning);
+  const { bytes, size } = beginning;
+  // Complete chunks only, apart from a short final one.
+  const of = Math.ceil(size / chunkBytes);
+  const indices = [0, 1, 2].filter((i) => i < of && Math.min(size, (i + 1) * chunkBytes) <= bytes.length);
+  return { indices, values: indices.map((i) => bytes.slice(i * chunkBytes, (i + 1) * chunkBytes)), of };
+}
+
+async function readSlice(file: File, from: number, to: number): Promise<Uint8Array> {
+  try {
+    return new Uint8Array(await file.slice(from, to).arrayBuffer());
+  } catch {
+    throw new Error(`${file.name} cannot be read: was it moved or changed since it was chosen?`);
+  }
+}
+
+/** @throws Error with a user-facing message if the file cannot be read */
+export const readFileHead = async (file: File): Promise<FileHead> => ({ bytes: await readSlice(file, 0, headBytes), size: file.size });
+
+/**
+ * The complete lines in the head.
+ * @throws Error with a user-facing message if the data is not text
+ */
+export function linesInHead({ bytes, size }: FileHead): string[] {
+  try {
+    return bytes.length < size ? new LineReader().push(bytes) : linesIn(bytes);
+  } catch (error) {
+    throw error instanceof NotTextError ? new Error(`${error.message} For binary data, choose chunks instead of lines.`) : error;
+  }
+}
+
+function firstLines(beginning: FileHead): TrialItems {
+  const { bytes, size } = beginning;
+  const lines = linesInHead(beginning);
+  if (bytes.length === size) {
+    const indices = firstMiddleLast(lines.length);
+    return { indices, values: indices.map((i) => lines[i]), of: lines.length };
+  }
+  if (lines.length === 0) throw new Error('The first line is longer than 1 MB, which is too long for a trial.');
+  const values = lines.slice(0, 3);
+  // Estimate the number of lines from the mean length of the first ones.
+  return { indices: values.map((_, i) => i), values, of: Math.round((size / bytes.length) * lines.length) };
+}

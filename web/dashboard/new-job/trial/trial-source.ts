@@ -1,0 +1,127 @@
+// Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
+import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
+import { cellsOf, encodeRow } from '../../../kernel/lib/encoding/table-row.ts';
+import { decodeValue, encodeValue, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import { segmentBytesMax } from '../../../kernel/limits.ts';
+import { objectId } from '../../../kernel/lib/ids.ts';
+import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { semanticsOf } from '../../../kernel/protocol/jobs/job-semantics.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import type { JobSpec } from '../../../sdk/types.ts';
+import { readFileBytes, type DraftFile } from '../files/draft-files.ts';
+import { generatorModule } from '../input/generator.ts';
+
+export interface TrialItemResult {
+  readonly index: number;
+  readonly tookMs: number;
+  readonly value: unknown;
+  readonly error: { readonly name: string; readonly message: string; readonly stack: string } | null;
+}
+
+export interface TrialResult {
+  /** false if the code failed to load; `message` says why. */
+  readonly loaded: boolean;
+  readonly message: string;
+  readonly items: readonly TrialItemResult[];
+  readonly logs: readonly { readonly index: number; readonly text: string }[];
+}
+
+export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy'> {
+  readonly runtime: Runtime;
+  readonly code: string;
+  readonly files: readonly DraftFile[];
+}
+
+export interface TrialSource {
+  /** Rejects with a user-facing message if the trial could not run. */
+  run(program: TrialProgram, args: unknown, indices: readonly number[], values: readonly unknown[]): Promise<TrialResult>;
+  /** The items that a generator's body yields. Rejects with a user-facing message if there are none. */
+  generate(body: string, args: unknown): Promise<readonly unknown[]>;
+  /** The identities whose results an adaptive job would accept unconfirmed from the start. */
+  trusted(): Promise<readonly string[]>;
+}
+
+/** The time limit per item in a trial. The job's own limit may be longer. */
+export const trialItemMsMax = 20_000;
+const generateMsMax = 60_000;
+type LocalSharedFile = NonNullable<OwnProgram['shared']>[number];
+
+/** The semantics that the job will have. It has no id yet, so a random one stands in. */
+const trialSemantics = ({ runtime, seed, redundancy = 1 }: TrialProgram) =>
+  semanticsOf(hexOf(crypto.getRandomValues(new Uint8Array(32))), {
+    v: runtime === 'js' && seed === undefined ? 2 : 3,
+    createdAt: Date.now(),
+    redundancy,
+    seed: seed?.toString(),
+  });
+
+async function encodeItem(item: unknown): Promise<Uint8Array> {
+  const cells = cellsOf(item);
+  return cells === undefined ? encodeWithFiles(item, segmentBytesMax) : encodeRow(cells);
+}
+
+export const trialSource = (bus: () => Bus): TrialSource => ({
+  async run(program, args, indices, values) {
+    const { runtime, code, files } = program;
+    const packed = pack(await Promise.all(values.map(encodeItem)));
+    const buffers = [packed];
+    // A trial stores nothing: local files are sent with the request.
+    const shared: LocalSharedFile[] = [];
+    for (const { role, path, bytes, from } of files) {
+      if (from instanceof File) shared.push({ role, path, bytes, from: buffers.push(await readFileBytes(from)) - 1 });
+      else if (from !== null) shared.push({ role, path, bytes, from: objectId(from) });
+    }
+    const reply = await bus().ask(
+      executorContract,
+      'trials',
+      'submit',
+      {
+        code,
+        semantics: trialSemantics(program),
+        runtime,
+        ...(shared.length > 0 && { shared }),
+        args: encodeValue(args),
+        values: 0,
+        indices: [...indices],
+        itemMs: trialItemMsMax,
+      },
+      {
+        buffers,
+        timeoutMs: trialItemMsMax * (indices.length + 2),
+      },
+    );
+    if (!reply.ok) throw new Error(reply.fault.message);
+    const { body, buffers: results } = reply.value;
+    return {
+      ...body,
+      items: body.items.map(({ index, tookMs, error, data }) => ({
+        index,
+        tookMs,
+        error,
+        value: data === null ? undefined : decodeValue(results[data]!),
+      })),
+    };
+  },
+  async trusted() {
+    const reply = await bus().ask(ledgerContract, 'people', 'lookup', {});
+    return [bus().self.identity, ...(reply.ok ? reply.value.body.known : [])];
+  },
+  async generate(body, args) {
+    const reply = await bus().ask(
+      executorContract,
+      'evaluations',
+      'submit',
+      { code: generatorModule(body), args: encodeValue(args), values: [], itemMs: generateMsMax },
+      { timeoutMs: generateMsMax + 10_000 },
+    );
+    if (!reply.ok) throw new Error(reply.fault.message);
+    const { ok, message, data } = reply.value.body;
+    if (!ok || data === null) throw new Error(`The input generator failed. ${message}`);
+    const items = decodeValue(reply.value.buffers[data]!);
+    if (!Array.isArray(items) || items.length === 0) throw new Error('The input generator yielded no items: there is nothing to run.');
+    return items;
+  },
+});

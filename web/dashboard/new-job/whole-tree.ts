@@ -1,8 +1,0 @@
-import { ensureSyntaxTree, syntaxTree } from '@codemirror/language';
-import type { EditorState } from '@codemirror/state';
-import type { Tree } from './task-check.ts';
-
-const parseMsMax = 500;
-
-/** The editor parses incrementally, and a partial tree contains spurious errors. */
-export const wholeTree = (state: EditorState): Tree => ensureSyntaxTree(state, state.doc.length, parseMsMax) ?? syntaxTree(state);

@@ -1,0 +1,145 @@
+// The console's Reports tab: donors' reports and the deny list.
+import { useCallback, useId, useState } from 'react';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import {
+  deniedKinds,
+  reportReasons,
+  reportsByJob,
+  type DeniedKind,
+  type DenyEntry,
+  type Report,
+} from '../../kernel/protocol/operator/deny-list.ts';
+import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
+import { usePolled } from '../data/use-polled.ts';
+import { useWallClock } from '../data/use-wall-clock.ts';
+import { AddForm, Field, pastedId, Problem } from '../components/form-fields.tsx';
+import { Pager, clampPage } from '../components/pager.tsx';
+import { Pill, Skeleton } from '../components/widgets.tsx';
+import { useCommand } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { plural } from '../formatting/format.ts';
+import { formatDateTime } from '../formatting/date-time.ts';
+import { addDenyEntry, DenyDialog, isDenied, type DenyTarget } from './deny-dialog.tsx';
+import type { OperatorSession } from './operator-session.ts';
+
+const pollEveryMs = 30_000;
+const pageRows = 10;
+const reportsShownMax = 5;
+const kindLabels: Readonly<Record<DeniedKind, string>> = { job: 'Job or app', code: 'Code', identity: 'Person' };
+
+interface Props {
+  readonly session: OperatorSession;
+  readonly entries: readonly DenyEntry[];
+}
+
+export function ReportsTab({ session, entries }: Props) {
+  const { value, problem } = usePolled(
+    useCallback(() => session.reports().then(reportsByJob), [session]),
+    pollEveryMs,
+  );
+  const [requestedPage, setPage] = useState(0);
+  const jobs = value ?? [];
+  const page = clampPage(jobs.length, pageRows, requestedPage);
+  return (
+    <>
+      <section className="card stack" aria-label="Reports">
+        <h2>Reported by donors</h2>
+        <Problem>{problem}</Problem>
+        {value === null && problem === '' ? <Skeleton lines={2} label="Loading reports" /> : null}
+        {value?.length === 0 ? <p className="mute">No reports.</p> : null}
+        {jobs.slice(page * pageRows, (page + 1) * pageRows).map((reports) => (
+          <ReportedJob key={reports[0]!.job} session={session} entries={entries} reports={reports} />
+        ))}
+        <Pager rows={jobs.length} pageRows={pageRows} page={page} turn={setPage} />
+      </section>
+      <Denials session={session} entries={entries} />
+    </>
+  );
+}
+
+function ReportedJob({ session, entries, reports }: Props & { reports: readonly Report[] }) {
+  const [denying, setDenying] = useState(false);
+  const now = useWallClock();
+  const { job, name, codeHash, submitter } = reports[0]!;
+  const suspect: DenyTarget = { name, job, code: codeHash, identity: submitter };
+  return (
+    <div className="reported">
+      <div className="between">
+        <p>
+          <Link to={`/jobs/${job}`}>
+            <b>{name || 'A job'}</b>
+          </Link>{' '}
+          <span className="mute sm">
+            by {nameOf(submitter)}, {plural(reports.length, 'report')}
+          </span>
+        </p>
+        {isDenied(suspect, entries) ? (
+          <Pill tone="coral">denied</Pill>
+        ) : (
+          <button type="button" className="btn ghost small" aria-label={`Deny ${name}`} onClick={() => setDenying(true)}>
+            Deny
+          </button>
+        )}
+      </div>
+      {reports.slice(-reportsShownMax).map(({ reporter, reason, words, at }) => (
+        <p key={reporter} className="sm">
+          {reportReasons[reason]}. {words === '' ? null : <bdi>“{words}”</bdi>}{' '}
+          <span className="mute">
+            {nameOf(reporter)}, {formatDateTime(Math.min(at, now), now)}
+          </span>
+        </p>
+      ))}
+      {denying ? <DenyDialog session={session} suspect={suspect} onClose={() => setDenying(false)} /> : null}
+    </div>
+  );
+}
+
+function Denials({ session, entries }: Props) {
+  const { run, busy, problem } = useCommand();
+  const field = useId();
+  const allow = (id: string) => session.change(denyListKind, (list) => ({ entries: list.entries.filter((entry) => entry.id !== id) }));
+  return (
+    <section className="card stack" aria-label="Denied">
+      <h2>Denied on this site</h2>
+      {entries.length === 0 ? (
+        <p className="mute">Nothing is denied.</p>
+      ) : (
+        <ul className="file-list">
+          {entries.map(({ what, id, reason }) => (
+            <li key={id}>
+              <span className="file-name">
+                {reason}{' '}
+                <span className="mute sm nowrap" title={id}>
+                  {kindLabels[what]} {what === 'identity' ? nameOf(id) : `${id.slice(0, 12)}…`}
+                </span>
+              </span>
+              <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => allow(id))}>
+                Allow again
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <Problem>{problem}</Problem>
+      <AddForm
+        action="Deny"
+        add={(entered) =>
+          addDenyEntry(session, { what: entered('what') as DeniedKind, id: pastedId(entered('id'), 'An id'), reason: entered('reason') })
+        }
+      >
+        <div className="field">
+          <label htmlFor={field}>Type</label>
+          <select id={field} name="what">
+            {deniedKinds.map((kind) => (
+              <option key={kind} value={kind}>
+                {kindLabels[kind]}
+              </option>
+            ))}
+          </select>
+        </div>
+        <Field label="ID or link" name="id" required />
+        <Field label="Reason" name="reason" required maxLength={200} placeholder="everybody can read it" />
+      </AddForm>
+    </section>
+  );
+}

@@ -1,7 +1,0 @@
-import { Link } from '../shell/router.tsx';
-
-export const JobsCrumb = () => (
-  <p className="mute sm">
-    <Link to="/jobs">Jobs</Link> /
-  </p>
-);

@@ -1,0 +1,26 @@
+import { createRoot } from 'react-dom/client';
+
+/** Why Lull cannot work in this browser or at this address, and what the user can do about it. */
+export interface StartupProblem {
+  readonly what: string;
+  readonly toDo: string;
+}
+
+/** Replaces the whole page, since nothing else would work. */
+export function renderProblem(root: HTMLElement, problem: StartupProblem): void {
+  document.title = `${problem.what} · Lull`;
+  createRoot(root).render(<ProblemPage {...problem} />);
+}
+
+export function ProblemPage({ what, toDo }: StartupProblem) {
+  return (
+    <main className="problem">
+      <img src="/icons/lull.svg" alt="" width={44} height={44} />
+      <h1>{what}</h1>
+      <p role="alert">{toDo}</p>
+      <button className="btn ghost" type="button" onClick={() => location.reload()}>
+        Try again
+      </button>
+    </main>
+  );
+}

@@ -1,0 +1,59 @@
+import { useId, useState, type FormEvent } from 'react';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { displayNameCharsMax, sanitizeDisplayName } from '../../kernel/lib/identity/display-name.ts';
+import { useCommand, useDeps } from '../shell/deps.ts';
+
+/** The user's display name; '' if they use the generated two-word name. */
+export interface NameSource {
+  own(): string;
+  /** Throws a message for the user. */
+  choose(text: string): void;
+}
+
+export function DisplayNameField({ identity }: { identity: string }) {
+  const { name: source } = useDeps();
+  const id = useId();
+  const [saved, setSaved] = useState(() => source.own());
+  const [text, setText] = useState(saved);
+  const { run, problem } = useCommand();
+  const name = sanitizeDisplayName(text);
+  const isInvalid = name === '' && text.trim() !== '';
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    run(async () => {
+      source.choose(name);
+      setSaved(name);
+      setText(name);
+    });
+  };
+  return (
+    <form className="field" onSubmit={submit}>
+      <label htmlFor={id}>Display name</label>
+      <div className="open-line">
+        <input
+          id={id}
+          type="text"
+          value={text}
+          maxLength={displayNameCharsMax}
+          placeholder={nameOf(identity)}
+          autoComplete="nickname"
+          aria-describedby={`${id}-hint`}
+          onChange={(event) => setText(event.target.value)}
+        />
+        <button type="submit" className="btn ghost" disabled={isInvalid || name === saved}>
+          {name === '' && saved !== '' ? 'Remove' : 'Save'}
+        </button>
+      </div>
+      <span id={`${id}-hint`} className={isInvalid ? 'hint wrong' : 'hint'}>
+        {isInvalid
+          ? 'This name looks blank or like someone else’s generated name. Choose another.'
+          : `Your group and its neighbours see it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`}
+      </span>
+      {problem === '' ? null : (
+        <span className="hint wrong" role="alert">
+          {problem}
+        </span>
+      )}
+    </form>
+  );
+}

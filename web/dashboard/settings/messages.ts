@@ -1,0 +1,40 @@
+// The Settings page's messages.
+import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { plural } from '../formatting/format.ts';
+
+/** A network's name, or its abbreviated id if it has none. */
+export const networkDisplayName = (network: SavedNetwork | null): string =>
+  network === null ? 'the public network' : network.name === '' ? `network ${network.network.slice(0, 8)}` : network.name;
+
+export const settingsPageHeading = (name: string | null, network: SavedNetwork | null): string =>
+  `${name === null ? 'This browser is' : `You are ${name}`}, in ${networkDisplayName(network)}`.replace('is, in', 'is in');
+
+/** The consequences of switching identity, for the confirmation dialog. */
+export function identitySwitchMessages(from: string, to: string, unfinished: number): readonly string[] {
+  const [before, after] = [nameOf(from), nameOf(to)];
+  return [
+    `All tabs of this browser reload as ${after}. Any handover in progress in one of them is lost.`,
+    unfinished === 0
+      ? `Jobs of ${before} and their results stay in the network until they expire, but only ${before} can change them or accept their results.`
+      : `${plural(unfinished, 'job')} of ${before} ${unfinished === 1 ? 'is' : 'are'} not finished. ${unfinished === 1 ? 'It continues' : 'They continue'} without you, and the results are kept until they expire; only ${before} can change them or accept the results.`,
+    `The key of ${before} stays in this browser, on this page, until you remove it. Clearing the browser’s data removes it too, so save its phrase.`,
+  ];
+}
+
+/** The consequences of switching network. `donating` is whether this browser donates in the current one. */
+export function networkSwitchMessages(from: SavedNetwork | null, to: SavedNetwork | null, donating: boolean): readonly string[] {
+  return [
+    `All tabs of this browser reload in ${networkDisplayName(to)}. Any handover in progress in one of them is lost.`,
+    `The data that this browser stores for ${networkDisplayName(from)} stays on this disk, but nobody can fetch it from here until you come back. Your jobs there continue without you.`,
+    donating
+      ? `This browser stops donating to ${networkDisplayName(from)}. Donating to ${networkDisplayName(to)} is a separate choice.`
+      : `Donating to ${networkDisplayName(to)} is a separate choice.`,
+  ];
+}
+
+/** A hint for a link whose target was not found: it may belong to another network. */
+export const otherNetworkHint = (here: SavedNetwork | null): string =>
+  here === null
+    ? 'If it belongs to a private network, open the invite link of that network first: this browser is in the public one.'
+    : `If it belongs to another network, switch to that first on the Settings page: this browser is in ${networkDisplayName(here)}.`;

@@ -1,0 +1,108 @@
+// Collapsible usage statements. They may have to fetch measurements from other tabs, so they poll only while expanded.
+import { useCallback, useMemo, useState, type ReactNode } from 'react';
+import type { Usage, UsageOptions } from '../../sdk/usage-types.ts';
+import { usePolled } from '../data/use-polled.ts';
+import { Skeleton } from '../components/widgets.tsx';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
+import { usageRowTitles } from './statement-format.ts';
+import { useTeam } from './team-source.ts';
+import { UsageTable } from './usage-table.tsx';
+
+const pollEveryMs = 5_000;
+const monthsOffered = 13;
+const scopes = { all: 'The whole network', giver: 'What you donated', taker: 'What you used' } as const;
+
+/** The usage of one job or app. */
+export const StatementCard = ({ of }: { of: string }) => (
+  <Collapsible title="Resource usage" hint="processor, memory, data and files">
+    <Statement of={of} />
+  </Collapsible>
+);
+
+/** The usage of all jobs and apps that this browser has seen. */
+export const OverallUsageCard = () => (
+  <Collapsible title="Usage statements" hint="by job, person, team and month">
+    <Statement of={undefined} />
+  </Collapsible>
+);
+
+function Collapsible({ title, hint, children }: { title: string; hint: string; children: ReactNode }) {
+  const [open, setOpen] = useState(false);
+  return (
+    <details className="card fold" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        {title} <span className="mute">{hint}</span>
+      </summary>
+      {open ? children : null}
+    </details>
+  );
+}
+
+function Statement({ of }: { of: string | undefined }) {
+  const { lull, team: teams } = useDeps();
+  const { team } = useTeam();
+  const self = useSnapshot((snapshot) => snapshot.self?.identity);
+  const [by, setBy] = useState<Usage['by']>(of === undefined ? 'job' : 'giver');
+  const [scope, setScope] = useState<keyof typeof scopes>('all');
+  const [month, setMonth] = useState('');
+  const months = useMemo(() => lastMonths(), []);
+  const load = useCallback(() => {
+    const whose: UsageOptions = scope === 'all' ? {} : { [scope]: self };
+    return lull.usage({ of, by, month: month || undefined, teams: team === null ? [] : [teams.linkOf(team)], files: true, ...whose });
+  }, [lull, of, by, month, scope, self, team, teams]);
+  const { value: usage, problem } = usePolled(load, pollEveryMs);
+  const rowChoices = Object.entries(usageRowTitles).filter(
+    ([key]) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null),
+  );
+  return (
+    <div className="stack statement-body">
+      <div className="statement-choices">
+        <Choice label="Rows" value={by} choices={rowChoices} onChange={setBy} />
+        {of === undefined ? (
+          <>
+            <Choice label="Scope" value={scope} choices={Object.entries(scopes)} onChange={setScope} />
+            <Choice label="Month" value={month} choices={[['', 'All months'], ...months]} onChange={setMonth} />
+          </>
+        ) : null}
+      </div>
+      {problem === '' ? null : <Notice tone="dusk">{problem}</Notice>}
+      {usage !== null ? <UsageTable usage={usage} /> : problem === '' ? <Skeleton lines={4} /> : null}
+    </div>
+  );
+}
+
+type Choices = readonly (readonly [value: string, label: string])[];
+
+function Choice<T extends string>({
+  label,
+  value,
+  choices,
+  onChange,
+}: {
+  label: string;
+  value: T;
+  choices: Choices;
+  onChange: (value: T) => void;
+}) {
+  return (
+    <label className="sm">
+      <span className="mute">{label}</span>
+      <select value={value} onChange={(event) => onChange(event.target.value as T)}>
+        {choices.map(([key, text]) => (
+          <option key={key} value={key}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+function lastMonths(): Choices {
+  const now = new Date();
+  return Array.from({ length: monthsOffered }, (_, ago) => {
+    const first = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - ago));
+    return [first.toISOString().slice(0, 7), first.toLocaleDateString('en', { month: 'long', year: 'numeric', timeZone: 'UTC' })];
+  });
+}

@@ -1,0 +1,56 @@
+import { useId, useState } from 'react';
+import { networkTitleOf } from '../../kernel/lib/identity/invite-link.ts';
+import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { useDeps } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
+import { useTeam } from './team-source.ts';
+import { teamJoinMessages } from './team-messages.ts';
+
+/** Handles a pending team invite, on whichever page its link opened. */
+export function TeamInvitePrompt() {
+  const { team: source } = useDeps();
+  const { invite, team } = useTeam();
+  if (invite === null) return null;
+  if (invite.kind === 'damaged')
+    return (
+      <Notice tone="coral">
+        This team link is incomplete: ask for it again, or copy all of it.{' '}
+        <button type="button" className="link" onClick={() => source.refuse()}>
+          Dismiss
+        </button>
+      </Notice>
+    );
+  return <JoinTeam key={invite.team.key} invited={invite.team} here={invite.here} before={team} />;
+}
+
+function JoinTeam({ invited, here, before }: { invited: Team; here: boolean; before: Team | null }) {
+  const { team: source } = useDeps();
+  const id = useId();
+  const [name, setName] = useState(invited.name);
+  return (
+    <ConfirmDialog
+      title="You are invited to donate as a team"
+      action="Join the team"
+      yes={async () => source.join({ ...invited, name: networkTitleOf(name) })}
+      onNo={() => source.refuse()}
+    >
+      <div className="field">
+        <label htmlFor={id}>Team name</label>
+        <input
+          id={id}
+          type="text"
+          value={name}
+          maxLength={teamTitleCharsMax}
+          autoComplete="off"
+          onChange={(event) => setName(event.target.value)}
+        />
+      </div>
+      <ul className="confirm-words sm">
+        {teamJoinMessages({ here, before }).map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </ul>
+    </ConfirmDialog>
+  );
+}

@@ -1,0 +1,160 @@
+// An item with checkpoints resumes on another donor, whatever happens to the first. Uses full kernels.
+import { describe, expect, it } from 'vitest';
+import { objectId, type JobId } from '../lib/ids.ts';
+import { unwrap } from '../lib/outcome.ts';
+import { decodeValue } from '../lib/encoding/value-codec.ts';
+import { blocksContract } from '../protocol/contracts/blocks.ts';
+import { executorContract } from '../protocol/contracts/executor.ts';
+import { queueContract } from '../protocol/contracts/queue.ts';
+import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { schedulerContract, type HandoverProgress } from '../protocol/contracts/scheduler.ts';
+import { chainResultOf } from '../testing/scripted-sandbox.ts';
+import { TestGroup, type TestPeer } from '../testing/test-group.ts';
+
+const steps = 60;
+const itemMs = 600_000;
+const saving = { v: 2, checkpoints: true, itemMs } as const;
+/** A stoppable program: its state is saved on request, and later checkpoints are incremental. */
+const program = { role: 'stoppable', path: 'program.wasm', object: objectId('7'.repeat(64)), bytes: 1 } as const;
+const stoppable = { v: 2 as const, shared: [program], itemMs };
+
+/** One item of a minute, a watching submitter, and donors that join one after the other. */
+async function longItem(seed: string, manifest: typeof saving | typeof stoppable) {
+  let computed = 0;
+  const chain = { steps, stepMs: 1_000, seed: 7, onStep: () => void computed++ };
+  const group = new TestGroup({ seed, script: () => chain });
+  const submitter = await group.start('submitter');
+  const donor = await group.start('donor');
+  await group.donate(donor);
+  await group.joined([submitter, donor], 1);
+  const job = await group.submit(submitter, 1, [[0, 1]], true, manifest);
+  return { group, submitter, donor, job, computed: () => computed };
+}
+
+async function value(group: TestGroup, peer: TestPeer, job: JobId) {
+  await group.ended(peer, job, 200_000);
+  const [result] = await group.results(peer, job);
+  return typeof result === 'string' ? result : decodeValue(result!);
+}
+
+const itemsAt = async (group: TestGroup, { kernel }: TestPeer, job: JobId) =>
+  unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'items', 'query', { job }))).body.items;
+
+/** The remaining checkpoints: in the queue's index, and as objects. */
+async function leftOf(group: TestGroup, peers: readonly TestPeer[]) {
+  const left: string[] = [];
+  for (const { name, kernel, storage } of peers) {
+    for (const key of unwrap(await group.clock.finish(storage.keys('meta', 'checkpoint/')))) left.push(`${name}: ${key}`);
+    const { objects } = unwrap(
+      await group.clock.finish(kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 })),
+    ).body;
+    for (const { type } of objects) if (type.includes('checkpoint')) left.push(`${name}: ${type}`);
+  }
+  return left;
+}
+
+describe.each([
+  ['saves its state', saving],
+  ['can be stopped', stoppable],
+])('an item that %s', (_, manifest) => {
+  it('loses some seconds when its donor is killed, twice', async () => {
+    const { group, submitter, donor, job, computed } = await longItem('killed', manifest);
+    await group.clock.advance(25_000);
+    const second = await group.start('second');
+    await group.donate(second);
+    await group.joined([submitter, donor, second], 2);
+    await group.crash(donor);
+    await group.clock.advance(30_000);
+    const third = await group.start('third');
+    await group.donate(third);
+    await group.clock.advance(2_000);
+    await group.crash(second);
+    // The item's log records this permanently.
+    const told: string[] = [];
+    third.kernel.bus.watch(executorContract, 'logs', ({ text }) => void told.push(text));
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+    // Each kill loses the work since the last checkpoint, which is announced every ten seconds.
+    expect(computed()).toBeLessThanOrEqual(steps + 2 * 12);
+    expect(computed()).toBeGreaterThanOrEqual(steps);
+    expect(told.join()).toMatch(/after [\d.]+ seconds with \S+, [\d.]+ seconds with \S+\.$/);
+    await group.clock.advance(10_000);
+    expect(await leftOf(group, [submitter, third])).toEqual([]);
+    for (const peer of [submitter, third]) expect(peer.bugs).toEqual([]);
+  });
+
+  it('loses nothing when the user returns to the donating machine', async () => {
+    const { group, submitter, donor, job, computed } = await longItem('polite', manifest);
+    const second = await group.start('second');
+    const told: HandoverProgress['state'][] = [];
+    donor.kernel.bus.watch(schedulerContract, 'handOver', ({ state }) => void told.push(state));
+    await group.clock.advance(25_400);
+    unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false })));
+    await group.donate(second);
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+    expect(computed()).toBe(steps);
+    expect(told).toEqual(['sending', 'done']);
+  });
+
+  it.each(['stays', 'dies'])('is moved without loss, to a donor that %s', async (fate) => {
+    const { group, submitter, donor, job, computed } = await longItem('moved', manifest);
+    await group.clock.advance(5_000);
+    const heir = await group.start('heir');
+    await group.donate(heir);
+    await group.joined([submitter, donor, heir], 2);
+    const move = (by: TestPeer) =>
+      group.clock.finish(by.kernel.bus.ask(schedulerContract, 'items', 'delete', { job, item: 0 }, { peer: donor.kernel.bus.self.peer }));
+    expect(await move(heir)).toMatchObject({ fault: { code: 'refused' } });
+    expect(unwrap(await move(submitter)).body.left).toBe(true);
+    if (fate === 'dies') await group.crash(heir);
+    await group.clock.advance(20_000);
+    expect(await itemsAt(group, fate === 'dies' ? donor : heir, job)).toMatchObject([{ item: 0, moving: false }]);
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+    expect(computed()).toBe(steps);
+  });
+
+  it('is released at its next checkpoint by a donor that finishes work before it stops', async () => {
+    const { group, submitter, donor, job, computed } = await longItem('finishes', manifest);
+    await group.clock.advance(5_500);
+    unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true })));
+    await group.clock.advance(20_000);
+    expect(computed()).toBeLessThanOrEqual(7);
+    await group.donate(donor);
+    expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
+    expect(computed()).toBe(steps);
+  });
+});
+
+it('the next donor builds on the restored state, and does not store it again', async () => {
+  const { group, submitter, donor, job } = await longItem('inherited', stoppable);
+  const second = await group.start('second');
+  await group.clock.advance(5_000);
+  unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false })));
+  await group.donate(second);
+  await group.clock.advance(15_000);
+  const found = await group.clock.finish(submitter.kernel.bus.ask(queueContract, 'checkpoints', 'lookup', { job, range: [0, 1] }));
+  const [latest, first] = unwrap(found).body.checkpoints;
+  expect(latest!.before).toEqual([first!.object]);
+  expect((await itemsAt(group, second, job))[0]!.unsavedMsMax / 1_000).toBeCloseTo(10, 0);
+});
+
+it.each([
+  ['moves to a much faster donor, not to one that is merely idle, and stays there', 5_000, 'quick'],
+  ['stays if no donor is much faster', 45_000, 'slow'],
+] as const)('a straggler %s', async (_, otherItemMs, where) => {
+  const group = new TestGroup({
+    seed: 'straggler',
+    script: (index) => (index === 0 ? { steps: 200, stepMs: 1_000, seed: 7 } : { ms: otherItemMs, value: 0 }),
+  });
+  const [idle, slow, quick] = [await group.start('idle'), await group.start('slow'), await group.start('quick')];
+  await group.donate(slow);
+  await group.joined([idle, slow, quick], 1);
+  const job = await group.submit(idle, 2, [[0, 2]], true, stoppable);
+  await group.clock.advance(2_000);
+  await group.donate(quick);
+  await group.clock.advance(20_000);
+  await group.donate(idle);
+  for (const ms of [15_000, 45_000]) {
+    await group.clock.advance(ms);
+    expect(await itemsAt(group, { slow, quick }[where], job)).toMatchObject([{ item: 0 }]);
+  }
+});

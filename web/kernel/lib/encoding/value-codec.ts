@@ -1,0 +1,242 @@
+// Encodes item values, arguments and results as bytes, in MessagePack. It carries the plain data that structured clone carries: besides
+// JSON's types also undefined, Date, Map, Set, bigint, typed arrays, files and pictures. The sandbox's worker and the readers of results
+// use it; the kernel between them only moves the bytes.
+import { decodeTimestampExtension, Decoder, encodeTimestampExtension, Encoder, EXT_TIMESTAMP, ExtensionCodec } from '@msgpack/msgpack';
+import { bytesIn } from '../bytes/buffer-views.ts';
+import { fileBytes, isFile, isPicture, makeFile, readFiles, type FileLike, type Picture } from './file-values.ts';
+import { fromFloat16 } from '../bytes/float16.ts';
+import { encodedPythonValue, pythonBytesOf, pythonExtension } from '../python/encoded-value.ts';
+import { toJavaScript } from '../python/to-javascript.ts';
+import { unsendableKindOf, unsendable } from './unsendable-values.ts';
+
+const bigintDigitsMax = 10_000;
+const codec = new ExtensionCodec<undefined>();
+
+const typedArrays = [
+  Int8Array,
+  Uint8ClampedArray,
+  Int16Array,
+  Uint16Array,
+  Int32Array,
+  Uint32Array,
+  Float32Array,
+  Float64Array,
+  BigInt64Array,
+  BigUint64Array,
+] as const;
+
+// An invalid date (`new Date('soon')`) would arrive as the first second of 1970. So it is sent as a second beyond the range of dates.
+const invalidDate = new Uint8Array([0, 0, 0, 0, 0x7f, 0, 0, 0, 0, 0, 0, 0]);
+codec.register({
+  type: EXT_TIMESTAMP,
+  encode: (value) => {
+    const time = encodeTimestampExtension(value);
+    return time !== null && Number.isNaN((value as Date).getTime()) ? invalidDate : time;
+  },
+  decode: decodeTimestampExtension,
+});
+codec.register({
+  type: 1,
+  encode: (value) => (value instanceof Map ? encodeNested([...value].flat(1)) : null),
+  decode: (data) => {
+    const flat = list(decodeNested(data));
+    const map = new Map<unknown, unknown>();
+    for (let i = 0; i + 1 < flat.length; i += 2) map.set(flat[i], flat[i + 1]);
+    return map;
+  },
+});
+codec.register({
+  type: 2,
+  encode: (value) => (value instanceof Set ? encodeNested([...value]) : null),
+  decode: (data) => new Set(list(decodeNested(data))),
+});
+codec.register({
+  type: 3,
+  encode: (value) => (typeof value === 'bigint' ? encodeNested(value.toString()) : null),
+  decode: (data) => {
+    // The time to parse a bigint grows with the square of its digits.
+    if (data.length > bigintDigitsMax) throw new RangeError('a bigint with too many digits');
+    return BigInt(String(decodeNested(data)));
+  },
+});
+codec.register({
+  type: 4,
+  encode: (value) => {
+    const kind = typedArrays.findIndex((type) => value instanceof type);
+    if (kind < 0) return null;
+    const view = value as Uint8ClampedArray;
+    const bytes = new Uint8Array(1 + view.byteLength);
+    bytes[0] = kind;
+    bytes.set(new Uint8Array(view.buffer, view.byteOffset, view.byteLength), 1);
+    return bytes;
+  },
+  decode: (data) => {
+    const type = typedArrays[data[0]!];
+    if (type === undefined) throw new RangeError('unknown typed array');
+    return new type(data.slice(1).buffer as ArrayBuffer);
+  },
+});
+codec.register({
+  type: 5,
+  encode: (value) => (value === undefined ? new Uint8Array(0) : null),
+  decode: () => undefined,
+});
+codec.register({
+  type: 6,
+  encode: (value) => {
+    if (!(value instanceof ArrayBuffer)) return null;
+    return new Uint8Array(value.slice(0));
+  },
+  decode: (data) => data.slice().buffer,
+});
+// Newer types share this extension number. A tab that does not know one of them rejects the item, as older tabs reject the whole extension.
+codec.register({
+  type: 7,
+  encode: (value) => {
+    const refusal = unsendableKindOf(value);
+    if (refusal !== undefined) throw new TypeError(refusal);
+    if (value instanceof Float16) return encodeNested(['float16', bytesIn(value)]);
+    if (isFile(value)) return encodeNested(['file', contentOf(value), value.type, value.name ?? null, value.lastModified ?? null]);
+    if (!isPicture(value)) return null;
+    const { data, width, height, colorSpace, pixelFormat } = value;
+    return encodeNested(['picture', data, width, height, { colorSpace, pixelFormat }]);
+  },
+  decode: (bytes) => {
+    const [kind, data, ...more] = list(decodeNested(bytes));
+    if (kind === 'float16') return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
+    if (kind === 'file') {
+      const [type, name, lastModified] = more as [string, string | null, number | null];
+      return makeFile((data as Uint8Array).slice(), name ?? undefined, { type, ...(lastModified !== null && { lastModified }) });
+    }
+    if (kind !== 'picture') throw new RangeError('unknown extension');
+    const [width, height, settings] = more as [number, number, object];
+    return new ImageData(data as Uint8ClampedArray, width, height, settings);
+  },
+});
+codec.register({
+  type: pythonExtension,
+  encode: (value) => pythonBytesOf(value) ?? null,
+  decode: (data) => toJavaScript(decodeNested(data), data.length, decodeNested),
+});
+
+// Node and older browsers lack Float16Array. They get the same numbers in a Float32Array.
+const Float16 = (typeof Float16Array === 'undefined' ? class None {} : Float16Array) as new (buffer: ArrayBuffer) => object;
+declare const Float16Array: unknown;
+const float16ArrayOf = (buffer: ArrayBuffer): object =>
+  typeof Float16Array === 'undefined' ? Float32Array.from(new Uint16Array(buffer), fromFloat16) : new Float16(buffer);
+
+declare const ImageData: new (data: Uint8ClampedArray, width: number, height: number, settings: object) => Picture;
+
+/** Files in the value encoded last whose bytes had not been read. */
+let unread: FileLike[] = [];
+function contentOf(file: FileLike): Uint8Array {
+  const bytes = fileBytes(file);
+  if (bytes === undefined) unread.push(file);
+  return bytes ?? new Uint8Array(0);
+}
+
+// The library is not exact in two places: it turns -0 into 0, and it drops a byte-order mark from long texts. These classes fix both; the
+// methods they override are private in its types.
+interface EncoderInternals {
+  encode(value: unknown): Uint8Array<ArrayBuffer>;
+  encodeNumber(value: number): void;
+  encodeNumberAsFloat(value: number): void;
+}
+class ExactEncoder extends (Encoder as unknown as new (options: object) => EncoderInternals) {
+  override encodeNumber(value: number): void {
+    if (Object.is(value, -0)) this.encodeNumberAsFloat(value);
+    else super.encodeNumber(value);
+  }
+}
+interface DecoderInternals {
+  readonly bytes: Uint8Array;
+  readonly pos: number;
+  decode(bytes: Uint8Array): unknown;
+  decodeUtf8String(byteLength: number, headerOffset: number): string;
+}
+class ExactDecoder extends (Decoder as unknown as new (options: object) => DecoderInternals) {
+  override decodeUtf8String(byteLength: number, headerOffset: number): string {
+    const at = this.pos + headerOffset;
+    const { bytes } = this;
+    let marks = 0;
+    for (let i = at; i + 2 < at + byteLength && bytes[i] === 0xef && bytes[i + 1] === 0xbb && bytes[i + 2] === 0xbf; i += 3) marks++;
+    const text = super.decodeUtf8String(byteLength, headerOffset);
+    return marks === 0 ? text : text.replace(/^\uFEFF*/, '\uFEFF'.repeat(marks));
+  }
+}
+
+// MessagePack has only null. An undefined property is left out, so that defaults apply to it on arrival as they do here; in a list,
+// undefined becomes null.
+const options = { extensionCodec: codec, maxDepth: 100, ignoreUndefined: true } as const;
+const encoder = new ExactEncoder(options);
+const limits = {
+  maxStrLength: 64 * 1024 * 1024,
+  // The saved state of an app is the largest.
+  maxBinLength: 128 * 1024 * 1024,
+  maxArrayLength: 16_777_216,
+  maxMapLength: 1_048_576,
+  maxExtLength: 64 * 1024 * 1024,
+};
+const decoder = new ExactDecoder({ ...limits, extensionCodec: codec });
+const decoderForPython = new ExactDecoder({
+  ...limits,
+  extensionCodec: {
+    // A copy, since structured clone would copy the whole buffer behind a view.
+    decode: (data: Uint8Array, type: number) =>
+      type === pythonExtension ? encodedPythonValue(data.slice()) : codec.decode(data, type, undefined),
+  },
+});
+
+// The shared encoder is in use during a nested encode, so that needs its own.
+const encodeNested = (value: unknown) => new ExactEncoder(options).encode(value);
+const decodeNested = (data: Uint8Array) => new ExactDecoder({ extensionCodec: codec }).decode(data);
+const list = (value: unknown): unknown[] => {
+  if (!Array.isArray(value)) throw new TypeError('not a list');
+  return value;
+};
+
+/**
+ * @throws TypeError that says what cannot be sent and where it is, such as "an iterator at .rows[3]", or that a file has not been read yet
+ */
+export function encodeValue(value: unknown): Uint8Array<ArrayBuffer> {
+  const bytes = encoded(value);
+  if (unread.length > 0) throw new TypeError('a file that has not been read');
+  return bytes;
+}
+
+/**
+ * Reads the files in the value first. @throws TypeError as encodeValue does; RangeError if the files are larger than `filesBytesMax`; Error
+ * if a file cannot be read
+ */
+export async function encodeWithFiles(value: unknown, filesBytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
+  const bytes = encoded(value);
+  if (unread.length === 0) return bytes;
+  const files = unread;
+  const size = files.reduce((sum, file) => sum + file.size, 0);
+  if (size > filesBytesMax) throw new RangeError(`files totalling ${size} bytes, but the limit is ${filesBytesMax}`);
+  await readFiles(files);
+  return encodeValue(value);
+}
+
+function encoded(value: unknown): Uint8Array<ArrayBuffer> {
+  unread = [];
+  // As MessagePack's nil, a bare undefined would arrive as null.
+  if (value === undefined) return undefinedBytes.slice();
+  try {
+    return encoder.encode(value);
+  } catch (error) {
+    throw new TypeError(unsendable(value) ?? (error instanceof Error ? error.message : String(error)), { cause: error });
+  }
+}
+const undefinedBytes = new Uint8Array([0xc7, 0x00, 0x05]);
+
+/** @throws Error when the bytes are not an encoded value */
+export function decodeValue(bytes: Uint8Array): unknown {
+  return decoder.decode(bytes);
+}
+
+/** Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code has produced. */
+export const decodeUnbounded = decodeNested;
+
+/** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */
+export const decodeForPython = (bytes: Uint8Array): unknown => decoderForPython.decode(bytes);

@@ -1,0 +1,26 @@
+// What a member offers: the state of its machine and of its sandbox. Membership's probes carry it.
+import * as v from 'valibot';
+import { amount, natural, text } from '../schemas.ts';
+
+export const donorStates = ['off', 'in use', 'cooling', 'idle', 'constrained', 'stopped'] as const;
+
+export const offerSchema = v.strictObject({
+  state: v.picklist(donorStates),
+  /** A code from protocol/donors/idle-reasons.ts for what limits work; '' if nothing does. A newer tab may send an unknown code. */
+  reason: text(60),
+  machine: v.strictObject({ cores: natural, memoryMiB: v.nullable(amount) }),
+  sandbox: v.strictObject({
+    workersAllowed: natural,
+    workersRunning: natural,
+    claimed: natural,
+    itemsPerSecond: amount,
+    /** How long work typically runs there before it is interrupted: the median of recent idle periods. Absent until there are some. */
+    stretchSeconds: v.optional(natural),
+  }),
+  storage: v.strictObject({ keeps: v.boolean(), usedMiB: amount, allowedMiB: amount }),
+});
+export type Offer = v.InferOutput<typeof offerSchema>;
+
+/** A store node offers the state 'off' with this reason, so that no release counts it as a donor. */
+export const storeNodeReason = 'store-node';
+export const isStoreNode = (offer: Offer | null): boolean => offer?.reason === storeNodeReason;

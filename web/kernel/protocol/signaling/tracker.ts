@@ -1,0 +1,60 @@
+// The tracker's frames. They share the directory's WebSocket, and are used only if the client asked for them in the URL and the server
+// confirmed that with a `tracker` frame before its welcome. Everything a client announces lasts as long as its socket.
+import * as v from 'valibot';
+import type { Rate } from '../../lib/async/token-bucket.ts';
+import { censusSchema, groupStatsSchema } from './census.ts';
+import { groupContactsSchema, groupDemandSchema, sampledGroupsMax } from '../contracts/tracker.ts';
+import { groupIdSchema, listOf, natural } from '../schemas.ts';
+
+export const trackerQueryString = '?tracker=1';
+export const keysPerPeerMax = 2_048;
+/** Keeps a frame below the directory's size limit. */
+export const keysPerFrameMax = 100;
+/** Clients pace themselves to this. The server allows more, because frames bunch up in transit. */
+export const trackerRequestRate: Rate = { burst: 100, perSecond: 30 };
+
+const keyHashSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/));
+const keyHashesSchema = listOf(keyHashSchema, keysPerPeerMax);
+
+/** A change to what one peer announces. Absent fields stay as they are. */
+export const announcementSchema = v.object({
+  remove: v.optional(keyHashesSchema),
+  add: v.optional(keyHashesSchema),
+  /** A hash of the jobs that want workers; null if there are none. */
+  demand: v.optional(v.nullable(keyHashSchema)),
+  stats: v.optional(groupStatsSchema),
+});
+export type Announcement = v.InferOutput<typeof announcementSchema>;
+
+const querySchema = v.variant('kind', [
+  v.object({ kind: v.literal('lookup'), key: keyHashSchema }),
+  /** A group that absorbed `group` announces `successorKey`, so merges survive a restart of the server. */
+  v.object({ kind: v.literal('contacts'), group: groupIdSchema, successorKey: keyHashSchema }),
+  v.object({ kind: v.literal('census') }),
+]);
+export type TrackerQuery = v.InferOutput<typeof querySchema>;
+
+export const trackerRequestSchema = v.variant('type', [
+  v.object({ type: v.literal('announce'), change: announcementSchema }),
+  v.object({ type: v.literal('subscribe'), subscribed: v.boolean() }),
+  v.object({ type: v.literal('query'), id: natural, query: querySchema }),
+]);
+export type TrackerRequest = v.InferOutput<typeof trackerRequestSchema>;
+
+const resultSchema = v.object({
+  groups: v.optional(listOf(groupContactsSchema, sampledGroupsMax)),
+  census: v.optional(censusSchema),
+});
+export type TrackerResult = v.InferOutput<typeof resultSchema>;
+
+export const trackerFrameSchema = v.variant('type', [
+  /** Until its socket closes, this client announces what all members of its group share. */
+  v.object({ type: v.literal('elected') }),
+  /** These keys exceeded a quota and were not stored. */
+  v.object({ type: v.literal('rejected'), keys: keyHashesSchema }),
+  v.object({ type: v.literal('demand'), groups: listOf(groupDemandSchema, sampledGroupsMax) }),
+  v.object({ type: v.literal('result'), id: natural, result: resultSchema }),
+]);
+export type TrackerFrame = v.InferOutput<typeof trackerFrameSchema>;
+
+export const trackerConfirmationSchema = v.object({ type: v.literal('tracker') });

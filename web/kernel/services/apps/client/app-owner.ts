@@ -1,0 +1,281 @@
+// The owner's operations on an app: host, change, move, compare replicas, restart and end. All of them throw FaultError.
+import type { PeerId } from '../../../lib/ids.ts';
+import { FaultError } from '../../../lib/outcome.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import {
+  appCallersMax,
+  appManifestBytesMax,
+  certifiedNoncePrefix,
+  revisionStatement,
+  successorOf,
+  type AppId,
+  type AppManifest,
+  type History,
+  type Revision,
+} from '../../../protocol/app.ts';
+import type { RequestOf } from '../../../protocol/contract.ts';
+import { appsContract, type AppChange } from '../../../protocol/contracts/apps.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { keepRequestTimeoutMs } from '../keeper/keeper.ts';
+import {
+  hasAppEnded,
+  isCertified,
+  appMembersOf,
+  verifyApp,
+  applyRevision,
+  revisionOf,
+  signApp,
+  toWireApp,
+  type RegisteredApp,
+} from '../registry/registered-app.ts';
+import { initialMemberCandidates } from '../keeper/membership-plan.ts';
+import type { PrimaryRouter } from './primary-router.ts';
+import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
+import { surveyLogs } from './restart-survey.ts';
+
+/** How long the owner searches for a new app's keepers. */
+const findMembersMs = 15_000;
+const findEveryMs = 500;
+const surveyMs = 8_000;
+/** The timeout for requests that may have to fetch a program or a state first. */
+const slowRequestMs = 120_000;
+
+const noLogMessage =
+  'No keeper of this app is online, so a restart would lose its latest calls. Wait for one to return. If all are gone for good, restart from the last snapshot (fromSnapshot).';
+
+const noSnapshotMessage =
+  'This tab has never reached a keeper of the app, so it knows of no snapshot. Restart the app from a browser that had Lull open while the app ran.';
+
+export class AppOwner {
+  /** Each change builds on the one before. */
+  #changing: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly context: AppsContext,
+    private readonly registry: AppRegistry,
+    private readonly primaries: PrimaryRouter,
+    private readonly whyDenied: (app: RegisteredApp) => string | undefined,
+  ) {}
+
+  host(manifest: AppManifest): Promise<RegisteredApp> {
+    return this.#launch(() => this.#firstDraft(manifest));
+  }
+
+  async #firstDraft(manifest: AppManifest): Promise<RegisteredApp> {
+    const nonce = (await this.#needsOlderKeeper(manifest)) ? manifest.nonce : certifiedNoncePrefix + manifest.nonce.slice(16);
+    const draft = (v: AppManifest['v']) => this.#sign(encodeManifest({ ...manifest, nonce, v }), { number: 1, members: [], state: null });
+    const latest = await draft(2);
+    const isPlain = manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
+    // Tabs of an older version can keep and call a plain app if its manifest has version 1.
+    const replies = isPlain ? await Promise.all(this.registry.groupMembers.map(({ peer }) => this.#requestKeep(latest, peer))) : [];
+    return replies.some((reply) => !reply.ok && reply.fault.code === 'malformed') ? draft(1) : latest;
+  }
+
+  /** With `fromSnapshot`, restarts even if no log can be reached. With `history`, goes back to a log that a restart has fenced off. */
+  async restart(id: AppId, { fromSnapshot, history }: Omit<RequestOf<typeof appsContract, 'apps', 'replace'>, 'app'>): Promise<void> {
+    const { context, registry } = this;
+    const { clock } = context.platform;
+    await context.ask(membershipContract, 'members', 'lookup', {});
+    const current = await this.#requireOwned(id);
+    if (history !== undefined && history > current.signed.history.number)
+      throw new FaultError('not-found', `The app has no history ${history}: its latest is ${current.signed.history.number}.`);
+    let survey = await surveyLogs(context, registry, current, history);
+    // Tabs that have just opened need a moment to be found, and a majority to elect a leader.
+    const isUndecided = () => survey.found === 'nothing' || (survey.found === 'log' && survey.isMajority);
+    for (const until = clock.now() + surveyMs; isUndecided() && clock.now() < until;) {
+      await this.#pause();
+      survey = await surveyLogs(context, registry, current, history);
+    }
+    const { signed, standing, revision } = registry.requireLive(id);
+    const number = signed.history.number + 1;
+    if (survey.found === 'leader') return;
+    if (survey.found === 'log') {
+      const { peer, log } = survey;
+      const app = this.#broadcast(await this.#sign(signed.manifest, { number, members: [successorOf(log)], state: log.state }, revision));
+      for (const until = clock.now() + findMembersMs; registry.requireLive(id).standing === null; await this.#pause()) {
+        if (clock.now() > until)
+          throw new FaultError(
+            'unreachable',
+            `The tab with the most recent log stopped responding. Try again with history ${log.history}.`,
+          );
+        registry.gossip(app, [peer]);
+        await registry.pull(id, peer);
+      }
+      return;
+    }
+    if (history !== undefined) throw new FaultError('unreachable', `No keeper with a log of history ${history} is online.`);
+    if (survey.found === 'nothing' && fromSnapshot !== true)
+      throw new FaultError('unreachable', noLogMessage + (survey.earlier === undefined ? '' : ` Or go back to history ${survey.earlier}.`));
+    const state = standing?.state ?? signed.history.state;
+    if (survey.found === 'nothing' && standing === null && state === null) throw new FaultError('unreachable', noSnapshotMessage);
+    await this.#launch(() => this.#sign(signed.manifest, { number, members: [], state }, revision));
+  }
+
+  async end(id: AppId): Promise<void> {
+    const app = await this.#requireOwned(id);
+    const { manifest, history } = app.signed;
+    if (!hasAppEnded(app)) this.#broadcast(await this.#sign(manifest, { number: history.number + 1, members: [], state: null }));
+  }
+
+  change(id: AppId, change: AppChange): Promise<AppManifest> {
+    const done = this.#changing.then(async () => {
+      const { context } = this;
+      const app = await this.#requireOwned(id);
+      const manifest = encodeManifest(applyChange(app.manifest, change));
+      const revision = { manifest, signature: await context.platform.signer.sign(revisionStatement(id, manifest)) };
+      const updated = await applyRevision(context.platform, { ...app, standing: null }, revision);
+      const denied = change.code === undefined ? undefined : this.whyDenied(updated);
+      if (denied !== undefined) throw new FaultError('refused', denied);
+      const send = (peer: PeerId) =>
+        context.ask(appsContract, 'revisions', 'submit', { app: id, revision }, { peer, timeoutMs: slowRequestMs });
+      await this.primaries.request(id, send, (reply) => reply.done);
+      return this.#broadcast(updated).manifest;
+    });
+    this.#changing = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Without `target`, prefers a donor that does not keep the app yet, then another member. */
+  async move(id: AppId, target: PeerId | null): Promise<PeerId> {
+    const app = await this.#requireOwned(id);
+    const members = appMembersOf(app);
+    const people = await this.#groupOf(members[0]);
+    const keepers = people.filter(({ peer }) => members.includes(peer));
+    const nonKeepers = people.filter(({ identity }) => !keepers.some((one) => one.identity === identity));
+    const to =
+      target ?? (await this.#findWilling(app, initialMemberCandidates([...nonKeepers, ...keepers], new Set(members.slice(0, 1))), 1))[0];
+    if (to === undefined) throw new FaultError('unreachable', 'No other donor is available to keep the app.');
+    const send = (peer: PeerId) => this.context.ask(appsContract, 'moves', 'submit', { app: id, to }, { peer });
+    await this.primaries.request(id, send, (reply) => reply.done, slowRequestMs);
+    return to;
+  }
+
+  /** Queries the primary first. The followers respond once they have reached the same index. */
+  async replicaHashes(id: AppId): Promise<{ peer: PeerId; index: number; hash: string }[]> {
+    const ask = async (peer: PeerId, from: number) => {
+      const reply = await this.context.ask(appsContract, 'copies', 'get', { app: id, from }, { peer, timeoutMs: slowRequestMs / 4 });
+      return reply.ok ? [{ ...reply.value.body, peer }] : [];
+    };
+    const [primary, ...others] = appMembersOf(await this.#requireOwned(id)).filter((peer) => this.registry.isAlive(peer));
+    const first = primary === undefined ? [] : await ask(primary, 0);
+    return [first, ...(await Promise.all(others.map((peer) => ask(peer, first[0]?.index ?? 0))))].flat();
+  }
+
+  /** An app moves within the group of its primary, which need not be the owner's. */
+  async #groupOf(peer: PeerId | undefined): Promise<readonly Member[]> {
+    const { groupMembers: people } = this.registry;
+    if (peer === undefined || people.some((member) => member.peer === peer)) return people;
+    const status = await this.context.ask(trackerContract, 'status', 'get', {}, { peer });
+    return status.ok ? status.value.body.members : people;
+  }
+
+  async #requireOwned(id: AppId): Promise<RegisteredApp> {
+    await this.registry.find(id);
+    const app = this.registry.get(id) ?? this.registry.requireLive(id);
+    if (app.manifest.owner !== this.context.self.identity) throw new FaultError('refused', 'Only the owner can manage this app.');
+    await this.registry.refresh(app);
+    return this.registry.get(id) ?? app;
+  }
+
+  /** Whether one of the first candidates runs a release without certificates. Other peers cannot weaken the app by posing as one. */
+  async #needsOlderKeeper({ replicas, codeHash: anyApp }: AppManifest): Promise<boolean> {
+    const candidates = initialMemberCandidates(this.registry.groupMembers, new Set()).slice(0, replicas);
+    return (await Promise.all(candidates.map((peer) => this.#isOlderRelease(anyApp, peer)))).includes(true);
+  }
+
+  async #isOlderRelease(app: AppId, peer: PeerId): Promise<boolean> {
+    const reply = await this.context.ask(appsContract, 'certificates', 'get', { app }, { peer, timeoutMs: keepRequestTimeoutMs });
+    return !reply.ok && reply.fault.code === 'unknown-uri';
+  }
+
+  /** Recruits the initial members of a draft's history. The draft may depend on who is online. */
+  async #launch(createDraft: () => Promise<RegisteredApp>): Promise<RegisteredApp> {
+    const { clock } = this.context.platform;
+    for (const until = clock.now() + findMembersMs; clock.now() < until;) {
+      const draft = await createDraft();
+      const { signed, manifest, revision } = draft;
+      // Checked on every attempt: a new deny list may reach the donors before it reaches this tab.
+      const denied = this.whyDenied(draft);
+      if (denied !== undefined) throw new FaultError('refused', denied);
+      const members = await this.#findWilling(draft, initialMemberCandidates(this.registry.groupMembers, new Set()), manifest.replicas);
+      if (members.length > 0) {
+        const app = this.#broadcast(await this.#sign(signed.manifest, { ...signed.history, members }, revision));
+        // The owner may close the tab as soon as this resolves.
+        await Promise.all(
+          members.map((peer) =>
+            this.context.ask(appsContract, 'apps', 'update', toWireApp(app), { peer, timeoutMs: keepRequestTimeoutMs }),
+          ),
+        );
+        return app;
+      }
+      await this.#pause();
+    }
+    throw new FaultError(
+      'unreachable',
+      'No donor is available to keep the app. It needs at least one donor with an up-to-date tab and free storage.',
+    );
+  }
+
+  async #findWilling(app: RegisteredApp, peers: readonly PeerId[], max: number): Promise<PeerId[]> {
+    const willing: PeerId[] = [];
+    for (const peer of peers) {
+      if (willing.length >= max) break;
+      const reply = await this.#requestKeep(app, peer);
+      if (reply.ok && reply.value.body.keeps && !(isCertified(app) && (await this.#isOlderRelease(app.id, peer)))) willing.push(peer);
+    }
+    return willing;
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => void this.context.platform.clock.after(findEveryMs, resolve));
+  }
+
+  #requestKeep({ signed: app, revision }: RegisteredApp, peer: PeerId) {
+    return this.context.ask(
+      appsContract,
+      'apps',
+      'query',
+      { app, ...(revision && { revision }) },
+      { peer, timeoutMs: keepRequestTimeoutMs },
+    );
+  }
+
+  async #sign(manifest: Uint8Array, history: History, revision?: Revision): Promise<RegisteredApp> {
+    const { platform } = this.context;
+    return verifyApp(platform, { app: await signApp(platform, manifest, history), standing: null, revision });
+  }
+
+  #broadcast(update: RegisteredApp): RegisteredApp {
+    const { registry } = this;
+    // Its members may be in another group.
+    const peers = new Set([...registry.groupMembers.map(({ peer }) => peer), ...appMembersOf(registry.get(update.id) ?? update)]);
+    const app = registry.merge(update);
+    registry.gossip(app, [...peers]);
+    return app;
+  }
+}
+
+function encodeManifest(manifest: AppManifest): Uint8Array {
+  const bytes = encodeWire(manifest);
+  if (bytes.length > appManifestBytesMax)
+    throw new FaultError('too-large', 'The app has too many files or callers, or their names are too long.');
+  return bytes;
+}
+
+function applyChange(manifest: AppManifest, { allow, revoke, ...settings }: AppChange): AppManifest {
+  const { callers: before = [], version = 1 } = manifest;
+  if (revoke !== undefined && !before.some(({ name }) => name === revoke))
+    throw new FaultError('not-found', `The app has no caller named "${revoke}".`);
+  const callers = [...before.filter(({ name }) => name !== revoke && name !== allow?.name), ...(allow ? [allow] : [])];
+  if (callers.length > appCallersMax)
+    throw new FaultError('too-large', `An app can have at most ${appCallersMax} callers. Several people can share a credential.`);
+  return {
+    ...manifest,
+    ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),
+    v: 2,
+    callers,
+    revision: revisionOf(manifest) + 1,
+    ...(settings.code !== undefined && { version: version + 1 }),
+  };
+}

@@ -1,0 +1,34 @@
+// Applies the operator's deny list and restrictions to apps. Each method returns a message, or undefined if the rule does not apply.
+import type { DeniedState } from '../../../protocol/contracts/abuse.ts';
+import { Denied, nothingDenied } from '../../../protocol/operator/deny-list.ts';
+import { noRestrictions, Restrictions } from '../../../protocol/operator/restrictions.ts';
+import type { RegisteredApp } from './registered-app.ts';
+
+export class OperatorRules {
+  #denied = nothingDenied;
+  #restrictions = noRestrictions;
+
+  update(state: DeniedState): void {
+    this.#denied = new Denied(state.entries);
+    this.#restrictions = new Restrictions(state);
+  }
+
+  /** Members delete their replicas of a denied app. */
+  whyDenied({ id, manifest: { codeHash, owner } }: RegisteredApp): string | undefined {
+    return this.#denied.whyApp({ id, codeHash, submitter: owner });
+  }
+
+  whyNotHosted(app: RegisteredApp): string | undefined {
+    return this.whyDenied(app) ?? this.#restrictions.whyRefused('host', app.manifest.owner, app.manifest);
+  }
+
+  /** Members keep the log of a suspended app, without a sandbox. */
+  whyNotRun(app: RegisteredApp): string | undefined {
+    return this.whyDenied(app) ?? this.#restrictions.whySuspended('host', app.manifest.owner, app.manifest);
+  }
+
+  /** An outdated version may still run, because an upgrade needs it to export its state. */
+  whyNotCalled(app: RegisteredApp): string | undefined {
+    return this.whyNotRun(app) ?? this.#restrictions.whyOutdated(app.id, app.manifest.version ?? 1);
+  }
+}

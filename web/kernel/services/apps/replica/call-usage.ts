@@ -1,0 +1,38 @@
+// Sums the usage of an app's calls. The primary writes its measurements into the log, so every member computes the same lines and a failover loses none.
+import type { IdentityId } from '../../../lib/ids.ts';
+import { addUsed, monthOf } from '../../../lib/usage/resource-usage.ts';
+import type { AppLogCommand } from '../../../protocol/app.ts';
+import { usageLinesMax, type UsageLine } from '../../../protocol/usage.ts';
+
+/** Callers count as concurrent users if they call within this time. */
+const activeWindowMs = 10_000;
+
+const keyOf = ({ month, giver, taker }: Omit<UsageLine, 'used'>) => `${month} ${giver} ${taker}`;
+
+/** Identities are free, so once half of the lines are taken, new callers are attributed to the `owner`. */
+export function addCallUsage(before: readonly UsageLine[], turns: readonly (AppLogCommand | null)[], owner: IdentityId): UsageLine[] {
+  const lines = new Map(before.map((line) => [keyOf(line), line]));
+  for (const turn of turns) {
+    if (turn?.kind !== 'calls' || turn.metered === undefined) continue;
+    const own = { month: monthOf(turn.at), giver: turn.metered.giver, taker: turn.calls.identity };
+    const line = lines.has(keyOf(own)) || lines.size < usageLinesMax / 2 ? own : { ...own, taker: owner };
+    lines.set(keyOf(line), { ...line, used: addUsed(lines.get(keyOf(line))?.used ?? {}, turn.metered.used) });
+  }
+  return [...lines.values()].slice(-usageLinesMax);
+}
+
+export class ActiveUsers {
+  /** Oldest first. */
+  readonly #calledAt = new Map<IdentityId, number>();
+
+  /** Records a call, and returns the number of active users including this caller. */
+  count(caller: IdentityId, now: number): number {
+    this.#calledAt.delete(caller);
+    this.#calledAt.set(caller, now);
+    for (const [identity, at] of this.#calledAt) {
+      if (now - at <= activeWindowMs) break;
+      this.#calledAt.delete(identity);
+    }
+    return this.#calledAt.size;
+  }
+}

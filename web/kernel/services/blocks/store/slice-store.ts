@@ -1,0 +1,495 @@
+// The local store of slices and manifests. Slices are verified on every read, limited by the quota, and deleted when they expire.
+import type { ObjectId } from '../../../lib/ids.ts';
+import { failure, success, type Outcome } from '../../../lib/outcome.ts';
+import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
+import { expiryGraceMs } from '../../../limits.ts';
+import type { Platform, WriteOp } from '../../../platform.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import { ByteCache } from './byte-cache.ts';
+import { indexesOf, layoutOf } from '../coding/layout.ts';
+import { evictableManifests, evictableSlices, manifestsFit, type StoreContents, type EvictionPolicy } from './eviction.ts';
+import { leafHash } from '../coding/leaf-hash.ts';
+import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
+import { ObjectCatalog } from './object-catalog.ts';
+import { StorageQuota, type QuotaUsage } from './storage-quota.ts';
+import { inWriteBatches, metaWrite, ownBytes, readSlice, sliceDeletes, sliceWrites, type SliceMeta } from './slice-persistence.ts';
+import type { StoreSliceOptions, Recoding, SignedRecoding, Slot } from '../holdings/slots.ts';
+import { dataLossMessageOf, loadStore, recodingKey } from './store-loading.ts';
+
+export const slicesMax = 200_000;
+/** Segments stay cached for a minute or two, because recently written or read data is often requested again. */
+export const cacheBytesMax = 64 * 1024 * 1024;
+/** How long a slice is stored without a manifest. */
+export const orphanMs = 3_600_000;
+
+type SlotsListener = (added: readonly Slot[], removed: readonly Slot[]) => void;
+/** A manifest and the id that is its hash. */
+export type NamedManifest = readonly [ObjectId, Uint8Array];
+
+export class SliceStore {
+  readonly #slices = new Map<string, SliceMeta>();
+  /** The local objects that reference each slice. */
+  readonly #referrers = new Map<string, Set<ObjectId>>();
+  readonly #catalog = new ObjectCatalog();
+  readonly #writing = new Map<string, Promise<Outcome<void>>>();
+  readonly #reading = new Map<string, Promise<BufferList | undefined>>();
+  /** Metadata of damaged or missing slices, which are stored again once they have been fetched. */
+  readonly #damaged = new Map<string, SliceMeta>();
+  readonly #cache: ByteCache;
+  readonly #listeners: SlotsListener[] = [];
+  readonly #quota: StorageQuota;
+  #gone = false;
+  evictionPolicy: EvictionPolicy = { readable: () => false, isSurplus: () => false };
+
+  constructor(
+    private readonly platform: Platform,
+    private readonly changed: () => void,
+  ) {
+    this.#quota = new StorageQuota(platform.storage, changed);
+    this.#cache = new ByteCache(cacheBytesMax, () => platform.random.fraction());
+  }
+
+  /** Loads the index from storage. On failure the store counts as empty, and `usage` reports the problem. */
+  async load(): Promise<void> {
+    const loaded = await loadStore(this.platform.storage);
+    if (!loaded.ok) {
+      this.#quota.setProblem(loaded.fault.message);
+      return;
+    }
+    const { slices, manifests, recodings, stray } = loaded.value;
+    for (const [hash, meta] of slices) {
+      if (this.#slices.has(hash)) continue;
+      this.#slices.set(hash, meta);
+      this.#quota.addUsed(meta.size);
+    }
+    const before = this.#catalog.bytes;
+    for (const { id, bytes, manifest } of manifests) this.#catalog.add(id, bytes, manifest);
+    for (const { id, k, signed } of recodings) this.#catalog.addRecoding(id, k, signed);
+    this.#quota.addUsed(this.#catalog.bytes - before);
+    for (const batch of inWriteBatches(stray)) await this.#write(batch.map((key) => ({ table: 'slices', key, delete: true })));
+    for (const id of this.#catalog.ids()) this.#adopt(id);
+    await this.sweep();
+  }
+
+  limit = (bytes: number): void => this.#quota.limit(bytes);
+
+  reserve = (used: number, requested: number): Promise<number> => this.#quota.reserve(used, requested, (bytes) => this.#evictFor(bytes));
+
+  usage(): QuotaUsage & { readonly objects: number } {
+    return { ...this.#quota.usage(), objects: this.#catalog.size };
+  }
+
+  has = (hash: string): boolean => this.#slices.has(hash);
+
+  /** Whether the slice is stored and not merely cached. (`pinned` marks a cached copy, which may be evicted.) */
+  isRetained(hash: string): boolean {
+    return this.#slices.get(hash)?.pinned === false;
+  }
+
+  /** Sorted by id, starting after `after`. */
+  objects(after?: ObjectId): Iterable<ObjectId> {
+    return this.#catalog.idsAfter(after);
+  }
+
+  facts(id: ObjectId) {
+    return this.#catalog.facts(id);
+  }
+
+  manifestBytes(id: ObjectId): Uint8Array | undefined {
+    return this.#catalog.manifestBytes(id);
+  }
+
+  manifest(id: ObjectId): ObjectManifest | undefined {
+    return this.#catalog.manifest(id);
+  }
+
+  codings(id: ObjectId): readonly number[] {
+    return this.#catalog.codings(id);
+  }
+
+  recoding(id: ObjectId, k: number): Recoding | undefined {
+    return this.#catalog.recoding(id, k);
+  }
+
+  signedRecoding(id: ObjectId, k: number): SignedRecoding | undefined {
+    return this.#catalog.signedRecoding(id, k);
+  }
+
+  /** The slots that are complete and retained. */
+  *slots(): Iterable<Slot> {
+    for (const id of this.#catalog.ids()) yield* this.#catalog.slots(id);
+  }
+
+  onSlots(listener: SlotsListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Whether every segment is stored in full, so that any slice can be computed locally. */
+  hasAllSegments(id: ObjectId): boolean {
+    return this.#catalog.manifest(id)?.segments.every(({ hash }) => this.#slices.has(hash)) === true;
+  }
+
+  /** How many bytes of this object's segments and slices are here, each counted once. */
+  storedBytesOf(id: ObjectId): number {
+    if ((this.#catalog.facts(id)?.segments ?? 0) === 0) return 0;
+    let bytes = 0;
+    for (const hash of this.#catalog.hashes(id)) bytes += this.#slices.get(hash)?.size ?? 0;
+    return bytes;
+  }
+
+  /** The bytes whose hash is `hash`, from memory or from the store. Damaged bytes count as absent. */
+  async chunks(hash: string): Promise<BufferList | undefined> {
+    const existing = this.#cache.get(hash) ?? this.#reading.get(hash);
+    if (existing !== undefined) return existing;
+    const work = this.#read(hash).finally(() => this.#reading.delete(hash));
+    this.#reading.set(hash, work);
+    return work;
+  }
+
+  async #read(hash: string): Promise<BufferList | undefined> {
+    await this.#writing.get(hash);
+    const meta = this.#slices.get(hash);
+    if (meta === undefined) return undefined;
+    const read = await readSlice(this.platform.storage, hash, meta.size);
+    if (!read.ok) this.#quota.setProblem(read.fault.message);
+    const bytes = read.ok ? read.value : undefined;
+    if (bytes !== undefined && (await leafHash(this.platform.digest, bytes)) === hash) {
+      this.#cache.put(hash, [bytes]);
+      return [bytes];
+    }
+    if ((bytes === undefined && (await this.#detectDataLoss())) || !read.ok) return undefined;
+    if (this.#slices.get(hash) === meta) {
+      this.platform.report('warning', 'A slice in the store was damaged; it is fetched again', hash);
+      await this.#drop([hash]);
+      this.#damaged.set(hash, meta);
+      if (this.#damaged.size > slicesMax) this.#damaged.clear();
+    }
+    return undefined;
+  }
+
+  /** Caches verified bytes in memory, longest if they are `awaited`. A damaged copy in the store is replaced. */
+  async cache(hash: string, chunks: BufferList, awaited = false): Promise<void> {
+    this.#cache.put(hash, chunks, awaited);
+    const meta = this.#damaged.get(hash);
+    if (meta === undefined) return;
+    this.#damaged.delete(hash);
+    await this.storeSlice(hash, joinBuffers(chunks), { expires: meta.expires, pinned: meta.pinned });
+  }
+
+  /** Stores `bytes`, and `manifest` in the same write. The caller has verified their leaf hash. Durable when it resolves. Faults: 'storage' if the store is full or the browser refuses; 'overloaded' if there are too many manifests. */
+  async storeSlice(hash: string, bytes: Uint8Array, options: StoreSliceOptions, manifest?: NamedManifest): Promise<Outcome<void>> {
+    // Concurrent writes of one slice are serialised, so that the second sees the first.
+    const before = this.#writing.get(hash);
+    const work = (async () => {
+      await before;
+      return this.#storeSlice(hash, bytes, options, manifest);
+    })();
+    this.#writing.set(hash, work);
+    const outcome = await work;
+    if (this.#writing.get(hash) === work) this.#writing.delete(hash);
+    return outcome;
+  }
+
+  async #storeSlice(hash: string, bytes: Uint8Array, options: StoreSliceOptions, named?: NamedManifest): Promise<Outcome<void>> {
+    const held = this.#slices.get(hash);
+    const orphanUntil = options.orphan === true && !this.#referrers.has(hash) ? this.platform.clock.wall() + orphanMs : null;
+    const meta: SliceMeta = {
+      size: bytes.length,
+      expires: Math.max(options.expires, held?.expires ?? 0),
+      pinned: (options.pinned ?? false) && (held?.pinned ?? true),
+      orphanUntil: held === undefined || (held.orphanUntil !== null && orphanUntil !== null) ? orphanUntil : null,
+    };
+    const last: WriteOp[] = [metaWrite(hash, meta)];
+    const parsed = named === undefined || this.#catalog.has(named[0]) ? undefined : parseManifest(named[1]);
+    const added = (held === undefined ? bytes.length : 0) + (parsed === undefined ? 0 : named![1].length);
+    if (held === undefined && this.#slices.size >= slicesMax) return this.#quota.reportFull(Infinity);
+    if (parsed !== undefined) {
+      if (!(await this.#evictManifestsFor(named![1].length)))
+        return failure('overloaded', 'This tab has reached its limit of stored objects.');
+      last.push({ table: 'objects', key: named![0], value: ownBytes(named![1]) });
+    }
+    const writes = held === undefined ? sliceWrites(hash, bytes, last) : [last];
+    const written = await this.#writeNew(added, writes);
+    if (!written.ok) {
+      if (held === undefined && writes.length > 1) await this.platform.storage.write(sliceDeletes(hash, bytes.length));
+      return written;
+    }
+    if (held !== undefined && !this.#slices.has(hash)) {
+      // The slice was evicted meanwhile, perhaps for this very write. The new metadata describes missing bytes, so it is rolled back.
+      this.#quota.addUsed(-added);
+      const stale = named !== undefined && this.#catalog.has(named[0]) ? last.slice(0, 1) : last;
+      await this.#write(stale.map(({ table, key }) => ({ table, key, delete: true })));
+      return this.#storeSlice(hash, bytes, options, named);
+    }
+    this.#slices.set(hash, meta);
+    if (parsed !== undefined) this.#catalog.add(named![0], ownBytes(named![1]), parsed);
+    if (options.object !== undefined && this.#catalog.has(options.object)) this.#use(hash, options.object);
+    if (named !== undefined) this.#adopt(named[0]);
+    else this.#recomputeSlots(this.#referrers.get(hash) ?? []);
+    this.changed();
+    return written;
+  }
+
+  /** Stores a manifest, and adopts the local slices that it lists. */
+  async storeManifest(id: ObjectId, bytes: Uint8Array, manifest: ObjectManifest): Promise<Outcome<void>> {
+    if (!this.#catalog.has(id)) {
+      if (!(await this.#evictManifestsFor(bytes.length))) return failure('overloaded', 'This tab has reached its limit of stored objects.');
+      const written = await this.#writeNew(bytes.length, [[{ table: 'objects', key: id, value: ownBytes(bytes) }]]);
+      if (!written.ok) return written;
+      this.#catalog.add(id, ownBytes(bytes), manifest);
+    }
+    return this.#adoptDurably(id);
+  }
+
+  /** Stores a re-coding whose signature the caller has verified, and adopts the local slices that it lists. Faults: 'refused', 'storage'. */
+  async storeRecoding(signed: SignedRecoding, { object, k, slices }: Recoding): Promise<Outcome<void>> {
+    if (this.#catalog.signedRecoding(object, k) !== undefined) return this.#adoptDurably(object);
+    const facts = this.#catalog.facts(object);
+    if (facts === undefined || slices.length !== facts.segments)
+      return failure('refused', 'The re-coding does not match any object in this store.');
+    if (!this.#catalog.mayRecode(object, k)) return failure('refused', 'The object already has the maximum number of codings.');
+    const value = { bytes: ownBytes(signed.bytes), signature: ownBytes(signed.signature) };
+    const written = await this.#writeNew(signed.bytes.length, [[{ table: 'objects', key: recodingKey(object, k), value }]]);
+    if (!written.ok) return written;
+    this.#catalog.addRecoding(object, k, value);
+    return this.#adoptDurably(object);
+  }
+
+  /** Deletes a re-coding, and the slices that only it references. */
+  async dropRecoding(id: ObjectId, k: number): Promise<void> {
+    const signed = this.#catalog.signedRecoding(id, k);
+    const manifest = this.#catalog.manifest(id);
+    if (signed === undefined || manifest === undefined) return;
+    const layout = layoutOf(manifest, parseRecoding(signed.bytes));
+    this.#catalog.deleteRecoding(id, k);
+    this.#quota.addUsed(-signed.bytes.length);
+    await this.#write([{ table: 'objects', key: recodingKey(id, k), delete: true }]);
+    const hashes = indexesOf(layout).flatMap((index) => manifest.segments.map((_, segment) => layout.hash(segment, index)));
+    await this.#dropUnused(id, hashes);
+  }
+
+  /** Drops the slices of coding `k` that no other object needs. Segments of the user's own objects stay cached. An empty object is dropped completely. */
+  async release(id: ObjectId, k: number): Promise<void> {
+    const manifest = this.#catalog.manifest(id);
+    const recoding = this.#catalog.recoding(id, k);
+    if (manifest === undefined || recoding === undefined) return;
+    if (manifest.segments.length === 0) return this.#dropManifests([id]);
+    const layout = layoutOf(manifest, k === manifest.k ? undefined : recoding);
+    const mine = manifest.by === this.platform.signer.identity;
+    const segments = new Set(manifest.segments.map(({ hash }) => hash));
+    const hashes = [...new Set(indexesOf(layout).flatMap((index) => manifest.segments.map((_, segment) => layout.hash(segment, index))))];
+    const own = hashes.filter((hash) => this.isRetained(hash) && this.#isOnlyOf(hash, id));
+    const stay = own.filter((hash) => mine && segments.has(hash));
+    for (const batch of inWriteBatches(stay)) await this.#setPinned(batch, true);
+    await this.#drop(own.filter((hash) => !stay.includes(hash)));
+  }
+
+  /** Makes an object's cached segments non-evictable. Returns false unless that succeeded for all of them. */
+  async retain(id: ObjectId): Promise<boolean> {
+    const hashes = [...new Set(this.#catalog.manifest(id)?.segments.map(({ hash }) => hash))];
+    for (const batch of inWriteBatches(hashes.filter((hash) => !this.isRetained(hash)))) await this.#setPinned(batch, false);
+    return this.#catalog.has(id) && hashes.every((hash) => this.isRetained(hash));
+  }
+
+  /** Drops those of `hashes` that no local object references. */
+  dropUnreferenced(hashes: readonly string[]): Promise<void> {
+    return this.#drop(hashes.filter((hash) => !this.#referrers.has(hash)));
+  }
+
+  /** Drops objects completely, with the slices that no other object references. */
+  async dropObjects(ids: readonly ObjectId[]): Promise<void> {
+    const existing = ids.filter((id) => this.#catalog.facts(id) !== undefined);
+    const hashes = new Set(existing.flatMap((id) => [...this.#catalog.hashes(id)]));
+    await this.#dropManifests(existing);
+    await this.#drop([...hashes].filter((hash) => (this.#referrers.get(hash)?.size ?? 0) === 0));
+  }
+
+  /** Drops what has expired, and refreshes the quota. */
+  async sweep(): Promise<void> {
+    this.#cache.dropIdle();
+    if (await this.#detectDataLoss()) return;
+    await this.#quota.refresh();
+    const wall = this.platform.clock.wall();
+    const over = (expires: number) => expires + expiryGraceMs <= wall;
+    await this.#drop(
+      [...this.#slices]
+        .filter(([, meta]) => over(meta.expires) || (meta.orphanUntil !== null && meta.orphanUntil <= wall))
+        .map(([hash]) => hash),
+    );
+    await this.#dropManifests(this.#catalog.ids().filter((id) => over(this.#catalog.facts(id)!.expires)));
+    this.changed();
+  }
+
+  /** Links the object's local slices to it, so that they are no longer orphans. @returns the slices whose metadata must be written */
+  #adopt(id: ObjectId): Map<string, SliceMeta> {
+    const adopted = new Map<string, SliceMeta>();
+    const expires = this.#catalog.facts(id)?.expires ?? 0;
+    for (const hash of this.#catalog.hashes(id)) {
+      const meta = this.#slices.get(hash);
+      if (meta === undefined) continue;
+      this.#use(hash, id);
+      if (meta.orphanUntil === null && meta.expires >= expires) continue;
+      const next = { ...meta, orphanUntil: null, expires: Math.max(meta.expires, expires) };
+      adopted.set(hash, next);
+      this.#slices.set(hash, next);
+    }
+    this.#recomputeSlots([id]);
+    return adopted;
+  }
+
+  #use(hash: string, id: ObjectId): void {
+    this.#referrers.set(hash, (this.#referrers.get(hash) ?? new Set<ObjectId>()).add(id));
+  }
+
+  async #adoptDurably(id: ObjectId): Promise<Outcome<void>> {
+    const adopted = [...this.#adopt(id)].map(([hash, meta]) => metaWrite(hash, meta));
+    let outcome: Outcome<void> = success(undefined);
+    for (const batch of inWriteBatches(adopted)) if (outcome.ok) outcome = await this.#write(batch);
+    this.changed();
+    return outcome;
+  }
+
+  #recomputeSlots(ids: Iterable<ObjectId>): void {
+    const added: Slot[] = [];
+    const removed: Slot[] = [];
+    for (const id of ids) {
+      const change = this.#catalog.recomputeSlots(id, (hash) => this.isRetained(hash));
+      added.push(...change.added);
+      removed.push(...change.removed);
+    }
+    this.#notify(added, removed);
+  }
+
+  #notify(added: readonly Slot[], removed: readonly Slot[]): void {
+    if (added.length > 0 || removed.length > 0) for (const listener of this.#listeners) listener(added, removed);
+  }
+
+  #isOnlyOf(hash: string, id: ObjectId): boolean {
+    return [...(this.#referrers.get(hash) ?? [])].every((user) => user === id);
+  }
+
+  async #setPinned(hashes: readonly string[], pinned: boolean): Promise<void> {
+    const metas = hashes.flatMap((hash) => {
+      const meta = this.#slices.get(hash);
+      return meta === undefined ? [] : [[hash, { ...meta, pinned }] as const];
+    });
+    const written = await this.#write(metas.map(([hash, meta]) => metaWrite(hash, meta)));
+    if (!written.ok) return;
+    for (const [hash, meta] of metas) if (this.#slices.has(hash)) this.#slices.set(hash, meta);
+    this.#recomputeSlots(new Set(hashes.flatMap((hash) => [...(this.#referrers.get(hash) ?? [])])));
+  }
+
+  /** Drops those of `hashes` that no local object references any more. */
+  async #dropUnused(id: ObjectId, hashes: readonly string[]): Promise<void> {
+    const named = this.#catalog.hashes(id);
+    await this.#drop([...new Set(hashes)].filter((hash) => this.#slices.has(hash) && !named.has(hash) && this.#isOnlyOf(hash, id)));
+    this.#recomputeSlots([id]);
+  }
+
+  /** Writes data that grows the store. If the browser is out of space, evicts and retries once. */
+  async #writeNew(bytes: number, writes: readonly (readonly WriteOp[])[]): Promise<Outcome<void>> {
+    if (this.#gone) return failure('storage', 'The browser has cleared the data that Lull stored here.');
+    if (!(await this.#evictFor(bytes))) return this.#quota.reportFull(bytes);
+    // Counted before the write, so that concurrent writes cannot exceed the limit together.
+    this.#quota.addUsed(bytes);
+    let written: Outcome<void> = success(undefined);
+    for (let at = 0, tries = 0; at < writes.length; at++) {
+      written = await this.#write(writes[at]!);
+      if (written.ok) continue;
+      if (written.fault.full !== true || tries++ > 0) break;
+      this.#quota.shrink(bytes);
+      if (!(await this.#evictFor(0, true))) break;
+      at--;
+    }
+    if (written.ok) this.#quota.onWritten();
+    else this.#quota.addUsed(-bytes);
+    return written;
+  }
+
+  /** Evicts slices so that `bytes` more fit, but only if enough can be freed. With `bestEffort`, any amount will do. */
+  async #evictFor(bytes: number, bestEffort = false): Promise<boolean> {
+    const lacking = this.#quota.shortfall(bytes);
+    if (lacking <= 0) return true;
+    const dropped: string[] = [];
+    let freed = 0;
+    for (const hash of evictableSlices(this.#contents(), this.evictionPolicy, this.platform.clock.wall())) {
+      if (freed >= lacking) break;
+      dropped.push(hash);
+      freed += this.#slices.get(hash)?.size ?? 0;
+    }
+    const enough = freed >= lacking || (bestEffort && freed > 0);
+    if (enough) await this.#drop(dropped);
+    return enough;
+  }
+
+  async #evictManifestsFor(bytes: number): Promise<boolean> {
+    if (manifestsFit(this.#catalog, bytes)) return true;
+    await this.#dropManifests(evictableManifests(this.#contents(), bytes, this.platform.clock.wall()));
+    return manifestsFit(this.#catalog, bytes);
+  }
+
+  #contents(): StoreContents {
+    return { slices: this.#slices, referrers: this.#referrers, catalog: this.#catalog, identity: this.platform.signer.identity };
+  }
+
+  async #dropManifests(ids: readonly ObjectId[]): Promise<void> {
+    for (const batch of inWriteBatches(ids)) {
+      const keys = batch.flatMap((id) => [
+        id,
+        ...this.#catalog.codings(id).flatMap((k) => (this.signedRecoding(id, k) ? [recodingKey(id, k)] : [])),
+      ]);
+      const written = await this.#write(keys.map((key) => ({ table: 'objects', key, delete: true })));
+      if (!written.ok) return;
+      const removed: Slot[] = [];
+      const before = this.#catalog.bytes;
+      for (const id of batch) {
+        for (const hash of this.#catalog.hashes(id)) this.#referrers.get(hash)?.delete(id);
+        removed.push(...this.#catalog.delete(id));
+      }
+      this.#quota.addUsed(this.#catalog.bytes - before);
+      this.#notify([], removed);
+    }
+  }
+
+  async #drop(hashes: readonly string[]): Promise<void> {
+    for (const batch of inWriteBatches(hashes)) {
+      const ops: WriteOp[] = [];
+      const touched = new Set<ObjectId>();
+      for (const hash of batch) {
+        const meta = this.#slices.get(hash);
+        if (meta === undefined) continue;
+        this.#quota.addUsed(-meta.size);
+        this.#slices.delete(hash);
+        this.#cache.delete(hash);
+        for (const id of this.#referrers.get(hash) ?? []) touched.add(id);
+        this.#referrers.delete(hash);
+        ops.push(...sliceDeletes(hash, meta.size));
+      }
+      this.#recomputeSlots(touched);
+      await this.#write(ops);
+    }
+    if (hashes.length > 0) this.changed();
+  }
+
+  async #write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
+    const written = await this.platform.storage.write(ops);
+    this.#quota.setProblem(written.ok ? '' : written.fault.message);
+    return written;
+  }
+
+  /** Detects that the database was cleared or closed while in use. The store is then empty and accepts no more writes. */
+  async #detectDataLoss(): Promise<boolean> {
+    const because = this.#gone ? undefined : await dataLossMessageOf(this.platform.storage, this.#slices.keys().next().value);
+    if (because === undefined || this.#gone) return this.#gone;
+    this.#gone = true;
+    const removed = [...this.slots()];
+    this.#slices.clear();
+    this.#referrers.clear();
+    for (const id of this.#catalog.ids()) this.#catalog.delete(id);
+    this.#quota.onCleared(because);
+    this.platform.report('warning', 'The data of this site was removed while it was in use', because);
+    this.#notify([], removed);
+    this.changed();
+    return true;
+  }
+}

@@ -1,0 +1,42 @@
+// Opens a sandbox for the user's own code outside any job: a trial run or an evaluation.
+import { FaultError, type Outcome } from '../../lib/outcome.ts';
+import { defaultRuntime } from '../../lib/jobs/runtimes.ts';
+import type { Platform, SandboxInstance } from '../../platform.ts';
+import type { OwnProgram } from '../../protocol/contracts/executor.ts';
+import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
+import { createSharedFileReader, type SharedObject, type SharedSource } from './shared-file-reader.ts';
+import type { ObjectId } from '../../lib/ids.ts';
+
+export interface LocalCode {
+  readonly program: OwnProgram;
+  /** The contents of shared files that are not stored as objects. */
+  readonly buffers: readonly Uint8Array[];
+  readonly objectOf: (object: ObjectId) => SharedObject;
+}
+
+type Bounds = Pick<SandboxJob, 'args' | 'itemMs' | 'resultItemBytesMax'>;
+
+/** @throws FaultError 'malformed' */
+export function openLocalSandbox(
+  platform: Platform,
+  { program, buffers, objectOf }: LocalCode,
+  bounds: Bounds,
+  event: (event: SandboxEvent) => void,
+): Promise<Outcome<SandboxInstance>> {
+  const { code, runtime = defaultRuntime, shared = [] } = program;
+  const sources = shared.map(({ from }): SharedSource => {
+    const source = typeof from === 'number' ? buffers[from] : from;
+    if (source === undefined) throw new FaultError('malformed', 'The bytes of a shared file are missing.');
+    return source;
+  });
+  const job: SandboxJob = {
+    ...bounds,
+    runtime,
+    code,
+    ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+    seed: '0'.repeat(64),
+    epochMs: platform.clock.wall(),
+    ...program.semantics,
+  };
+  return platform.sandbox.open(job, { event, read: createSharedFileReader(sources, objectOf) });
+}

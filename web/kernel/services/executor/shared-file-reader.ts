@@ -1,0 +1,49 @@
+// Serves a sandbox's reads of its job's shared files. A sandbox can read nothing else through it.
+import type { ObjectId } from '../../lib/ids.ts';
+import { failure, FaultError, success, type Outcome } from '../../lib/outcome.ts';
+import type { SandboxHost } from '../../platform.ts';
+
+/** A stored file. Its bytes are shared between readers and must not be modified. Both methods reject with FaultError. */
+export interface SharedObject {
+  /** The size of each segment, in order. */
+  sizes(): Promise<readonly number[]>;
+  /** A segment, in parts. */
+  parts(segment: number): Promise<readonly Uint8Array[]>;
+}
+
+/** An object id, or the bytes themselves if there is no job yet. */
+export type SharedSource = ObjectId | Uint8Array;
+
+/** `sources` has one entry per shared file, in manifest order. */
+export const createSharedFileReader =
+  (sources: readonly SharedSource[], objectOf: (object: ObjectId) => SharedObject): NonNullable<SandboxHost['read']> =>
+  async ({ file, from, end }): Promise<Outcome<readonly Uint8Array[]>> => {
+    const source = sources[file];
+    if (source === undefined) return failure('not-found', 'The job has no such shared file.');
+    if (typeof source !== 'string') return success([source.subarray(from, end)]);
+    try {
+      return success(await partsOf(objectOf(source), from, end));
+    } catch (error) {
+      if (error instanceof FaultError) return failure(error.code, `A shared file of the job is unavailable. ${error.message}`);
+      throw error;
+    }
+  };
+
+/** @throws FaultError */
+async function partsOf(object: SharedObject, from: number, end: number): Promise<readonly Uint8Array[]> {
+  const found: Uint8Array[] = [];
+  let at = 0;
+  for (const [segment, size] of (await object.sizes()).entries()) {
+    if (at >= end) break;
+    const parts = at + size > from ? await object.parts(segment) : [];
+    let start = at;
+    for (const part of parts) {
+      const overlap = part.subarray(Math.max(0, from - start), Math.max(0, end - start));
+      if (overlap.length > 0) found.push(overlap);
+      start += part.length;
+    }
+    at += size;
+  }
+  if (at < end) throw new FaultError('malformed', 'The file is shorter than the job manifest declares.');
+  return found;
+}

@@ -1,0 +1,150 @@
+// A run's hold on a worker: waits until the donor allows one, keeps a sandbox with the job's code loaded, and releases both when stopped. It knows nothing of what happens in the sandbox (run.ts), so any kind of run can use it.
+//
+//   fetching --enter--> waiting --a worker is free--> running --leave--> over
+//      stop() in any state: the sandbox is dead when it returns
+import type { JobId } from '../../lib/ids.ts';
+import type { Clock } from '../../platform.ts';
+import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
+import type { Supervision } from './crash-blame.ts';
+import { SandboxHandle, type LoadableJob, type LoadedSandbox, type SandboxPool } from './sandbox-pool.ts';
+
+/** Ends a run early, with what it has. */
+export class RunEndError extends Error {
+  constructor(
+    readonly ended: RunOutcome['ended'],
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+export interface WorkerSlotDeps {
+  readonly clock: Clock;
+  readonly pool: SandboxPool;
+  /** Resolves when a worker may be used; `leave` releases it. Never settles once the run was stopped. */
+  enter(alone: boolean): Promise<void>;
+  leave(): void;
+  /** The run has begun another phase. */
+  changed(): void;
+}
+
+export class WorkerSlot {
+  #phase: Running['phase'] = 'fetching';
+  #supervision: Supervision = { careful: false, alone: false };
+  #workerMs = 0;
+  #enteredAt: number | undefined;
+  #crashes = 0;
+  #stopped = false;
+  #stop!: (end: RunEndError) => void;
+  readonly #whenStopped: Promise<never>;
+  #handle: SandboxHandle | undefined;
+  #sandbox: LoadedSandbox | undefined;
+
+  constructor(
+    private readonly job: JobId,
+    private readonly deps: WorkerSlotDeps,
+  ) {
+    this.#whenStopped = new Promise((_, reject) => (this.#stop = reject));
+    this.#whenStopped.catch(() => undefined);
+  }
+
+  get phase(): Running['phase'] {
+    return this.#phase;
+  }
+
+  get supervision(): Supervision {
+    return this.#supervision;
+  }
+
+  /** How long the run has held a worker. */
+  get workerMs(): number {
+    return this.#workerMs;
+  }
+
+  get stopped(): boolean {
+    return this.#stopped;
+  }
+
+  /** Settles with `work`, or rejects with a RunEndError as soon as the run is stopped. */
+  unlessStopped<T>(work: Promise<T>): Promise<T> {
+    return Promise.race([this.#whenStopped, work]);
+  }
+
+  /** Kills the sandbox before it returns. */
+  stop(why: string): void {
+    this.#stopped = true;
+    this.#phase = 'stopping';
+    this.killSandbox();
+    this.#stop(new RunEndError('stopped', why));
+  }
+
+  async enter(alone = false): Promise<void> {
+    this.#phase = 'waiting';
+    this.deps.changed();
+    await this.unlessStopped(this.deps.enter(alone));
+    this.#enteredAt = this.deps.clock.now();
+    this.#phase = 'running';
+    this.deps.changed();
+  }
+
+  leave(): void {
+    if (this.#enteredAt !== undefined) this.#workerMs += Math.max(0, this.deps.clock.now() - this.#enteredAt);
+    this.#enteredAt = undefined;
+    this.deps.leave();
+  }
+
+  /** The current sandbox, or a new one with the code loaded. @throws RunEndError if the code cannot be loaded or no sandbox can be opened */
+  async sandbox(code: LoadableJob): Promise<LoadedSandbox> {
+    while (this.#sandbox === undefined) {
+      const handle = new SandboxHandle();
+      this.#handle = handle;
+      const taken = await this.unlessStopped(this.deps.pool.acquire(this.job, code, handle));
+      if (!taken.ok) throw new RunEndError(taken.fault.code === 'not-found' ? 'no-engine' : 'died', taken.fault.message);
+      const loaded = taken.value;
+      switch (loaded.state) {
+        case 'ready':
+          this.#sandbox = loaded.sandbox;
+          break;
+        case 'unloadable':
+          // No prefix: the job's reason already says that the code cannot be loaded.
+          throw new RunEndError('unloadable', `${loaded.error.name}: ${loaded.error.message}`);
+        case 'died':
+          handle.kill();
+          if (this.recordCrash() >= 2 && this.#supervision.alone)
+            throw new RunEndError('unloadable', `The code crashes its sandbox while loading. ${loaded.message}`);
+          await this.setSupervision({ careful: true, alone: true });
+      }
+    }
+    return this.#sandbox;
+  }
+
+  /** Returns how many sandboxes of this run have died, including this one. */
+  recordCrash(): number {
+    return ++this.#crashes;
+  }
+
+  /** `alone` means in a process without this tab's other sandboxes, so the run has to queue for a worker again. */
+  async setSupervision(watch: Supervision): Promise<void> {
+    const moves = watch.alone && !this.#supervision.alone;
+    this.#supervision = watch;
+    if (!moves) return;
+    this.leave();
+    await this.enter(true);
+  }
+
+  /** The next sandbox is loaded on demand. */
+  killSandbox(): void {
+    this.#handle?.kill();
+    this.#handle = undefined;
+    this.#sandbox?.kill();
+    this.#sandbox = undefined;
+  }
+
+  /** Returns the sandbox to the pool. It must have finished its span. */
+  releaseSandbox(): void {
+    const sandbox = this.#sandbox;
+    this.#sandbox = undefined;
+    this.#handle = undefined;
+    sandbox?.release();
+  }
+}

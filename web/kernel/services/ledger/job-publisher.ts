@@ -1,0 +1,132 @@
+// Publishes ledger changes to subscribers: decisions immediately, new and ended jobs after a short delay, and progress at most every `jobsPublishEveryMs`.
+import type { JobId } from '../../lib/ids.ts';
+import { jobsPublishEveryMs } from '../../limits.ts';
+import type { Cancel, Platform } from '../../platform.ts';
+import type { JobSummary, ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { trackerContract, type RunningJob } from '../../protocol/contracts/tracker.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { ServiceContext } from '../../service.ts';
+import type { LedgerStore } from './storage/ledger-store.ts';
+import type { JobLog } from './storage/job-log.ts';
+
+/** How many ranges one publication may have, by the contract. */
+const rangesMax = 10_000;
+/** A new or ended job is urgent, but changes are still batched, and a long list is published less often. */
+const urgentEveryMs = (jobs: number) => Math.min(jobsPublishEveryMs, Math.max(20, jobs / 20));
+/** While items are being decided, the rate changes even if nothing else does. */
+const rateEveryMs = 1_000;
+
+export class JobPublisher {
+  readonly #summaries = new Map<JobId, JobSummary>();
+  readonly #changed = new Set<JobId>();
+  #order: JobId[] | undefined;
+  #cancel: Cancel | undefined;
+  #dueMs = Number.POSITIVE_INFINITY;
+  #lastMs = Number.NEGATIVE_INFINITY;
+  #stopped = false;
+
+  constructor(
+    private readonly platform: Platform,
+    private readonly context: ServiceContext<typeof ledgerContract>,
+    private readonly store: LedgerStore,
+    /** The summary fields that depend on this tab and its group. */
+    private readonly describe: (log: JobLog) => Partial<JobSummary>,
+  ) {}
+
+  changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void {
+    if (this.#stopped) return;
+    this.#changed.add(log.id);
+    const isNew = !this.#summaries.has(log.id);
+    if (isNew) this.#order = undefined;
+    const { ended } = log;
+    for (let at = 0; at < decided.length || (endedNow && at === 0); at += rangesMax) {
+      const ranges = decided.slice(at, at + rangesMax).map(([first, end]): [number, number] => [first, end]);
+      this.context.publish('decided', { job: log.id, ranges, ended });
+    }
+    this.#schedule(isNew || endedNow ? urgentEveryMs(this.store.size) : jobsPublishEveryMs);
+  }
+
+  dropped(job: JobId): void {
+    this.#summaries.delete(job);
+    this.#changed.delete(job);
+    this.#order = undefined;
+    if (!this.#stopped) this.#schedule(jobsPublishEveryMs);
+  }
+
+  /** All jobs, newest first. */
+  jobs(): JobSummary[] {
+    const nowMs = this.platform.clock.now();
+    for (const log of this.store.logs()) {
+      const cached = this.#summaries.get(log.id);
+      if (cached === undefined || this.#changed.has(log.id) || cached.ratePerSecond > 0)
+        this.#summaries.set(log.id, { ...summaryOf(log, nowMs), ...this.describe(log) });
+    }
+    this.#changed.clear();
+    if (this.#order?.length !== this.#summaries.size) {
+      const newestFirst = (a: JobSummary, b: JobSummary) => b.manifest.createdAt - a.manifest.createdAt || (a.id < b.id ? -1 : 1);
+      this.#order = [...this.#summaries.values()].toSorted(newestFirst).map((summary) => summary.id);
+    }
+    return this.#order.map((id) => this.#summaries.get(id)!);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel?.();
+    this.#cancel = undefined;
+  }
+
+  start(): void {
+    this.#stopped = false;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    this.#schedule(0);
+  }
+
+  /** Publishes `everyMs` after the last publication, or immediately if that has passed. Never postpones a scheduled one. */
+  #schedule(everyMs: number): void {
+    const nowMs = this.platform.clock.now();
+    const dueMs = Math.max(nowMs, this.#lastMs + everyMs);
+    if (dueMs >= this.#dueMs) return;
+    this.#cancel?.();
+    this.#dueMs = dueMs;
+    this.#cancel = this.platform.clock.after(dueMs - nowMs, () => {
+      this.#dueMs = Number.POSITIVE_INFINITY;
+      this.#lastMs = this.platform.clock.now();
+      const jobs = this.jobs();
+      this.context.publish('jobs', { jobs });
+      this.context.tell(trackerContract, 'jobs', 'replace', { jobs: jobs.flatMap(asRunning) }, this.context.self.peer);
+      if (jobs.some((job) => job.ratePerSecond > 0)) this.#schedule(rateEveryMs);
+    });
+  }
+}
+
+function asRunning({ id, manifest, state, items, committed, failed, away, partial, sharding }: JobSummary): RunningJob[] {
+  const home = !away && !partial;
+  const runsHere = (state === 'queued' || state === 'running') && (home || (sharding?.here ?? 0) > 0);
+  return runsHere ? [{ id, name: manifest.name, items, done: committed + failed, home }] : [];
+}
+
+function summaryOf(log: JobLog, nowMs: number): JobSummary {
+  const { fold } = log;
+  const failure = log.denial ?? (fold.ended ? undefined : log.limitReached);
+  const suspension = log.ended ? undefined : log.suspension;
+  const quotaReason =
+    !log.ended && log.hasExhaustedDonor ? "A donor has used up its share of the job's ledger, so others must finish it." : '';
+  return {
+    id: log.id,
+    manifest: log.manifest,
+    state: failure !== undefined ? 'failed' : suspension !== undefined ? 'paused' : fold.state,
+    reason: failure ?? suspension ?? (fold.reason || quotaReason),
+    items: fold.items,
+    open: fold.open,
+    batches: fold.batches.length,
+    tail: fold.tail,
+    committed: fold.committed,
+    failed: fold.failed,
+    priority: fold.settings.priority,
+    home: fold.homes[0]!,
+    ...(fold.settings.layers && { layers: [...fold.settings.layers] }),
+    ratePerSecond: log.rate.perSecond(nowMs),
+    endedAt: log.endedAt,
+    events: log.size,
+  };
+}

@@ -1,0 +1,153 @@
+// Finds jobs in other groups through the tracker, and announces the jobs of this group there.
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
+import { FaultError, failure } from '../../../lib/outcome.ts';
+import type { Cancel } from '../../../platform.ts';
+import { foundJobsMax, ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
+import type { ServiceContext } from '../../../service.ts';
+import { storeNodeKey } from '../../../store-nodes.ts';
+import type { LedgerStore } from '../storage/ledger-store.ts';
+import { jobTrackerKey, type GroupSync } from './group-sync.ts';
+import type { JobLog } from '../storage/job-log.ts';
+import type { ObjectLocator } from './object-locator.ts';
+import type { JobRoles } from './job-roles.ts';
+import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
+
+const timeoutMs = 10_000;
+/** After this long a job opens with the events that have arrived so far. */
+const firstSyncMsMax = 15_000;
+const announceDelayMs = 50;
+const concurrentFetchesMax = 8;
+
+const submitterKey = (submitter: IdentityId): string => `jobs ${submitter}`;
+
+export class JobFinder {
+  #announced = new Set<JobId>();
+  readonly #finding = new Map<JobId, Promise<JobLog>>();
+  #timer: Cancel | undefined;
+  #running = false;
+
+  constructor(
+    private readonly context: ServiceContext<typeof ledgerContract>,
+    private readonly store: LedgerStore,
+    private readonly roles: JobRoles,
+    private readonly groups: GroupSync,
+    private readonly locator: ObjectLocator,
+  ) {}
+
+  start(): void {
+    this.#running = true;
+    if (this.roles.isStoreNode)
+      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'store node', keys: [storeNodeKey], shared: false });
+    for (const log of this.store.logs()) this.changed(log);
+  }
+
+  stop(): void {
+    this.#running = false;
+    this.#timer?.();
+    this.#timer = undefined;
+  }
+
+  changed(log: JobLog): void {
+    if (!this.#running || this.#announced.has(log.id) === this.#isServed(log)) return;
+    // The whole list is sent each time, so a long one is sent less often.
+    this.#timer ??= this.context.platform.clock.after(announceDelayMs + this.store.size, () => {
+      this.#timer = undefined;
+      const logs = this.#served();
+      this.#announced = new Set(logs.map(({ id }) => id));
+      const keys = [...new Set(logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]))];
+      // A store node serves jobs that the rest of its group does not.
+      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'ledger', keys, shared: !this.roles.isStoreNode });
+    });
+  }
+
+  /** Brings a job up to date here, and follows it from then on. @throws FaultError 'not-found' */
+  find(job: JobId): Promise<JobLog> {
+    const finding = this.#finding.get(job) ?? this.#find(job).finally(() => this.#finding.delete(job));
+    this.#finding.set(job, finding);
+    return finding;
+  }
+
+  async #find(job: JobId): Promise<JobLog> {
+    const existing = this.store.get(job);
+    if (existing !== undefined && this.roles.isHome(existing)) return existing;
+    const named = await this.groups.announcers(jobTrackerKey(job));
+    // A store node may have more jobs than the tracker lets it announce.
+    const announcers = named.length > 0 ? named : await this.groups.announcers(storeNodeKey);
+    const log =
+      existing ?? (await Promise.any(this.#withNeighbours(announcers).map((group) => this.#fetch(job, group))).catch(() => undefined));
+    if (log === undefined) throw new FaultError('not-found', 'The job was not found in any online group.');
+    this.locator.setAnnouncers(log, announcers);
+    await waitAtMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
+    this.roles.follow(log);
+    return log;
+  }
+
+  /** Fetches the jobs of a submitter that only other groups have. */
+  async findAll(submitter: IdentityId): Promise<void> {
+    const started = new Set<JobId>();
+    const fetchFrom = async (group: GroupId) => {
+      const missing = (await this.#list(submitter, group)).filter((job) => this.store.get(job) === undefined && !started.has(job));
+      for (const job of missing) started.add(job);
+      const fetchNext = async () => {
+        for (let job = missing.shift(); job !== undefined; job = missing.shift())
+          await this.groups.sync(await this.#fetch(job, group, submitter), group);
+      };
+      await Promise.allSettled(Array.from({ length: concurrentFetchesMax }, fetchNext));
+    };
+    await Promise.all((await this.groups.announcers(submitterKey(submitter))).map(fetchFrom));
+  }
+
+  /** The newest first. */
+  jobsOf(submitter: IdentityId): JobLog[] {
+    return this.#served().filter(({ manifest }) => manifest.submitter === submitter);
+  }
+
+  latestOf(submitter: IdentityId): SignedJob[] {
+    return this.jobsOf(submitter)
+      .slice(0, foundJobsMax)
+      .map(({ signed }) => signed);
+  }
+
+  #isServed(log: JobLog): boolean {
+    return log.denial === undefined && !log.isExcerpt && !this.roles.isPartial(log);
+  }
+
+  #served(): JobLog[] {
+    return [...this.store.logs()].filter((log) => this.#isServed(log)).toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt);
+  }
+
+  /** A group of older tabs announces nothing. */
+  #withNeighbours(groups: readonly GroupId[]): GroupId[] {
+    return [...new Set([...groups, ...(this.roles.view?.neighbours ?? []).filter(({ up }) => up).map(({ group }) => group)])];
+  }
+
+  async #firstSync(log: JobLog, announcers: readonly GroupId[]): Promise<void> {
+    const home = log.fold.homes[0]!;
+    // Group ids are reused, so a home that does not announce the job may be strangers.
+    if (announcers.includes(home) && (await this.groups.sync(log, home))) return;
+    for (const group of announcers.length > 0 ? announcers : [home]) if (!this.roles.answersFor(group)) await this.groups.sync(log, group);
+  }
+
+  async #list(submitter: IdentityId, group: GroupId): Promise<JobId[]> {
+    const reply = await this.groups.caller.call(group, (peer) =>
+      this.context.ask(ledgerContract, 'jobs', 'lookup', { submitter }, { peer, timeoutMs }),
+    );
+    return reply.ok ? reply.value.body.jobs : [];
+  }
+
+  /** @throws FaultError */
+  async #fetch(job: JobId, group: GroupId, submitter?: IdentityId): Promise<JobLog> {
+    const matches = ({ id, manifest }: VerifiedJob) => id === job && (submitter === undefined || manifest.submitter === submitter);
+    const stored = await this.groups.caller.call(group, async (peer) => {
+      const reply = await this.context.ask(ledgerContract, 'jobs', 'get', { job }, { peer, timeoutMs });
+      const opened = reply.ok ? await verifyJob(this.context.platform, reply.value.body) : reply;
+      if (!opened.ok) return opened;
+      return matches(opened.value) ? this.store.storeVerifiedJob(opened.value) : failure('not-found', 'The peer returned a different job.');
+    });
+    if (!stored.ok) throw new FaultError(stored.fault.code, stored.fault.message);
+    return stored.value;
+  }
+}

@@ -1,0 +1,133 @@
+// Presents a job's root ledger and its shards in this group as one job, so that queue, scheduler and executor need not know about shards.
+import type { IdentityId } from '../../../lib/ids.ts';
+import { countItems, hull, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
+import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
+import { directActorsMax, directEventsMax, eventsPerJobMax, manifestsMax } from '../../../limits.ts';
+import type { DecidedSpan, JobSummary, LookupScope } from '../../../protocol/contracts/ledger.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import { isAudited, isShardable, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { UndecidedSpan } from '../fold/fold-types.ts';
+import type { JobLog } from '../storage/job-log.ts';
+import type { LocalShards } from './local-shards.ts';
+import type { ComputedBody } from '../events/packed-events.ts';
+import type { JobRoles } from '../replication/job-roles.ts';
+
+type PartPosition = Pick<ComputedBody, 'part' | 'range' | 'round'>;
+
+/** Undecided spans of `log` inside `ranges`, at most `max`. */
+export function undecidedIn({ fold }: JobLog, ranges: readonly Range[], max = Infinity): UndecidedSpan[] {
+  const spans: UndecidedSpan[] = [];
+  for (const range of ranges) {
+    if (spans.length >= max) break;
+    for (const span of fold.undecided(...range, max - spans.length)) spans.push(span);
+  }
+  return spans;
+}
+
+export const spanRanges = (spans: readonly { readonly range: Range }[]) => union(spans.map(({ range }) => range));
+
+/** The part size below which `items` would not fit in the log, or their results in a store. The margin is for retries and acceptances. */
+function smallestPart(log: JobLog, items: number): number {
+  const eventsPerPart = isVoted(log.manifest) ? 2 * quorumOf(log.manifest) : 1;
+  const eventsLeft = Math.min(eventsPerJobMax - log.size, manifestsMax - log.fold.work.parts) / 4;
+  return Math.max(1, Math.ceil((items * eventsPerPart) / Math.max(1, eventsLeft)));
+}
+
+export class JobRouter {
+  constructor(
+    private readonly identity: IdentityId,
+    private readonly roles: JobRoles,
+    private readonly shards: LocalShards,
+  ) {}
+
+  logsOf(root: JobLog): JobLog[] {
+    return [root, ...this.shards.of(root).map(({ log }) => log)];
+  }
+
+  undecided(root: JobLog, range: Range, max: number, scope: LookupScope): UndecidedSpan[] {
+    if (scope === 'root') return undecidedIn(root, [range], max);
+    const locals = this.shards.of(root);
+    const spans: UndecidedSpan[] = [];
+    const covered: Range[] = [];
+    for (const { log, shard } of locals) {
+      const own = subtract(intersect(shard.open, [range]), covered);
+      covered.push(...own);
+      for (const span of undecidedIn(log, own, max)) spans.push({ ...span, shard: shard.lease });
+    }
+    if (scope === 'job' || (scope === 'runnable' ? this.#runsDirectly(root) : this.#queuesDirectly(root))) {
+      const excluded = scope === 'job' ? covered : [...covered, ...root.fold.leases.leased];
+      for (const span of undecidedIn(root, subtract([range], excluded), max)) spans.push(span);
+    }
+    return spans.toSorted((a, b) => a.range[0] - b.range[0]).slice(0, max);
+  }
+
+  /** Decided parts whose events are held here. */
+  decidedHere(root: JobLog, from: number, max: number): DecidedSpan[] {
+    const direct = root.fold.decidedSpans(from, max).filter(({ shard }) => shard === undefined);
+    const sharded = this.shards.of(root).flatMap(({ log }) => uncovered(log.fold.decidedSpans(from, max), spanRanges(direct)));
+    return [...direct, ...sharded].toSorted((a, b) => a.range[0] - b.range[0]).slice(0, max);
+  }
+
+  partItemsMin(root: JobLog): number {
+    const { fold } = root;
+    if (!isShardable(root.manifest)) return smallestPart(root, fold.items - fold.committed - fold.failed);
+    return Math.max(
+      1,
+      ...this.shards.of(root).map(({ log, shard }) => smallestPart(log, countItems(spanRanges(undecidedIn(log, shard.open))))),
+    );
+  }
+
+  /** The log in which this group decides these items; undefined if they are another group's. */
+  logAt(root: JobLog, position: PartPosition): JobLog | undefined {
+    const { range, round } = position;
+    const local = this.shards.of(root).find(({ shard }) => {
+      const [first, end] = hull(shard.ranges);
+      return shard.round === round && first <= range[0] && range[1] <= end && intersect([range], shard.open).length > 0;
+    });
+    if (local !== undefined) return local.log;
+    if (!this.#runsDirectly(root)) return undefined;
+    const { leases, votes } = root.fold;
+    if (leases.version === 0 || votes?.voteStatusOf(position) !== undefined) return root;
+    return undecidedIn(root, subtract([range], leases.leased), 1).length > 0 ? root : undefined;
+  }
+
+  /** The log to which this tab writes the event. */
+  logFor(root: JobLog, body: EventBody): JobLog | undefined {
+    if (body.kind === 'interrupted') return this.logAt(root, { range: [body.item, body.item + 1], round: body.round });
+    if (body.kind === 'unloadable' && this.identity !== root.manifest.submitter)
+      return this.#runsDirectly(root) ? root : this.shards.of(root)[0]?.log;
+    const isDelivery = body.kind === 'computed' && body.shard !== undefined;
+    return 'range' in body && !isDelivery ? this.logAt(root, body) : root;
+  }
+
+  /** What a summary says beyond the root's fold. */
+  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'audit'> {
+    const logs = this.logsOf(root);
+    const version = root.fold.leases.version + this.shards.versionOf(root);
+    const active = this.#isSharding(root);
+    return {
+      ...(!this.roles.isHome(root) && { away: true }),
+      ...(this.roles.isPartial(root) && { partial: true }),
+      ...((version > 0 || active || logs.length > 1) && { sharding: { active, here: logs.length - 1, version } }),
+      ...(root.fold.votes !== undefined && { caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught] }),
+      ...(isAudited(root.manifest) && { audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted } }),
+    };
+  }
+
+  /** Parts that were queued before the first lease may still finish in the root ledger. */
+  #runsDirectly(root: JobLog): boolean {
+    return !isShardable(root.manifest) || this.roles.isHome(root);
+  }
+
+  #queuesDirectly(root: JobLog): boolean {
+    return this.roles.isHome(root) && !this.#isSharding(root);
+  }
+
+  /** Whether the home group, too, gets its work by leases. */
+  #isSharding({ manifest, fold, size, clock }: JobLog): boolean {
+    // Callers of an open job wait for each result, which a shard would delay.
+    const eventsMax = directEventsMax * (fold.open ? 4 : 1);
+    return isShardable(manifest) && (fold.leases.size > 0 || size >= eventsMax || clock.actorCount >= directActorsMax);
+  }
+}

@@ -1,0 +1,245 @@
+// Commits the results of a run (rule 5): first the object, acknowledged by its stores, then the event, acknowledged by members.
+import { backoffMs } from '../../../lib/async/backoff.ts';
+import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
+import type { EventId, IdentityId, JobId, ObjectId, RecordId } from '../../../lib/ids.ts';
+import { slicePacked, type Packed } from '../../../lib/bytes/packed-list.ts';
+import { hashOfPacked } from '../../../lib/verification/result-hash.ts';
+import { closeDefault, roundValues } from '../../../lib/verification/rounded-values.ts';
+import { decodeResultBlob } from '../../../lib/jobs/result-blob.ts';
+import { success, type Outcome } from '../../../lib/outcome.ts';
+import { expiryGraceMs, goneAfterMs, segmentBytes, segmentBytesMax } from '../../../limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
+import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import { noStorageReason } from '../../../protocol/donors/job-exclusions.ts';
+import { checkingOf, isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Lane } from '../../../protocol/checkpoints/lane.ts';
+import { isStoreNode } from '../../../protocol/donors/offer.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { ServiceContext } from '../../../service.ts';
+import { copyObjectToStores, isOutOfSpace } from '../../../store-node-backups.ts';
+import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { planComputedEvents, type PlannedEvent, type RoundSpan } from './commit-plan.ts';
+import { resultType } from '../../../lib/usage/result-media-type.ts';
+import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
+import type { JobBackoff } from '../donor/job-backoff.ts';
+
+const retryAfterMs = 500;
+const storeTimeoutMs = 60_000;
+/** The slowest upload rate, for all copies together, that does not time out. If nothing moves at all, the blocks service gives up much sooner. */
+const storeBytesPerMs = 10;
+/** The longest pause before a small result is offered to full stores again. A large one waits longer, since each attempt uploads it. */
+const fullRetryMsMax = 15_000;
+const segmentsPerPut = 64;
+/** A member that has not responded for this long is gone, and is no longer waited for. */
+const replicationWaitMsMax = goneAfterMs + 5_000;
+const skipWaitMs = 60_000;
+
+export interface FinishedRun {
+  readonly range: Range;
+  /** The batch of input that the items were read from; null for the manifest's own. */
+  readonly batch: EventId | null;
+  readonly failed: readonly Range[];
+  readonly bytes: Uint8Array;
+  readonly tookMs: number;
+  readonly used?: ResourceUsage | undefined;
+  readonly hasReceipts?: boolean | undefined;
+}
+
+/** A run's result for some items, as it is announced. */
+export interface PlannedResult extends PlannedEvent {
+  readonly resultHash: string;
+  readonly near?: string;
+  readonly resumed?: boolean;
+  readonly lane?: Lane | undefined;
+  readonly opens?: { readonly salt: Uint8Array; readonly seals: EventId[] };
+}
+
+export class Committer {
+  /** The mark of the team that this tab donates for. */
+  team: string | null = null;
+  /** Set when a result found no second store in time. Until then, later results do not wait for one. */
+  #skipReplicationUntil = -Infinity;
+  /** Likewise, when no store node took a result. */
+  #noStoreNodeUntil = -Infinity;
+
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly backoff: JobBackoff,
+    /** Whether results of this job are still needed. */
+    private readonly isNeeded: (job: JobId) => boolean,
+    private readonly isSharded: (job: JobId) => boolean,
+  ) {}
+
+  /** Stores a result blob, and announces the items of it that lie in `spans`. Returns false on failure, which only loses time. */
+  async commit(
+    job: JobId,
+    manifest: JobManifest,
+    record: RecordId | null,
+    run: FinishedRun,
+    spans: readonly RoundSpan[],
+  ): Promise<boolean> {
+    const results = await this.planResults(manifest, run, spans);
+    return results.length === 0 || this.publish(job, manifest, record, run, results);
+  }
+
+  /** The run's results for `spans`. */
+  async planResults(manifest: JobManifest, run: FinishedRun, spans: readonly RoundSpan[]): Promise<PlannedResult[]> {
+    const blob = decodeResultBlob(run.bytes);
+    if (blob === undefined) {
+      this.context.platform.report('bug', 'The executor returned an invalid result blob.');
+      return [];
+    }
+    const results: PlannedResult[] = [];
+    for (const event of planComputedEvents(run.range, run.failed, spans)) {
+      const { range } = event;
+      const values = slicePacked(blob.values, range[0] - blob.first, range[1] - blob.first);
+      const close = checkingOf(manifest).close ?? closeDefault;
+      const near = isVoted(manifest) ? { near: hashOfPacked(roundValues(values, close)) } : {};
+      results.push({ ...event, resultHash: await this.#hash(values), ...near });
+    }
+    return results;
+  }
+
+  /** Stores the run's result blob, and announces these results. */
+  async publish(
+    job: JobId,
+    manifest: JobManifest,
+    record: RecordId | null,
+    run: FinishedRun,
+    results: readonly PlannedResult[],
+  ): Promise<boolean> {
+    const result = await this.#storeWhenPossible(job, manifest, run);
+    if (result === undefined) return false;
+    const items = run.range[1] - run.range[0];
+    for (const { range, failed, round, resultHash, near, opens, resumed, lane } of results) {
+      const tookMs = (run.tookMs * (range[1] - range[0])) / items;
+      const body: EventBody = {
+        kind: 'computed',
+        ...(run.batch !== null && { part: run.batch }),
+        range: [...range],
+        failed: failed.map((run) => [...run]),
+        round,
+        record,
+        result,
+        resultHash,
+        tookMs,
+        ...(this.team !== null && { team: this.team }),
+        ...(near !== undefined && { near }),
+        ...(opens !== undefined && { opens }),
+        ...(resumed && { resumed }),
+        ...(lane && { lane }),
+      };
+      if ((await this.announce(job, body)) === undefined) return false;
+    }
+    return true;
+  }
+
+  /** Creates an event, and returns its id once enough members hold it. Undefined on failure. */
+  async announce(job: JobId, body: EventBody): Promise<EventId | undefined> {
+    const done = await this.#withRetries(() => this.context.ask(ledgerContract, 'events', 'create', { job, body }, { timeoutMs: 15_000 }));
+    return done?.body.event;
+  }
+
+  /** While the stores are full, the result waits in memory and no more of its job is claimed: computing it again would not help. */
+  async #storeWhenPossible(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | undefined> {
+    let stored = await this.#store(job, manifest, run);
+    if (stored !== 'full') return stored;
+    const { platform } = this.context;
+    platform.report('warning', 'A result is waiting for storage: all stores are full.');
+    for (let tries = 1; stored === 'full' && this.isNeeded(job); tries++) {
+      const pauseMs = backoffMs(tries, retryAfterMs, fullRetryMsMax + run.bytes.length / storeBytesPerMs);
+      this.backoff.backOffFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
+      await new Promise<void>((resolve) => void platform.clock.after(pauseMs, resolve));
+      if (this.isNeeded(job)) stored = await this.#store(job, manifest, run);
+    }
+    this.backoff.reset(job);
+    return stored === 'full' ? undefined : stored;
+  }
+
+  async #store(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | 'full' | undefined> {
+    const step = run.bytes.length > segmentsPerPut * segmentBytes ? segmentBytesMax : segmentBytes;
+    const buffers: Uint8Array[] = [];
+    for (let at = 0; at < run.bytes.length; at += step) buffers.push(run.bytes.subarray(at, at + step));
+    const request = {
+      name: '',
+      type: resultType(run.used, run.hasReceipts),
+      expires: manifest.expires + expiryGraceMs,
+      owner: manifest.submitter,
+      segments: buffers.map((_, i) => i),
+    };
+    const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;
+    const stored = await this.#withRetries(async () => {
+      const reply = await this.context.ask(blocksContract, 'objects', 'insert', request, { buffers, timeoutMs });
+      return reply.ok || isOutOfSpace(reply.fault) ? success(reply) : reply;
+    });
+    if (stored === undefined) return undefined;
+    if (!stored.ok) return 'full';
+    const { id, copies } = stored.value.body;
+    return copies > 1 || (await this.#awaitReplication(job, id, manifest.submitter, run.bytes.length)) ? id : 'full';
+  }
+
+  async #copyToStoreNode(object: ObjectId, bytes: number, waitsForSpace: boolean): Promise<'copied' | 'full' | 'none'> {
+    const { clock } = this.context.platform;
+    if (clock.now() < this.#noStoreNodeUntil) return 'none';
+    const status = await copyObjectToStores(this.context, clock, object, bytes);
+    if (status === 'none') this.#noStoreNodeUntil = clock.now() + skipWaitMs;
+    return status === 'full' && !waitsForSpace ? 'none' : status;
+  }
+
+  /**
+   * Resolves to whether a result may be announced. Every peer relies on an announced result, and a single store may leave for good.
+   *
+   * If others store data, this waits until repair has copied the result to one more of them, or to the submitter. A lone donor asks a store node, and waits if that is full. If no peer accepts a copy, one store has to do. A result that exists only in this page's memory, or has been lost, is announced only if no other peer stores anything and it is still here.
+   */
+  async #awaitReplication(job: JobId, object: ObjectId, submitter: IdentityId, bytes: number): Promise<boolean> {
+    const { platform, self } = this.context;
+    const { clock } = platform;
+    const until = clock.now() + replicationWaitMsMax;
+    for (;;) {
+      const found = await this.context.ask(blocksContract, 'objects', 'lookup', { id: object });
+      const { held, k, heldHereBytes } = found.ok ? found.value.body : { held: 0, k: 1, heldHereBytes: 0 };
+      if (held > k || (held === k && clock.now() < this.#skipReplicationUntil)) return true;
+      const view = await this.context.ask(membershipContract, 'members', 'query', {});
+      const members = view.ok ? view.value.body.members : [];
+      const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
+      if (!members.some((member) => member.identity !== self.identity && keeps(member) && !isStoreNode(member.offer))) {
+        // A submitter who is online reads the result, and a shard's results get their second copy on delivery.
+        const isUnattended = !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
+        const status = await this.#copyToStoreNode(object, bytes, isUnattended);
+        return status === 'none' ? held >= k || heldHereBytes > 0 : status === 'copied';
+      }
+      const accepts = (member: Member) => keeps(member) || (member.store !== null && member.identity === submitter);
+      const acceptors = new Set(members.filter(accepts).map(({ identity }) => identity));
+      if (held >= k && held >= acceptors.size) return true;
+      if (clock.now() < until) {
+        await new Promise<void>((resolve) => void clock.after(retryAfterMs, resolve));
+        continue;
+      }
+      this.#skipReplicationUntil = clock.now() + skipWaitMs;
+      return held >= k;
+    }
+  }
+
+  /** Most faults are transient, so this retries a few times with backoff. */
+  async #withRetries<T>(attempt: () => Promise<Outcome<T>>): Promise<T | undefined> {
+    for (let tries = 1; ; tries++) {
+      const outcome = await attempt();
+      if (outcome.ok) return outcome.value;
+      const isPermanent = ['refused', 'malformed', 'too-large', 'not-found', 'not-built'].includes(outcome.fault.code);
+      if (isPermanent || tries >= 3) {
+        this.context.platform.report('warning', `A result could not be committed: ${outcome.fault.message}`);
+        return undefined;
+      }
+      await new Promise<void>((resolve) => void this.context.platform.clock.after(backoffMs(tries, retryAfterMs), resolve));
+    }
+  }
+
+  /** A hash of hashes, so that large results need not be copied just to be hashed. */
+  async #hash({ ends, bytes }: Packed): Promise<string> {
+    const { digest } = this.context.platform;
+    const [a, b] = [await digest.sha256(new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength)), await digest.sha256(bytes)];
+    return hexOf(await digest.sha256(concatBytes([a, b])));
+  }
+}

@@ -1,0 +1,67 @@
+// Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was empty the pause is longer, but ends when a part becomes claimable: almost immediately if no holder was contacted, as when a job is known before its parts.
+import type { Cancel, Clock } from '../../../platform.ts';
+
+/** The minimum pause after a failed claim. */
+export const failedClaimPauseMs = 60;
+/** The minimum pause if no holder had to be contacted. */
+export const localMissPauseMs = 10;
+/** The pause if the queue was empty and stays so. */
+export const emptyQueuePauseMs = 250;
+
+export class ClaimPacer {
+  #notBefore = -Infinity;
+  #until = -Infinity;
+  /** The queue was empty, so an update may end the pause. If holders were contacted, this applies only if the previous pause did not end early too: the new parts may not be for this tab. */
+  #mayEndEarly = false;
+  #endedEarly = false;
+  #timer: Cancel | undefined;
+  /** Whether any part was waiting at the last queue update. */
+  mayHaveParts = false;
+
+  /** `onReady` is called at the end of a pause during which `ready` returned false. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly onReady: () => void,
+  ) {}
+
+  /** `waiting`: how many parts were claimable. `tried`: whether any holder was contacted. `found` is undefined if the request failed. */
+  onClaimFailed(found: { readonly waiting: number; readonly tried: boolean } | undefined): void {
+    const now = this.clock.now();
+    this.mayHaveParts = (found?.waiting ?? 0) > 0;
+    const isLocalMiss = found?.tried === false;
+    // A concurrent claim may have set a longer pause.
+    this.#notBefore = Math.max(this.#notBefore, now + (isLocalMiss ? localMissPauseMs : failedClaimPauseMs));
+    this.#until = now + (found !== undefined && found.waiting > 0 ? failedClaimPauseMs : emptyQueuePauseMs);
+    this.#mayEndEarly = found?.waiting === 0 && (isLocalMiss || !this.#endedEarly);
+    this.#endedEarly = false;
+  }
+
+  onClaimed(): void {
+    this.#endedEarly = false;
+  }
+
+  /** This many parts may be claimable now. The caller should check `ready` again. */
+  onQueueChanged(waiting: number): void {
+    if (waiting === 0 || !this.#mayEndEarly || this.#until <= this.#notBefore) return;
+    this.#mayEndEarly = false;
+    this.#endedEarly = true;
+    this.#until = this.#notBefore;
+    this.stop();
+  }
+
+  /** Whether to claim now. If not, `onReady` is called when it is time. */
+  ready(): boolean {
+    const waitMs = this.#until - this.clock.now();
+    if (waitMs <= 0) return true;
+    this.#timer ??= this.clock.after(waitMs, () => {
+      this.#timer = undefined;
+      this.onReady();
+    });
+    return false;
+  }
+
+  stop(): void {
+    this.#timer?.();
+    this.#timer = undefined;
+  }
+}

@@ -1,0 +1,502 @@
+// The donor's loop: claims parts ahead of need, runs them, commits their results, and releases the rest.
+//
+//   claim --> look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit --> done / release
+//
+// Claiming continues while other parts run and commit. A part that ends early first commits its finished items.
+import type { JobId, RecordId } from '../../../lib/ids.ts';
+import type { Cancel } from '../../../platform.ts';
+import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
+import type { ResourceState } from '../../../protocol/contracts/resources.ts';
+import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
+import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
+import type { ServiceContext } from '../../../service.ts';
+import type { Allocations } from '../planning/allocation.ts';
+import { runTimeoutMs } from '../verification/check-runner.ts';
+import { Verifier } from '../verification/verifier.ts';
+import { ClaimPacer } from './claim-pacer.ts';
+import { Committer } from '../commit/committer.ts';
+import { exclusionOf, excludesSameJobs, exclusionCodeOf } from './exclusion-reason.ts';
+import { FairShare, type FairShareDebit, type BackloggedJob } from './fair-share.ts';
+import { EarlyCommit } from '../commit/early-commit.ts';
+import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
+import { ContributionCounter } from './contribution-counter.ts';
+import { WorkShedder, type SheddablePart } from '../balancing/work-shedder.ts';
+import { PartCommit } from '../commit/part-commit.ts';
+import { ItemMigrator } from '../balancing/item-migrator.ts';
+import { isJobActive, mayHaveWork, hasUndecidedItems } from '../job-predicates.ts';
+import { ItemDeferral } from './item-deferral.ts';
+import { ReceiptStore } from './receipts.ts';
+import { JobBackoff } from './job-backoff.ts';
+import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
+import { CheckpointManager } from '../checkpoints/checkpointer.ts';
+import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
+import { UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
+import { lookUpUndecided } from './undecided-items.ts';
+import { idleReasonOf } from './idle-reason.ts';
+
+const claimsInFlightMax = 4;
+/** How many parts may be committing while others run. With more than that, no further ones are claimed. */
+const commitsMax = (workers: number) => 2 * workers + 4;
+const deferredAvoidMs = 3_000;
+/** How long parts that were shed are left to others. */
+const shedAvoidMs = 2_000;
+/** An item that was stopped sooner says nothing about how long items take. */
+const longItemMsMin = 5_000;
+const errorAvoidMs = 1_000;
+/** How long a part that waits for another donor's result is left to others. */
+const sealedAvoidMs = 30_000;
+
+interface ClaimedPart extends SheddablePart {
+  readonly claim: Claim;
+  readonly job: JobSummary;
+  readonly debit: FairShareDebit;
+  phase: 'running' | 'committing';
+  /** The claim was lost or the job stopped. Finished items may still be committed, unless the job has ended. */
+  stopping: boolean;
+  /** The whole part was shed, and is left to others. */
+  isShed: boolean;
+  runnable: readonly UndecidedRange[] | undefined;
+  workerMs: number;
+}
+
+export class DonorLoop {
+  readonly contribution = new ContributionCounter();
+  readonly receipts: ReceiptStore;
+  readonly migrator: ItemMigrator;
+  readonly #committer: Committer;
+  readonly #verifier: Verifier;
+  readonly #claimed = new Map<RecordId, ClaimedPart>();
+  readonly #fairShare: FairShare;
+  readonly #shedder: WorkShedder<ClaimedPart>;
+  readonly #backoff: JobBackoff;
+  readonly #pacer: ClaimPacer;
+  readonly #earlyCommit: EarlyCommit;
+  readonly #checkpoints: CheckpointManager;
+  readonly #deferral: ItemDeferral;
+  readonly #unloadable: UnloadableReporter;
+  #jobs = new Map<JobId, JobSummary>();
+  #members: readonly Member[] = [];
+  #resources: ResourceState | undefined;
+  #claimsInFlight = 0;
+  #poll: Cancel | undefined;
+  #running = false;
+  #waiting = 0;
+
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly changed: () => void,
+    private readonly allocations: Pick<Allocations, 'allocated'>,
+  ) {
+    this.#backoff = new JobBackoff(context.platform.clock);
+    this.#committer = new Committer(
+      context,
+      this.#backoff,
+      (id) => this.#running && this.#jobs.has(id) && !this.#hasEnded(id),
+      (id) => this.#jobs.get(id)?.sharding !== undefined,
+    );
+    this.#verifier = new Verifier(context, this.#committer, {
+      mayRun: (id) => this.#allowed() > 0 && this.#jobs.has(id) && isJobActive(this.#jobs.get(id)!) && !this.declines(id),
+      ran: (job, { ended, workerMs }) => {
+        this.contribution.addWorkerTime(workerMs);
+        if (ended !== 'no-engine') this.receipts.add(job, { ended, cpuMs: workerMs, items: 0, failed: 0, bytes: 0 });
+      },
+    });
+    const { clock, storage, report } = context.platform;
+    this.#deferral = new ItemDeferral(context.self, clock, () => this.#members);
+    this.#unloadable = new UnloadableReporter(clock, context, this.#committer, this.#backoff);
+    this.#pacer = new ClaimPacer(clock, () => this.#pump());
+    this.#earlyCommit = new EarlyCommit(clock, context);
+    this.#checkpoints = new CheckpointManager(
+      context,
+      () => this.#resources?.limits.uploadMiBPerDay ?? 0,
+      () => this.#resources?.today.uploadMiB ?? 0,
+    );
+    this.migrator = new ItemMigrator(context, this.#checkpoints, {
+      members: () => this.#members,
+      isFreeFor: (job) => this.counts().running < this.#allowed() && !this.#finishing() && this.#accepts(job),
+      mayMove: (job) => this.#jobs.has(job) && !isVoted(this.#jobs.get(job)!.manifest),
+      itemMs: (job) => this.#shedder.itemMs(job),
+      leave: (job, item) => this.#shedder.releasePartOf(job, item),
+    });
+    this.receipts = new ReceiptStore(clock, storage, (message) => report('warning', message));
+    this.#fairShare = new FairShare(
+      (submitter) => submitter === context.self.identity || this.#resources?.limits.follow.includes(submitter) === true,
+    );
+    this.#shedder = new WorkShedder(context, {
+      allowed: () => this.#allowed(),
+      members: () => this.#members,
+      // Only results for the same range are compared, so the parts of checked jobs are never split.
+      claimedParts: () => [...this.#claimed.values()].filter(({ job }) => !isVoted(job.manifest)),
+      release: (matches) => {
+        for (const claimedPart of matches) claimedPart.isShed = true;
+        this.#stopRuns((claimedPart) => matches.includes(claimedPart));
+      },
+    });
+  }
+
+  start(): void {
+    this.#running = true;
+    void this.receipts.load();
+    this.#schedulePoll();
+  }
+
+  stop(): void {
+    this.#running = false;
+    this.receipts.stop();
+    this.#poll?.();
+    this.#poll = undefined;
+    this.#pacer.stop();
+    for (const claimedPart of this.#claimed.values()) {
+      claimedPart.stopping = true;
+      // A part that has not started has nothing to commit, so it can be released before this tab closes.
+      if (claimedPart.phase === 'running' && !this.#shedder.hasBegun(claimedPart.claim.record))
+        this.#endClaim(claimedPart.claim, 'release', 0);
+    }
+    if (this.#claimed.size > 0) void this.context.ask(executorContract, 'runs', 'delete', { records: null });
+  }
+
+  setTeam(mark: string | null): void {
+    this.#committer.team = mark;
+  }
+
+  setRunning(running: readonly Running[]): void {
+    this.#shedder.setRunning(running);
+    this.migrator.setRunning(running);
+  }
+
+  setMembers(members: readonly Member[]): void {
+    this.#members = members;
+  }
+
+  setResources(state: ResourceState): void {
+    const before = this.#allowed();
+    const isSameExclusion = excludesSameJobs(this.#resources, state);
+    this.#resources = state;
+    if (!isSameExclusion) this.#stopRuns(({ job }) => this.#excluded(job) !== '');
+    this.#verifier.tick(this.#jobs, this.#members);
+    // The executor stops its workers by itself. This releases the parts that are only waiting for a slot.
+    const after = this.#allowed();
+    if (after === 0 && before > 0) this.#stopRuns(() => true);
+    else if (after < before) this.#releaseSurplus(2 * after);
+    this.changed();
+    this.#pump();
+  }
+
+  setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
+    // A new job's parts may have been announced before the job itself.
+    if ([...jobs.keys()].some((id) => !this.#jobs.has(id))) this.#pacer.onQueueChanged(1);
+    for (const claimedPart of this.#claimed.values())
+      if (jobs.get(claimedPart.job.id)?.sharding?.version !== this.#jobs.get(claimedPart.job.id)?.sharding?.version)
+        void this.#stopIfRevoked(claimedPart);
+    this.#jobs = new Map(jobs);
+    this.#stopRuns(({ claim }) => {
+      const job = this.#jobs.get(claim.job);
+      return job === undefined || !isJobActive(job);
+    });
+    this.#backoff.retainOnly(this.#jobs);
+    this.#verifier.tick(this.#jobs, this.#members);
+    this.#unloadable.retainOnly(this.#jobs);
+    this.#pump();
+  }
+
+  /** This many parts may be claimable. */
+  onQueueChanged(waiting: number): void {
+    this.#shedder.setWaiting(waiting);
+    this.#pacer.mayHaveParts = waiting > 0;
+    this.#pacer.onQueueChanged(waiting);
+    this.#pump();
+  }
+
+  /** The queue could not renew these claims, so another donor may own the parts by now. */
+  onClaimsLost(records: readonly RecordId[]): void {
+    const lost = new Set(records);
+    this.#stopRuns(({ claim }) => lost.has(claim.record));
+  }
+
+  counts(): { claimed: number; running: number } {
+    const runningNow = [...this.#claimed.values()].filter(({ phase }) => phase === 'running').length;
+    return { claimed: this.#claimed.size, running: Math.min(runningNow, this.#allowed()) };
+  }
+
+  /** A message for the donor that says why nothing runs here; '' while something does. */
+  idleReason(): string {
+    return idleReasonOf({
+      mayRun: this.#allowed() > 0,
+      reason: this.#resources?.reason.sentence,
+      claimed: this.#claimed.size,
+      jobs: [...this.#jobs.values()],
+      isExcluded: (job) => this.#excluded(job) !== '',
+      backoffReasonOf: (id) => this.#backoff.get(id)?.why,
+      claimable: this.#waiting,
+    });
+  }
+
+  /** Why nothing of this job runs here, for its submitter. */
+  exclusionOf(id: JobId): ExclusionCode | ReasonCode {
+    const job = this.#jobs.get(id);
+    return exclusionOf({
+      self: this.context.self.identity,
+      job,
+      hasWork: job !== undefined && hasUndecidedItems(job),
+      resources: this.#resources,
+      backoff: this.#backoff.get(id)?.code,
+      others: this.#claimed.size,
+      claimable: this.#waiting,
+    });
+  }
+
+  /** Whether the donor has excluded the job, or allows less memory than it needs. */
+  declines = (id: JobId): boolean => this.#jobs.has(id) && this.#excluded(this.#jobs.get(id)!) !== '';
+
+  readonly #excluded = (job: JobSummary) => exclusionCodeOf(job, this.#resources, this.context.self.identity);
+
+  readonly #accepts = (id: JobId) => this.#jobs.has(id) && !this.declines(id) && this.#backoff.get(id) === undefined;
+
+  #finishing(): boolean {
+    return this.#resources?.finishing === true;
+  }
+
+  #allowed(): number {
+    return this.#running ? (this.#resources?.workersAllowed ?? 0) : 0;
+  }
+
+  /** Retains `count` claimed parts. Of those that have not started, the latest are released first. */
+  #releaseSurplus(count: number): void {
+    const running = [...this.#claimed.values()].filter(({ phase, stopping }) => phase === 'running' && !stopping);
+    const ahead = running.filter(({ claim }) => !this.#shedder.hasBegun(claim.record));
+    const surplus = new Set(ahead.slice(Math.max(0, ahead.length - Math.max(0, running.length - count))));
+    this.#stopRuns((claimedPart) => surplus.has(claimedPart));
+  }
+
+  async #stopIfRevoked(claimedPart: ClaimedPart): Promise<void> {
+    if ((await lookUpUndecided(this.context, claimedPart.claim))?.pieces.length === 0) this.#stopRuns((other) => other === claimedPart);
+  }
+
+  #stopRuns(matches: (claimedPart: ClaimedPart) => boolean): void {
+    const records: RecordId[] = [];
+    for (const claimedPart of this.#claimed.values()) {
+      if (claimedPart.phase !== 'running' || claimedPart.stopping || !matches(claimedPart)) continue;
+      claimedPart.stopping = true;
+      records.push(claimedPart.claim.record);
+    }
+    for (let i = 0; i < records.length; i += 256)
+      void this.context.ask(executorContract, 'runs', 'delete', { records: records.slice(i, i + 256) });
+  }
+
+  #schedulePoll(): void {
+    this.#poll = this.context.platform.clock.after(500, () => {
+      this.#schedulePoll();
+      this.#pump();
+      this.#shedder.tick();
+      this.#verifier.tick(this.#jobs, this.#members);
+      this.migrator.tick();
+    });
+  }
+
+  /** Claims up to two parts per worker: one to run, and one ahead. */
+  #pump(): void {
+    const workers = this.#allowed();
+    // While this tab is finishing, it begins nothing new.
+    if (workers === 0 || this.#finishing()) return;
+    const phases = [...this.#claimed.values()].map(({ phase }) => phase);
+    const running = phases.filter((phase) => phase === 'running').length;
+    if (!this.#pacer.ready()) return;
+    if (phases.length - running > commitsMax(workers)) return;
+    for (let slots = 2 * workers - running - this.#claimsInFlight; slots > 0 && this.#claimsInFlight < claimsInFlightMax; slots--) {
+      const preference = this.#preference();
+      // With no eligible job, claiming stops. A new job restarts it, as does the poll once a backoff has ended.
+      if (preference.length === 0) {
+        this.#waiting = 0;
+        return;
+      }
+      this.#claimsInFlight++;
+      void this.#claim(preference).finally(() => {
+        this.#claimsInFlight--;
+        this.#pump();
+      });
+    }
+  }
+
+  async #claim(preference: readonly BackloggedJob[]): Promise<void> {
+    const jobs = preference.map(({ id }) => id);
+    const reply = await this.context.ask(queueContract, 'claims', 'create', { jobs }, { timeoutMs: 30_000 });
+    const claim = reply.ok ? reply.value.body.claim : null;
+    this.#waiting = reply.ok ? reply.value.body.waiting : 0;
+    if (claim === null) {
+      this.#pacer.onClaimFailed(reply.ok ? reply.value.body : undefined);
+      this.changed();
+      return;
+    }
+    this.#pacer.onClaimed();
+    const job = this.#jobs.get(claim.job);
+    if (
+      job === undefined ||
+      !isJobActive(job) ||
+      this.#excluded(job) !== '' ||
+      this.#allowed() === 0 ||
+      this.#finishing() ||
+      this.#claimed.has(claim.record)
+    )
+      return this.#endClaim(claim, 'release', 0);
+    const { submitter } = job.manifest;
+    const skipped = new Set(preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter));
+    skipped.delete(submitter);
+    const claimedPart: ClaimedPart = {
+      claim,
+      job,
+      debit: this.#fairShare.onPartClaimed(submitter, skipped),
+      phase: 'running',
+      stopping: false,
+      isShed: false,
+      runnable: undefined,
+      workerMs: 0,
+      shortenedTo: undefined,
+      shedFrom: undefined,
+      shedding: undefined,
+    };
+    this.#claimed.set(claim.record, claimedPart);
+    this.changed();
+    void this.#runPart(claimedPart).finally(() => {
+      this.#claimed.delete(claim.record);
+      this.#fairShare.onPartEnded(claimedPart.debit, claimedPart.workerMs);
+      this.changed();
+      this.#pump();
+    });
+  }
+
+  #preference(): BackloggedJob[] {
+    const backlogged = [...this.#jobs.values()]
+      .filter((job) => mayHaveWork(job, this.#pacer.mayHaveParts) && this.#excluded(job) === '' && this.#backoff.get(job.id) === undefined)
+      // A job that this tab was not allocated to is not claimed ahead of need.
+      .filter(({ id }) => this.#claimed.size === 0 || this.allocations.allocated(id) !== false)
+      .map(({ id, manifest: { submitter, createdAt }, priority, sharding }) => ({
+        id,
+        submitter,
+        priority,
+        createdAt,
+        isSharded: !!sharding,
+      }));
+    return this.#fairShare.order(backlogged);
+  }
+
+  /** Runs and commits one claimed part, then ends its claim. */
+  async #runPart(claimedPart: ClaimedPart): Promise<void> {
+    const { claim, job } = claimedPart;
+    const found = await lookUpUndecided(this.context, claim);
+    if (found === undefined) return this.#endClaim(claim, 'release', errorAvoidMs);
+    const { pieces } = found;
+    if (pieces.length === 0 || wasSplit(claim.range, pieces)) return this.#endClaim(claim, 'done', 0);
+    const checked = isVoted(job.manifest);
+    const runnable = checked ? this.#verifier.filterRunnable(job.id, pieces) : this.#deferral.filterRunnable(claim.record, found);
+    if (runnable.length === 0) return this.#endClaim(claim, 'release', checked ? sealedAvoidMs : deferredAvoidMs);
+    const resumePolicy = checked ? this.#verifier.createResumePolicy(job, runnable) : undefined;
+    const checkpointed = await this.#checkpoints.attach(claim, job.manifest, runnable, resumePolicy);
+    if (claimedPart.stopping || resumePolicy?.interrupted || this.#allowed() === 0)
+      return this.#endClaim(claim, 'release', claimedPart.isShed ? shedAvoidMs : 0);
+    claimedPart.runnable = runnable;
+    const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
+    const retained = () => (claimedPart.shortenedTo === undefined ? runnable : spansBefore(runnable, claimedPart.shortenedTo));
+    const partCommit = this.#createPartCommit(claimedPart, retained, resumePolicy);
+    const endEarly = checked
+      ? async () => undefined
+      : this.#earlyCommit.follow(claim.record, (blobs, buffers) => partCommit.commitBlobs(blobs, buffers));
+    const reply = await this.context.ask(
+      executorContract,
+      'runs',
+      'submit',
+      { job: job.id, record: claim.record, ranges, saved: [...checkpointed.saved] },
+      { timeoutMs: runTimeoutMs },
+    );
+    claimedPart.phase = 'committing';
+    this.#pump();
+    await endEarly();
+    if (!reply.ok) {
+      this.#backoff.backOff(job.id, 'broken', `This tab could not run a part: ${reply.fault.message}`);
+      return this.#endClaim(claim, 'release', errorAvoidMs);
+    }
+    const { ended, message, workerMs, interrupted, blobs, saved } = reply.value.body;
+    claimedPart.workerMs = workerMs;
+    const handover = checkpointed.end(saved, reply.value.buffers);
+    if (!checked || ended === 'finished') await partCommit.commitBlobs(blobs, reply.value.buffers);
+    await handover;
+    const committed = partCommit.blobs > 0;
+    const failures = partCommit.failed > 0;
+    this.contribution.addWorkerTime(workerMs);
+    if (ended !== 'no-engine')
+      this.receipts.add(job, { ended, cpuMs: workerMs, items: partCommit.items, failed: partCommit.failed, bytes: partCommit.bytes });
+    if (interrupted !== null && interrupted.ranMs >= longItemMsMin && this.#allowed() === 0 && !this.#hasEnded(job.id)) {
+      const round = runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])?.round ?? 0;
+      await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
+    }
+    if (ended === 'unloadable') await this.#unloadable.report(job.id, message, this.#deferral.othersMayTry({ failedBy: [] }));
+    else if (ended === 'no-engine') this.#backoff.backOffFor(job.id, unloadableBackoffMs, 1, ended, message);
+    else if (ended === 'no-data')
+      this.#backoff.backOff(job.id, 'no-data', message === '' ? 'Waiting for input data from others.' : message);
+    else if (ended === 'died') this.#backoff.backOff(job.id, 'broken', message === '' ? 'The last part crashed its sandbox.' : message);
+    else if (committed) this.#backoff.reset(job.id);
+    // Until the shed tail has been appended, this part covers all items.
+    await claimedPart.shedding;
+    const owed = claimedPart.shedFrom === undefined ? pieces : spansBefore(pieces, claimedPart.shedFrom);
+    // A checked part stays in the queue until enough donors have computed it.
+    if (checked && committed)
+      return this.#endClaim(claim, (await this.#verifier.waitUntilSettled(claim)) ? 'done' : 'release', sealedAvoidMs);
+    const complete = ended === 'finished' && partCommit.isComplete && !failures && countSpanItems(retained()) === countSpanItems(owed);
+    // A part that stopped by itself without results must not be reclaimed immediately.
+    const free = ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
+    await this.#finish(claimedPart, complete, failures, free);
+  }
+
+  /** `retained` returns the items that still belong to this tab. */
+  #createPartCommit(
+    { claim, job }: ClaimedPart,
+    retained: () => readonly UndecidedRange[],
+    resumePolicy: CheckedResumePolicy | undefined,
+  ): PartCommit {
+    const partCommit: PartCommit = new PartCommit({
+      isOver: () => this.#hasEnded(job.id),
+      commit: (part) =>
+        resumePolicy
+          ? this.#verifier.commitReveal.submit(job, claim.record, part, retained(), resumePolicy)
+          : this.#committer.commit(job.id, job.manifest, claim.record, part, retained()),
+      committed: ({ range, tookMs }) => {
+        const items = range[1] - range[0];
+        if (partCommit.blobs === 1) this.contribution.addPart();
+        this.#earlyCommit.disable();
+        this.contribution.addItems(this.context.platform.clock.now(), items);
+        this.#shedder.recordItemMs(job.id, tookMs / items);
+      },
+    });
+    return partCommit;
+  }
+
+  /** 'done' only if every item of the record is decided. What failed or did not run stays for others. */
+  async #finish(claimedPart: ClaimedPart, complete: boolean, failures: boolean, releaseImmediately: boolean): Promise<void> {
+    const { claim, shedFrom } = claimedPart;
+    const undecided = complete ? [] : (await lookUpUndecided(this.context, claim))?.pieces;
+    const left = undecided === undefined || shedFrom === undefined ? undecided : spansBefore(undecided, shedFrom);
+    if (left?.length === 0) return this.#endClaim(claim, 'done', 0);
+    // The tail has its own parts. The rest of the head gets one too, so that claiming this record does not rerun the tail.
+    const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
+    if (isShared && (await this.#shedder.append(claim.job, left, 1))) return this.#endClaim(claim, 'done', 0);
+    if (claimedPart.isShed) return this.#endClaim(claim, 'release', shedAvoidMs);
+    if (releaseImmediately) return this.#endClaim(claim, 'release', 0);
+    const elsewhere = failures && left?.some((span) => this.#deferral.othersMayTry(span)) === true;
+    return this.#endClaim(claim, 'release', elsewhere ? deferredAvoidMs : failures ? 0 : errorAvoidMs);
+  }
+
+  #hasEnded(id: JobId): boolean {
+    const state = this.#jobs.get(id)?.state;
+    return state === 'cancelled' || state === 'failed' || state === 'done';
+  }
+
+  #endClaim(claim: Claim, how: 'done' | 'release', avoidMs: number): void {
+    if (how === 'done') this.#deferral.delete(claim.record);
+    const heir = this.migrator.takeTarget(claim.record);
+    void this.context.ask(queueContract, 'claims', 'delete', { record: claim.record, how, avoidMs, ...(heir && { heir }) });
+  }
+}

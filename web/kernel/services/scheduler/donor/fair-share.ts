@@ -1,0 +1,181 @@
+// Chooses whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this donor follows, itself included, has its own share; all others split one share equally, however many jobs they have. A submitter's jobs are ordered by priority, then by age.
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
+
+export interface BackloggedJob {
+  readonly id: JobId;
+  readonly submitter: IdentityId;
+  readonly priority: number;
+  /** By the submitter's clock, so it only orders that submitter's own jobs. */
+  readonly createdAt: number;
+  /** Such a job yields to its submitter's small ones of the same priority. */
+  readonly isSharded?: boolean;
+}
+
+/** The weights by which worker time is divided among backlogged submitters. */
+export interface Shares {
+  readonly eachFollowed: number;
+  readonly allOthers: number;
+}
+const equalShares: Shares = { eachFollowed: 1, allOthers: 1 };
+
+/** What a part is assumed to cost before one of its submitter has ended here. */
+const partMsGuess = 100;
+const submittersMax = 1_024;
+const othersFlow = 'others';
+
+/** A flow shares worker time with its siblings. Virtual time is worker time divided by weight, in milliseconds. */
+interface Flow {
+  /** The time received so far, plus the expected time of its claimed parts. The lowest is served first. */
+  virtualMs: number;
+  /** Breaks ties: the least recently served comes first. */
+  lastTurn: number;
+  /** Whether it had work at the last ordering. If not, it rejoins at the level's virtual time, so that no flow can save up time. */
+  isBacklogged: boolean;
+}
+
+interface Level {
+  /** The start tag of the flow that was served last. */
+  virtualMs: number;
+  readonly queues: Map<string, Flow>;
+}
+
+interface Account {
+  claimed: number;
+  partMs: number;
+}
+
+/** A claimed part and its expected cost, which is charged until the real one is known. */
+export interface FairShareDebit {
+  readonly submitter: IdentityId;
+  readonly expectedMs: number;
+}
+
+export class FairShare {
+  readonly #top: Level = { virtualMs: 0, queues: new Map() };
+  readonly #unfollowed: Level = { virtualMs: 0, queues: new Map() };
+  readonly #accounts = new Map<IdentityId, Account>();
+  #turn = 0;
+
+  constructor(
+    /** The result may change. The submitter then starts at the virtual time of its new level. */
+    private readonly follows: (submitter: IdentityId) => boolean,
+    private readonly shares: Shares = equalShares,
+  ) {}
+
+  /** Jobs in order of preference: all jobs of the submitter to serve first, then those of the next, in case the first have nothing to claim. */
+  order(jobs: readonly BackloggedJob[]): BackloggedJob[] {
+    const bySubmitter = new Map<IdentityId, BackloggedJob[]>();
+    for (const job of jobs) {
+      const own = bySubmitter.get(job.submitter);
+      if (own === undefined) bySubmitter.set(job.submitter, [job]);
+      else own.push(job);
+    }
+    const unfollowed = [...bySubmitter.keys()].filter((submitter) => !this.follows(submitter));
+    const followed = [...bySubmitter.keys()].filter((submitter) => this.follows(submitter));
+    markBacklogged(this.#top, [...followed, ...(unfollowed.length > 0 ? [othersFlow] : [])]);
+    markBacklogged(this.#unfollowed, unfollowed);
+    return serviceOrder(this.#top)
+      .flatMap((name) => (name === othersFlow ? serviceOrder(this.#unfollowed) : [name]))
+      .flatMap((submitter) =>
+        bySubmitter
+          .get(submitter as IdentityId)!
+          .toSorted(
+            (a, b) =>
+              b.priority - a.priority ||
+              Number(a.isSharded ?? false) - Number(b.isSharded ?? false) ||
+              a.createdAt - b.createdAt ||
+              compare(a.id, b.id),
+          ),
+      );
+  }
+
+  /** The submitters in `skipped` ranked higher but had nothing to claim. They are waiting for parts, not for this donor, so they save up no time. */
+  onPartClaimed(submitter: IdentityId, skipped: Iterable<IdentityId> = []): FairShareDebit {
+    const account = this.#account(submitter);
+    account.claimed++;
+    const expectedMs = account.partMs;
+    const turn = ++this.#turn;
+    for (const { level, queue } of this.#path(submitter)) {
+      level.virtualMs = Math.max(level.virtualMs, queue.virtualMs);
+      queue.lastTurn = turn;
+    }
+    const served = new Set(this.#path(submitter).map(({ queue }) => queue));
+    for (const other of skipped) {
+      for (const { level, queue } of this.#path(other)) {
+        if (!served.has(queue)) queue.virtualMs = Math.max(queue.virtualMs, level.virtualMs);
+      }
+    }
+    this.#charge(submitter, expectedMs);
+    this.#evictIdle();
+    return { submitter, expectedMs };
+  }
+
+  /** Charges the part's actual worker time. */
+  onPartEnded({ submitter, expectedMs }: FairShareDebit, workerMs: number): void {
+    const account = this.#account(submitter);
+    account.claimed = Math.max(0, account.claimed - 1);
+    if (workerMs > 0) account.partMs = workerMs;
+    this.#charge(submitter, workerMs - expectedMs);
+  }
+
+  #charge(submitter: IdentityId, ms: number): void {
+    const [top, inner] = this.#path(submitter);
+    top!.queue.virtualMs += ms / (inner === undefined ? this.shares.eachFollowed : this.shares.allOthers);
+    if (inner !== undefined) inner.queue.virtualMs += ms;
+  }
+
+  /** The submitter's flow at the top level and, if that is the shared one, its own flow below. */
+  #path(submitter: IdentityId): readonly { readonly level: Level; readonly queue: Flow }[] {
+    if (this.follows(submitter)) return [{ level: this.#top, queue: flowOf(this.#top, submitter) }];
+    return [
+      { level: this.#top, queue: flowOf(this.#top, othersFlow) },
+      { level: this.#unfollowed, queue: flowOf(this.#unfollowed, submitter) },
+    ];
+  }
+
+  #account(submitter: IdentityId): Account {
+    let account = this.#accounts.get(submitter);
+    if (account === undefined) this.#accounts.set(submitter, (account = { claimed: 0, partMs: partMsGuess }));
+    return account;
+  }
+
+  /** Evicts submitters without work, but never one with a claimed part. */
+  #evictIdle(): void {
+    for (const [submitter, { claimed }] of this.#accounts) {
+      if (this.#accounts.size <= submittersMax) return;
+      const level = this.follows(submitter) ? this.#top : this.#unfollowed;
+      if (claimed > 0 || level.queues.get(submitter)?.isBacklogged === true) continue;
+      this.#accounts.delete(submitter);
+      level.queues.delete(submitter);
+    }
+  }
+}
+
+function flowOf(level: Level, name: string): Flow {
+  let queue = level.queues.get(name);
+  if (queue === undefined) level.queues.set(name, (queue = { virtualMs: level.virtualMs, lastTurn: 0, isBacklogged: false }));
+  return queue;
+}
+
+function markBacklogged(level: Level, names: readonly string[]): void {
+  const backlogged = new Set(names);
+  for (const [name, queue] of level.queues) {
+    if (backlogged.has(name)) continue;
+    queue.isBacklogged = false;
+    // It would start here anyway.
+    if (queue.virtualMs <= level.virtualMs) level.queues.delete(name);
+  }
+  for (const name of names) {
+    const queue = flowOf(level, name);
+    if (!queue.isBacklogged) queue.virtualMs = Math.max(queue.virtualMs, level.virtualMs);
+    queue.isBacklogged = true;
+  }
+}
+
+const serviceOrder = (level: Level) =>
+  [...level.queues]
+    .filter(([, { isBacklogged }]) => isBacklogged)
+    .toSorted(([a, x], [b, y]) => x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn || compare(a, b))
+    .map(([name]) => name);
+
+const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);

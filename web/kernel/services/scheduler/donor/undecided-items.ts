@@ -1,0 +1,32 @@
+// Looks up which items of a claimed part are still undecided in the local ledger.
+import { ledgerContract, type LongItem } from '../../../protocol/contracts/ledger.ts';
+import type { Claim } from '../../../protocol/contracts/queue.ts';
+import type { Range } from '../../../protocol/schemas.ts';
+import type { Bus } from '../../../service.ts';
+import type { UndecidedRange } from '../planning/append-plan.ts';
+
+export const undecidedSpansMax = 1_024;
+
+export interface UndecidedItems {
+  readonly pieces: UndecidedRange[];
+  /** The items that were interrupted repeatedly. */
+  readonly long: readonly LongItem[];
+}
+
+export async function lookUpUndecided(bus: Bus, { job, range }: Claim): Promise<UndecidedItems | undefined> {
+  const reply = await bus.ask(ledgerContract, 'decisions', 'lookup', {
+    job,
+    from: range[0],
+    end: range[1],
+    max: undecidedSpansMax,
+    scope: 'runnable',
+  });
+  if (!reply.ok) return undefined;
+  // Clipped, because the ledger may return a whole undecided span that only touches the range.
+  const { undecided, long } = reply.value.body;
+  const pieces = undecided.flatMap((span) => {
+    const [first, end]: Range = [Math.max(span.range[0], range[0]), Math.min(span.range[1], range[1])];
+    return first < end ? [{ ...span, range: [first, end] as Range }] : [];
+  });
+  return { pieces, long };
+}

@@ -1,0 +1,42 @@
+// Decides which jobs of this group are worth offering to others. A job that its home finishes soon is never sharded.
+import type { JobId, PeerId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { countItems } from '../../lib/collections/range-list.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+import { assumeWilling, workersOf } from './worker-census.ts';
+import { isRunning, type ShardsContext } from './shards-context.ts';
+
+/** Long enough for an engine to start and for the job's rate to show. */
+export const observeMs = 5_000;
+const worthShardingMs = 15_000;
+
+export const undecidedItemCount = ({ items, committed, failed }: JobSummary): number => items - committed - failed;
+
+export class JobDemand {
+  #backlogSince = new Map<JobId, number>();
+
+  constructor(private readonly host: ShardsContext) {}
+
+  /** Call after each change of the jobs. */
+  update(): void {
+    const now = this.host.context.platform.clock.now();
+    const waiting = [...this.host.jobs.values()].filter((job) => job.away === undefined && isRunning(job) && undecidedItemCount(job) > 0);
+    this.#backlogSince = new Map(waiting.map(({ id }) => [id, this.#backlogSince.get(id) ?? now]));
+  }
+
+  /** @throws FaultError */
+  async needsWorkers(job: JobSummary): Promise<boolean> {
+    const { context, members, view } = this.host;
+    const since = this.#backlogSince.get(job.id);
+    if (since === undefined) return false;
+    if (job.sharding?.active === true) return true;
+    if (view.neighbours.length === 0) return false;
+    if (assumeWilling(members).workers === 0) return true;
+    if (context.platform.clock.now() - since < observeMs || (1_000 * undecidedItemCount(job)) / job.ratePerSecond < worthShardingMs)
+      return false;
+    const { records } = unwrap(await context.ask(queueContract, 'records', 'query', { job: job.id })).body;
+    const claimsOf = (peer: PeerId) => records.filter(({ owner }) => owner === peer).map(({ range }) => range);
+    return undecidedItemCount(job) > countItems(members.flatMap((member) => claimsOf(member.peer).slice(0, workersOf(member))));
+  }
+}

@@ -1,0 +1,268 @@
+// One group's work on one job: heartbeats to its home, requests for shards, and deliveries.
+import { backoffMs } from '../../lib/async/backoff.ts';
+import type { EventId, GroupId, JobId, PeerId } from '../../lib/ids.ts';
+import { failure, unwrap, type Outcome } from '../../lib/outcome.ts';
+import { countItems, subtract, union } from '../../lib/collections/range-list.ts';
+import { heartbeatTimeoutMs } from '../../limits.ts';
+import type { ReplyOf } from '../../protocol/contract.ts';
+import type { ShardStatus } from '../../protocol/contracts/ledger-shards.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { reportsMax, shardsContract, type Grant } from '../../protocol/contracts/shards.ts';
+import type { Shard } from '../../protocol/jobs/shard.ts';
+import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
+import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
+import { isRunning, remoteTimeoutMs, retryLater, type ShardsContext } from './shards-context.ts';
+import { needsShard } from './planner.ts';
+import { whileResponsive } from './watchdog.ts';
+
+export const heartbeatMsMin = 2_000;
+/** Heartbeats slow down with the number of groups, so that a coordinator gets about 50 a second at most. */
+export const heartbeatMsPerGroup = 20;
+export const censusEveryMs = 2_000;
+/** Results of an unfinished shard are delivered after this long. */
+export const flushAfterMs = 45_000;
+const redeliverAfterMs = 2_000;
+/** A group that runs nothing of its shards for this long releases them. */
+export const stallMs = 20_000;
+const backoffMsMax = 600_000;
+/** Undelivered results are dropped when home has been unreachable for this long. */
+const abandonAfterMs = 6 * 3_600_000;
+
+type LocalStatus = ReplyOf<typeof ledgerContract, 'shards', 'query'>;
+
+const decidedOf = ({ shard, pending }: ShardStatus) => subtract(shard.open, pending);
+
+export class ShardSession {
+  /** Whether the agent wants further shards of this job. */
+  isChosen = false;
+  /** Items that wait or run in this group. */
+  #pending = 0;
+  /** Whether home had nothing for the last request, or the group cannot take more. */
+  #isStarved = false;
+  #homes: GroupId[] = [];
+  #grant: Grant | undefined;
+  #census: WorkerCensus | undefined;
+  #held = 0;
+  #unloadable = '';
+  #stalls = { count: 0, until: 0, workers: 0 };
+  #failures = 0;
+  #activeAt: number;
+  #repliedAt: number;
+  #heartbeatAt = 0;
+  #censusAt = 0;
+  #wantedMore = false;
+  readonly #deliveries = new Map<EventId, { readonly deliverer: ShardDeliverer; readonly since: number; dueAt: number; triedAt: number }>();
+
+  constructor(
+    private readonly host: ShardsContext,
+    private readonly job: JobId,
+  ) {
+    this.#activeAt = this.#repliedAt = this.#now;
+  }
+
+  /** How many of the group's workers the job keeps busy. Those that refuse it are left to other jobs, whatever it has leased. */
+  get demand(): number {
+    return Math.min(this.#capacity.workers, this.#isStarved ? this.#pending : Infinity);
+  }
+
+  /** Neither side holds a lease that it must report to the other. */
+  get isIdle(): boolean {
+    return this.#held === 0 && ((this.#grant?.shards.length ?? 0) === 0 || this.#failures > 0) && this.#heartbeatAt !== Infinity;
+  }
+
+  /** After releasing shards, the group backs off before it requests more, unless it has gained workers. */
+  get isBackingOff(): boolean {
+    return this.#now < this.#stalls.until && assumeWilling(this.host.members).workers <= this.#stalls.workers;
+  }
+
+  /** `group` offers the job, so it acts as its home. */
+  offeredBy(group: GroupId): void {
+    if (!this.#homes.includes(group)) this.#homes = [group, ...this.#homes];
+  }
+
+  /** @throws FaultError */
+  async tick(): Promise<void> {
+    const status = await this.#status();
+    const summary = this.host.jobs.get(this.job);
+    const shards = status?.shards ?? [];
+    const pending = countItems(shards.flatMap((shard) => shard.pending));
+    if (this.#homes.length === 0) this.#homes = status?.homes ?? [];
+    if (pending !== this.#pending || pending === 0 || (this.#census?.claims ?? 0) > 0 || this.#awaitsTurn(shards))
+      this.#activeAt = this.#now;
+    this.#pending = pending;
+    this.#held = shards.length;
+    if (summary !== undefined) {
+      if (this.#now >= this.#censusAt) void retryLater(this.host, this.#takeCensus());
+      await this.#releaseStuck(summary, shards);
+      this.#deliverDue(summary, shards);
+    }
+    const { workers } = this.#capacity;
+    // Backpressure: results that cannot be bundled or sent must not pile up.
+    const isCongested = [...this.#deliveries.values()].some(({ triedAt }) => this.#now - triedAt > flushAfterMs);
+    const mayAsk = this.isChosen && !isCongested && !this.isBackingOff && (summary === undefined || isRunning(summary));
+    const wantsMore = mayAsk && needsShard(pending, workers, this.#grant?.itemMs ?? null);
+    if (!mayAsk || workers === 0) this.#isStarved = this.isChosen;
+    const isUrgent = wantsMore && !this.#wantedMore && this.#heartbeatAt !== Infinity;
+    if (isUrgent || this.#now >= this.#heartbeatAt) void retryLater(this.host, this.#heartbeat(wantsMore));
+  }
+
+  get #now(): number {
+    return this.host.context.platform.clock.now();
+  }
+
+  get #capacity(): WorkerCensus {
+    return this.#census ?? assumeWilling(this.host.members);
+  }
+
+  /** Waiting behind another job's long items is no stall: a job gets its turn only if it has a shard here when a worker becomes free. */
+  #awaitsTurn(shards: readonly ShardStatus[]): boolean {
+    const isRunnable = ({ pending, voted, unloadable }: ShardStatus) => unloadable === '' && countItems(voted) < countItems(pending);
+    return this.isChosen && this.#capacity.isOccupied && shards.some(isRunnable);
+  }
+
+  async #takeCensus(): Promise<void> {
+    this.#censusAt = Infinity;
+    this.#census = await takeCensus(this.host.context, this.job, this.host.members);
+    this.#censusAt = this.#now + censusEveryMs * (this.#held > 0 ? 1 : 3);
+  }
+
+  async #heartbeat(wantsMore: boolean): Promise<void> {
+    this.#heartbeatAt = Infinity;
+    this.#wantedMore = wantsMore;
+    this.#failures++;
+    try {
+      const gotShard = await this.#exchange(wantsMore);
+      this.#failures = 0;
+      this.#repliedAt = this.#now;
+      if (wantsMore) this.#isStarved = !gotShard;
+      if (gotShard) this.#wantedMore = false;
+    } finally {
+      if (this.#failures > 0) this.#isStarved = true;
+      const isNeeded = this.#held > 0 || wantsMore;
+      const everyMs = Math.max(
+        backoffMs(Math.max(1, this.#failures), heartbeatMsMin),
+        (this.#grant?.activeGroups ?? 0) * heartbeatMsPerGroup,
+      );
+      this.#heartbeatAt = this.#now + Math.min(isNeeded ? everyMs : Infinity, heartbeatTimeoutMs / 3);
+    }
+  }
+
+  /** Returns whether home granted a new shard. */
+  async #exchange(wantsMore: boolean): Promise<boolean> {
+    const { job, host } = this;
+    const { context } = host;
+    const before = await this.#status();
+    const { workers, identities, started } = this.#capacity;
+    const held = (before?.shards ?? []).map(({ shard: { lease, open }, pending, voted }) => ({
+      lease,
+      open,
+      pending,
+      // Without a census anything may have started.
+      unstarted: this.#census === undefined ? [] : subtract(pending, [...started, ...voted]),
+    }));
+    const closed = (this.#grant?.shards ?? []).filter(({ lease }) => !held.some((report) => report.lease === lease));
+    const shards = [...held, ...closed.map(({ lease }) => ({ lease, open: [], pending: [], unstarted: [] }))].slice(0, reportsMax);
+    const heartbeat = { job, groups: host.view.answersFor, workers, identities, wantsMore, shards, unloadable: this.#unloadable };
+    const request = { heartbeat, clock: before?.clock ?? null };
+    const reply = await this.#callHome((peer) =>
+      context.ask(shardsContract, 'heartbeats', 'update', request, { peer, timeoutMs: remoteTimeoutMs }),
+    );
+    // The agent must confirm shards even while home is silent, or all members would send it reminders.
+    if (!reply.ok) await this.#publish((before?.shards ?? []).map(({ shard }) => shard));
+    const { grant, manifest, settings } = unwrap(reply).body;
+    this.#grant = grant;
+    this.#homes = grant.homes;
+    if (heartbeat.unloadable !== '') this.#unloadable = '';
+    if (before === undefined && grant.shards.length === 0) return false;
+    if (manifest !== null) {
+      this.#censusAt = this.#now + censusEveryMs / 2;
+      const stored = await context.ask(ledgerContract, 'jobs', 'insert', manifest);
+      if (!stored.ok || stored.value.body.job !== job) this.#backOff();
+    }
+    if (settings.length > 0) unwrap(await context.ask(ledgerContract, 'events', 'insert', { job, events: settings }));
+    const fresh = grant.shards.filter(({ lease }) => !shards.some((report) => report.lease === lease));
+    const reported = ((await this.#status())?.shards ?? []).filter(({ shard }) => held.some(({ lease }) => lease === shard.lease));
+    // Finished items stay even if their lease is gone, because home may still want them.
+    const renewed = reported.map((local) => {
+      const open = grant.shards.find(({ lease }) => lease === local.shard.lease)?.open ?? [];
+      return { ...local.shard, open: union([...open, ...decidedOf(local)]) };
+    });
+    await this.#publish([...renewed, ...fresh].slice(0, reportsMax));
+    return fresh.length > 0;
+  }
+
+  async #releaseStuck(summary: JobSummary, shards: readonly ShardStatus[]): Promise<void> {
+    if (this.#now - this.#repliedAt > abandonAfterMs && this.#failures > 10)
+      return this.#publish(shards.map(({ shard }) => ({ ...shard, open: [] })));
+    const unloadable = shards.find((shard) => shard.unloadable !== '')?.unloadable;
+    const isStalled = this.#now - this.#activeAt > (unloadable === undefined ? stallMs : stallMs / 4);
+    const stuck = shards.filter(({ full, pending }) => pending.length > 0 && (full || isStalled));
+    if (stuck.length === 0) return;
+    if (isStalled && isRunning(summary)) this.#backOff();
+    if (isStalled) this.#unloadable = unloadable ?? '';
+    await this.#publish(stuck.map((local) => ({ ...local.shard, open: decidedOf(local) })));
+  }
+
+  #backOff(): void {
+    const count = this.#stalls.count + 1;
+    this.#stalls = {
+      count,
+      until: this.#now + backoffMs(count, stallMs / 2, backoffMsMax),
+      workers: assumeWilling(this.host.members).workers,
+    };
+  }
+
+  #deliverDue(summary: JobSummary, shards: readonly ShardStatus[]): void {
+    for (const lease of this.#deliveries.keys()) if (!shards.some(({ shard }) => shard.lease === lease)) this.#deliveries.delete(lease);
+    for (const local of shards) {
+      const { shard, pending, failed } = local;
+      const decided = countItems(decidedOf(local));
+      if (decided === 0) continue;
+      const deliverer = new ShardDeliverer(this.host.context, this.job, summary.manifest, this.#callHome);
+      const entry = this.#deliveries.get(shard.lease) ?? { deliverer, since: this.#now, dueAt: 0, triedAt: Infinity };
+      this.#deliveries.set(shard.lease, entry);
+      // Home sizes shards by the first results, and failures may end the job.
+      const isAwaited = this.#grant?.itemMs === null || failed > summary.manifest.failuresMax;
+      const isDue = this.#now - entry.since >= (isAwaited ? stallMs / 4 : flushAfterMs) && decided >= (this.#grant?.deliveryItemsMin ?? 1);
+      if (this.#now < entry.dueAt || !(pending.length === 0 || isDue || !isRunning(summary))) continue;
+      entry.dueAt = Infinity;
+      entry.triedAt = Math.min(entry.triedAt, this.#now);
+      void retryLater(this.host, this.#deliver(entry.deliverer, shard)).then(
+        () => (entry.dueAt = this.#now + redeliverAfterMs * (1 + Math.min(10, this.#failures))),
+      );
+    }
+  }
+
+  async #deliver(deliverer: ShardDeliverer, shard: Shard): Promise<void> {
+    const settled = await deliverer.deliver(shard);
+    this.#stalls.count = 0;
+    await this.#publish([{ ...shard, open: subtract(shard.open, settled) }]);
+    this.#deliveries.delete(shard.lease);
+  }
+
+  /** Tries the home, then its standbys, which refuse until one has taken over. */
+  readonly #callHome: CallHome = async <T>(request: (peer: PeerId) => Promise<Outcome<T>>) => {
+    const { caller, context, jobs } = this.host;
+    const summary = jobs.get(this.job);
+    if (summary !== undefined && !summary.away) return request(context.self.peer);
+    let first: Outcome<T> | undefined;
+    // A standby that took over in a partition does not name the original home, to which it yields afterwards.
+    for (const group of new Set([...this.#homes, ...(summary ? [summary.home, summary.manifest.home] : [])])) {
+      const outcome = await caller.call(group, (peer) => whileResponsive(context, context.platform.clock, peer, request(peer)));
+      if (outcome.ok) return outcome;
+      first ??= outcome;
+    }
+    return first ?? failure('unreachable', "The job's home group is unknown.");
+  };
+
+  async #status(): Promise<LocalStatus | undefined> {
+    const reply = await this.host.context.ask(ledgerContract, 'shards', 'query', { job: this.job });
+    return !reply.ok && reply.fault.code === 'not-found' ? undefined : unwrap(reply).body;
+  }
+
+  async #publish(shards: Shard[]): Promise<void> {
+    if (shards.length === 0) return;
+    const homes = this.#grant?.homes ?? (await this.#status())?.homes ?? this.#homes;
+    unwrap(await this.host.context.ask(ledgerContract, 'shards', 'update', { job: this.job, homes, shards }));
+  }
+}

@@ -1,0 +1,50 @@
+// Polls the members of this group for their workers and running parts of a job.
+import type { JobId } from '../../lib/ids.ts';
+import type { Member } from '../../protocol/contracts/membership.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import type { ExclusionCode } from '../../protocol/donors/job-exclusions.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { Bus } from '../../service.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
+
+const timeoutMs = 1_500;
+const willingCodes: readonly string[] = ['', 'about-to', 'none-free', 'nothing-wanted', 'other-jobs'] satisfies ('' | ExclusionCode)[];
+
+export interface WorkerCensus {
+  /** Workers that would run the job, and how many identities they belong to. */
+  readonly workers: number;
+  readonly identities: number;
+  /** Items that are being computed or committed. A part that waits for a core is not among them. */
+  readonly started: readonly Range[];
+  readonly claims: number;
+  /** Whether all of these workers are occupied by other jobs. */
+  readonly isOccupied: boolean;
+}
+
+export const workersOf = ({ status, offer }: Member): number => (status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0);
+
+/** The best guess before the members know the job. */
+export function assumeWilling(members: readonly Member[]): WorkerCensus {
+  const donors = members.filter((member) => workersOf(member) > 0);
+  const workers = donors.reduce((sum, member) => sum + workersOf(member), 0);
+  return { workers, identities: new Set(donors.map(({ identity }) => identity)).size, started: [], claims: 0, isOccupied: false };
+}
+
+export async function takeCensus(bus: Bus, job: JobId, members: readonly Member[]): Promise<WorkerCensus> {
+  const requests = members
+    .filter((member) => workersOf(member) > 0)
+    .map(async (member) => {
+      const reply = await bus.ask(schedulerContract, 'standings', 'get', { job }, { peer: member.peer, timeoutMs });
+      return reply.ok && willingCodes.includes(reply.value.body.excludedBy) ? [{ member, ...reply.value.body }] : [];
+    });
+  const willing = (await Promise.all(requests)).flat();
+  const waiting = new Set(willing.flatMap(({ runs }) => runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0])));
+  const queue = await bus.ask(queueContract, 'records', 'query', { job });
+  const claimed = queue.ok ? queue.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range) : [];
+  return {
+    ...assumeWilling(willing.map(({ member }) => member)),
+    started: claimed.filter(([first]) => !waiting.has(first)),
+    claims: willing.reduce((sum, { runs }) => sum + runs.length, 0),
+    isOccupied: willing.length > 0 && willing.every(({ excludedBy }) => excludedBy === 'other-jobs'),
+  };
+}

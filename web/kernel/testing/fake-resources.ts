@@ -1,0 +1,29 @@
+// A fake state of the resources service: an idle donor, with overrides.
+import type { Limits, ResourceState } from '../protocol/contracts/resources.ts';
+import { defaultLimits } from '../protocol/donors/default-limits.ts';
+import { noMachineSignals } from '../services/resources/worker-policy.ts';
+
+export interface ResourceChanges extends Partial<Omit<ResourceState, 'limits'>> {
+  readonly limits?: Partial<Limits>;
+}
+
+export function fakeResourceState({ limits, ...changes }: ResourceChanges = {}): ResourceState {
+  return {
+    donating: true,
+    consent: true,
+    state: 'idle',
+    reason: { code: '', sentence: '' },
+    reasons: [],
+    workersAllowed: 3,
+    finishing: false,
+    coresOfMachine: 4,
+    quietMs: 0,
+    resumesInMs: 0,
+    anyway: null,
+    limits: { ...defaultLimits(4, 8_192), ...limits },
+    today: { uploadMiB: 0, downloadMiB: 0 },
+    takenByOthers: null,
+    signals: noMachineSignals,
+    ...changes,
+  };
+}

@@ -1,0 +1,76 @@
+// Full kernels in several groups, with 80 ms round trips and 10 Mbit/s uplinks, for testing and measuring data transfer.
+import type { ObjectId } from '../lib/ids.ts';
+import { unwrap } from '../lib/outcome.ts';
+import { slowTransferMsMax } from '../limits.ts';
+import { memoryStorage } from '../memory-storage.ts';
+import type { RequestOf } from '../protocol/contract.ts';
+import { blocksContract } from '../protocol/contracts/blocks.ts';
+import type { Verb } from '../protocol/transport/message.ts';
+import type { AskOptions } from '../service.ts';
+import { JobDataSource } from '../services/executor/job-data-source.ts';
+import { seededRandom } from './seeded-random.ts';
+import { TestGroup, type StartOptions, type TestPeer } from './test-group.ts';
+import { SharedUplink } from './shared-uplink.ts';
+
+type Blocks = typeof blocksContract;
+export type UplinkedPeer = TestPeer & { readonly uplink: SharedUplink };
+
+const uplinkBytesPerMs = 1_250;
+const hour = 3_600_000;
+
+export const groupOf = (tab: UplinkedPeer) => tab.kernel.self.group();
+
+export class MultiGroupNetwork extends TestGroup {
+  readonly tabs: UplinkedPeer[] = [];
+  readonly expires = this.clock.wall() + 24 * hour;
+
+  constructor(groupPeersMax: number) {
+    super({ seed: 'data', network: { delayMs: 40 }, directory: { groupPeersMax }, script: (value) => ({ ms: 100, value }) });
+  }
+
+  /** Opens tabs, which fill the groups in order, and lets them meet. */
+  async open(count: number, { donates = true, ...options }: StartOptions & { donates?: boolean } = {}): Promise<UplinkedPeer[]> {
+    for (let i = 0; i < count; i++) {
+      const name = `tab ${this.tabs.length}`;
+      const uplink = new SharedUplink(this.clock, uplinkBytesPerMs);
+      const storage = () => memoryStorage(seededRandom(name), { durable: true, quotaBytes: 2 ** 33 });
+      const peer = await this.start(name, { storage, transport: (transport) => uplink.wrap(transport), ...options });
+      if (donates) await this.donate(peer);
+      this.tabs.push({ ...peer, uplink });
+      await this.clock.advance(10);
+    }
+    await this.clock.advance(8_000);
+    return this.tabs.slice(-count);
+  }
+
+  /** Calls a tab's blocks service, and advances time until it replies. @throws FaultError */
+  async call<R extends keyof Blocks['resources'], V extends keyof Blocks['resources'][R] & Verb>(
+    tab: UplinkedPeer,
+    resource: R,
+    verb: V,
+    request: RequestOf<Blocks, R, V>,
+    options: AskOptions = {},
+  ) {
+    const reply = tab.kernel.bus.ask(blocksContract, resource, verb, request, { timeoutMs: slowTransferMsMax, ...options });
+    return unwrap(await this.clock.finish(reply, hour));
+  }
+
+  async upload(tab: UplinkedPeer, segments: Iterable<Uint8Array>, type = ''): Promise<ObjectId> {
+    const { put } = (await this.call(tab, 'puts', 'create', { name: 'file', type, expires: this.expires })).body;
+    for (const segment of segments) await this.call(tab, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] });
+    return (await this.call(tab, 'puts', 'submit', { put })).body.id;
+  }
+
+  async read(
+    tab: UplinkedPeer,
+    object: ObjectId,
+    options: { segment?: number; pin?: boolean; shared?: boolean } = {},
+  ): Promise<Uint8Array> {
+    return (await this.call(tab, 'segments', 'get', { object, segment: 0, ...options })).buffers[0]!;
+  }
+
+  /** All `readers` fetch a shared file at once, as they do when a job starts. */
+  async distribute(id: ObjectId, readers: readonly UplinkedPeer[]): Promise<void> {
+    await this.clock.finish(Promise.all(readers.map(({ kernel }) => new JobDataSource(kernel.bus).prefetch([id]))), hour);
+  }
+}

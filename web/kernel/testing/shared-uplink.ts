@@ -1,0 +1,71 @@
+// Makes the data channels of one tab share an uplink, and counts what they send.
+import { success, type Outcome } from '../lib/outcome.ts';
+import type { Channel, Clock, Link, Transport } from '../platform.ts';
+
+export class SharedUplink {
+  sentBytes = 0;
+  #freeAt = 0;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly bytesPerMs: number,
+  ) {}
+
+  wrap(transport: Transport): Transport {
+    const dialled = (outcome: Outcome<Link>) => (outcome.ok ? success(this.#link(outcome.value)) : outcome);
+    return {
+      start: (self, onLink) => transport.start(self, (link) => onLink(this.#link(link))),
+      dial: (peer) => transport.dial(peer).then(dialled),
+      dialThrough: (peer, carry) => transport.dialThrough(peer, carry).then(dialled),
+      introduces: () => transport.introduces(),
+      answer: (peer, offer) => transport.answer(peer, offer),
+      stop: () => transport.stop(),
+    };
+  }
+
+  #link(link: Link): Link {
+    const { remote, dialled, binding, control } = link;
+    return {
+      remote,
+      dialled,
+      binding,
+      control,
+      data: this.#channel(link.data),
+      close: () => link.close(),
+      onClose: (run) => link.onClose(run),
+    };
+  }
+
+  /** Each channel books the uplink for one message at a time, so channels share it fairly. */
+  #channel(channel: Channel): Channel {
+    const queue: Uint8Array[] = [];
+    const waiters = new Set<{ low: number; run: () => void }>();
+    let buffered = 0;
+    const wake = () => {
+      for (const waiter of [...waiters]) if (buffered <= waiter.low && waiters.delete(waiter)) waiter.run();
+    };
+    const transmit = (message: Uint8Array) => {
+      this.#freeAt = Math.max(this.#freeAt, this.clock.now()) + message.length / this.bytesPerMs;
+      this.clock.after(this.#freeAt - this.clock.now(), () => {
+        channel.send(queue.shift()!);
+        this.sentBytes += message.length;
+        buffered -= message.length;
+        if (queue.length > 0) transmit(queue[0]!);
+        wake();
+      });
+    };
+    return {
+      messageBytesMax: channel.messageBytesMax,
+      send: (message) => {
+        buffered += message.length;
+        if (queue.push(message.slice()) === 1) transmit(queue[0]!);
+      },
+      bufferedBytes: () => buffered,
+      whenBelow: (low, run) => {
+        waiters.add({ low, run });
+        void Promise.resolve().then(wake);
+      },
+      onMessage: (listen) => channel.onMessage(listen),
+    };
+  }
+}

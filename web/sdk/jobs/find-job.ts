@@ -1,0 +1,55 @@
+// Finds a job by its id, in any group, and loads its manifest and events into this tab's ledger.
+import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
+import type { Clock } from '../../kernel/platform.ts';
+import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Bus } from '../../kernel/service.ts';
+import { catchUpJob } from './catch-up.ts';
+import { LullError, valueOf } from '../errors.ts';
+
+const findTimeoutMs = 60_000;
+const retryMs = 300;
+/** A link may be opened before its job has been announced. */
+const announceMs = 1_000;
+
+export interface FindJobDeps {
+  bus(): Bus;
+  readonly clock: Clock;
+  /** The other members that are alive. */
+  others(): PeerId[];
+  /** Whether the page has just loaded, and may still meet members that know the job. */
+  isNew(): boolean;
+}
+
+/** @throws LullError 'not-found' */
+export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary> {
+  const lookUp = async () =>
+    valueOf(await host.bus().ask(ledgerContract, 'jobs', 'query', {}), 'The ledger did not respond').body.jobs.find(({ id }) => id === job);
+  const findInRemoteGroups = async () =>
+    (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs })).ok;
+  const until = host.clock.now() + announceMs;
+  let source: PeerId | undefined;
+  let summary = await lookUp();
+  if (summary?.state === 'done' && !summary.away && !host.isNew()) return summary;
+  let isFollowed = false;
+  while (summary === undefined) {
+    const remote = findInRemoteGroups().then((found) => (found ? void (isFollowed = true) : Promise.reject(new Error('not found'))));
+    source = await Promise.any([remote, ...host.others().map((peer) => fetchFrom(host.bus(), job, peer))]).catch(() => undefined);
+    summary = await lookUp();
+    if (summary !== undefined) break;
+    if (!host.isNew() && host.clock.now() >= until) throw new LullError('not-found', 'Job not found: no online peer has it.');
+    await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
+  }
+  if (summary.away && !isFollowed) await findInRemoteGroups();
+  // The first peer may have just left, so fall back to the others.
+  for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
+    if ((await catchUpJob(host.bus(), job, peer)) !== 'no answer') break;
+  return (await lookUp()) ?? summary;
+}
+
+/** Resolves with `peer` if it had the job's manifest. */
+async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
+  const signed = valueOf(await bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer }), 'The member does not have the job').body;
+  const inserted = valueOf(await bus.ask(ledgerContract, 'jobs', 'insert', signed), 'The job was refused').body;
+  if (inserted.job !== job) throw new LullError('not-found', 'The member sent a different job.');
+  return peer;
+}

@@ -1,0 +1,496 @@
+// The local implementation of `Job`: state and progress from the ledger, result streams, and the submitter's controls.
+import { jobOptions } from '../../api/job-spec.ts';
+import type { IdentityId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
+import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
+import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { countItems, union } from '../../kernel/lib/collections/range-list.ts';
+import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
+import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
+import { cellsOf } from '../../kernel/lib/encoding/table-row.ts';
+import { decodeItemForPython } from '../../kernel/lib/python/item.ts';
+import { decodeForPython, decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { jobsPublishEveryMs } from '../../kernel/limits.ts';
+import { ledgerContract, type DecidedSpan, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
+import { failedRangesMax, type EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
+import { reduceSemanticsOf } from '../../kernel/protocol/jobs/job-semantics.ts';
+import type { Range } from '../../kernel/protocol/schemas.ts';
+import type { Bus } from '../../kernel/service.ts';
+import { AppendQueue } from './append-queue.ts';
+import { deferred } from '../lib/deferred.ts';
+import type { LayerSpec } from '../../api/layer-spec.ts';
+import { badInput, LullError, valueOf } from '../errors.ts';
+import { allResults, allValues, foldValues, throwIfFailedEmpty, throwIfStopped } from '../results/collect.ts';
+import type { UploadedInput } from '../inputs/upload-inputs.ts';
+import { readItemInput, type ValueDecoder, type InputPageCache } from '../inputs/read-item-input.ts';
+import { Listeners } from '../lib/listeners.ts';
+import { CodeLoadCheck } from './code-load-check.ts';
+import { LostResults } from '../results/lost-results.ts';
+import { fetchObjectBytes } from '../storage/objects.ts';
+import { moveItem } from './move-item.ts';
+import { leasedRanges, overviewOf } from '../status/overview.ts';
+import { runReduceStep } from '../results/reduce-step.ts';
+import { isReplicated } from '../storage/replication.ts';
+import { ResultReader } from '../results/result-reader.ts';
+import { ResultStreams } from '../results/result-streams.ts';
+import { checkIndices, checkItemRange } from '../argument-checks.ts';
+import { checkValue } from '../submit/validate-spec.ts';
+import { reduceProgram } from '../inputs/store-shared-files.ts';
+import { queryJobStatus } from '../status/job-status.ts';
+import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from '../types.ts';
+import type { Finding } from '../usage-types.ts';
+import { unreadableReason } from '../results/unreadable-reason.ts';
+import { jobFindings } from '../status/findings.ts';
+import { resolveLayersFor } from '../submit/resolve-layers.ts';
+import { settleUsage } from '../status/usage.ts';
+
+const standbyWaitMs = 10_000;
+/** The ledger waits for members and then for other groups, which can exceed the default timeout while they are cut off. */
+const settingTimeoutMs = 30_000;
+const refetchAfterMs = 1_000;
+const unwatchedCountMs = 3_000;
+
+export interface JobHost {
+  bus(): Bus;
+  now(): number;
+  /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
+  nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
+  identityOf(peer: string): IdentityId | '';
+  /** Uploads the input if it needs storing, to be retained until `expires`. @throws LullError */
+  upload(inputs: Inputs, expires: number): Promise<UploadedInput>;
+  /** False if this page has no sandbox. */
+  readonly runsCode: boolean;
+}
+
+export class JobHandle implements Job {
+  notes: readonly string[] = [];
+  #summary: JobSummary | undefined;
+  #submittedHere = false;
+  #isSubmitted = false;
+  #submissionError = '';
+  #statusMessage = '';
+  #closable = false;
+  #isCheckingClosable = false;
+  #standbyDeadline: number | undefined;
+  readonly #loadCheck = new CodeLoadCheck();
+  readonly #lost = new LostResults(
+    () => this.host.bus(),
+    () => this.host.now(),
+  );
+  #awaitsHolders = false;
+  /** Whether the members have changed since the last replication check. */
+  #closableIsStale = true;
+  #claimed = 0;
+  #countAt = 0;
+  /** Whether `progress` has been read since the queue was last polled. */
+  #progressWasRead = false;
+  #appendWasTooLate = false;
+  readonly #appends = new AppendQueue(
+    () => this.host.bus(),
+    () => this.#id(),
+    async (inputs) => {
+      const uploaded = await this.host.upload(inputs, (await this.#loadedSummary()).manifest.expires);
+      this.addNotes(uploaded.notes ?? []);
+      return uploaded;
+    },
+    () => {
+      this.#appendWasTooLate = true;
+      this.#notify();
+    },
+    () => this.membersChanged(),
+  );
+  readonly #listeners = new Listeners();
+  readonly #readers = new Map<JobId, ResultReader>();
+  readonly #streams = new ResultStreams({
+    snapshot: async () => {
+      const { items, committed, failed } = await this.#loadedSummary();
+      return { items, decided: committed + failed, open: this.open, isStopped: wasStopped(this) };
+    },
+    reader: () => this.#reader(),
+    nextChange: (sooner) => this.host.nextChange(refetchAfterMs, sooner),
+    ended: () => this.#waitUntil(() => false),
+  });
+  readonly #ready = deferred<void>();
+  readonly #done = deferred<JobState>();
+  readonly ready = this.#ready.promise;
+  readonly done = this.#done.promise;
+
+  constructor(
+    private readonly host: JobHost,
+    public id: JobId | '',
+    public name: string,
+    private readonly handleCreatedAt: number,
+  ) {
+    // Callers need not handle this rejection.
+    this.ready.catch(() => undefined);
+  }
+
+  get state(): JobState {
+    if (this.#submissionError !== '') return 'failed';
+    if (!this.#isSubmitted) return 'uploading';
+    return this.#summary?.state ?? 'queued';
+  }
+
+  get reason(): string {
+    if (this.#appendWasTooLate) return 'Input appended in this tab was too late: another tab closed the job first.';
+    return this.#submissionError || this.#summary?.reason || (this.#awaitsHolders ? unreadableReason : this.#statusMessage);
+  }
+
+  get open(): boolean {
+    return this.#summary?.open === true && !wasStopped(this);
+  }
+
+  get closable(): boolean {
+    return this.#closable;
+  }
+
+  get progress(): Progress {
+    this.#progressWasRead = true;
+    const summary = this.#summary;
+    if (summary === undefined) return { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null };
+    const { items, committed, failed, ratePerSecond } = summary;
+    const left = items - committed - failed;
+    const etaSeconds = left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
+    return { items, committed, running: hasEnded(this) ? 0 : Math.min(this.#claimed, left), failed, ratePerSecond, etaSeconds };
+  }
+
+  /** Call once the manifest is signed, which gives the job its id. */
+  assignId(id: JobId): void {
+    this.id = id;
+    this.#submittedHere = true;
+    this.#notify();
+  }
+
+  /** Sets a status message from the preparation of the job, shown as its `reason`. */
+  setStatus(message: string): void {
+    this.#statusMessage = message;
+    this.#notify();
+  }
+
+  addNotes(notes: readonly string[]): void {
+    this.notes = [...new Set([...this.notes, ...notes])];
+  }
+
+  /** Call once code, input and records are replicated as far as the network allows. */
+  markSubmitted(): void {
+    this.#isSubmitted = true;
+    this.#ready.resolve();
+    this.#notify();
+  }
+
+  failSubmission(error: unknown): void {
+    this.#submissionError = error instanceof Error ? error.message : String(error);
+    this.#ready.reject(error);
+    this.#done.resolve('failed');
+    this.#notify();
+  }
+
+  update(summary: JobSummary): void {
+    const before = this.#summary;
+    this.#summary = summary;
+    if (before?.tail !== summary.tail || before.open !== summary.open) void this.#appends.check(summary.open);
+    this.name = summary.manifest.name;
+    if (hasEnded(summary)) this.#done.resolve(summary.state);
+    this.#notify();
+  }
+
+  /** Call when these items have been decided. */
+  decided(ranges: readonly Range[]): void {
+    this.#streams.decided(ranges);
+  }
+
+  setClosable(closable: boolean): void {
+    if (this.#closable === closable) return;
+    this.#closable = closable;
+    this.#notify();
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<Result, void> {
+    return throwIfFailedEmpty(this, this.#streams.inOrder());
+  }
+
+  asCompleted(): AsyncGenerator<Result, void> {
+    return throwIfFailedEmpty(this, this.#streams.inCompletionOrder());
+  }
+
+  encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
+    return throwIfFailedEmpty(
+      this,
+      order === 'completed' ? this.#streams.inCompletionOrder(decodeForPython) : this.#streams.inOrder(decodeForPython),
+    );
+  }
+
+  results(): Promise<Result[]> {
+    return allResults(this);
+  }
+
+  values(): Promise<unknown[]> {
+    return allValues(this);
+  }
+
+  async peek(from: number, max: number): Promise<Result[]> {
+    checkItemRange(from, max);
+    const { items } = await this.#loadedSummary();
+    const { results } = await this.#reader().read(from, Math.min(items, from + max));
+    return results;
+  }
+
+  async reduced(options: ReduceOptions = {}): Promise<unknown> {
+    const { id, manifest } = await this.#loadedSummary();
+    if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
+    const bus = this.host.bus();
+    const code = new TextDecoder().decode(await fetchObjectBytes(bus, manifest.reduce));
+    const program = { ...reduceProgram(manifest, code), ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }) };
+    return runReduceStep(bus, program, manifest.args, await allValues(this, options.onProgress, this.encodedResults()));
+  }
+
+  reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
+    return foldValues(this, step, initial);
+  }
+
+  async source(): ReturnType<Job['source']> {
+    const { manifest } = await this.#loadedSummary();
+    const { runtime, code, reduce } = manifest;
+    const { seeded, seed } = reduceSemanticsOf(this.#id(), manifest);
+    const textOf = async (id: ObjectId) => new TextDecoder().decode(await fetchObjectBytes(this.host.bus(), id));
+    return {
+      runtime,
+      code: await textOf(code),
+      reduce: reduce === null ? null : await textOf(reduce),
+      ...(seeded && { reduceSeed: seed }),
+    };
+  }
+
+  async overview(): Promise<Overview> {
+    const summary = await this.#loadedSummary();
+    return overviewOf(this.host.bus(), summary, this.#reader(), (peer) => this.host.identityOf(peer));
+  }
+
+  async standing(): Promise<Standing> {
+    const { away, home } = await this.#loadedSummary();
+    return { ...(await queryJobStatus(this.host.bus(), this.#id())), ...(away && { homeGroup: groupNameOf(home) }) };
+  }
+
+  async findings(): Promise<Finding[]> {
+    const summary = await this.#loadedSummary();
+    return jobFindings(this.host.bus(), this.#id(), hasEnded(summary));
+  }
+
+  inputs(from: number, max: number): Promise<unknown[]> {
+    return this.#inputs(from, max);
+  }
+
+  encodedInputs(from: number, max: number): Promise<unknown[]> {
+    return this.#inputs(from, max, decodeItemForPython);
+  }
+
+  async #inputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
+    checkItemRange(from, max);
+    const { items, manifest } = await this.#loadedSummary();
+    const indices = Array.from({ length: Math.max(0, Math.min(items, from + max) - from) }, (_, i) => from + i);
+    const pages: InputPageCache = new Map();
+    return Promise.all(indices.map((index) => readItemInput(this.host.bus(), this.#id(), manifest, index, pages, decode)));
+  }
+
+  async cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]> {
+    return (await this.inputs(from, max)).map((item) => cellsOf(item) ?? null);
+  }
+
+  get args(): unknown {
+    try {
+      return this.#summary === undefined ? undefined : decodeValue(this.#summary.manifest.args);
+    } catch {
+      // The manifest is untrusted, so its args may be invalid.
+      return undefined;
+    }
+  }
+  get submitter(): IdentityId {
+    return this.#summary?.manifest.submitter ?? this.host.bus().self.identity;
+  }
+  get hasReduce(): boolean {
+    return this.#summary !== undefined && this.#summary.manifest.reduce !== null;
+  }
+  get createdAt(): number {
+    return this.#summary?.manifest.createdAt ?? this.handleCreatedAt;
+  }
+
+  async pause(): Promise<void> {
+    await this.#writeSetting({ paused: true });
+    await this.#waitUntil(({ state }) => state === 'paused');
+  }
+  async resume(): Promise<void> {
+    await this.#writeSetting({ paused: false });
+    // A paused job that has a reason was suspended by the operator, and stays paused.
+    await this.#waitUntil(({ state, reason }) => state !== 'paused' || reason !== '');
+    if (this.state === 'paused') throw new LullError('refused', this.reason);
+  }
+  async cancel(): Promise<void> {
+    await this.#writeSetting({ cancelled: true });
+    await this.#waitUntil(({ state }) => state === 'cancelled');
+    await settleUsage(this.host.bus(), this.#id());
+  }
+  async move(index: number): Promise<boolean> {
+    checkIndices([index]);
+    await this.#requireSubmitter();
+    return moveItem(this.host.bus(), this.#id(), index);
+  }
+
+  async setLayers(given: readonly LayerSpec[]): Promise<void> {
+    checkValue('layers', jobOptions.layers, given);
+    if (this.#summary?.layers === undefined)
+      throw badInput('The job was submitted without layers, so they cannot be changed. Submit it with layers: [].');
+    const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, given);
+    await this.#writeSetting({ layers });
+    await this.#waitUntil((summary) => JSON.stringify(summary.layers) === JSON.stringify(layers));
+  }
+
+  async setPriority(priority: number): Promise<void> {
+    checkValue('priority', jobOptions.priority, priority);
+    await this.#writeSetting({ priority });
+    await this.#waitUntil((summary) => summary.priority === priority);
+  }
+
+  async append(inputs: Inputs | readonly unknown[]): Promise<number> {
+    await this.#requireSubmitter();
+    throwIfStopped(this);
+    if (!this.open) throw new LullError('job-ended', 'The job is closed.');
+    return this.#appends.append(Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs));
+  }
+
+  async close(): Promise<void> {
+    await this.#requireSubmitter();
+    await this.#appends.close();
+  }
+
+  async retry(indices?: readonly number[]): Promise<void> {
+    checkIndices(indices);
+    const { items } = await this.#loadedSummary();
+    const requested = indices === undefined ? undefined : new Set(indices);
+    const again = new RangeSet();
+    for (const { range, outcome } of await this.#reader().spans(0, items)) {
+      if (requested !== undefined) {
+        for (let index = range[0]; index < range[1]; index++) if (requested.has(index)) again.add(index, index + 1);
+      } else if (outcome === 'failed') again.add(...range);
+    }
+    const ranges = [...again.spans()].map(([first, end]): [number, number] => [first, end]);
+    if (ranges.length === 0 && indices?.some((index) => index >= items))
+      throw new LullError('not-found', `No such item: the job has ${items} items, numbered from 0.`);
+    if (ranges.length === 0)
+      throw new LullError('not-found', requested === undefined ? 'No item has failed.' : 'None of the listed items has finished yet.');
+    // The ledger chooses the real number of the round.
+    const round = 1;
+    for (let at = 0; at < ranges.length; at += failedRangesMax)
+      await this.#writeSetting({ round: { round, ranges: ranges.slice(at, at + failedRangesMax) } });
+  }
+
+  /** Counts the items in claimed parts and open leases, less often while the progress is not being read. Called periodically. */
+  async refreshClaimed(): Promise<void> {
+    if (this.id === '' || !(this.#progressWasRead || this.#listeners.size > 0 || this.host.now() >= this.#countAt) || hasEnded(this))
+      return;
+    this.#countAt = this.host.now() + unwatchedCountMs;
+    this.#progressWasRead = false;
+    const outcome = await this.host.bus().ask(queueContract, 'records', 'query', { job: this.id });
+    if (!outcome.ok) return;
+    const parts = outcome.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range);
+    const claimed = countItems(union([...parts, ...(await leasedRanges(this.host.bus(), this.#summary))]));
+    if (claimed === this.#claimed) return;
+    this.#claimed = claimed;
+    this.#notify();
+  }
+
+  async confirmUnloadable(): Promise<void> {
+    if (this.#summary !== undefined) await this.#loadCheck.confirm(this.host.bus(), this.#summary, this.host.runsCode);
+  }
+
+  /** The job's holders may have left, so `closable` is checked again. */
+  membersChanged(): void {
+    this.#closableIsStale = true;
+    void this.checkClosable();
+  }
+
+  /** The tab may be closed as long as another live member has the job's ledger, code and input. */
+  async checkClosable(isSubmitting = false): Promise<void> {
+    const summary = this.#summary;
+    if (
+      this.#isCheckingClosable ||
+      (this.#closable && !this.#closableIsStale) ||
+      summary === undefined ||
+      hasEnded(this) ||
+      (!isSubmitting && !this.#isSubmitted)
+    )
+      return;
+    this.#isCheckingClosable = true;
+    this.#closableIsStale = false;
+    this.#standbyDeadline ??= this.host.now() + standbyWaitMs;
+    try {
+      this.setClosable(await isReplicated(this.host.bus(), summary, this.host.now() < this.#standbyDeadline));
+    } finally {
+      this.#isCheckingClosable = false;
+    }
+  }
+
+  #id(): JobId {
+    if (this.id === '') throw new LullError('not-found', 'The job has not been submitted yet.');
+    return this.id;
+  }
+
+  async #loadedSummary(): Promise<JobSummary> {
+    if (!this.#isSubmitted) await this.ready;
+    while (this.#summary === undefined) await this.host.nextChange(refetchAfterMs);
+    return this.#summary;
+  }
+
+  /** @throws LullError 'refused' unless this identity is the submitter */
+  async #requireSubmitter(): Promise<JobSummary> {
+    const summary = await this.#loadedSummary();
+    if (summary.manifest.submitter !== this.host.bus().self.identity)
+      throw new LullError('refused', 'Only the submitter of the job may change it.');
+    return summary;
+  }
+
+  #reader(): ResultReader {
+    const id = this.#id();
+    let reader = this.#readers.get(id);
+    if (reader === undefined) {
+      reader = new ResultReader(
+        () => this.host.bus(),
+        id,
+        this.#summary!.manifest,
+        () => hasEnded(this.#summary!),
+        (unreadable) => this.#afterRead(unreadable),
+      );
+      this.#readers.set(id, reader);
+    }
+    return reader;
+  }
+
+  #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
+    const before = this.#awaitsHolders;
+    this.#awaitsHolders = unreadable.length > 0;
+    if (this.#awaitsHolders !== before) this.#notify();
+    return this.#lost.recompute(this.#summary!, unreadable, this.#submittedHere);
+  }
+
+  async #writeSetting(change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): Promise<void> {
+    await this.#requireSubmitter();
+    // The ledger assigns the real version, and the number of a new round.
+    const body: EventBody = { kind: 'setting', version: 1, ...change };
+    const reply = await this.host.bus().ask(ledgerContract, 'events', 'create', { job: this.#id(), body }, { timeoutMs: settingTimeoutMs });
+    valueOf(reply, 'The change could not be recorded');
+  }
+
+  /** Waits until the ledger publishes a change that it has recorded, so that the caller sees it. The wait is bounded, because another tab may have overwritten the change. */
+  async #waitUntil(predicate: (summary: JobSummary) => boolean): Promise<void> {
+    for (let tries = 0; tries < 3 && !hasEnded(this) && !predicate(this.#summary!); tries++)
+      await this.host.nextChange(2 * jobsPublishEveryMs);
+  }
+
+  #notify(): void {
+    this.#listeners.notify();
+  }
+}

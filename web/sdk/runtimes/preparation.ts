@@ -1,0 +1,29 @@
+// Runtime-specific steps that run on a job before it is stored.
+import { defaultRuntime, type Runtime } from '../../api/runtimes.ts';
+import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
+import { checkPrograms } from './program-check.ts';
+import type { PackageSources } from './python-packages.ts';
+import { withStoppablePrograms, type PreparationContext } from './stoppable-programs.ts';
+import type { JobSpec } from '../types.ts';
+
+/** Both steps throw LullError 'bad-input' for a job that no donor could run. */
+interface Preparation {
+  /** Returns the files to store in place of the submitted ones. Runs first, and only once. */
+  readonly files?: (spec: JobSpec, context: PreparationContext) => Promise<readonly SharedFileInput[]>;
+  /** Adds what the site supplies, such as Python packages. Runs again if the kernel restarts meanwhile. */
+  readonly complete?: (spec: JobSpec, sources: PackageSources) => Promise<JobSpec>;
+}
+
+const preparations: Readonly<Record<Runtime, Preparation>> = {
+  js: {},
+  // Loaded lazily, to keep it out of the first page.
+  python: { complete: async (spec, sources) => (await import('./python-packages.ts')).withPythonPackages(spec, sources) },
+  wasi: {
+    files: async (spec, context) => {
+      await checkPrograms(spec);
+      return withStoppablePrograms(listSharedFiles(spec), spec, context);
+    },
+  },
+};
+
+export const preparationOf = ({ runtime = defaultRuntime }: JobSpec): Preparation => preparations[runtime];

@@ -1,0 +1,131 @@
+// Resolves the packages that a Python script needs, from the submitter's wheels and the site's. Missing ones are reported before anything runs, with the file to add.
+import { officialPackagesUrl, type LockedPackage } from '../../kernel/lib/python/lock-file.ts';
+import { badInput } from '../errors.ts';
+import { isObjectRef } from '../inputs/list-shared-files.ts';
+import { importsOf, isForValues, type OwnPythonModules } from './python-imports.ts';
+import { SitePackages, type SiteRequest, type UnavailablePackage } from './site-packages.ts';
+import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
+import { checkWheelName, packageName, readWheel, WheelError, type Wheel } from './wheels.ts';
+
+export interface PythonPackages {
+  /** For `JobSpec.packages`: the submitter's valid wheels, and those that the site adds. */
+  readonly packages: readonly (File | ObjectRef)[];
+  /** One message, with its remedy, for each problem that keeps the script from running. */
+  readonly problems: readonly string[];
+}
+
+export interface PackageSources {
+  /** Default: `fetch`. */
+  readonly request?: SiteRequest | undefined;
+  readonly read: (ref: ObjectRef) => Promise<Uint8Array>;
+}
+
+/** `shared` may contain the submitter's own modules. Invalid or missing packages are returned as `problems`, never thrown. */
+export async function pythonPackages(
+  code: string,
+  given: readonly (File | ObjectRef)[],
+  shared: Readonly<Record<string, SharedData>>,
+  { request, read }: PackageSources,
+): Promise<PythonPackages> {
+  const { imports } = await importsOf(code, ownFilesIn(shared, read));
+  // Most scripts need none, and then nothing is fetched.
+  if (imports.length === 0 && given.length === 0) return { packages: [], problems: [] };
+
+  const site = await SitePackages.open(request);
+  const problems: string[] = [];
+  const packages: (File | ObjectRef)[] = [];
+  const wheels: (Wheel & { readonly hasOptionalRequirements?: boolean })[] = [];
+  for (const one of given) {
+    try {
+      wheels.push(one instanceof Blob ? await readWheel(one, site.lock.info) : await storedWheel(one, site, read));
+      packages.push(one);
+    } catch (error) {
+      if (!(error instanceof WheelError)) throw error;
+      problems.push(error.message);
+    }
+  }
+
+  const has = new Set(wheels.map(({ name }) => name));
+  /** The packages to fetch from the site, each with the reason. */
+  const required = new Map<LockedPackage, { readonly why: string; readonly optional: boolean }>();
+  const addRequired = (spelling: string, why: string, optional: boolean): boolean => {
+    const name = packageName(spelling);
+    if (has.has(name)) return true;
+    const locked = site.named(name);
+    if (locked === undefined) return false;
+    const before = required.get(locked)?.optional;
+    if (before === false || before === optional) return true;
+    required.set(locked, { why, optional });
+    for (const needed of locked.depends) addRequired(needed, `${name} needs ${needed}`, optional);
+    return true;
+  };
+  for (const { module, optional, by = 'The code' } of imports) {
+    if (wheels.some(({ modules }) => modules.includes(module))) continue;
+    const name = site.providing(module)?.name;
+    const why = isForValues(code, module)
+      ? `The items or variables hold ${module} values (.tolist() converts them), so the job needs ${module}`
+      : `${by} imports ${module}`;
+    // Any folder can be imported as a namespace package.
+    const isFolder = Object.keys(shared).some((path) => path.startsWith(`${module}/`));
+    if ((name === undefined || !addRequired(name, why, optional || isFolder)) && !optional && !isFolder)
+      problems.push(
+        `${by} imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file if it is pure Python; a compiled package must be built for Pyodide. If it is your own module, add ${module}.py to the shared files.`,
+      );
+  }
+  for (const { fileName, requires, hasOptionalRequirements = false } of wheels) {
+    for (const name of requires)
+      if (!addRequired(name, `${fileName} needs ${name}`, hasOptionalRequirements) && !hasOptionalRequirements)
+        problems.push(`${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`);
+  }
+
+  const files = await Promise.all([...required.keys()].map((locked) => site.file(locked)));
+  for (const [index, [locked, { why, optional }]] of [...required].entries()) {
+    const file = files[index]!;
+    if (file instanceof File) packages.push(file);
+    else if (!optional) problems.push(`${why}, ${remedyFor(locked, file)}`);
+  }
+  return { packages, problems };
+}
+
+/** @throws LullError 'bad-input' that lists every problem */
+export async function withPythonPackages(spec: JobSpec, sources: PackageSources): Promise<JobSpec> {
+  // A reduce step may need packages of its own. Code that is already stored is not scanned.
+  const code = [spec.code, spec.reduce].filter((text) => typeof text === 'string').join('\n');
+  const { packages, problems } = await pythonPackages(code, spec.packages ?? [], spec.shared ?? {}, sources);
+  if (problems.length > 0) throw badInput(problems.join('\n'));
+  return packages.length === 0 ? spec : { ...spec, packages };
+}
+
+function remedyFor({ file_name: fileName }: LockedPackage, { problem }: UnavailablePackage): string {
+  const download = `${officialPackagesUrl}${fileName} and add it to the job's packages`;
+  return problem === undefined
+    ? `and this site does not have it. Download ${download}.`
+    : `and this site could not download it: ${problem}. Try again later, or download ${download}. ` +
+        'A site without internet access needs PYTHON_PACKAGES or PYTHON_MIRROR.';
+}
+
+function ownFilesIn(shared: Readonly<Record<string, SharedData>>, read: PackageSources['read']): OwnPythonModules {
+  return {
+    has: (path) => Object.hasOwn(shared, path),
+    async text(path) {
+      const data = shared[path]!;
+      return new Blob([(isObjectRef(data) ? await read(data) : data) as BlobPart]).text();
+    },
+  };
+}
+
+/** A stored wheel that the lock file lists is identified by its name. Any other is read, and its requirements count as optional. */
+async function storedWheel(ref: ObjectRef, site: SitePackages, read: PackageSources['read']) {
+  const { name: fileName } = ref;
+  const name = checkWheelName(fileName, site.lock.info);
+  const locked = site.named(name);
+  const declared = { fileName, name, modules: locked?.imports ?? [name.replaceAll('-', '_')], requires: locked?.depends ?? [] };
+  if (locked?.file_name === fileName) return declared;
+  const { modules, requires } = await readWheel(new File([(await read(ref)) as BlobPart], fileName), site.lock.info);
+  return {
+    ...declared,
+    modules: [...declared.modules, ...modules],
+    requires: [...declared.requires, ...requires],
+    hasOptionalRequirements: true,
+  };
+}

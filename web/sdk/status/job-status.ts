@@ -1,0 +1,89 @@
+// Implements job.standing(): queries every member of this page's group for what it is doing for the job.
+import type { JobId } from '../../kernel/lib/ids.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { jobItemsMax } from '../../kernel/limits.ts';
+import type { ReplyOf } from '../../kernel/protocol/contract.ts';
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
+import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { constraintsOf, formatConstraints, exclusionMessage, type ExclusionCode } from '../../kernel/protocol/donors/job-exclusions.ts';
+import type { Bus } from '../../kernel/service.ts';
+import { isOutdatedTab } from '../../kernel/outdated-tab.ts';
+import { valueOf } from '../errors.ts';
+import { itemHistoriesOf } from './item-history.ts';
+import type { Journey, Metrics, MemberStanding, Standing } from '../types.ts';
+
+type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
+const silent: ExclusionCode = 'silent';
+
+export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
+  const {
+    members: replies,
+    waiting,
+    claimed,
+    lentItems,
+  } = valueOf(await bus.ask(schedulerContract, 'standings', 'query', { job }), 'The members could not be queried').body;
+  const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, member)));
+  const saved = await bus.ask(queueContract, 'checkpoints', 'query', { job, range: [0, jobItemsMax] });
+  const journeys = await withLiveProgress(bus, job, itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []), members);
+  const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
+  return {
+    members: members.map((member) => toMemberStanding(member, bus.self.peer)),
+    constraints,
+    sentence: formatConstraints(constraints),
+    waiting,
+    claimed,
+    lentItems,
+    ...(journeys.length > 0 && { journeys }),
+  };
+}
+
+/** A tab that is too old to read the manifest reports only that it does not know the job. */
+async function markedIfOutdated(bus: Bus, member: MemberReply): Promise<MemberReply> {
+  const { peer, standing } = member;
+  if (standing?.known !== false || (await isOutdatedTab(bus, peer)) !== true) return member;
+  return { ...member, standing: { ...standing, excludedBy: 'outdated' satisfies ExclusionCode } };
+}
+
+/** Adds live progress from the donors that are computing these items. */
+async function withLiveProgress(bus: Bus, job: JobId, journeys: readonly Journey[], members: readonly MemberReply[]): Promise<Journey[]> {
+  const present = new Map<number, Journey['now']>();
+  const working = journeys.length === 0 ? [] : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
+  await Promise.all(
+    working.map(async ({ peer, identity }) => {
+      const reply = await bus.ask(schedulerContract, 'items', 'query', { job }, { peer, timeoutMs: 2_000 });
+      for (const { item, ...now } of reply.ok ? reply.value.body.items : []) present.set(item, { name: nameOf(identity), ...now });
+    }),
+  );
+  return journeys.map((journey) => {
+    const now = present.get(journey.item);
+    return { ...journey, ...(now && { now }) };
+  });
+}
+
+/** What keeps members from working at all, according to their offers. */
+export function groupConstraintsOf(members: readonly Member[]): Pick<Metrics, 'constraints' | 'sentence'> {
+  const constraints = constraintsOf(members.map(codeOf));
+  return { constraints, sentence: formatConstraints(constraints) };
+}
+
+function codeOf({ status, offer }: Member): string {
+  const starting: ExclusionCode = 'starting';
+  if (status !== 'alive') return silent;
+  if (offer !== null && offer.sandbox.workersAllowed > 0) return '';
+  return offer === null || offer.reason === '' ? starting : offer.reason;
+}
+
+function toMemberStanding({ peer, identity, standing }: MemberReply, self: string): MemberStanding {
+  return {
+    peer,
+    identity,
+    name: nameOf(identity),
+    self: peer === self,
+    answered: standing !== null,
+    allocated: standing?.allocated ?? null,
+    claimed: standing?.claimed ?? 0,
+    runs: standing?.runs.map(({ range, items, finished }) => ({ range, items, finished })) ?? [],
+    why: exclusionMessage(standing?.excludedBy ?? silent),
+  };
+}

@@ -1,0 +1,23 @@
+// Validates a job's options before anything is stored.
+import { jobSpecProblem } from '../../api/job-spec.ts';
+import { valueProblem, type OptionDomain } from '../../api/option.ts';
+import { checkOptions } from '../argument-checks.ts';
+import { badInput, LullError } from '../errors.ts';
+import { listSharedFiles } from '../inputs/list-shared-files.ts';
+import type { JobSpec } from '../types.ts';
+
+/** The argument may come from untyped code. @throws LullError 'bad-input'; 'not-built' for the unsupported option `comparator` */
+export function checkSpec(spec: JobSpec): void {
+  if ((spec as { comparator?: unknown } | undefined)?.comparator !== undefined)
+    throw new LullError('not-built', 'There is no "comparator" option. Use compare: { module }, or compare: { close: 1e-9 }.');
+  const problem = jobSpecProblem(spec);
+  if (problem !== undefined) throw badInput(problem);
+  checkOptions(spec);
+  listSharedFiles(spec);
+}
+
+/** @throws LullError 'bad-input' */
+export function checkValue(name: string, domain: OptionDomain, value: unknown): void {
+  const problem = valueProblem(`"${name}"`, domain, value);
+  if (problem !== undefined) throw badInput(problem);
+}

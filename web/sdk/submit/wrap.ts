@@ -1,0 +1,166 @@
+// Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result. Calls made in the same tick share an append. A job accepts a limited number of appends, so calls roll over to a new job before that limit.
+import { appendsPerJobMax } from '../../kernel/limits.ts';
+import { badInput, ItemError, LullError } from '../errors.ts';
+import { jobEndedError } from '../results/collect.ts';
+import { hintAtLogs } from '../results/log-hint.ts';
+import { callsModuleSourceOf } from './function-source.ts';
+import { checkOptions } from '../argument-checks.ts';
+import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../types.ts';
+import { bisectOnError } from '../lib/bisect.ts';
+
+/** Each call searches the job's own events, which is faster in smaller jobs. */
+const appendsMax = appendsPerJobMax / 4;
+const callsMax = 100_000;
+/** Only this page reads the results, so the jobs expire sooner than the default. */
+const lifeMs = 24 * 3_600_000;
+
+interface Call {
+  readonly args: readonly unknown[];
+  resolve(value: unknown): void;
+  reject(error: unknown): void;
+}
+
+/** One job and its calls. */
+interface CallJob {
+  readonly job: Job;
+  readonly calls: Map<number, Call>;
+  /** Results that arrived before their append was acknowledged. */
+  readonly early: Map<number, Result>;
+  /** No more calls are added after this time. */
+  readonly until: number;
+  appends: number;
+  taken: number;
+}
+
+/** @throws LullError 'bad-input' if `fn` is not a function, or cannot be sent */
+export function wrap(
+  map: Lull['map'],
+  now: () => number,
+  fn: (...args: never[]) => unknown,
+  options?: WrapOptions,
+): Wrapped<unknown[], unknown> {
+  checkOptions(options);
+  if (typeof fn !== 'function') throw badInput('wrap() takes a function. For module source, use map().');
+  const calls = new CallBatcher(map, now, callsModuleSourceOf(fn), { name: fn.name || 'wrap', ...options });
+  return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
+}
+
+class CallBatcher {
+  #waiting: Call[] = [];
+  #sending = false;
+  #current: CallJob | undefined;
+  #endError: LullError | undefined;
+  #closing: Promise<void> | undefined;
+  #idle: () => void = () => undefined;
+
+  constructor(
+    private readonly map: Lull['map'],
+    private readonly now: () => number,
+    private readonly code: string,
+    private readonly options: Partial<JobSpec>,
+  ) {}
+
+  call(args: readonly unknown[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#endError !== undefined) return reject(this.#endError);
+      this.#waiting.push({ args, resolve, reject });
+      if (this.#sending) return;
+      this.#sending = true;
+      // Batch the calls made in the same tick.
+      queueMicrotask(() => void this.#send());
+    });
+  }
+
+  /** Resolves once the job is closed. Pending calls still get their results. */
+  close(): Promise<void> {
+    this.#endError ??= new LullError('aborted', 'The function was closed.');
+    return (this.#closing ??= (async () => {
+      if (this.#sending) await new Promise<void>((resolve) => (this.#idle = resolve));
+      await this.#current?.job.close();
+    })());
+  }
+
+  async #send(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      await bisectOnError(
+        this.#waiting.splice(0, callsMax),
+        (calls) => this.#submit(calls),
+        ({ reject }, error) => reject(error),
+      );
+    }
+    this.#sending = false;
+    this.#idle();
+  }
+
+  async #submit(calls: readonly Call[]): Promise<void> {
+    const items = calls.map(({ args }) => args);
+    const callJob = this.#current;
+    if (
+      callJob !== undefined &&
+      callJob.job.open &&
+      callJob.appends < appendsMax &&
+      callJob.taken + calls.length <= callsMax &&
+      this.now() < callJob.until
+    ) {
+      callJob.appends++;
+      callJob.taken += calls.length;
+      this.#expect(callJob, await callJob.job.append({ items }), calls);
+      return;
+    }
+    // The old job ends once its pending calls have finished.
+    void callJob?.job.close().catch(() => undefined);
+    this.#current = undefined;
+    const expiresAt = this.options.expiresAt ?? new Date(this.now() + lifeMs);
+    const job = this.map(this.code, { items }, { ...this.options, expiresAt, open: true });
+    const next: CallJob = {
+      job,
+      calls: new Map(),
+      early: new Map(),
+      until: (this.now() + expiresAt.getTime()) / 2,
+      appends: 0,
+      taken: calls.length,
+    };
+    await job.ready;
+    this.#current = next;
+    this.#expect(next, 0, calls);
+    void this.#read(next);
+  }
+
+  #expect(callJob: CallJob, first: number, calls: readonly Call[]): void {
+    for (const [i, call] of calls.entries()) {
+      const result = callJob.early.get(first + i);
+      if (result === undefined) callJob.calls.set(first + i, call);
+      else {
+        callJob.early.delete(first + i);
+        settle(call, result);
+      }
+    }
+  }
+
+  async #read(callJob: CallJob): Promise<void> {
+    const { job, calls, early } = callJob;
+    let why: unknown;
+    try {
+      for await (const result of job.asCompleted()) {
+        hintAtLogs(job, result);
+        const call = calls.get(result.index);
+        calls.delete(result.index);
+        if (call === undefined) early.set(result.index, result);
+        else settle(call, result);
+      }
+    } catch (error) {
+      why = error;
+    }
+    if (job.state !== 'done') this.#endError ??= jobEndedError(job);
+    for (const call of calls.values()) call.reject(why ?? this.#endError);
+    calls.clear();
+  }
+}
+
+function settle(call: Call, result: Result): void {
+  if (!('error' in result)) return call.resolve(result.value);
+  const error = new ItemError(result.index, result.error);
+  // The caller knows which call it was, so the message need not name the item.
+  error.message = result.error.message;
+  call.reject(error);
+}

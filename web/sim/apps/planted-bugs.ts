@@ -1,0 +1,81 @@
+// Bugs injected into the apps service, to prove that the linearizability check catches them.
+import type { PeerId } from '../../kernel/lib/ids.ts';
+import { success } from '../../kernel/lib/outcome.ts';
+import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
+import type { Clock, Storage } from '../../kernel/platform.ts';
+import { callsStatement } from '../../kernel/protocol/app.ts';
+import type { RequestOf } from '../../kernel/protocol/contract.ts';
+import type { appsContract } from '../../kernel/protocol/contracts/apps.ts';
+import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
+import type { Call, ServiceFactory } from '../../kernel/service.ts';
+import type { LogHeader } from '../../kernel/services/apps/raft/log-store.ts';
+
+type Apps = typeof appsContract;
+const appsService = serviceCatalogue.get('apps') as ServiceFactory<Apps>;
+
+const withStorage =
+  (change: (storage: Storage, clock: Clock) => Partial<Storage>): ServiceFactory<Apps> =>
+  (context) => {
+    const { storage, clock } = context.platform;
+    const changes = change(storage, clock);
+    const planted = new Proxy(storage, {
+      get(real, key: keyof Storage) {
+        const member = changes[key] ?? real[key];
+        return typeof member === 'function' ? member.bind(real) : member;
+      },
+    });
+    return appsService({ ...context, platform: { ...context.platform, storage: planted } });
+  };
+
+export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
+  'an entry is acknowledged before it is on disk': withStorage((storage, clock) => ({
+    write(ops) {
+      clock.after(1_000, () => void storage.write(ops));
+      return Promise.resolve(success(undefined));
+    },
+  })),
+
+  'a member that has lost its entries keeps its vote': withStorage((storage) => ({
+    async entries(table, prefix) {
+      const found = await storage.entries(table, prefix);
+      if (!found.ok || !prefix.includes('/header/')) return found;
+      const emptied = (header: LogHeader) => ({ ...header, last: { term: header.snapshot.term, index: header.snapshot.index } });
+      return success(found.value.map(([key, value]) => [key, encodeWire(emptied(decodeWire(value as Uint8Array) as LogHeader))] as const));
+    },
+  })),
+
+  'an entry that was sent counts as stored': (context) => {
+    const acknowledge = ({ message, ...about }: RequestOf<Apps, 'log', 'update'>, from: PeerId) => {
+      if (message.t !== 'append') return;
+      const upTo = message.after.index + message.entries.length;
+      void service.handlers.log.update({ ...about, message: { t: 'appended', term: message.term, yes: true, upTo } }, { from } as Call);
+    };
+    const service = appsService({
+      ...context,
+      tell(contract, resource, verb, request, peer) {
+        context.tell(contract, resource, verb, request, peer);
+        if (resource === 'log') context.platform.clock.after(100, () => acknowledge(request as RequestOf<Apps, 'log', 'update'>, peer));
+      },
+    });
+    return service;
+  },
+
+  'a call that is sent again gets a new number': (context) => {
+    let number = 0;
+    const renumbered = async ({ app, calls }: RequestOf<Apps, 'calls', 'submit'>) => {
+      const renumberedCalls = { ...calls, number: ++number };
+      return { app, calls: { ...renumberedCalls, signature: await context.platform.signer.sign(callsStatement(app, renumberedCalls)) } };
+    };
+    return appsService({
+      ...context,
+      ask: async (contract, resource, verb, request, options) =>
+        context.ask(
+          contract,
+          resource,
+          verb,
+          resource === 'calls' ? ((await renumbered(request as never)) as typeof request) : request,
+          options,
+        ),
+    });
+  },
+};

@@ -1,0 +1,25 @@
+// Proves that the checkers catch planted bugs, and prints how many seeds each took. Covers the bugs that a few seeds expose; `npm run sim -- --plants` includes the rare ones.
+import { describe, expect, it } from 'vitest';
+import { findPlantedBug, formatDetection } from './testing/find-planted-bug.ts';
+import { plantedBugs, rarePlantedBugs } from './testing/plants.ts';
+
+const seedsMax = 60;
+const peers = 6;
+
+describe('a planted bug is caught', () => {
+  const table: string[] = [];
+  it.each(Object.keys(plantedBugs).filter((name) => !rarePlantedBugs.has(name)))(
+    '%s',
+    async (name) => {
+      const caught = await findPlantedBug(plantedBugs[name]!, peers, seedsMax);
+      table.push(formatDetection(name, caught));
+      expect(caught, `${seedsMax} seeds did not show it`).toBeDefined();
+    },
+    60_000,
+  );
+
+  it('and the number of seeds is reported for each', () => {
+    process.stdout.write(`planted bug, seeds, invariants\n${table.join('\n')}\n`);
+    expect(table).toHaveLength(Object.keys(plantedBugs).length - rarePlantedBugs.size);
+  });
+});

@@ -1,0 +1,97 @@
+// Bugs planted in sharding, which the checks must catch.
+import { afterEach, expect, test, vi } from 'vitest';
+import { eventId } from '../../kernel/lib/ids.ts';
+import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
+import * as jobManifest from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { Shard } from '../../kernel/protocol/jobs/shard.ts';
+import { LocalShards } from '../../kernel/services/ledger/sharding/local-shards.ts';
+import { LeaseMonitor } from '../../kernel/services/shards/lease-monitor.ts';
+import type { JobPlan } from '../scenario/plan.ts';
+import { patchHandler } from '../testing/plants.ts';
+import type { PlantedBug } from '../world/world.ts';
+import { shardedPlanOf, type ShardedPlan } from './plan.ts';
+import { runSharded } from './run.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+afterEach(() => void vi.restoreAllMocks());
+
+/** Two groups, one job, and no faults. */
+function smallPlan(groupSize: number, job: Partial<JobPlan> = {}): ShardedPlan {
+  const base = shardedPlanOf('plants');
+  const plain = { submitter: 0, items: 24, itemMs: 4_000, appends: [], throws: new Set<number>(), source: null, saves: false };
+  return {
+    ...base,
+    groupSize,
+    tabs: base.tabs.slice(0, 2 * groupSize).map((tab, number) => ({ ...tab, startMs: 200 * number, cores: 1, donates: true })),
+    jobs: [{ ...base.jobs[0]!, ...plain, shardable: { v: 3, redundancy: 1 }, ...job }],
+    faults: [],
+    groupFaults: [],
+    liar: groupSize,
+    calmMs: 25_000,
+  };
+}
+
+const plans = {
+  plain: smallPlan(2),
+  checked: smallPlan(3, { shardable: { v: 3, redundancy: 2 } }),
+  // Items with checkpoints are never repeated speculatively, so only the expiry of their lease frees them.
+  groupLost: { ...smallPlan(2, { saves: true, items: 6, itemMs: 25_000 }), groupFaults: [[20_000, { kind: 'group lost', tab: 2 }]] },
+} satisfies Record<string, ShardedPlan>;
+
+async function violated(plan: ShardedPlan, plant: PlantedBug = {}): Promise<string[]> {
+  return (await runSharded('plants', { plant }, plan)).violations.map(({ invariant }) => invariant);
+}
+
+test.each(Object.entries(plans))('without a bug, the plan %s violates nothing', async (_name, plan) => {
+  expect((await runSharded('plants', {}, plan)).violations).toEqual([]);
+});
+
+test("all parts of a delivery resolve to its first part's result", async () => {
+  const plant = patchHandler('ledger', 'decisions', 'query', (before) => async (request, call) => {
+    const reply: { spans: DecidedSpan[] } = await before(request, call);
+    const firstOf = (span: DecidedSpan) =>
+      reply.spans.find(({ shard }) => shard !== undefined && shard.event === span.shard?.event) ?? span;
+    return { ...reply, spans: reply.spans.map((span) => ({ ...span, result: firstOf(span).result })) };
+  });
+  expect(await violated(plans.plain, plant)).toContain('S1');
+});
+
+test('one vote decides a checked item', async () => {
+  vi.spyOn(jobManifest, 'quorumOf').mockReturnValue(1);
+  expect(await violated(plans.checked)).toContain('S2');
+});
+
+test('an item fails as disputed although a tie-breaker is there', async () => {
+  const plant = patchHandler('scheduler', 'standings', 'query', () => () => ({ members: [] }));
+  // Items outlast the wait for a tie-breaker.
+  const plan = smallPlan(4, { items: 8, itemMs: 15_000, shardable: { v: 4, redundancy: 2 } });
+  expect(await violated({ ...plan, tabs: plan.tabs.slice(0, 4), liar: 1 }, plant)).toContain('S1');
+});
+
+test('a delivery is recorded under the wrong lease', async () => {
+  const lease = eventId('1'.repeat(64));
+  const plant = patchHandler(
+    'shards',
+    'deliveries',
+    'insert',
+    (before) => (request, call) => before({ ...request, delivery: { ...request.delivery, lease } }, call),
+  );
+  expect(await violated(plans.plain, plant)).toContain('S6');
+});
+
+test('the leases of a lost group never expire', async () => {
+  vi.spyOn(LeaseMonitor.prototype, 'expired').mockReturnValue([]);
+  expect(await violated(plans.groupLost)).toContain('L');
+});
+
+test('shards are never closed', async () => {
+  vi.spyOn(LocalShards.prototype, 'sweep').mockReturnValue();
+  const isOpen = ({ open }: Shard) => open.length > 0;
+  const plant = patchHandler(
+    'ledger',
+    'shards',
+    'update',
+    (before) => (request, call) => before({ ...request, shards: request.shards.filter(isOpen) }, call),
+  );
+  expect(await violated(plans.plain, plant)).toContain('S11');
+});

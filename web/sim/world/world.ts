@@ -1,0 +1,444 @@
+// The simulated world: one clock, network and directory, and the tabs, each a full kernel on its own ports. A tab is a profile (store and identity) that may or may not have a running process.
+import { startKernel, type Kernel } from '../../kernel/kernel.ts';
+import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
+import type { PeerId, StoreId } from '../../kernel/lib/ids.ts';
+import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
+import { groupPeersMax } from '../../kernel/limits.ts';
+import { migrateStorage } from '../../kernel/storage-migration.ts';
+import { memoryStorage } from '../../kernel/memory-storage.ts';
+import type { Machine, Platform, Storage, WriteOp } from '../../kernel/platform.ts';
+import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
+import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
+import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
+import type { SandboxSpan } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { MemoryDirectory } from '../../kernel/testing/memory-directory.ts';
+import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
+import { scriptedSandbox, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
+import { seededRandom } from '../../kernel/testing/seeded-random.ts';
+import { testCoder } from '../../kernel/testing/test-coder.ts';
+import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
+import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
+import { bootDocument } from '../boot-document.ts';
+import { CheckpointChecker } from '../checkers/checkpoint-checker.ts';
+import { SeededRng } from '../seeded-rng.ts';
+import { SimEventLog } from './event-log.ts';
+import { withForgedSlices } from '../scenario/slice-forger.ts';
+import { ForgeryChecker } from '../checkers/forgery-checker.ts';
+import { LedgerDurabilityChecker } from '../checkers/ledger-durability-checker.ts';
+import type { SimPlan, TabPlan } from '../scenario/plan.ts';
+import { QueueChecker } from '../checkers/queue-checker.ts';
+import { TabClock } from './tab-clock.ts';
+import { TabStorage, type StorageFaults } from './tab-storage.ts';
+import { TabTransport } from './tab-transport.ts';
+import { Violations } from '../checkers/violations.ts';
+import { instrumentedServices } from '../checkers/instrumented-services.ts';
+
+/** A bug injected into a tab's ports or services, to test the checkers. */
+export interface PlantedBug {
+  readonly service?: (
+    name: string,
+    factory: AnyServiceFactory,
+    tab: { readonly storage: Storage; readonly draw: SeededRng },
+  ) => AnyServiceFactory;
+  readonly storage?: (storage: Storage, draw: SeededRng) => Storage;
+}
+
+export interface SimWorldOptions {
+  readonly trace?: (line: string) => void;
+  readonly plant?: PlantedBug;
+}
+
+/** One run of a tab, from start to exit. */
+export interface SimProcess {
+  /** The tab's number. */
+  readonly number: number;
+  readonly kernel: Kernel;
+  readonly clock: TabClock;
+  readonly storage: TabStorage;
+  readonly transport: TabTransport;
+  readonly input: () => void;
+  /** How many parts it currently believes it owns. */
+  readonly owns: () => number;
+  /** The next item silently kills every sandbox of the tab. */
+  sandboxDies: boolean;
+  /** Some of its messages have a flipped bit. */
+  junk: boolean;
+  leaving: boolean;
+  readonly living: { alive: boolean };
+  /** The in-memory store used until the tab's database opens. It is lost with the page. */
+  readonly memory: Storage | undefined;
+}
+
+export interface SimTab {
+  readonly number: number;
+  readonly plan: TabPlan;
+  readonly faults: StorageFaults;
+  store: Storage;
+  process: SimProcess | undefined;
+  /** A second tab of the same browser, with the same identity and only an in-memory store. */
+  twin: SimProcess | undefined;
+  /** Its store and user are gone permanently. */
+  lost: boolean;
+  starting: boolean;
+}
+
+const quotaBytes = 64 * 1024 * 1024;
+const junkShare = 0.01;
+/** A tab waits this long for its database, then starts without it. */
+const databaseWaitMs = 3_000;
+const noStorageFaults: StorageFaults = { refuse: 0, full: false, writeMsMax: 0 };
+
+export class SimWorld {
+  readonly clock = new VirtualClock(undefined, 'microtasks');
+  readonly log: SimEventLog;
+  readonly violations: Violations;
+  readonly network: MemoryNetwork;
+  readonly directory: MemoryDirectory;
+  readonly tabs: readonly SimTab[];
+  readonly queueChecker: QueueChecker;
+  readonly checkpointChecker = new CheckpointChecker();
+  readonly ledgerChecker: LedgerDurabilityChecker;
+  readonly forgeryChecker: ForgeryChecker;
+  readonly #stores = new Map<StoreId, Storage>();
+  readonly #storeOf = new Map<PeerId, StoreId>();
+  readonly #tabOf = new Map<PeerId, number>();
+  readonly #openingSecondTabs = new Set<SimTab>();
+  #processes = 0;
+
+  constructor(
+    readonly seed: string,
+    readonly plan: SimPlan,
+    private readonly options: SimWorldOptions,
+    /** Scripts item `index` of a span. */
+    private readonly script: (index: number, span: SandboxSpan, tab: number) => Scripted,
+  ) {
+    this.log = new SimEventLog(options.trace);
+    this.violations = new Violations(this.log, () => this.clock.now());
+    const draw = new SeededRng(`${seed} network`);
+    const bytes = seededRandom(`${seed} bindings`);
+    const fraction = () => (plan.heavy ? draw.heavyTail(8) : draw.fraction());
+    this.network = new MemoryNetwork(
+      this.clock,
+      { bytes: (length) => bytes.bytes(length), fraction },
+      { delayMs: plan.delayMs, jitterMs: plan.heavy ? 100 : plan.jitterMs, noticeMs: plan.noticeMs },
+    );
+    this.directory = new MemoryDirectory(this.clock, seededRandom(`${seed} directory`), {
+      groupPeersMax: plan.groupSize ?? Math.max(groupPeersMax, plan.tabs.length),
+    });
+    this.queueChecker = new QueueChecker(this.violations, this.#stores);
+    this.ledgerChecker = new LedgerDurabilityChecker(this.violations);
+    const identityOf = (tab: number) => testSigner(`${seed} ${tab}`).identity;
+    const garbled = plan.faults.flatMap(([, fault]) => (fault.kind === 'junk' ? [identityOf(fault.tab)] : []));
+    this.forgeryChecker = new ForgeryChecker(this.violations, plan.forger === null ? undefined : identityOf(plan.forger), new Set(garbled));
+    this.tabs = plan.tabs.map((tab, number) => ({
+      number,
+      plan: tab,
+      faults: { refuse: 0, full: false, writeMsMax: tab.writeMsMax },
+      store: this.#newStore(`${seed} store ${number}`),
+      process: undefined,
+      twin: undefined,
+      lost: false,
+      starting: false,
+    }));
+  }
+
+  get live(): SimTab[] {
+    return this.tabs.filter(({ process }) => process !== undefined);
+  }
+
+  note(what: string): void {
+    this.log.note(`${this.clock.now().toFixed(3)} ${what}`);
+  }
+
+  later(ms: number, run: () => void): void {
+    this.clock.after(ms, run);
+  }
+
+  /** Opens the tab, unless it is open. If its database takes too long (`databaseMs`), it starts without it and restarts once it opens. */
+  async start(tab: SimTab, databaseMs = 0): Promise<void> {
+    if (tab.process !== undefined || tab.starting || tab.lost) return;
+    tab.starting = true;
+    const life = `${this.seed} tab ${tab.number} life ${this.#processes++}`;
+    const memory = databaseMs > databaseWaitMs ? this.#memory(life) : undefined;
+    if (memory !== undefined) {
+      this.note(`tab ${tab.number} begins without its database`);
+      this.later(databaseMs, () => void this.openLate(tab, memory));
+    }
+    tab.process = await this.#open(tab, life, memory, 'speaker');
+    tab.starting = false;
+    if (tab.process === undefined) return;
+    const { kernel } = tab.process;
+    this.note(`tab ${tab.number} is ${kernel.self.peer}`);
+    await kernel.bus.ask(resourcesContract, 'limits', 'update', { cores: tab.plan.cores, idleAfterSeconds: 1, whenBusy: 'ignore' });
+    await this.consent(tab, tab.plan.donates);
+  }
+
+  /** Returns undefined if the kernel cannot start. The user would see why, and retry later. */
+  async #open(tab: SimTab, life: string, memory: Storage | undefined, profileRole: 'speaker' | 'second'): Promise<SimProcess | undefined> {
+    const own = memory ?? tab.store;
+    const draw = new SeededRng(`${life} ports`);
+    const random = seededRandom(life);
+    const clock = new TabClock(this.clock, { originMs: draw.int(0, 1_000_000), wallOffMs: tab.plan.wallOffMs, rate: tab.plan.rate });
+    const storage = new TabStorage(own, clock, draw, memory === undefined ? tab.faults : noStorageFaults, {
+      writing: (ops) => this.queueChecker.deleting(own.store, ops),
+      written: (ops) => this.#written(tab, own.store, ops),
+    });
+    const planted = this.options.plant?.storage?.(storage, draw) ?? storage;
+    const transport = new TabTransport(
+      this.network.transport(),
+      (to, message) => this.log.message(this.clock.now(), tab.number, this.#tabOf.get(to) ?? -1, message),
+      (message) =>
+        tab.process?.transport === transport && tab.process.junk && draw.chance(junkShare) ? withFlippedBit(message, draw) : message,
+    );
+    let listener: Parameters<Machine['watch']>[0] | undefined;
+    const living = { alive: true };
+    const platform: Platform = {
+      clock,
+      random,
+      digest: testDigest,
+      coder: testCoder,
+      signer: testSigner(`${this.seed} ${tab.number}`),
+      storage: planted,
+      profileRole,
+      transport,
+      directory: this.directory.directory(),
+      sandbox: scriptedSandbox(clock, (index, span) => this.#item(tab, index, span)),
+      machine: {
+        cores: tab.plan.cores,
+        memoryMiB: null,
+        visible: () => true,
+        watch: (given) => {
+          listener = given;
+          return () => (listener = undefined);
+        },
+      },
+      report: (level, message, detail) => {
+        this.note(`tab ${tab.number} ${level}: ${message}`);
+        if (level === 'bug' && living.alive)
+          this.violations.add(
+            'S12',
+            `tab ${tab.number}: ${message}: ${detail instanceof Error ? (detail.stack ?? detail.message) : String(detail)}`,
+          );
+      },
+    };
+    const catalogue = instrumentedServices({
+      queue: this.queueChecker,
+      checkpoints: this.checkpointChecker,
+      ledger: this.ledgerChecker,
+      store: own.store,
+      clock,
+      alive: () => living.alive,
+      onAddress: (peer) => {
+        this.#storeOf.set(peer, own.store);
+        this.#tabOf.set(peer, tab.number);
+      },
+      storeOf: (peer) => this.#storeOf.get(peer),
+      forgery: this.forgeryChecker,
+      plant: (name, factory) => {
+        const made = this.options.plant?.service?.(name, factory, { storage: planted, draw }) ?? factory;
+        return this.plan.forger === tab.number ? withForgedSlices(name, made, this.forgeryChecker) : made;
+      },
+    });
+    const started = await startKernel(platform, { bootDocument, network: 'sim', catalogue });
+    if (!started.ok) {
+      this.note(`tab ${tab.number} did not start: ${started.fault.message}`);
+      clock.die();
+      storage.die();
+      living.alive = false;
+      return undefined;
+    }
+    const kernel = started.value;
+    return {
+      number: tab.number,
+      living,
+      kernel,
+      clock,
+      storage,
+      transport,
+      input: () => listener?.input(),
+      owns: () => this.queueChecker.ownedBy(kernel.self.peer),
+      sandboxDies: false,
+      junk: false,
+      leaving: false,
+      memory,
+    };
+  }
+
+  /** Does nothing without a first tab, or if there is a second one already. */
+  async openSecondTab(tab: SimTab): Promise<void> {
+    if (tab.process === undefined || tab.twin !== undefined || tab.lost || this.#openingSecondTabs.has(tab)) return;
+    this.#openingSecondTabs.add(tab);
+    const life = `${this.seed} tab ${tab.number} life ${this.#processes++}`;
+    const twin = await this.#open(tab, life, this.#memory(life), 'second');
+    // The tab or its browser was closed meanwhile.
+    if (!this.#openingSecondTabs.delete(tab) && twin !== undefined) this.#end(twin);
+    else tab.twin = twin;
+    if (tab.twin !== undefined) this.note(`a second tab of ${tab.number} is ${tab.twin.kernel.self.peer}`);
+  }
+
+  closeSecondTab(tab: SimTab): void {
+    this.#openingSecondTabs.delete(tab);
+    const { twin } = tab;
+    tab.twin = undefined;
+    if (twin === undefined) return;
+    this.note(`the second tab of ${tab.number} is closed`);
+    this.#end(twin);
+  }
+
+  /** Closes the first tab. The second restarts on the store, carrying over its in-memory data. */
+  async takeOver(tab: SimTab): Promise<void> {
+    const { twin } = tab;
+    const memory = twin?.memory;
+    if (twin === undefined || memory === undefined || tab.starting || tab.lost) return this.closeSecondTab(tab);
+    tab.twin = undefined;
+    this.crash(tab);
+    this.note(`the second tab of ${tab.number} takes over`);
+    tab.starting = true;
+    await this.#shutDown(twin);
+    this.#end(twin);
+    await this.#carryOver(tab, memory);
+    tab.starting = false;
+    await this.start(tab);
+  }
+
+  /** Creates the store of a process without a database. */
+  #memory(life: string): Storage {
+    const memory = memoryStorage(seededRandom(`${life} memory`));
+    this.#stores.set(memory.store, memory);
+    return memory;
+  }
+
+  /** The database has opened for a tab that started without it (on `memory`, if given). The tab restarts, carrying over its in-memory data. */
+  async openLate(tab: SimTab, memory = tab.process?.memory): Promise<void> {
+    if (memory === undefined || tab.process?.memory !== memory || tab.process.leaving) return;
+    this.note(`the database of tab ${tab.number} has opened`);
+    await this.leave(tab);
+    if (tab.process !== undefined || tab.starting || tab.lost) return;
+    tab.starting = true;
+    await this.#carryOver(tab, memory);
+    tab.starting = false;
+    await this.start(tab);
+  }
+
+  async #carryOver(tab: SimTab, memory: Storage): Promise<void> {
+    const { store } = tab.store;
+    await migrateStorage(memory, {
+      ...tab.store,
+      write: (ops) => {
+        this.#written(tab, store, ops);
+        return tab.store.write(ops);
+      },
+    });
+  }
+
+  #written(tab: SimTab, store: StoreId, ops: readonly WriteOp[]): void {
+    for (const op of ops) this.note(`tab ${tab.number} ${'delete' in op ? 'drops' : 'keeps'} ${op.table} ${op.key}`);
+    this.queueChecker.written(store, ops);
+    this.ledgerChecker.written(store, ops);
+  }
+
+  async consent(tab: SimTab, donating: boolean): Promise<void> {
+    await tab.process?.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
+  }
+
+  /** Kills the tab without a shutdown, and any second tab of the same browser. */
+  crash(tab: SimTab): void {
+    const { process } = tab;
+    this.closeSecondTab(tab);
+    if (process === undefined) return;
+    this.note(`tab ${tab.number} crashes`);
+    tab.process = undefined;
+    this.#end(process);
+  }
+
+  /** Stops the process's timers, writes and messages. */
+  #end(process: SimProcess): void {
+    process.living.alive = false;
+    process.clock.die();
+    process.storage.die();
+    this.network.crash(process.kernel.self.peer);
+    this.directory.crash(process.kernel.self.peer);
+  }
+
+  /** Deletes the records and locks from a closed tab's store. */
+  async wipeRecords({ number, store }: SimTab): Promise<void> {
+    for (const table of ['records', 'locks'] as const) {
+      const stored = await store.keys(table, '');
+      const ops = (stored.ok ? stored.value : []).map((key) => ({ table, key, delete: true as const }));
+      this.queueChecker.deleting(store.store, ops);
+      await store.write(ops);
+      this.queueChecker.written(store.store, ops);
+    }
+    this.note(`tab ${number} forgets its records`);
+  }
+
+  /** Flips one bit of a stored slice. Spares the last copy of a segment, whose loss no protocol could repair. */
+  async flipStoredBit({ number, store }: SimTab, which: number): Promise<void> {
+    const stored = await store.entries('slices', '');
+    if (!stored.ok || stored.value.length === 0) return;
+    const [key, value] = stored.value[which % stored.value.length]!;
+    if (!(value instanceof Uint8Array) || value.length === 0 || (await this.#isLastCopy(store, key, value))) return;
+    const damaged = value.slice();
+    damaged[which % damaged.length]! ^= 1 << (which % 8);
+    await store.write([{ table: 'slices', key, value: damaged }]);
+    this.note(`tab ${number} has a wrong bit in ${key}`);
+  }
+
+  /** Whether the bytes are a complete segment that no other surviving store has. A coded slice may be lost, because the others replace it. */
+  async #isLastCopy(store: Storage, key: string, bytes: Uint8Array): Promise<boolean> {
+    const objects = await store.entries('objects', '');
+    const hash = key.split('/')[0]!;
+    const isSegment = ([, document]: readonly [string, unknown]) =>
+      document instanceof Uint8Array && (decodeWire(document) as ObjectManifest).segments.some((segment) => segment.hash === hash);
+    if (!objects.ok || !objects.value.some(isSegment)) return false;
+    const willBeLost = new Set(this.plan.faults.flatMap(([, fault]) => (fault.kind === 'lost' ? [fault.tab] : [])));
+    const others = this.tabs.filter((tab) => tab.store !== store && !willBeLost.has(tab.number));
+    const found = await Promise.all(others.map((tab) => tab.store.get('slices', key)));
+    return !found.some((copy) => copy.ok && copy.value instanceof Uint8Array && equalBytes(copy.value, bytes));
+  }
+
+  /** Shuts down gracefully. */
+  async leave(tab: SimTab): Promise<void> {
+    const { process } = tab;
+    if (process === undefined) return;
+    this.note(`tab ${tab.number} leaves`);
+    process.leaving = true;
+    await this.#shutDown(process);
+    if (tab.process === process) this.crash(tab);
+  }
+
+  #shutDown({ kernel }: SimProcess): Promise<void> {
+    return Promise.race([kernel.stop(), new Promise<void>((resolve) => this.later(1_000, resolve))]);
+  }
+
+  /** The leader tab of the store. A tab that started without its database does not count. */
+  leaderOf(store: StoreId): PeerId | undefined {
+    const process = this.tabs.find((tab) => tab.store.store === store)?.process;
+    return process?.memory === undefined ? process?.kernel.self.peer : undefined;
+  }
+
+  peersOf(numbers: readonly number[]): PeerId[] {
+    return numbers.flatMap((number) => this.tabs[number]?.process?.kernel.self.peer ?? []);
+  }
+
+  #newStore(seed: string): Storage {
+    const store = memoryStorage(seededRandom(seed), { durable: true, quotaBytes });
+    this.#stores.set(store.store, store);
+    return store;
+  }
+
+  #item(tab: SimTab, index: number, span: SandboxSpan): Scripted {
+    const { process } = tab;
+    if (process?.sandboxDies === true) {
+      process.sandboxDies = false;
+      return 'die';
+    }
+    return this.script(index, span, tab.number);
+  }
+}
+
+function withFlippedBit(message: Uint8Array, draw: SeededRng): Uint8Array {
+  const damaged = message.slice();
+  if (damaged.length > 0) damaged[draw.int(0, damaged.length - 1)]! ^= 1 << draw.int(0, 7);
+  return damaged;
+}

@@ -1,0 +1,120 @@
+// Wires the profile's identity and networks to the Settings page, and handles invite links.
+import { removeStorage } from '../adapters/storage/idb-storage.ts';
+import { createNetworkStore } from '../adapters/profile/network-store.ts';
+import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
+import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
+import type { PendingInvite, ProfileSource } from '../dashboard/settings/profile-source.ts';
+import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
+import { identityId } from '../kernel/lib/ids.ts';
+import {
+  inviteFragment,
+  networkKeyBytes,
+  networkTitleOf,
+  parseInvite,
+  inviteOptionsOf,
+  type SavedNetwork,
+} from '../kernel/lib/identity/invite-link.ts';
+import { publicNetwork } from '../kernel/lib/identity/network-key.ts';
+import { unwrap, type Outcome } from '../kernel/lib/outcome.ts';
+import type { Random } from '../kernel/platform.ts';
+
+export interface ProfileSettings extends ProfileSource {
+  /** The network options for this page's kernel. */
+  readonly joined: { readonly network: string; readonly networkKey?: Uint8Array };
+  /** The database name for the current network. Each network has its own store. */
+  readonly storeName: string;
+  /** Resolves when no invite is pending. Until then the tab joins no network. */
+  answered(): Promise<void>;
+  /** True once after the user has joined this network and agreed to compute while the machine is in use. */
+  takeAgreed(): boolean;
+}
+
+const storeNameOf = (network: SavedNetwork | null) => (network === null ? 'lull' : `lull~${network.network}`);
+
+/** Removes an invite's key from the URL immediately, so that neither the address bar nor a copied link shows it. */
+function takeFragment(): string {
+  const { hash, pathname, search } = location;
+  if (parseInvite(hash) !== undefined) history.replaceState(history.state, '', pathname + search);
+  return hash;
+}
+
+export function profileSettings(random: Random, identity: Promise<Outcome<Identity>>): ProfileSettings {
+  const store = createNetworkStore(webDigest.sha256);
+  const reloader = createProfileReloader();
+  const network = store.current();
+  const own = async () => unwrap(await identity);
+
+  let pending: PendingInvite | null = null;
+  const listeners = new Set<() => void>();
+  const setPending = (next: PendingInvite | null) => {
+    pending = next;
+    for (const listener of listeners) listener();
+  };
+  const read = async (fragment: string) => {
+    const invite = parseInvite(fragment);
+    if (invite === undefined) return;
+    if (invite === 'damaged') return setPending({ kind: 'damaged' });
+    const invited = await store.look(invite);
+    const { inUse } = inviteOptionsOf(fragment);
+    if (invited.network === network?.network) return setPending(inUse ? { kind: 'wish' } : null);
+    const known = store.networks().some((each) => each.network === invited.network);
+    setPending({ kind: 'invite', network: invited, known, inUse });
+  };
+  const first = read(takeFragment());
+  // Pasting a link into an open tab changes only the hash, without a reload.
+  addEventListener('hashchange', () => void read(takeFragment()));
+
+  return {
+    network,
+    joined: network === null ? { network: publicNetwork } : { network: network.network, networkKey: bytesOfHex(network.key) },
+    storeName: storeNameOf(network),
+    answered: async () => {
+      await first;
+      if (pending?.kind !== 'invite') return;
+      await new Promise<void>((resolve) => {
+        const listener = () => {
+          if (pending?.kind === 'invite') return;
+          listeners.delete(listener);
+          resolve();
+        };
+        listeners.add(listener);
+      });
+    },
+    networks: () => store.networks(),
+    takeAgreed: () => store.takeAgreed(),
+    linkOf: (of, path = '/', wish) => location.origin + path + inviteFragment(of, wish),
+    make: (name) => store.look({ key: hexOf(random.bytes(networkKeyBytes)), name: networkTitleOf(name) }),
+    moveTo: async (to, agreed = false) => {
+      unwrap(store.moveTo(to));
+      if (to !== null && agreed) store.agree(to.network);
+      reloader.moved();
+    },
+    forget: async (of) => {
+      unwrap(store.forget(of.network));
+      unwrap(await removeStorage(storeNameOf(of)));
+    },
+    invite: {
+      state: () => pending,
+      subscribe(listener) {
+        listeners.add(listener);
+        return () => listeners.delete(listener);
+      },
+      refuse: () => setPending(null),
+    },
+    identity: async () => {
+      const { signer, kept, others } = await own();
+      return { identity: signer.identity, kept, others: unwrap(await others()) };
+    },
+    secret: async () => unwrap(await (await own()).exportSeed()),
+    identityOf: async (seed) => unwrap(await identityIdOf(seed)),
+    bringIn: async (seed) => {
+      unwrap(await (await own()).importSeed(seed));
+      reloader.moved();
+    },
+    become: async (other) => {
+      unwrap(await (await own()).become(identityId(other)));
+      reloader.moved();
+    },
+    remove: async (other) => unwrap(await (await own()).remove(identityId(other))),
+  };
+}

@@ -1,0 +1,95 @@
+// Tests what "lull map job.mjs" sends when the module imports other files and packages.
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { bundleModule } from './bundle-module.ts';
+
+let folder: string;
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'lull-bundle-'));
+  const packages: Readonly<Record<string, string>> = {
+    // Like many packages, this uses a Node built-in if available, and works without it.
+    careful: 'let hash; try { hash = require("crypto"); } catch {} module.exports = (n) => (hash ? NaN : n + 1);',
+    pageful: 'const { drawn } = require("drawing"); exports.draw = drawn;',
+    drawing: '\n\nexports.drawn = document.createElement("canvas");',
+    fileful: 'const { readFileSync } = require("fs"); exports.read = readFileSync;',
+    native: 'module.exports = require("./fast.node");',
+  };
+  for (const [name, code] of Object.entries(packages)) {
+    await write(`node_modules/${name}/index.js`, code);
+    await write(`node_modules/${name}/package.json`, JSON.stringify({ name, main: 'index.js' }));
+  }
+  await write('node_modules/native/fast.node', '\x7fELF');
+  await write(
+    'lib/half.ts',
+    'export const half = (n: number): number => {\n  if (n % 2) throw new RangeError(`${n} is odd`);\n  return n / 2;\n};\n',
+  );
+});
+afterAll(() => rm(folder, { recursive: true }));
+
+async function write(name: string, text: string): Promise<string> {
+  const file = join(folder, name);
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, text);
+  return file;
+}
+
+async function sent(name: string, text: string) {
+  return bundleModule(await write(name, text), text);
+}
+
+/** Runs the bundle as the sandbox would. */
+async function defaultOf(code: string) {
+  const module = (await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(code)}`)) as {
+    default: (item: unknown) => unknown;
+  };
+  return module.default;
+}
+
+test('a module that imports nothing is sent unchanged', async () => {
+  const text = '// Nothing to import from anywhere.\nexport default   (n)=>n ;\n';
+  expect((await sent('plain.mjs', text)).code).toBe(text);
+});
+
+test('files, packages and TypeScript become one module, and stack traces map to the source files', async () => {
+  const text = `import next from 'careful';\nimport { half } from './lib/half.js';\ninterface Row { n: number }\nexport default ({ n }: Row) => half(next(n));\n`;
+  const { code, mapStack } = await sent('job.ts', text);
+  const run = await defaultOf(code);
+  expect(run({ n: 3 })).toBe(2);
+  const [line, column] = placeOf(code, 'new RangeError');
+  expect(mapStack(`RangeError: 5 is odd\n    at half (code:${line}:${column})`)).toBe(
+    'RangeError: 5 is odd\n    at half (lib/half.ts:2:20)',
+  );
+});
+
+/** One-based, as in stack traces. */
+function placeOf(code: string, text: string): [line: number, column: number] {
+  const before = code.slice(0, code.indexOf(text)).split('\n');
+  return [before.length, before.at(-1)!.length + 1];
+}
+
+test.each([
+  [
+    `import { readFile } from 'node:fs/promises';`,
+    'job.mjs imports "node:fs/promises", which is built into Node, but jobs run in a Web Worker.',
+  ],
+  [
+    `import { read } from 'fileful';`,
+    'job.mjs imports "fileful", which needs "fs", which is built into Node, but jobs run in a Web Worker.',
+  ],
+  [
+    `import native from 'native';`,
+    'job.mjs imports "native", which needs "./fast.node", which is a native addon, but jobs run in a Web Worker.',
+  ],
+  [
+    `import { draw } from 'pageful';`,
+    'job.mjs imports "pageful", which uses "document" while loading, but jobs run in a Web Worker with no DOM, file system or network.',
+  ],
+  [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", which does not exist.'],
+  [`import lodash from 'lodahs';`, 'job.mjs imports "lodahs", which is not installed: run "npm install lodahs".'],
+  [`import x from 'https://esm.sh/x';`, 'job.mjs imports "https://esm.sh/x", but jobs have no network access: install it with npm.'],
+  [`import { quarter } from './lib/half.js';`, 'job.mjs:1:10: "quarter" is not exported by "lib/half.ts".'],
+])('%s is rejected with an error that names it', async (line, message) => {
+  await expect(sent('job.mjs', `${line}\nexport default (n) => n;\n`)).rejects.toThrow(message);
+});

@@ -1,0 +1,89 @@
+// Implements `lull gateway`: serves the HTTP API on this machine until interrupted.
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { dirname, join } from 'node:path';
+import type { Readable } from 'node:stream';
+import type { NodeNet } from '../../node/connect.ts';
+import { configFolder } from '../../node/folders.ts';
+import { UsageError } from '../commands/definition.ts';
+import type { GatewayCommand } from '../commands/gateway.ts';
+import { connectFor, type CommandContext } from '../command-context.ts';
+import { gatewayInfoOf } from './gateway-info.ts';
+import { gatewayServer } from './server.ts';
+
+/** @throws LullError if the site cannot be reached; UsageError if the port is not available */
+export async function runGateway(command: GatewayCommand, context: CommandContext, stdin: Readable): Promise<void> {
+  const { host, port, local } = command;
+  const { signal } = context;
+  const token = randomBytes(24).toString('base64url');
+  // An embedded site is chosen only at startup: work must not silently move from a site to this machine.
+  const first = await connectFor(command, context, { embed: true, local });
+  const connection = new ReconnectingNet(first, () => connectFor(command, context, { embed: first.embedded, local }));
+  const shutdown = new Promise<void>((resolve) => {
+    signal.addEventListener('abort', () => resolve(), { once: true });
+    if (signal.aborted) resolve();
+    if (command.attached) stdin.on('end', resolve).on('error', resolve).resume();
+  });
+  const file = join(configFolder(context.env), 'gateway');
+  let line = '';
+  let url = '';
+  const unfinished = new Set<Promise<unknown>>();
+  const delayExit = (work: Promise<unknown>) => {
+    const settled: Promise<unknown> = Promise.allSettled([work]).then(() => unfinished.delete(settled));
+    unfinished.add(settled);
+  };
+  const app = gatewayServer({ net: connection.current, about: gatewayInfoOf(command), delayExit, token, url: () => url });
+  // A large upload may take longer than Node's default of five minutes.
+  const server = createServer({ requestTimeout: 0 }, app);
+  try {
+    server.listen(port, host);
+    await once(server, 'listening').catch((error: NodeJS.ErrnoException) => {
+      throw new UsageError(
+        `The gateway cannot listen on ${host}, port ${port}: ${error.code === 'EADDRINUSE' ? 'the port is already in use' : error.message}.`,
+      );
+    });
+    url = `http://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`;
+    line = `LULL_GATEWAY=${url.replace('//', `//lull:${token}@`)}\n`;
+    await mkdir(dirname(file), { recursive: true });
+    // Only the owner may read the file. An existing file would keep its mode, so it is removed first.
+    await rm(file, { force: true });
+    await writeFile(file, line, { mode: 0o600 });
+    console.log(`The gateway is at ${url}; its address and token are in ${file}. Press Ctrl-C to stop.`);
+    await shutdown;
+  } finally {
+    // Another gateway may have written it since.
+    if ((await readFile(file, 'utf8').catch(() => '')) === line) await rm(file, { force: true });
+    // Older copies of lull.py share an attached gateway, so other scripts may still be reading their results.
+    const drained = new Promise((resolve) => server.close(resolve)).then(() => Promise.all(unfinished));
+    await Promise.race([drained, signal.aborted || once(signal, 'abort')]);
+    server.closeAllConnections();
+    await connection.close();
+  }
+}
+
+/** Reconnects on the next request after the connection has ended, for example when the fallback's browser dies. */
+class ReconnectingNet {
+  #opening: Promise<NodeNet> | undefined;
+
+  constructor(
+    first: NodeNet,
+    private readonly open: () => Promise<NodeNet>,
+  ) {
+    void this.#use(Promise.resolve(first));
+  }
+
+  readonly current = (): Promise<NodeNet> => this.#opening ?? this.#use(this.open());
+
+  async close(): Promise<void> {
+    await (await this.#opening?.catch(() => undefined))?.close();
+  }
+
+  #use(opening: Promise<NodeNet>): Promise<NodeNet> {
+    const reset = () => (this.#opening = undefined);
+    opening.then((net) => net.closed).then(reset, reset);
+    return (this.#opening = opening);
+  }
+}

@@ -1,0 +1,411 @@
+// Implements the commands that act on one job: submits it, streams its input and results, and handles interruption.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { descriptorOf } from '../../api/runtimes.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
+import type { NodeNet } from '../../node/connect.ts';
+import type { Job } from '../../sdk/types.ts';
+import { unreadableReason } from '../../sdk/results/unreadable-reason.ts';
+import { UsageError } from '../commands/definition.ts';
+import type { JobCommand } from '../commands/jobs.ts';
+import type { SubmitCommand } from '../commands/submit.ts';
+import { InputFiles } from '../input/input-files.ts';
+import { batchIntervalMs } from '../input/line-batcher.ts';
+import { numericNamesOf } from '../output/numeric-item-names.ts';
+import { sanitizeForTerminal, ItemReport, logLinesOf } from '../output/item-report.ts';
+import { LocalPythonError } from '../submission/local-python.ts';
+import { OutputError } from '../output/stdout-writer.ts';
+import type { JobProgram } from '../submission/load-program.ts';
+import { ProgressBar } from '../output/progress-bar.ts';
+import { localWheels, crossCheckSample } from '../submission/python-job.ts';
+import { toJsonLine, FormattedResultStream, type FailedItem, type ResultChunk } from '../output/formatted-result-stream.ts';
+import { retryUnreadable } from './retry-unreadable.ts';
+import { StallDetector } from '../output/stall-detector.ts';
+import { countOtherPeers, statusLine, jobStatusReportOf } from '../output/job-status.ts';
+import {
+  inputsOf,
+  jsonParserFor,
+  prepareSubmission,
+  pythonReduceRefusal,
+  type JsonParser,
+  type PreparedSubmission,
+} from '../submission/prepare-submission.ts';
+import { untilInterrupted, connectFor, exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
+import { OutputFileWriter, type ItemNames } from '../output/output-file-writer.ts';
+
+const drawEveryMs = 500;
+/** How long cancelling or pausing a job may take before the process exits anyway. */
+const finalCallMsMax = 5_000;
+/** After a signal: how long donors get to commit their finished items, and how long writing the results may take. */
+const commitMsMax = 2_000;
+const commitPollMs = 100;
+const drainMsMax = 20_000;
+
+/** Returns the exit code. @throws UsageError, LullError, OutputError */
+export async function runJobCommand(command: SubmitCommand | JobCommand, context: CommandContext): Promise<number> {
+  const files = new InputFiles();
+  try {
+    if (!('input' in command)) return await withRunner(command, context, {}, (runner) => runner.control(command));
+    const submission = await Promise.race([prepareSubmission(command, context, files), untilInterrupted(context.signal)]);
+    if (typeof submission === 'number') return submission;
+    if (submission.first.isEmpty) return exitCodes.success;
+    // A detached job must outlive this process, which an embedded site does not.
+    const options = { embed: !command.detach, local: command.local };
+    return await withRunner(command, context, options, (runner) => runner.submit(command, submission));
+  } finally {
+    await files.close();
+  }
+}
+
+async function withRunner(
+  command: SubmitCommand | JobCommand,
+  context: CommandContext,
+  options: Parameters<typeof connectFor>[2],
+  use: (runner: JobRunner) => Promise<number>,
+): Promise<number> {
+  const net = await connectFor(command, context, options);
+  try {
+    return await use(new JobRunner(net, command, context));
+  } finally {
+    await net.close();
+  }
+}
+
+/** Maps the stack traces in full results to the user's source files. */
+const withSourceLocations = (chunk: ResultChunk, failures: readonly FailedItem[], { places }: JobProgram): ResultChunk =>
+  failures.reduce(
+    (text, { stack }) =>
+      typeof text === 'string' ? text.replace(JSON.stringify(stack), () => JSON.stringify(places.mapStack(stack))) : text,
+    chunk,
+  );
+
+/** Whether `work` succeeded within the time. */
+const succeedsWithin = (ms: number, work: Promise<unknown>): Promise<boolean> =>
+  Promise.race([
+    work.then(
+      () => true,
+      () => false,
+    ),
+    sleep(ms, false, { ref: false }),
+  ]);
+
+/** Resolves when other peers store the job, or it has ended. */
+const untilClosable = (job: Job) =>
+  new Promise<void>((resolve) => {
+    const check = () => {
+      if (!job.closable && !hasEnded(job)) return;
+      unsubscribe();
+      resolve();
+    };
+    const unsubscribe = job.subscribe(check);
+    queueMicrotask(check);
+  });
+
+class JobRunner {
+  readonly #bar: ProgressBar;
+  /** Once aborted, result streams end with the results that exist. */
+  readonly #stopWaiting = new AbortController();
+  #job: Job | undefined;
+  #isFeeding = false;
+  #hasWritten = false;
+  #hasWarnedOfDonors = false;
+  #wasClosable = false;
+  /** The result output that must finish after a signal. */
+  #collecting: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly net: NodeNet,
+    private readonly command: SubmitCommand | JobCommand,
+    private readonly context: CommandContext,
+  ) {
+    this.#bar = new ProgressBar(context.stderr, context.stderr.isTTY && !command.quiet);
+  }
+
+  /** Only the reduced value is printed. */
+  get #reduces(): boolean {
+    return 'input' in this.command ? this.command.reduce !== undefined : this.command.reduced;
+  }
+
+  submit(command: SubmitCommand, submission: PreparedSubmission): Promise<number> {
+    const { first, program, spec, python } = submission;
+    const parse = jsonParserFor(program, this.net.encodedValues);
+    this.#isFeeding = !first.last;
+    return this.#unlessInterrupted(async () => {
+      const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
+      this.context.signal.throwIfAborted();
+      const job = (this.#job = this.net.map(spec.code, inputsOf(first.given, parse), {
+        ...spec,
+        ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
+        ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
+        ...(!first.last && { open: true }),
+      }));
+      // Programs of long items are rewritten first, which takes a while.
+      await this.#withProgress(job, () => job.ready);
+      this.context.signal.throwIfAborted();
+      if (command.kind === 'run' && !command.quiet && job.reason !== '' && job.reason !== outdatedDonorsReason) this.#report(job.reason);
+      if (!command.detach && !command.quiet && !this.net.embedded) this.#report(`job ${job.id}`);
+      const feeding = first.last ? Promise.resolve() : this.#feed(job, submission, parse);
+      try {
+        if (command.detach) {
+          await this.#waitUntilDetached(job, feeding);
+          await this.#write(`${job.id}\n`);
+          return exitCodes.success;
+        }
+        const [exitCode] = await Promise.all([this.#collect(job, submission), feeding]);
+        return job.state !== 'done' || (await this.#crossCheck(job, command, submission)) ? exitCode : exitCodes.failed;
+      } catch (error) {
+        if (!(error instanceof OutputError) || this.context.signal.aborted || this.net.embedded) throw error;
+        return this.#handleOutputError(job, error, feeding);
+      }
+    });
+  }
+
+  control(command: JobCommand): Promise<number> {
+    return this.#unlessInterrupted(async () => {
+      const job = (this.#job = await this.net.find(command.id));
+      switch (command.kind) {
+        case 'results':
+          if (command.reduced && job.hasReduce && descriptorOf((await job.source()).runtime).reducesIn !== 'js')
+            throw new UsageError(`${pythonReduceRefusal} Leave out --reduced, or open the job on the site.`);
+          if (command.partial) this.#stopWaiting.abort();
+          else if (job.state === 'paused')
+            this.#report(job.reason || `The job is paused: "lull resume ${job.id}" resumes it, and --partial prints the finished results.`);
+          return this.#collect(job);
+        case 'logs':
+          await this.#printLogs(job);
+          break;
+        case 'pause':
+          if (!hasEnded(job)) await job.pause();
+          break;
+        case 'resume':
+        case 'cancel':
+          await job[command.kind]();
+          break;
+        case 'retry':
+          if (command.unreadable) this.#report(`Items queued for retry: ${await retryUnreadable(job)}.`);
+          else await job.retry(command.items);
+          break;
+        case 'status':
+          await this.#write(statusLine(job, this.net));
+      }
+      return exitCodes.success;
+    });
+  }
+
+  /** False if --cross-check was requested and did not succeed. */
+  async #crossCheck(
+    job: Job,
+    { crossCheck, code: file, argsJson = 'null', quiet }: SubmitCommand,
+    { python, program }: PreparedSubmission,
+  ) {
+    if (crossCheck === undefined || this.context.signal.aborted) return true;
+    const cases = await crossCheckSample(job, crossCheck);
+    const problems = await python!.crossCheck(file, program.code, argsJson, cases).catch((error: unknown) => {
+      if (error instanceof LocalPythonError) return [`The cross-check could not run: ${error.message}`];
+      throw error;
+    });
+    for (const problem of problems) this.#report(problem);
+    if (problems.length === 0 && !quiet)
+      this.#report(`The cross-check found no difference in ${cases.length} of ${job.progress.items} items.`);
+    return problems.length === 0;
+  }
+
+  /** Waits until the job can continue without this process. */
+  async #waitUntilDetached(job: Job, feeding: Promise<void>): Promise<void> {
+    await feeding;
+    await this.#withProgress(job, () => Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]));
+  }
+
+  /** Keeps the job's results available after writing the output has failed. */
+  async #handleOutputError(job: Job, { message, isBrokenPipe }: OutputError, feeding: Promise<void>): Promise<number> {
+    if (isBrokenPipe && this.#hasWritten) {
+      // `| head` has all it needs, so donors should not compute the rest.
+      if (this.#isFeeding) await succeedsWithin(finalCallMsMax, job.close());
+      await this.#pause(job);
+      return exitCodes.brokenPipe;
+    }
+    this.#report(`${message} The job is kept: "lull results ${job.id}${this.#reduces ? ' --reduced' : ''}" prints its results.`);
+    await this.#waitUntilDetached(job, feeding);
+    return exitCodes.outputFailed;
+  }
+
+  /** Appends the input that arrives after the job has started. */
+  async #feed(job: Job, { source }: PreparedSubmission, parse: JsonParser): Promise<void> {
+    const began = performance.now();
+    for (let isOver = false; !isOver;) {
+      const settled = sleep(batchIntervalMs(performance.now() - began), undefined, { ref: false });
+      const { given, isEmpty, last } = await source.take(settled).catch(async (error: unknown) => {
+        // A job must not complete with only part of its input.
+        if (!this.context.signal.aborted) await succeedsWithin(finalCallMsMax, job.cancel());
+        throw error;
+      });
+      if (this.context.signal.aborted) return;
+      if (!isEmpty) await job.append(inputsOf(given, parse));
+      isOver = last;
+    }
+    await job.close();
+    this.#isFeeding = false;
+  }
+
+  /** `submission`: if the job was submitted here, so that its sources are known. */
+  async #collect(job: Job, submission?: PreparedSubmission): Promise<number> {
+    const writing = this.#withProgress(job, () => this.#writeResults(job, submission));
+    this.#collecting = writing;
+    const { isComplete, failures } = await writing;
+    const { state, reason } = job;
+    if (this.context.signal.aborted) return exitCodes.failed;
+    if (state !== 'done') this.#report(reason || `The job is ${state}.`);
+    else if (failures > 0) this.#report(`${failures} ${failures === 1 ? 'item' : 'items'} failed.`);
+    if (state !== 'done' || failures > 0 || !isComplete) return exitCodes.failed;
+    if (this.#reduces) await this.#write(await toJsonLine(await job.reduced()));
+    return exitCodes.success;
+  }
+
+  async #writeResults(job: Job, submission: PreparedSubmission | undefined) {
+    const { form, out, formulaGuard } = this.command;
+    const nameOf = (index: number) => submission?.source.nameOf(index);
+    const countsOnly = form === 'full' && !this.#reduces;
+    const report = new ItemReport({ say: (message) => this.#report(message), nameOf, program: submission?.program, countsOnly });
+    let numericNames: Promise<Set<string>> | undefined;
+    const names: ItemNames = {
+      nameOf,
+      renamed: (index, folder) => report.renamed(index, folder),
+      backedUp: (index, backup) => report.backedUp(index, backup),
+      ...(submission === undefined && {
+        isNameOfAnother: async (index) => (await (numericNames ??= numericNamesOf(job))).has(String(index)),
+      }),
+    };
+    const written = out === undefined ? undefined : new OutputFileWriter(out, names);
+    const given = submission?.first.given;
+    const columns = given && 'table' in given ? given.columns : undefined;
+    const results = new FormattedResultStream(job, form, {
+      withFiles: out !== undefined,
+      formulaGuard,
+      columns,
+      stopWaiting: this.#stopWaiting.signal,
+    });
+    for await (const output of results) {
+      const { pieces, failures, files } = output;
+      // After SIGHUP there is no terminal to write to, but --out still gets its files.
+      if (!this.#reduces && this.context.signal.reason !== exitCodes.hungUp)
+        for (const chunk of pieces)
+          await this.#write(form === 'full' && submission ? withSourceLocations(chunk, failures, submission.program) : chunk);
+      for (const file of files) await written?.write(file);
+      report.add(output);
+    }
+    return { isComplete: report.finish(this.net.embedded ? undefined : job.id, job.progress.items), failures: report.failures };
+  }
+
+  async #printLogs(job: Job): Promise<void> {
+    for await (const { logs } of new FormattedResultStream(job, 'logs', { stopWaiting: AbortSignal.abort() }))
+      await this.#write(logs.flatMap((item) => logLinesOf(item).map((line) => `${item.index}\t${line}\n`)).join(''));
+  }
+
+  async #unlessInterrupted(work: () => Promise<number>): Promise<number> {
+    const { signal } = this.context;
+    try {
+      const exitCode = await Promise.race([untilInterrupted(signal), work()]);
+      if (!signal.aborted) return exitCode;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+    const exitCode = signal.reason as number;
+    // A command that only reads a job leaves it running.
+    await ('input' in this.command && this.#job ? this.#stopJob(this.#job, exitCode === exitCodes.interrupted) : this.#drain());
+    this.#bar.clear();
+    return exitCode;
+  }
+
+  /** Stops the work and writes the finished results. Cancelling loses them, so it comes last. */
+  async #stopJob(job: Job, cancels: boolean): Promise<void> {
+    await succeedsWithin(finalCallMsMax, job.ready);
+    // A job is announced, and may run, before it is ready.
+    if (job.id === '') return;
+    const isPaused = await this.#pause(job);
+    if (!cancels && !this.net.embedded) {
+      if (this.#isFeeding && (await succeedsWithin(finalCallMsMax, job.close())))
+        this.#report('The input was cut short: the job has only the items read so far.');
+      // Before the results, in case SIGKILL follows.
+      this.#report(this.#howToContinue(job, isPaused));
+    }
+    await succeedsWithin(commitMsMax, this.#untilCommitted(job));
+    await this.#drain();
+    if (!cancels || this.net.embedded) return;
+    const isCancelled = await succeedsWithin(finalCallMsMax, job.cancel());
+    const isAlone = countOtherPeers(this.net) === 0 && !this.net.groups().some(({ self, reachable }) => !self && reachable);
+    if (!isCancelled || (isAlone && this.#wasClosable))
+      this.#report(`The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`);
+  }
+
+  /** A job that has ended stays as it is. */
+  async #pause(job: Job): Promise<boolean> {
+    return hasEnded(job) || succeedsWithin(finalCallMsMax, job.pause());
+  }
+
+  #howToContinue(job: Job, isPaused: boolean): string {
+    const { id } = job;
+    const { form, out } = this.command;
+    const results = `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}"`;
+    if (!isPaused)
+      return `The job could not be paused and may still be running. Stop it with "lull pause ${id}", or collect it with ${results}.`;
+    if (hasEnded(job)) return `The job has already ended: ${results} prints its results.`;
+    if (!job.closable)
+      return `The job is paused, but no donor is known to hold a full copy of it. If "lull resume ${id}" fails, submit it again.`;
+    return `The job is paused and its finished results are kept for as long as its donors stay. To continue, run "lull resume ${id}", then ${results}.`;
+  }
+
+  /** After a pause, donors commit the items that they have finished, and release the rest. */
+  async #untilCommitted(job: Job): Promise<void> {
+    const hasClaims = async () => (await job.overview()).spans.some(({ state }) => state === 'claimed');
+    for (let waitedMs = 0; waitedMs < commitMsMax && (await hasClaims()); waitedMs += commitPollMs) await sleep(commitPollMs);
+  }
+
+  async #drain(): Promise<void> {
+    this.#stopWaiting.abort();
+    if (!(await succeedsWithin(drainMsMax, this.#collecting))) this.#report('Not all finished results could be written.');
+  }
+
+  #remedyFor(reason: string, job: Job): string {
+    if (reason === unreadableReason) return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
+    const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
+    return isUndelivered ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.' : '';
+  }
+
+  /** Shows the job's progress, and why it waits, while `work` runs. */
+  async #withProgress<T>(job: Job, work: () => Promise<T>): Promise<T> {
+    const stalls = new StallDetector();
+    const draw = () => {
+      this.#wasClosable ||= job.closable;
+      // This wait does not end by itself, so it is reported even with --quiet.
+      if (job.reason === outdatedDonorsReason && !this.#hasWarnedOfDonors) {
+        this.#hasWarnedOfDonors = true;
+        this.#report(job.reason);
+      }
+      this.#bar.show(jobStatusReportOf(job, this.net));
+      const stall = this.command.quiet ? undefined : stalls.check(job, performance.now());
+      if (stall !== undefined && stall !== outdatedDonorsReason) this.#report(stall + this.#remedyFor(stall, job));
+    };
+    draw();
+    const timer = setInterval(draw, drawEveryMs);
+    try {
+      return await work();
+    } finally {
+      clearInterval(timer);
+      this.#bar.clear();
+    }
+  }
+
+  async #write(chunk: ResultChunk): Promise<void> {
+    if (chunk === '') return;
+    const { stdout } = this.context;
+    // Standard output and the bar may share a terminal.
+    if (stdout.isTerminal) this.#bar.clear();
+    await stdout.write(stdout.isTerminal ? sanitizeForTerminal(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString()) : chunk);
+    this.#hasWritten = true;
+  }
+
+  #report(message: string): void {
+    this.#bar.clear();
+    stderrReporter(this.context)(message);
+  }
+}

@@ -1,0 +1,51 @@
+// Implements `lull store`: runs a store node until interrupted.
+import { resolve } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { protocolVersion } from '../../kernel/limits.ts';
+import { networkFolder } from '../../node/folders.ts';
+import { openSite, type OpenedSite } from '../../node/open-site.ts';
+import { parseSiteUrl, type SiteAddress } from '../../node/site.ts';
+import { LullError } from '../../sdk/errors.ts';
+import type { StoreCommand } from '../commands/store.ts';
+import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
+
+const retryMs = 2_000;
+
+/** @throws LullError if the store cannot be started */
+export async function runStore({ url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>, context: CommandContext): Promise<void> {
+  const address = parseSiteUrl(url);
+  const folder = resolve(directory ?? networkFolder('stores', address, context.env));
+  const { StoreNode } = await import('../../node/store/store-node.ts').catch((error: Error) => {
+    const [why] = error.message.split('\n');
+    throw new LullError('refused', `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${why}`);
+  });
+  const store = new StoreNode(folder, stderrReporter(context));
+  try {
+    const opened = await waitForSite(address, context);
+    if (opened === undefined) return;
+    if (opened.site.protocol !== protocolVersion)
+      throw new LullError('refused', `${address.origin} runs another version of Lull. A store must match the site's version.`);
+    const name = await store.join(opened, quotaMiB);
+    console.log(`The store ${name} keeps up to ${quotaMiB} MiB for ${address.origin} in ${folder}`);
+    await untilInterrupted(context.signal);
+  } finally {
+    await store.close();
+  }
+}
+
+/** Undefined if interrupted first. */
+async function waitForSite(address: SiteAddress, context: CommandContext): Promise<OpenedSite | undefined> {
+  const { env, signal } = context;
+  let lastMessage = '';
+  while (!signal.aborted) {
+    try {
+      return await openSite(address, env, signal);
+    } catch (error) {
+      if (!(error instanceof LullError)) throw error;
+      if (error.message !== lastMessage && !signal.aborted) stderrReporter(context)(`${error.message} Waiting for the site.`);
+      lastMessage = error.message;
+    }
+    await pause(retryMs, undefined, { signal }).catch(() => undefined);
+  }
+  return undefined;
+}

@@ -1,0 +1,40 @@
+// Implements `lull usage`: prints the usage statement for the user's jobs and calls, as a table, CSV or JSON.
+import {
+  formatUsageCell,
+  usageColumnsOf,
+  usageNotesOf,
+  usageRowTitles,
+  usageCsv,
+  usageJson,
+} from '../../dashboard/usage/statement-format.ts';
+import { bytes, count } from '../../dashboard/formatting/format.ts';
+import type { Usage } from '../../sdk/usage-types.ts';
+import type { UsageCommand } from '../commands/usage.ts';
+import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
+import { formatColumns } from '../output/text-table.ts';
+
+const writers = { table: usageText, csv: usageCsv, json: usageJson } as const;
+
+export function printUsage(command: UsageCommand, context: CommandContext): Promise<number> {
+  return withNet(command, context, async (net) => {
+    const usage = await net.usage(command.options);
+    await context.stdout.write(writers[command.form](usage));
+    if (!usage.complete && command.form === 'csv')
+      context.stderr.write('lull: Some usage records could not be fetched, so the figures are incomplete.\n');
+    return exitCodes.success;
+  });
+}
+
+export function usageText(usage: Usage): string {
+  const { by, rows, total, files = [] } = usage;
+  if (rows.length === 0) return 'No usage has been recorded for this identity.\n';
+  const columns = usageColumnsOf(usage);
+  const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [row.name, ...columns.map((column) => formatUsageCell(column, row))]);
+  const byFile = files.map((file) => [file.path, count(file.opened), bytes(file.readBytes), bytes(file.writtenBytes)]);
+  const blocks = [
+    formatColumns([[usageRowTitles[by], ...columns.map(({ title }) => title)], ...amounts]),
+    files.length === 0 ? '' : formatColumns([['File', 'Opened', 'Read', 'Written'], ...byFile]),
+    usageNotesOf(usage).join('\n'),
+  ];
+  return `${blocks.filter((block) => block !== '').join('\n\n')}\n`;
+}

@@ -1,0 +1,87 @@
+// Opens a job's input files. They are read from disk during the upload, so they may be larger than memory.
+import { createReadStream, openAsBlob } from 'node:fs';
+import { access, constants, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { lookup as mediaTypeOf } from 'mrmime';
+import { NotTextError, textIn } from '../../text/lines.ts';
+import { UsageError } from '../commands/definition.ts';
+
+export class InputFiles {
+  #spooled = 0;
+  #spoolFolder: Promise<string> | undefined;
+
+  /** @throws UsageError if the file cannot be read */
+  async add(path: string): Promise<File> {
+    const found = await stat(path).catch((error: unknown) => throwReadError(error, path));
+    if (found.isDirectory()) throw new UsageError(`${path} cannot be read: it is a folder.`);
+    const content = await (found.isFile() ? blobOf(path) : this.spool(createReadStream(path))).catch((error: unknown) =>
+      throwReadError(error, path),
+    );
+    return new File([content], basename(path), { type: mediaTypeOf(path) ?? '', lastModified: Math.floor(found.mtimeMs) });
+  }
+
+  /** Copies a one-shot stream, such as a pipe or a request, to a temporary file that lasts until `close`. */
+  async spool(content: AsyncIterable<Uint8Array>): Promise<Blob> {
+    const name = String(this.#spooled++);
+    const path = join(await this.folder(), name);
+    await writeFile(path, content);
+    return blobOf(path);
+  }
+
+  /** A temporary folder that lasts until `close`. */
+  folder(): Promise<string> {
+    return (this.#spoolFolder ??= mkdtemp(join(tmpdir(), 'lull-files-')));
+  }
+
+  async close(): Promise<void> {
+    if (this.#spoolFolder !== undefined) await rm(await this.#spoolFolder, { recursive: true, force: true });
+  }
+}
+
+async function blobOf(path: string): Promise<Blob> {
+  // openAsBlob does not say why a file cannot be read.
+  await access(path, constants.R_OK);
+  const [blob, { size }] = await Promise.all([openAsBlob(path), stat(path)]);
+  // Some versions of Node count a file's size in 32 bits.
+  if (blob.size !== size) throw new UsageError(`${path} is too large: this version of Node reads only files below 4 GiB.`);
+  return blob;
+}
+
+/** All files under a folder, or the path itself if it is a file. @throws UsageError */
+export async function listFilesUnder(path: string): Promise<string[]> {
+  const found = await stat(path).catch((error: unknown) => throwReadError(error, path));
+  if (!found.isDirectory()) return [path];
+  const entries = await readdir(path, { recursive: true, withFileTypes: true });
+  return entries
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+    .toSorted();
+}
+
+export const pathExists = (path: string): Promise<boolean> =>
+  stat(path).then(
+    () => true,
+    () => false,
+  );
+
+/** @throws UsageError */
+export const readTextFile = (file: string): Promise<string> =>
+  readFile(file)
+    .then(textIn)
+    .catch((error: unknown) => throwReadError(error, file));
+
+const readErrorReasons: Readonly<Record<string, string>> = {
+  ENOENT: 'there is no such file',
+  EISDIR: 'it is a folder',
+  EACCES: 'permission denied',
+};
+
+/** Rethrows a read error as a UsageError with a readable message. */
+export function throwReadError(error: unknown, file = 'The input'): never {
+  if (error instanceof UsageError) throw error;
+  if (error instanceof NotTextError) throw new UsageError(`${file}: ${error.message}`);
+  const { code = '', path = file } = error as NodeJS.ErrnoException;
+  const why = readErrorReasons[code];
+  throw new UsageError(why !== undefined ? `${path} cannot be read: ${why}.` : error instanceof Error ? error.message : String(error));
+}

@@ -1,0 +1,129 @@
+// Reads a job's items: all together, or in batches from a pipe.
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
+import { LineReader } from '../../text/lines.ts';
+import type { TableOptions } from '../../text/table/options.ts';
+import type { ArgumentList, InputSpec } from '../commands/input-flags.ts';
+import { throwReadError, type InputFiles } from './input-files.ts';
+import { LineBatcher } from './line-batcher.ts';
+import { formatTableSummary, parseTableInput } from './table-input.ts';
+
+/** A string or a file. */
+type Argument = string | File;
+
+/** Items as they were read. Lines of JSON are parsed later, once it is known which encoding the site supports. */
+export type RawInputs =
+  | { readonly range: readonly [first: number, end: number] }
+  | { readonly lines: readonly string[]; readonly are: 'json' | 'texts' }
+  | { readonly table: Blob; readonly options: TableOptions; readonly columns: readonly string[] }
+  | { readonly items: readonly (Argument | Readonly<Record<string, Argument>>)[] };
+
+export interface ItemBatch {
+  readonly given: RawInputs;
+  readonly isEmpty: boolean;
+  /** The input has ended. */
+  readonly last: boolean;
+}
+
+export interface ItemSource {
+  /** Returns the available items once `settled` resolves, or earlier if the input ends. @throws UsageError */
+  take(settled: Promise<void>): Promise<ItemBatch>;
+  /** The user's name for item `index`, if it has one. */
+  nameOf(index: number): string | undefined;
+}
+
+/** `stdin` is read for '-'. `report` receives a summary of how a table was parsed, and `warn` what was skipped or left as text. */
+export async function openItemSource(
+  input: InputSpec,
+  stdin: AsyncIterable<Uint8Array>,
+  files: InputFiles,
+  report: (message: string) => void,
+  warn = report,
+): Promise<ItemSource> {
+  if ('range' in input) return singleBatch({ range: input.range });
+  if ('table' in input) {
+    const isPiped = input.table === '-';
+    const bytes = await buffer(isPiped ? stdin : createReadStream(input.table)).catch((error: unknown) =>
+      throwReadError(error, input.table),
+    );
+    const name = isPiped ? 'The table' : input.table;
+    const table = await parseTableInput(name, bytes, input.options);
+    report(formatTableSummary(name, table));
+    for (const note of table.notes) warn(note);
+    return singleBatch({
+      table: new Blob([bytes]),
+      options: table.taken,
+      columns: table.columns.map((column) => column.name),
+    });
+  }
+  if ('files' in input) {
+    const items: File[] = [];
+    for (const file of input.files) items.push(await files.add(file));
+    return singleBatch({ items }, input.files);
+  }
+  if ('lists' in input) {
+    const lists = await Promise.all(input.lists.map((list) => readArgumentList(list, stdin)));
+    const combined = combinations(lists);
+    const items = await argumentsIn(combined, files);
+    return singleBatch(
+      { items },
+      combined.map((words) => words.join(' ')),
+    );
+  }
+  const { lines, are } = input;
+  const batcher = new LineBatcher(lines === '-' ? stdin : createReadStream(lines), are !== 'json');
+  const names: string[] = [];
+  return {
+    async take(settled) {
+      const { lines: taken, last } = await batcher.take(settled).catch((error: unknown) => throwReadError(error));
+      const isEmpty = taken.length === 0;
+      if (are !== 'arguments') return { given: { lines: taken, are }, isEmpty, last };
+      names.push(...taken);
+      const items = await argumentsIn(
+        taken.map((line) => [line]),
+        files,
+      );
+      return { given: { items }, isEmpty, last };
+    },
+    nameOf: (index) => names[index],
+  };
+}
+
+const singleBatch = (given: RawInputs, names: readonly string[] = []): ItemSource => ({
+  take: async () => ({ given, isEmpty: 'items' in given && given.items.length === 0, last: true }),
+  nameOf: (index) => names[index],
+});
+
+async function readArgumentList(list: ArgumentList, stdin: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
+  if ('words' in list) return list.words;
+  const reader = new LineReader();
+  const words: string[] = [];
+  try {
+    for await (const chunk of list.file === '-' ? stdin : createReadStream(list.file)) words.push(...reader.push(chunk as Uint8Array));
+  } catch (error) {
+    throwReadError(error, list.file);
+  }
+  return [...words, ...reader.end()];
+}
+
+/** The last list changes fastest, as in GNU parallel. */
+const combinations = (lists: readonly (readonly string[])[]): string[][] =>
+  lists.reduce<string[][]>((before, words) => before.flatMap((row) => words.map((word) => [...row, word])), [[]]);
+
+/** An argument that names a file is that file. If an item has several arguments, they are keyed 1, 2 and so on. */
+async function argumentsIn(rows: readonly (readonly string[])[], files: InputFiles) {
+  const cache = new Map<string, Argument>();
+  const items: (Argument | Record<string, Argument>)[] = [];
+  for (const words of rows) {
+    for (const word of words) if (!cache.has(word)) cache.set(word, (await isFile(word)) ? await files.add(word) : word);
+    items.push(words.length === 1 ? cache.get(words[0]!)! : Object.fromEntries(words.map((word, i) => [String(i + 1), cache.get(word)!])));
+  }
+  return items;
+}
+
+const isFile = (word: string): Promise<boolean> =>
+  stat(word).then(
+    (found) => !found.isDirectory(),
+    () => false,
+  );

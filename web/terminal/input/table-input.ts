@@ -1,0 +1,53 @@
+// Parses --table: summarises how the table was read, and turns each ambiguity into an error that names the deciding flag.
+import { separatorNames, type Separator } from '../../text/table/separators.ts';
+import type { ColumnType, TableOptions } from '../../text/table/options.ts';
+import { TableError } from '../../text/table/grid.ts';
+import { readUnambiguousTable, type TableQuestion, type Table } from '../../text/table/read-table.ts';
+import { UsageError } from '../commands/definition.ts';
+
+/** @throws UsageError */
+export async function parseTableInput(name: string, bytes: Uint8Array, options: TableOptions): Promise<Table> {
+  try {
+    return await readUnambiguousTable(bytes, options);
+  } catch (error) {
+    if (!(error instanceof TableError)) throw error;
+    throw new UsageError(`${name}: ${error.question === undefined ? error.message : formatAmbiguity(error.question)}`);
+  }
+}
+
+function formatAmbiguity({ option, sentence, choices }: TableQuestion): string {
+  const argument = (value: (typeof choices)[number]['value']) => {
+    if (option === 'separator') return separatorNames[value as Separator];
+    if (typeof value === 'object') return value.join(',') || 'none';
+    return value === 0 ? 'none' : shellQuoted(String(value));
+  };
+  const flags = choices.map(({ value, words }) => `--${option} ${argument(value)}${words === value ? '' : ` (${words})`}`);
+  return `${sentence} Use ${flags.join(', or ')}.`;
+}
+
+const shellQuoted = (word: string) => (/^[\w.,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`);
+
+/** A one-line summary of how a table was parsed. */
+export function formatTableSummary(name: string, { lines: rows, columns, taken }: Table): string {
+  const { encoding, separator, decimal, header, skip, sheet } = taken;
+  const named = (type: ColumnType) => {
+    const names = columns.filter((column) => column.type === type).map((column) => column.name);
+    const shown = names.slice(0, 8).join(', ');
+    return names.length === 0
+      ? []
+      : [`${type === 'text' ? type : `${type}s`}: ${shown}${names.length > 8 ? ` and ${names.length - 8} more` : ''}`];
+  };
+  return [
+    `${name} has ${rows.length.toLocaleString('en')} ${rows.length === 1 ? 'row' : 'rows'}`,
+    header === 0 ? 'no header' : `header in row ${header}`,
+    ...(sheet !== undefined ? [`sheet ${sheet}`] : columns.length > 1 ? [`${separatorNames[separator]}-separated`] : []),
+    ...(decimal === ',' ? ['decimal commas'] : []),
+    ...(encoding === 'utf-8' ? [] : [`encoding ${encoding}`]),
+    ...(skip !== 'none' && skip.length > 0
+      ? [`skipped: ${skip.length === 1 ? 'row' : 'rows'} ${skip.slice(0, 8).join(', ')}${skip.length > 8 ? ' …' : ''}`]
+      : []),
+    ...named('number'),
+    ...named('boolean'),
+    ...named('text'),
+  ].join('; ');
+}

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import type { Job } from '../../sdk/types.ts';
+import { unknownInput } from '../../text/csv/paired-rows.ts';
+import { ItemReport } from './item-report.ts';
+import { FormattedResultStream, type ResultFormat } from './formatted-result-stream.ts';
+
+/** What the command line prints for two items with this input and value. */
+async function printed(form: ResultFormat, input: unknown, value: unknown, withFiles = false) {
+  const job = {
+    inputs: async () => [input, input],
+    async *[Symbol.asyncIterator]() {
+      for (const index of [0, 1]) yield { index, value };
+    },
+  };
+  const reading = new FormattedResultStream(job as unknown as Job, form, { withFiles });
+  const notices: string[] = [];
+  const report = new ItemReport({ say: (line) => notices.push(line), nameOf: () => undefined, program: undefined, countsOnly: false });
+  let text = '';
+  for await (const output of reading) {
+    report.add(output);
+    text += output.pieces.filter((piece) => typeof piece === 'string').join('');
+  }
+  return { text, notices };
+}
+
+test('a CSV whose input is lost comes with one notice', async () => {
+  expect(await printed('csv', { n: 1 }, 5)).toEqual({ text: 'n,result,error\n1,5,\n1,5,\n', notices: [] });
+  expect(await printed('csv', unknownInput, 5)).toEqual({
+    text: 'result,error\n5,\n5,\n',
+    notices: [expect.stringContaining('lacks input columns')],
+  });
+});
+
+test('--out is suggested once, and only if files would be lost', async () => {
+  const value = { stdout: 'a', files: { tree: new File(['x'], 'tree') } };
+  expect(await printed('stdout', 0, value)).toEqual({ text: 'aa', notices: [expect.stringContaining('Add --out')] });
+  expect((await printed('stdout', 0, value, true)).notices).toEqual([]);
+  expect((await printed('stdout', 0, { ...value, files: {} })).notices).toEqual([]);
+});

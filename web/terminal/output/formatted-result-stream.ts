@@ -1,0 +1,268 @@
+// Formats a job's results for the command line and the gateway, with bounded read-ahead.
+import { finishedResults } from '../../dashboard/job/results/finished-results.ts';
+import { programOutput } from '../../dashboard/formatting/program-output.ts';
+import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
+import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
+import { LullError } from '../../sdk/errors.ts';
+import type { Job, Result } from '../../sdk/types.ts';
+import type { CsvOptions } from '../../text/csv/write-csv.ts';
+import { pairedRows, unknownInput } from '../../text/csv/paired-rows.ts';
+import { plainJsonReplacer } from '../../text/json/plain-json.ts';
+import { inputsWithCells, resultsTable } from '../../text/csv/results-table.ts';
+import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import type { OutputFormat } from '../commands/output-flags.ts';
+
+/** The limit of the read-ahead buffer. */
+const charsMax = 4 * 1024 * 1024;
+
+const inputLost = 'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
+const filesNotSaved = 'The program wrote files. Add --out <folder> to save them.';
+
+export interface FailedItem {
+  readonly index: number;
+  readonly message: string;
+  readonly stack: string;
+}
+
+export interface ItemLogs {
+  readonly index: number;
+  readonly logs: readonly string[];
+}
+
+/** A file that a program wrote. */
+export interface ItemOutputFile {
+  readonly index: number;
+  readonly path: string;
+  readonly bytes: Uint8Array;
+}
+
+/** The output of programs may be binary. */
+export type ResultChunk = string | Uint8Array;
+
+export interface ResultBatch {
+  readonly pieces: readonly ResultChunk[];
+  readonly failures: readonly FailedItem[];
+  readonly files: readonly ItemOutputFile[];
+  /** The logs of successful items; in the format 'logs', of failed ones too. */
+  readonly logs: readonly ItemLogs[];
+  /** The items that this batch covers. */
+  readonly ranges: readonly Span[];
+  /** Notices about what the output lacks so far. */
+  readonly omissions?: readonly string[];
+  readonly over: boolean;
+}
+
+export interface FormattedResultStreamOptions extends CsvOptions {
+  /** The columns of the input table, if known. */
+  readonly columns?: readonly string[] | undefined;
+  /** In the order in which items finish. */
+  readonly asCompleted?: boolean;
+  /** Also collects the files that programs wrote. */
+  readonly withFiles?: boolean;
+  /** Once aborted, the stream stops waiting and ends with the results that exist. For input order only. */
+  readonly stopWaiting?: AbortSignal;
+}
+
+/** 'typed': full results, with tags for what JSON cannot express. 'encoded': likewise, with Python values left encoded. 'logs': an `ItemLogs` per line, for the items that have any. */
+export type ResultFormat = OutputFormat | 'typed' | 'encoded' | 'logs';
+
+export class FormattedResultStream {
+  #chunks: ResultChunk[] = [];
+  #chars = 0;
+  #failures: FailedItem[] = [];
+  #files: ItemOutputFile[] = [];
+  #logs: ItemLogs[] = [];
+  #ranges = new RangeSet();
+  readonly #omissions = new Set<string>();
+  #isDone = false;
+  #isStopped = false;
+  #error: unknown;
+  #onData: () => void = () => undefined;
+  #onDrain: () => void = () => undefined;
+
+  constructor(
+    job: Job,
+    private readonly form: ResultFormat,
+    private readonly options: FormattedResultStreamOptions = {},
+  ) {
+    this.#read(job).catch((error: unknown) => {
+      this.#error = error;
+      this.#onData();
+    });
+  }
+
+  /** Yields everything that has arrived since the previous batch. Leaving the loop stops the stream. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<ResultBatch, void> {
+    try {
+      for (let isOver = false; !isOver;) {
+        const output = await this.#take();
+        isOver = output.over;
+        yield output;
+      }
+    } finally {
+      this.stop();
+    }
+  }
+
+  async #take(): Promise<ResultBatch> {
+    while (this.#chunks.length === 0 && this.#ranges.size === 0 && !this.#isDone && this.#error === undefined)
+      await new Promise<void>((resolve) => (this.#onData = resolve));
+    if (this.#error !== undefined) throw this.#error;
+    const output = {
+      pieces: this.#chunks,
+      failures: this.#failures,
+      files: this.#files,
+      logs: this.#logs,
+      ranges: [...this.#ranges.spans()],
+      omissions: [...this.#omissions],
+      over: this.#isDone,
+    };
+    this.#chunks = [];
+    this.#chars = 0;
+    this.#failures = [];
+    this.#files = [];
+    this.#logs = [];
+    this.#ranges = new RangeSet();
+    this.#onDrain();
+    return output;
+  }
+
+  /** Discards the results that are still to come. */
+  stop(): void {
+    this.#isStopped = this.#isDone = true;
+    this.#onDrain();
+    this.#onData();
+  }
+
+  async #read(job: Job): Promise<void> {
+    const results: Result[] = [];
+    const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
+    let next = 0;
+    const order = asCompleted ? 'completed' : 'input';
+    const source = this.form === 'encoded' ? job.encodedResults(order) : asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting);
+    for await (const result of source) {
+      // Only its position ties a bare value to its item, so items without a result keep their lines.
+      if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));
+      next = result.index + 1;
+      if ('error' in result) this.#fail(result);
+      else if (withFiles) await this.#addFiles(result.index, result.value);
+      else if (this.form === 'stdout' && printedOf(result.value)?.files.length) this.#omissions.add(filesNotSaved);
+      if ('value' in result || this.form === 'logs') this.#addLogs(result);
+      // A table's columns are known only after the last result.
+      if (this.form === 'csv') results.push(result);
+      else await this.#add(result);
+      this.#ranges.add(result.index, next);
+      await this.#publish();
+      if (this.#isStopped) return;
+    }
+    if (this.form === 'csv') {
+      for (const { value } of results.filter((result) => 'value' in result)) await readFiles(filesIn(value));
+      const { rows, outcomes } = await pairedRows(results, async (from, max) => {
+        const inputs = await inputsWithCells(job, from, max);
+        if (inputs.includes(unknownInput)) this.#omissions.add(inputLost);
+        return inputs;
+      });
+      for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
+        // Unix tools would treat the CR as part of the last cell.
+        this.#push(line.replace(/\r\n$/, '\n'));
+        if (this.#chars >= charsMax) await this.#publish();
+      }
+    }
+    this.#isDone = true;
+    this.#onData();
+  }
+
+  async #publish(): Promise<void> {
+    this.#onData();
+    while (this.#chars >= charsMax && !this.#isStopped) await new Promise<void>((resolve) => (this.#onDrain = resolve));
+  }
+
+  #fail({ index, error: { name, message, stack } }: Extract<Result, { error: unknown }>): void {
+    this.#failures.push({ index, message: `${name}: ${message}`, stack });
+  }
+
+  async #add(result: Result): Promise<void> {
+    if (this.form === 'stdout') {
+      if ('value' in result) this.#addPrinted(result.index, result.value);
+      return;
+    }
+    if (this.form === 'logs') {
+      const { index, logs } = result;
+      if (logs !== undefined) this.#push(await toJsonLine({ index, logs }));
+      return;
+    }
+    // A failed item has a line too, so that later lines stay aligned with their inputs.
+    const isTyped = this.form === 'typed' || this.form === 'encoded';
+    const isFullResult = this.form === 'full' || isTyped;
+    this.#push(
+      await toJsonLine(isFullResult ? result : 'error' in result ? null : result.value, isTyped ? typedJsonReplacer : plainJsonReplacer),
+    );
+  }
+
+  #addPrinted(index: number, value: unknown): void {
+    const stdout = printedOf(value)?.stdout;
+    if (stdout === undefined)
+      throw new LullError('refused', `The result of item ${index} is not the output of a compiled program. Read it as JSON instead.`);
+    this.#push(stdout);
+  }
+
+  #addLogs({ index, logs }: Result): void {
+    if (logs === undefined) return;
+    this.#logs.push({ index, logs });
+    for (const line of logs) this.#chars += line.length;
+  }
+
+  async #addFiles(index: number, value: unknown): Promise<void> {
+    const files = printedOf(value)?.files ?? [];
+    for (const [path, file] of files) {
+      const bytes = new Uint8Array(await file.arrayBuffer());
+      this.#files.push({ index, path, bytes });
+      this.#chars += bytes.length;
+    }
+  }
+
+  #push(chunk: ResultChunk): void {
+    if (chunk === '') return;
+    const last = this.#chunks.at(-1);
+    if (typeof chunk === 'string' && typeof last === 'string') this.#chunks[this.#chunks.length - 1] = last + chunk;
+    else this.#chunks.push(chunk);
+    this.#chars += chunk.length;
+  }
+}
+
+/** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
+const printedOf = (value: unknown) =>
+  typeof value === 'object' && value !== null && 'stdout' in value ? programOutput({ exitCode: 0, ...value }) : null;
+
+async function* inInputOrder(job: Job, stopWaiting = new AbortController().signal): AsyncGenerator<Result, void> {
+  const live = job[Symbol.asyncIterator]();
+  let interrupt: (() => void) | undefined;
+  stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
+  let next = 0;
+  try {
+    while (!stopWaiting.aborted) {
+      // Racing against one long-lived promise would retain every result.
+      const step = await new Promise<IteratorResult<Result> | undefined>((resolve, reject) => {
+        interrupt = () => resolve(undefined);
+        live.next().then(resolve, reject);
+      });
+      if (step === undefined) break;
+      if (step.done === true) return;
+      next = step.value.index + 1;
+      yield step.value;
+    }
+  } finally {
+    // Not awaited: it queues behind a result that may never come.
+    live.return?.().catch(() => undefined);
+  }
+  for await (const result of finishedResults(job, next)) if (result.checked !== 'pending') yield result;
+}
+
+/** One line of JSON. Types that JSON lacks are written as in the site's downloads, and undefined as null. */
+export async function toJsonLine(
+  value: unknown,
+  replacer: typeof plainJsonReplacer | typeof typedJsonReplacer = plainJsonReplacer,
+): Promise<string> {
+  await readFiles(filesIn(value));
+  return `${JSON.stringify(value, replacer) ?? 'null'}\n`;
+}

@@ -1,0 +1,75 @@
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, test } from 'vitest';
+import { OutputFileWriter } from './output-file-writer.ts';
+
+const root = await mkdtemp(join(tmpdir(), 'lull-out-'));
+afterAll(() => rm(root, { recursive: true }));
+
+const newFolder = () => mkdtemp(join(root, 'out-'));
+const note = (index: number, path = 'note') => ({ index, path, bytes: Buffer.from(String(index)) });
+const writerOf = (out: string, names: readonly string[]) =>
+  new OutputFileWriter(out, { nameOf: (index) => names[index], renamed: () => undefined, backedUp: () => undefined });
+
+/** The item that each folder holds. */
+async function written(names: readonly string[], indices = [...names.keys()], folder?: string): Promise<Record<string, number>> {
+  const out = folder ?? (await newFolder());
+  const writer = writerOf(out, names);
+  for (const index of indices) await writer.write(note(index));
+  const folders = (await readdir(out, { withFileTypes: true })).filter((entry) => entry.isDirectory());
+  return Object.fromEntries(
+    await Promise.all(folders.map(async ({ name }) => [name, Number(await readFile(join(out, name, 'note'), 'utf8'))] as const)),
+  );
+}
+
+/** Makes two spellings one entry, unless the file system is case-insensitive already. */
+const alias = (target: string, path: string) =>
+  symlink(target, path).catch((error: unknown) => expect(error).toMatchObject({ code: 'EEXIST' }));
+
+test('a fallback never takes the name of another item', async () => {
+  expect(await written(['a/1', 'b/1'])).toEqual({ 1: 0, 'item-1': 1 });
+  expect(await written(['a/x', 'b/x', '1'])).toEqual({ x: 0, 'item-1': 1, 1: 2 });
+});
+
+test('an unfinished item keeps its name', async () => {
+  expect(await written(['a/x', 'b/x'], [1])).toEqual({ 1: 1 });
+});
+
+test('every item has its own folder, whatever the names', async () => {
+  const name = fc.constantFrom('0', '1', '2', 'a/1', 'item-1', 'item-2', 'x', 'X', 'b/x', '', '..', 'é'.repeat(200));
+  await fc.assert(
+    fc.asyncProperty(fc.array(name, { maxLength: 8 }), async (names) => {
+      expect(new Set(Object.values(await written(names)))).toEqual(new Set(names.keys()));
+    }),
+    { seed: 38, numRuns: 60 },
+  );
+});
+
+test('items whose names the file system treats as equal get separate folders', async () => {
+  const out = await newFolder();
+  await mkdir(join(out, 'Co'));
+  await alias('Co', join(out, 'CO'));
+  expect(await written(['Co', 'CO'], [0, 1], out)).toEqual({ Co: 0, 1: 1 });
+});
+
+test('files of one item whose names the file system treats as equal are refused', async () => {
+  const out = await newFolder();
+  const writer = writerOf(out, ['x']);
+  await writer.write(note(0, 'a'));
+  await alias('a', join(out, 'x', 'A'));
+  await expect(writer.write(note(0, 'A'))).rejects.toThrow('would overwrite');
+});
+
+test('lull results does not overwrite what lull run wrote under a numeric name', async () => {
+  const out = await newFolder();
+  await written(['1', '2'], [0], out);
+  const writer = new OutputFileWriter(out, {
+    nameOf: () => undefined,
+    renamed: () => undefined,
+    backedUp: () => undefined,
+    isNameOfAnother: async () => true,
+  });
+  await expect(writer.write(note(1))).rejects.toThrow('Use a new folder');
+});

@@ -1,0 +1,56 @@
+// A single-line progress bar for a terminal.
+import type { JobStatusReport } from './job-status.ts';
+
+const barWidth = 24;
+const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
+
+/** A job's progress in at most `columns` characters. */
+export function progressLine({ state, reason, progress, others }: JobStatusReport, columns: number): string {
+  if (state === 'uploading' && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
+  const { items, committed, failed, ratePerSecond, etaSeconds } = progress;
+  const share = items === 0 ? 0 : (committed + failed) / items;
+  const parts = [
+    `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${integerFormat.format(committed)} of ${integerFormat.format(items)}`,
+    ...(failed > 0 ? [`${integerFormat.format(failed)} failed`] : []),
+    ...(ratePerSecond > 0 ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`] : []),
+    ...(etaSeconds !== null && etaSeconds > 0 ? [`${formatRemaining(etaSeconds)} left`] : []),
+    ...(others === 0 && progress.running === 0
+      ? ['no other peers yet']
+      : committed === 0 && state === 'queued'
+        ? ['waiting for an idle donor']
+        : []),
+    ...(state === 'paused' ? ['paused'] : []),
+    ...(reason === '' ? [] : [reason]),
+  ];
+  return parts.join('  ').slice(0, Math.max(0, columns - 1));
+}
+
+export function formatRemaining(seconds: number): string {
+  if (seconds < 60) return `${Math.ceil(seconds)} s`;
+  if (seconds < 3_600) return `${Math.ceil(seconds / 60)} min`;
+  return `${Math.floor(seconds / 3_600)} h ${Math.ceil((seconds % 3_600) / 60)} min`;
+}
+
+/** Draws nothing unless `isShown`. */
+export class ProgressBar {
+  #line = '';
+
+  constructor(
+    private readonly stream: NodeJS.WriteStream,
+    private readonly isShown: boolean,
+  ) {}
+
+  show(status: JobStatusReport): void {
+    if (!this.isShown) return;
+    this.clear();
+    this.#line = progressLine(status, this.stream.columns || 80);
+    this.stream.write(this.#line);
+  }
+
+  /** Erases the bar, so that other output can be written. */
+  clear(): void {
+    if (this.#line === '') return;
+    this.stream.write('\r\u001B[K');
+    this.#line = '';
+  }
+}

@@ -1,0 +1,83 @@
+// Reads a job from the user's files, and validates it before any site is contacted.
+import { basename } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { jobSpecProblem } from '../../api/job-spec.ts';
+import { descriptorOf } from '../../api/runtimes.ts';
+import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
+import { jobNameCharsMax } from '../../kernel/limits.ts';
+import type { Inputs, JobSpec } from '../../sdk/types.ts';
+import { parseJsonForPython } from '../../text/json/python-json.ts';
+import { UsageError } from '../commands/definition.ts';
+import type { SubmitCommand } from '../commands/submit.ts';
+import type { InputFiles } from '../input/input-files.ts';
+import { batchIntervalMs } from '../input/line-batcher.ts';
+import { LocalPython } from './local-python.ts';
+import { loadModule, loadProgram, type JobProgram } from './load-program.ts';
+import { openItemSource, type ItemBatch, type RawInputs, type ItemSource } from '../input/item-source.ts';
+import { stderrReporter, type CommandContext } from '../command-context.ts';
+
+export const pythonReduceRefusal = 'A Python reduce step cannot run in the terminal.';
+
+/** A validated job that is ready to submit. */
+export interface PreparedSubmission {
+  readonly program: JobProgram;
+  /** Without inputs and args, which are parsed when it is known what the site supports. */
+  readonly spec: Omit<JobSpec, 'inputs'>;
+  /** The user's own Python, if the job needs it and it is installed. */
+  readonly python: LocalPython | undefined;
+  readonly source: ItemSource;
+  readonly first: ItemBatch;
+}
+
+/** @throws UsageError */
+export async function prepareSubmission(command: SubmitCommand, context: CommandContext, files: InputFiles): Promise<PreparedSubmission> {
+  const { stdin, env } = context;
+  if ('lines' in command.input && command.input.lines === '-' && stdin.isTTY === true)
+    throw new UsageError(
+      `Missing inputs. ${command.kind === 'map' ? 'Pass a file, pipe lines in, or use --range' : 'List them after :::, or pipe lines in'}.`,
+    );
+  const program = await loadProgram(command, files, env);
+  if (descriptorOf(program.runtime).reducesIn !== 'js' && program.reduce !== undefined && !command.detach)
+    throw new UsageError(`${pythonReduceRefusal} Leave out --reduce, or add --detach and open the job on the site.`);
+  const spec = await specOf(command, program);
+  const problem = jobSpecProblem({ ...spec, inputs: { items: [] } });
+  if (problem !== undefined) throw new UsageError(problem);
+  const python = await pythonFor(command, program, files, context);
+  const warn = stderrReporter(context);
+  const source = await openItemSource(command.input, stdin, files, command.quiet ? () => undefined : warn, warn);
+  return { program, spec, python, source, first: await source.take(sleep(batchIntervalMs(0), undefined, { ref: false })) };
+}
+
+async function pythonFor({ crossCheck }: SubmitCommand, { libraries }: JobProgram, files: InputFiles, context: CommandContext) {
+  if (crossCheck === undefined) return libraries?.length ? LocalPython.find(files, context) : undefined;
+  if (libraries === undefined) throw new UsageError('--cross-check works only with Python jobs.');
+  const python = await LocalPython.find(files, context);
+  if (python === undefined) throw new UsageError('--cross-check needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.');
+  return python;
+}
+
+async function specOf({ kind, code: given, options, compare }: SubmitCommand, program: JobProgram): Promise<PreparedSubmission['spec']> {
+  const { runtime, code, reduce, shared, packages, programs } = program;
+  return {
+    name: (kind === 'run' ? given : basename(given)).slice(0, jobNameCharsMax),
+    ...options,
+    runtime,
+    code,
+    ...(reduce !== undefined && { reduce }),
+    ...(Object.keys(shared).length > 0 && { shared }),
+    ...(packages.length > 0 && { packages }),
+    ...(Object.keys(programs).length > 0 && { programs }),
+    ...(compare !== undefined && { compare: { ...options.compare, module: (await loadModule(compare)).code } }),
+  };
+}
+
+export type JsonParser = (json: string) => unknown;
+
+/** `encodedValues`: the site supports exact Python values. */
+export const jsonParserFor = ({ runtime }: JobProgram, encodedValues = false): JsonParser =>
+  descriptorOf(runtime).values === 'python' && encodedValues ? parseJsonForPython : parseJson;
+
+export function inputsOf(given: RawInputs, parse: JsonParser): Inputs {
+  if ('lines' in given) return { items: given.are === 'json' ? given.lines.map((line) => parse(line)) : given.lines };
+  return 'table' in given ? { table: given.table, ...given.options } : given;
+}

@@ -1,0 +1,58 @@
+// Opens a file or a string as a grid of cells, detecting its format, encoding and separator.
+import type { Separator } from './separators.ts';
+import type { TableOptions } from './options.ts';
+import { parseGrid, TableError, tableText, type Grid } from './grid.ts';
+import { detectSeparator } from './detect/separator.ts';
+import type { TableQuestion } from './read-table.ts';
+
+export interface OpenedTable {
+  readonly grid: Grid;
+  readonly format: { readonly encoding: string; readonly separator: Separator; readonly sheet?: string };
+  readonly questions: readonly (TableQuestion | undefined)[];
+  readonly notes: readonly string[];
+}
+
+/** A larger table would exhaust a page's memory and take minutes. */
+const bytesMax = 64 * 1024 * 1024;
+const zipSignature = [0x50, 0x4b, 3, 4];
+const compoundFileSignature = [0xd0, 0xcf, 0x11, 0xe0];
+const startsWith = (bytes: Uint8Array, signature: readonly number[]) => signature.every((byte, i) => bytes[i] === byte);
+
+export const isWorkbook = (source: Uint8Array | string): source is Uint8Array =>
+  typeof source !== 'string' && startsWith(source, zipSignature);
+
+/** Delimited text, or an .xlsx workbook, whose reader is loaded on demand. @throws TableError */
+export async function openTable(source: Uint8Array | string, options: TableOptions): Promise<OpenedTable> {
+  return isWorkbook(source) ? (await import('./workbook.ts')).openWorkbook(source, options.sheet) : openText(source, options);
+}
+
+/** @throws TableError */
+export function openText(source: Uint8Array | string, options: TableOptions): OpenedTable {
+  if (typeof source !== 'string' && startsWith(source, compoundFileSignature))
+    throw new TableError(
+      new TextDecoder('utf-16le').decode(source).includes('EncryptedPackage')
+        ? 'The workbook is encrypted. Save a copy without a password.'
+        : 'The old .xls format is not supported. Save the workbook as .xlsx or CSV.',
+    );
+  if (source.length > bytesMax)
+    throw new TableError('A table must be at most 64 MiB. For a larger file, use its lines as items and split each line in your code.');
+  if (options.sheet !== undefined)
+    throw new TableError('The table is not an .xlsx workbook, so it has no sheets. Remove the sheet option.');
+  const { text: fullText, encoding, readings } = tableText(source, options.encoding);
+  // Excel's way to declare the separator.
+  const declared = /^sep=([\t|;,])\n/.exec(fullText);
+  const text = fullText.slice(declared?.[0].length);
+  const detected = declared === null ? detectSeparator(text) : { separator: declared[1] as Separator };
+  const separator = options.separator ?? detected.separator;
+  const whichEncoding: TableQuestion = {
+    option: 'encoding',
+    sentence: 'The encoding of the file is unknown. Which words look right?',
+    choices: readings.map(({ encoding: value, words }) => ({ value, words })),
+  };
+  return {
+    grid: parseGrid(text, separator, declared === null ? 0 : 1),
+    format: { encoding, separator },
+    questions: [readings.length > 0 ? whichEncoding : undefined, detected.question],
+    notes: detected.note === undefined || options.separator !== undefined ? [] : [detected.note],
+  };
+}

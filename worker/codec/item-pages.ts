@@ -1,0 +1,30 @@
+// Packs a list of values into pages of items.
+import { pack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { encodeWithFiles } from '../../web/kernel/lib/encoding/value-codec.ts';
+
+export type PackedPage =
+  | { readonly ok: true; readonly page: Uint8Array<ArrayBuffer>; readonly items: number }
+  /** `index` counts from the first value given. */
+  | { readonly ok: false; readonly index: number; readonly message: string };
+
+/**
+ * Packs values into one page of at most `bytesMax` bytes: as many as fit, but at least one. A value larger than `itemBytesMax` is
+ * refused.
+ */
+export async function packPage(values: readonly unknown[], bytesMax: number, itemBytesMax: number): Promise<PackedPage> {
+  const parts: Uint8Array[] = [];
+  let size = 4;
+  for (const [index, value] of values.entries()) {
+    let bytes: Uint8Array;
+    try {
+      bytes = await encodeWithFiles(value, itemBytesMax);
+    } catch (error) {
+      return { ok: false, index, message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}` };
+    }
+    if (bytes.length > itemBytesMax) return { ok: false, index, message: `has ${bytes.length} bytes; the limit is ${itemBytesMax}` };
+    if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
+    parts.push(bytes);
+    size += 4 + bytes.length;
+  }
+  return { ok: true, page: pack(parts), items: parts.length };
+}

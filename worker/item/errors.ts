@@ -1,0 +1,53 @@
+// Describes an item's error in plain strings. The thrown value is untrusted: it can be anything, and even reading it may throw.
+import { errorMessageCharsMax, errorNameCharsMax, errorStackCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { SandboxError } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+
+export class LoadError extends Error {
+  override readonly name = 'LoadError';
+}
+export class ResultError extends Error {
+  override readonly name = 'ResultError';
+}
+
+/**
+ * `codeUrl` is the blob URL from which the code was loaded. In the stack it is shown as `code`, and lines from other blobs are left out.
+ */
+export function describeThrown(thrown: unknown, index: number, codeUrl: string): SandboxError {
+  const ours = thrown instanceof LoadError || thrown instanceof ResultError;
+  return {
+    index,
+    name: part(() => (isObject(thrown) ? thrown['name'] : 'Error'), 'Error').slice(0, errorNameCharsMax),
+    message: part(() => (isObject(thrown) ? thrown['message'] : thrown), 'Something was thrown that cannot be shown.').slice(
+      0,
+      errorMessageCharsMax,
+    ),
+    stack: ours
+      ? ''
+      : tidied(
+          part(() => (isObject(thrown) ? thrown['stack'] : ''), ''),
+          codeUrl,
+        ).slice(0, errorStackCharsMax),
+  };
+}
+
+const tidied = (stack: string, codeUrl: string) =>
+  codeUrl === ''
+    ? ''
+    : stack
+        .slice(0, 4 * errorStackCharsMax)
+        .split('\n')
+        .filter((line) => !line.includes('blob:') || line.includes(codeUrl))
+        .map((line) => line.replaceAll(codeUrl, 'code'))
+        .join('\n');
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  (typeof value === 'object' && value !== null) || typeof value === 'function';
+
+function part(read: () => unknown, otherwise: string): string {
+  try {
+    const value = read();
+    return value === undefined ? otherwise : String(value);
+  } catch {
+    return otherwise;
+  }
+}

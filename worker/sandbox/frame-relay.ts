@@ -1,0 +1,207 @@
+// The relay in the sandbox's frame. It is the only script that the frame's policy allows, pinned by hash, and it never runs untrusted code. It starts the Worker, grants it credits, validates every message, and forwards plain bytes to the page. It makes no decisions by timer, because timers stop in hidden frames. Instead the page sends 'ping' and decides.
+import { taskRuntime } from 'virtual:task-runtime';
+import {
+  chatterBurstMax,
+  chatterPerSecondMax,
+  isPausedMessage,
+  parseWorkerRequest,
+  parseSavedState,
+  parseWorkerMessage,
+  pendingRequestsMax,
+  sandboxCreditsMax,
+  type EngineFiles,
+  type FrameToHost,
+  type FrameToWorker,
+  type HostToFrame,
+  type PausedMessage,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { CheckpointThrottle } from './checkpoint-throttle.ts';
+
+/** A smaller read counts as this many bytes. */
+const awaitedBytesMin = 64 * 1024;
+
+function relay(host: MessagePort): void {
+  const worker = new Worker(blobUrl([taskRuntime]));
+  let job: SandboxJob | undefined;
+  let urls: string[] = [];
+  let engineUrl: string | undefined;
+  let running: { next: number; readonly end: number } | undefined;
+  let loading = false;
+  /** The earliest time at which the current item can have begun: at the last result, or at the end of the last wait for credits. */
+  let sinceMs = 0;
+  let creditsOut = 0;
+  /** Save requests from the page that have no response yet. */
+  let pendingSaves = 0;
+  /** The Worker's pending read requests. */
+  const pendingReads = new Set<number>();
+  /** The pending reads whose wait does not count as the Worker's time, and since when there have been any. Each byte of the job's files may be awaited once; otherwise code that keeps reading would never time out. */
+  const awaited = new Set<number>();
+  let awaitedSince = 0;
+  let unreadBytes = 0;
+  let tokens = chatterBurstMax;
+  let refilledAt = performance.now();
+  let dead = false;
+
+  const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) => host.postMessage(message, transfer);
+  const emit = (event: SandboxEvent) => sendToPage({ t: 'event', event });
+  const sendToWorker = (message: FrameToWorker) => worker.postMessage(message);
+  // One URL, so that a job gets the module that was prestarted.
+  const importable = ({ script, assets }: EngineFiles) => ({ url: (engineUrl ??= blobUrl([script as Blob])), assets });
+  const die = (cause: 'flood' | 'garbled', message: string) => {
+    if (dead) return;
+    dead = true;
+    worker.terminate();
+    emit({ type: 'dead', cause, index: running?.next ?? null, message });
+  };
+  const exceedsRateLimit = () => {
+    const now = performance.now();
+    tokens = Math.min(chatterBurstMax, tokens + ((now - refilledAt) * chatterPerSecondMax) / 1000);
+    refilledAt = now;
+    return --tokens < 0;
+  };
+  const checkpoints = new CheckpointThrottle(
+    () => performance.now(),
+    (run, ms) => void setTimeout(run, ms),
+    (state) => {
+      if (!dead) sendToPage(state, [state.state.buffer as ArrayBuffer]);
+    },
+  );
+
+  const fromWorker = (data: unknown) => {
+    if (dead) return;
+    const request = parseWorkerRequest(data, job);
+    if (request === 'wrong') return die('garbled', 'The code sent a request that is not valid for its job.');
+    if (request?.t === 'keep') {
+      if (!checkpoints.offer(request)) sendToWorker({ t: 'answer', id: request.id, message: '' });
+      return undefined;
+    }
+    if (request !== undefined) {
+      if (pendingReads.size >= pendingRequestsMax || pendingReads.has(request.id))
+        return die('flood', 'The code made too many requests at once.');
+      pendingReads.add(request.id);
+      if (unreadBytes > 0) {
+        if (awaited.size === 0) awaitedSince = performance.now();
+        awaited.add(request.id);
+        unreadBytes -= Math.max(request.range.end - request.range.from, awaitedBytesMin);
+      }
+      return sendToPage(request);
+    }
+    if (pendingSaves > 0 && isPausedMessage(data, job)) return host.postMessage({ t: 'still' } satisfies PausedMessage);
+    const saved = parseSavedState(data, running, pendingSaves > 0);
+    if (saved === 'wrong') return die('garbled', 'The code sent a saved state that was not requested.');
+    if (saved !== undefined) {
+      pendingSaves--;
+      return sendToPage(saved);
+    }
+    const expected = running && job && { next: running.next, end: running.end, resultItemBytesMax: job.resultItemBytesMax };
+    const message = parseWorkerMessage(data, expected);
+    if (message === undefined) return die('garbled', 'The code sent an invalid message.');
+    switch (message.t) {
+      case 'ready':
+      case 'failed':
+        if (!loading) return die('garbled', 'The code sent an invalid message.');
+        loading = false;
+        for (const url of urls) URL.revokeObjectURL(url);
+        urls = [];
+        return emit(message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error });
+      case 'results': {
+        if (++creditsOut > sandboxCreditsMax) return die('flood', 'The code sent too many messages.');
+        const { results } = message;
+        running!.next += results.ends.length;
+        sinceMs = performance.now();
+        const event = { type: 'results', results } as const;
+        sendToPage({ t: 'event', event, lines: message.lines }, [
+          results.bytes.buffer,
+          results.ends.buffer,
+          results.tookMs.buffer,
+        ] as Transferable[]);
+        if (running!.next === running!.end) {
+          running = undefined;
+          emit({ type: 'finished' });
+        }
+        return undefined;
+      }
+      case 'progress':
+        if (exceedsRateLimit()) return die('flood', 'The code sent too many reports.');
+        return emit({ type: 'progress', index: message.index, fraction: message.fraction });
+      case 'log':
+        if (exceedsRateLimit()) return die('flood', 'The code wrote to its log too often.');
+        return emit({ type: 'log', lines: message.lines });
+      case 'probe':
+        if (exceedsRateLimit()) return die('flood', 'The code sent too many reports.');
+        return sendToPage(message);
+    }
+  };
+  worker.addEventListener('message', (event) => fromWorker(event.data));
+  worker.addEventListener('messageerror', () => die('garbled', 'The code sent an invalid message.'));
+  worker.addEventListener('error', (event) => {
+    event.preventDefault();
+    if (dead) return;
+    if (exceedsRateLimit()) return die('flood', 'The code threw too many uncaught errors.');
+    const text = `An error outside of any item: ${String(event.message).slice(0, 500)}`;
+    emit({ type: 'log', lines: [{ index: running?.next ?? 0, text }] });
+  });
+
+  host.addEventListener('message', (event: MessageEvent<HostToFrame>) => {
+    const message = event.data;
+    switch (message.t) {
+      case 'prestart':
+        return sendToWorker({ ...message, engine: importable(message.engine) });
+      case 'open': {
+        const { engine, modules = [] } = message;
+        job = message.job;
+        unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
+        loading = true;
+        sinceMs = performance.now();
+        const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
+        const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
+        urls = [url, ...moduleUrls];
+        if (engine === undefined) return sendToWorker({ t: 'open', url, job, moduleUrls });
+        const imported = importable(engine);
+        urls.push(imported.url);
+        return sendToWorker({ t: 'open', url, job, moduleUrls, engine: imported });
+      }
+      case 'answer':
+        if (checkpoints.acknowledge(message.id)) return sendToWorker(message);
+        if (!pendingReads.delete(message.id)) return undefined;
+        if (awaited.delete(message.id) && awaited.size === 0) sinceMs += performance.now() - Math.max(awaitedSince, sinceMs);
+        return sendToWorker(message);
+      case 'layers':
+      case 'restore':
+        return sendToWorker(message);
+      case 'save':
+        pendingSaves++;
+        return sendToWorker(message);
+      case 'run':
+        running = { next: message.span.first, end: message.span.end };
+        sinceMs = performance.now();
+        return sendToWorker({ t: 'run', span: message.span });
+      case 'taken':
+        // A Worker without credits has to wait for the page, so that time does not count as its own.
+        if (creditsOut >= sandboxCreditsMax) sinceMs = performance.now();
+        creditsOut -= message.messages;
+        return sendToWorker({ t: 'credits', messages: message.messages });
+      case 'ping': {
+        const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
+        const now = awaited.size > 0 ? awaitedSince : performance.now();
+        return sendToPage({ t: 'pong', n: message.n, stalledMs: busy ? Math.max(0, now - sinceMs) : 0 });
+      }
+    }
+  });
+  host.start();
+  sendToPage({ t: 'up' });
+}
+
+const blobUrl = (parts: BlobPart[]) => URL.createObjectURL(new Blob(parts, { type: 'text/javascript' }));
+
+// Accepts one port, once, and only from the page that created this frame.
+function takePort(event: MessageEvent): void {
+  const port = event.ports[0];
+  if (event.source !== window.parent || window.parent === window || port === undefined) return;
+  // Refuse to run with the site's own origin: then the sandbox that should have removed it is missing.
+  if (window.origin !== 'null') return;
+  window.removeEventListener('message', takePort);
+  relay(port);
+}
+window.addEventListener('message', takePort);

@@ -1,0 +1,51 @@
+// The Worker's requests to the page: reading chunks of shared files, within the relay's concurrency limit, and storing checkpoints.
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+import {
+  readBytesMax,
+  pendingRequestsMax,
+  type HostResponse,
+  type WorkerRequest,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+
+export class PageRequests {
+  readonly #pending = new Map<number, (response: HostResponse) => void>();
+  readonly #waiting: (() => void)[] = [];
+  #nextId = 1;
+
+  constructor(
+    private readonly post: (question: WorkerRequest, transfer?: Transferable[]) => void,
+    private readonly bytesOf: (file: FileLike) => Promise<ArrayBuffer>,
+  ) {}
+
+  /** Bytes [from, end) of a shared file. @throws Error with the page's message if they are unavailable */
+  async read(file: number, from: number, end: number): Promise<Uint8Array<ArrayBuffer>> {
+    const chunks: Promise<Uint8Array>[] = [];
+    for (let at = from; at < end; at += readBytesMax) chunks.push(this.#readChunk(file, at, Math.min(end, at + readBytesMax)));
+    return concatBytes(await Promise.all(chunks));
+  }
+
+  /** Posts synchronously, so that code which never awaits can checkpoint too. Resolves when the page has received the state. */
+  async storeCheckpoint(index: number, state: Uint8Array<ArrayBuffer>): Promise<void> {
+    const id = this.#nextId++;
+    const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
+    this.post({ t: 'keep', id, index, state }, [state.buffer]);
+    await response;
+  }
+
+  onResponse(response: HostResponse): void {
+    this.#pending.get(response.id)?.(response);
+    this.#pending.delete(response.id);
+    this.#waiting.shift()?.();
+  }
+
+  async #readChunk(file: number, from: number, end: number): Promise<Uint8Array> {
+    while (this.#pending.size >= pendingRequestsMax) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    const id = this.#nextId++;
+    const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
+    this.post({ t: 'ask', id, range: { file, from, end } });
+    const { file: piece, message } = await response;
+    if (piece === undefined) throw new Error(message);
+    return new Uint8Array(await this.bytesOf(piece));
+  }
+}

@@ -1,0 +1,38 @@
+// Batches results, because a message per item would cost more than most items do.
+import type { SandboxError, SandboxResults } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+
+export class ResultBatch {
+  readonly #values: Uint8Array[] = [];
+  readonly #tookMs: number[] = [];
+  #errors: SandboxError[] = [];
+  #first = 0;
+  /** The total size of the values and errors. */
+  bytes = 0;
+
+  get count(): number {
+    return this.#tookMs.length;
+  }
+
+  add(index: number, value: Uint8Array, tookMs: number, error: SandboxError | undefined): void {
+    if (this.count === 0) this.#first = index;
+    this.#values.push(value);
+    this.#tookMs.push(tookMs);
+    this.bytes += value.length;
+    if (error === undefined) return;
+    this.#errors.push(error);
+    this.bytes += error.message.length + error.stack.length;
+  }
+
+  /** Packs and removes all results. */
+  take(): SandboxResults {
+    const ends = new Uint32Array(this.count);
+    let size = 0;
+    for (let i = 0; i < this.count; i++) ends[i] = size += this.#values[i]!.length;
+    const bytes = new Uint8Array(size);
+    for (let i = 0; i < this.count; i++) bytes.set(this.#values[i]!, i === 0 ? 0 : ends[i - 1]!);
+    const results = { first: this.#first, bytes, ends, tookMs: Float32Array.from(this.#tookMs), errors: this.#errors };
+    this.#values.length = this.#tookMs.length = this.bytes = 0;
+    this.#errors = [];
+    return results;
+  }
+}

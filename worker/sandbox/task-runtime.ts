@@ -1,0 +1,367 @@
+// The entry point of the sandbox's Worker. It captures the built-ins that it needs, scrubs the global scope, has the job's engine load the code, and runs items in sequence. Untrusted code shares this realm and may break whatever it reaches here. That only breaks its own results, because the relay (frame-relay.ts) refuses invalid messages.
+import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
+import { pinLocaleAndTimeZone } from '../../web/kernel/lib/jobs/pin-locale.ts';
+import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { stateBytesMax, wasmMiBDefault } from '../../web/kernel/limits.ts';
+import {
+  flushBytes,
+  flushEveryMs,
+  flushItems,
+  sandboxCreditsMax,
+  type EngineFiles,
+  type FrameToWorker,
+  type ImportableEngine,
+  type SentSpan,
+  type PausedMessage,
+  type WorkerToFrame,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { EngineKind, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { Engine, Program, EngineContext } from '../engines/engine.ts';
+import { instrumentScopes } from '../engines/instrument-scopes.ts';
+import { js } from '../engines/js.ts';
+import { ResultBatch } from './result-batch.ts';
+import { heldFiles } from './in-memory-blobs.ts';
+import { Prober } from '../timing/contention-probe.ts';
+import { describeThrown, LoadError } from '../item/errors.ts';
+import { encodeResult, inputOf } from '../item/values.ts';
+import { itemRandom, type ItemRandom } from '../item/random.ts';
+import { PageRequests } from './page-requests.ts';
+import { runCheck } from './run-check.ts';
+import { decodeItemCheckpoint, checkpointOverheadBytes, encodeItemCheckpoint } from './checkpoint-codec.ts';
+import { SharedFiles } from './shared-files.ts';
+import { quietConsole, TaskLog } from './task-log.ts';
+import { scrub } from './scrub-globals.ts';
+import { provideRandomUUID } from './random-uuid.ts';
+import { seedGlobals } from '../item/seeded-globals.ts';
+import { capWebAssembly } from './wasm-memory-limit.ts';
+import { TimerGate } from './timer-gate.ts';
+import { Meter } from '../item/usage-meter.ts';
+
+const scope = globalThis as unknown as DedicatedWorkerGlobalScope & { console: unknown; AbortSignal: typeof AbortSignal };
+const post = scope.postMessage.bind(scope) as (message: WorkerToFrame | PausedMessage, transfer?: Transferable[]) => void;
+const clockNow = performance.now.bind(performance);
+const nativeSetTimeout = setTimeout.bind(scope);
+const nativeClearTimeout = clearTimeout.bind(scope);
+const nativeSetInterval = setInterval.bind(scope);
+const nativeClearInterval = clearInterval.bind(scope);
+const yieldChannel = new MessageChannel();
+const yielded: (() => void)[] = [];
+yieldChannel.port1.addEventListener('message', () => yielded.shift()?.());
+yieldChannel.port1.start();
+const nothing = new Uint8Array(0);
+const nothingToWaitFor = Promise.resolve();
+const prober = new Prober(clockNow);
+/** The shortest rest. Shorter waits cost more than they save. */
+const restMsMin = 20;
+/** An item that reads `task.now()` this often is probably trying to measure time. */
+const pollingReadings = 100;
+const randomAtLoadRefusal =
+  'The module draws random numbers while it loads. With a seed, a generator created there would repeat in every worker: create it inside ' +
+  "the function. If they are only constants or a library's id, add `export const allowRandomAtLoad = true`.";
+
+/** The code's random blob URL. It is replaced in stacks, so that the same error reads the same on every donor. */
+let codeUrl = '';
+let task:
+  | { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob; readonly meter: Meter }
+  | undefined;
+
+/** The engine that was started before its job arrived. */
+let prestarted: Promise<Engine> | undefined;
+/** Only for JavaScript: the engines of other runtimes set no timers between items. */
+let timers: TimerGate | undefined;
+let credits = sandboxCreditsMax;
+let whenCredited: (() => void) | undefined;
+let currentIndex = 0;
+/** Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module loads, then one per item. */
+let globalRandom: ItemRandom | undefined;
+/** Serialises save requests. */
+let saving = Promise.resolve();
+/** The saved state from which the next span's first item resumes. */
+let restoring: readonly Promise<ArrayBuffer>[] = [];
+/** Once set, no further item starts. */
+let stopping = false;
+const taskLog = new TaskLog(
+  clockNow,
+  () => currentIndex,
+  (lines) => post({ t: 'log', lines }),
+);
+
+const log = (line: string) => taskLog.line([line]);
+
+const BrowserBlob = Blob;
+const createObjectURL = URL.createObjectURL.bind(URL);
+const revokeObjectURL = URL.revokeObjectURL.bind(URL);
+const readBlob = Blob.prototype.arrayBuffer;
+/** The page sends native Blobs, which can be read without a copy in the page. */
+const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
+const pageRequests = new PageRequests(post, bytesOf);
+const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
+
+scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
+  const message = event.data;
+  if (message.t === 'credits') {
+    credits += message.messages;
+    whenCredited?.();
+  } else if (message.t === 'answer') {
+    pageRequests.onResponse(message);
+  } else if (message.t === 'layers') {
+    task?.program.setLayers?.(message.layers);
+  } else if (message.t === 'restore') {
+    restoring = [...restoring.slice(0, message.keep), ...message.pieces.map(bytesOf)];
+  } else if (message.t === 'save') {
+    saving = saving.then(() => save(message.stay));
+  } else if (message.t === 'prestart') {
+    prestarted = prestart(message);
+    // `open` reports it.
+    prestarted.catch(() => undefined);
+  } else if (message.t === 'open') {
+    void open(message);
+  } else {
+    void runSpan(message.span);
+  }
+});
+scope.addEventListener('unhandledrejection', (event) => {
+  // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there would slow the page.
+  event.preventDefault();
+  taskLog.line(['A promise was rejected and nobody handled it:', event.reason]);
+});
+
+const unremovable = scrub(scope);
+pinLocaleAndTimeZone(globalThis);
+Object.assign(scope, heldFiles);
+Object.defineProperty(scope, 'console', { value: quietConsole(taskLog), configurable: true, writable: true });
+
+/** Once per Worker: the memory limit cannot be lifted again. */
+async function loadEngine({ memoryMiB = wasmMiBDefault }: EngineKind, engine: ImportableEngine | undefined): Promise<Engine> {
+  if (unremovable.length > 0) throw new LoadError(`The sandbox cannot remove these globals in this browser: ${unremovable.join(', ')}.`);
+  if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
+  return engine === undefined ? js : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
+}
+
+async function prestart({ kind, engine }: Extract<FrameToWorker, { t: 'prestart' }>): Promise<Engine> {
+  const loaded = await loadEngine(kind, engine);
+  await loaded.prestart?.({ asset: assetsOf(engine.assets), log });
+  return loaded;
+}
+
+async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
+  try {
+    codeUrl = url;
+    const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
+    const read: EngineContext['read'] = (file, from, end) => pageRequests.read(file, from, end);
+    const shared = job.shared ?? [];
+    const { open: start } = await (prestarted ?? loadEngine(job, engine));
+    const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
+    if (job.app && engine === undefined) codeUrl = createObjectURL(new BrowserBlob([instrumentScopes(code)], { type: 'text/javascript' }));
+    const { epochMs, seed, version, checked, seeded } = job;
+    const engineContext = {
+      url: codeUrl,
+      code,
+      shared,
+      moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
+      read,
+      asset: assetsOf(engine?.assets ?? {}),
+      log,
+      notice: (line: string) => taskLog.notice(line),
+      memoryMiB,
+      epochMs,
+      seed,
+      ...(version && { version }),
+      ...(checked && { checked }),
+      ...(seeded && { seeded }),
+      app: job.app === true,
+      elapsed: clockNow,
+      pause,
+    };
+    provideRandomUUID(crypto);
+    let draws = 0;
+    if (seeded && engine === undefined) {
+      globalRandom = itemRandom(seed, -1, undefined, 'globals');
+      seedGlobals(globalThis, () => {
+        draws++;
+        return globalRandom!();
+      });
+    }
+    if (engine === undefined) timers = new TimerGate(scope, (thrown) => taskLog.line(['A timer threw:', thrown]));
+    const program = await start(engineContext);
+    timers?.close();
+    // Whether a number became a constant or the seed of a generator cannot be observed, so the author has to say.
+    if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce) throw new LoadError(randomAtLoadRefusal);
+    const meter = program.meter ?? new Meter({ files: true });
+    task = { program, args: (program.decode ?? decodeValue)(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
+    post({ t: 'ready' });
+  } catch (thrown) {
+    post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
+  } finally {
+    if (codeUrl !== url) revokeObjectURL(codeUrl);
+  }
+}
+
+/** Yields through a MessageChannel, because browsers throttle timers. */
+const pause = () =>
+  new Promise<void>((resolve) => {
+    yielded.push(resolve);
+    yieldChannel.port2.postMessage(null);
+  });
+
+const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(assets[name]!);
+
+/** Sends the running item's state to the page. */
+async function save(stay: boolean): Promise<void> {
+  stopping ||= stay;
+  if (stay && task !== undefined && isIsolated(task.job)) post({ t: 'still' });
+  const index = currentIndex;
+  let state: Blob | null = null;
+  let follows = false;
+  try {
+    const piece = await task?.program.save?.(stay);
+    if (piece && piece.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax) state = new BrowserBlob([...piece.parts]);
+    follows = piece?.follows === true;
+  } catch (thrown) {
+    taskLog.line(['The state of this item could not be saved:', thrown]);
+  }
+  // Let an item that has just ended send its result first.
+  if (state === null) await pause();
+  post({ t: 'saved', index, follows, state });
+}
+
+async function runSpan(span: SentSpan): Promise<void> {
+  const { program, job, meter } = task!;
+  const saved = (await Promise.all(restoring)).map((piece) => new Uint8Array(piece));
+  restoring = [];
+  const finished = new ResultBatch();
+  taskLog.newSpan();
+  let flushedAt = clockNow();
+  const flush = () => {
+    const lines = taskLog.take();
+    const results = { ...finished.take(), metered: meter.take() };
+    credits--;
+    post({ t: 'results', results, lines }, [results.bytes.buffer, results.ends.buffer, results.tookMs.buffer]);
+    flushedAt = clockNow();
+  };
+  // Flush finished results while a later item is awaiting.
+  const idle = nativeSetInterval(() => {
+    taskLog.sendDue();
+    if (finished.count > 0 && credits > 0) flush();
+  }, flushEveryMs);
+  const restRatio = 100 / (span.pace?.shareOfTime ?? 100) - 1;
+  let owedMs = 0;
+  let startedAt = flushedAt;
+  for (let index = span.first; index < span.end && !stopping; index++) {
+    currentIndex = index;
+    timers?.open();
+    taskLog.beginItem(span.end - index);
+    let value = nothing;
+    let error: ReturnType<typeof describeThrown> | undefined;
+    let timer: ReturnType<typeof nativeSetTimeout> | undefined;
+    try {
+      const from = index === span.first && saved.length > 0 ? saved : undefined;
+      // A `task.checkpoint` state is one value. An engine with `save` restores its own snapshots.
+      const context = itemContext(index, job, program.save ? undefined : from?.at(-1));
+      const input = inputOf(span, index, program.decode);
+      let result = span.check
+        ? runCheck(span.check, program, input, context.task, saved)
+        : program.run(input, context.task, program.save && from);
+      if (isThenable(result)) {
+        timer = nativeSetTimeout(context.timeUp, job.itemMs);
+        result = await result;
+      }
+      value = encodeResult(result, job.resultItemBytesMax);
+    } catch (thrown) {
+      error = describeThrown(thrown, index, codeUrl);
+    }
+    if (timer !== undefined) nativeClearTimeout(timer);
+    const isLast = index === span.end - 1;
+    if (isLast) timers?.close();
+    // Promise chains that a call leaves behind count as its time.
+    if (isLast && timers !== undefined && job.app === true) await pause();
+    taskLog.endItem();
+    const endedAt = clockNow();
+    const tookMs = endedAt - startedAt;
+    finished.add(index, value, tookMs, error);
+    if (program.memoryBytes) meter.recordMemory(program.memoryBytes(), tookMs);
+    owedMs += tookMs * restRatio;
+    if (span.careful || endedAt - flushedAt >= flushEveryMs || finished.bytes >= flushBytes || finished.count >= flushItems) {
+      while (credits <= 0) await nextCredit();
+      if (finished.count > 0) flush();
+      startedAt = flushedAt;
+    } else startedAt = endedAt;
+    // Neither probing nor resting counts as the next item's time.
+    if (span.pace?.probe === true) {
+      const reading = prober.between();
+      if (reading !== undefined) post({ t: 'probe', reading });
+      startedAt = clockNow();
+    }
+    // After the last item the page lets the core rest, because another sandbox may get it next.
+    if (owedMs >= restMsMin && !isLast) {
+      timers?.close();
+      if (finished.count > 0 && credits > 0) flush();
+      await sleep(owedMs);
+      owedMs = 0;
+      startedAt = clockNow();
+    }
+  }
+  nativeClearInterval(idle);
+  while (credits <= 0) await nextCredit();
+  if (finished.count > 0) flush();
+}
+
+const sleep = (ms: number) =>
+  new Promise<void>((resolve) => {
+    nativeSetTimeout(resolve, ms);
+  });
+
+const nextCredit = () =>
+  new Promise<void>((resolve) => {
+    whenCredited = resolve;
+  });
+
+/** Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works. */
+function itemContext(
+  index: number,
+  job: SandboxJob,
+  saved: Uint8Array | undefined,
+): { readonly task: object; readonly timeUp: () => void } {
+  const before = saved === undefined ? undefined : decodeItemCheckpoint(saved);
+  let random: ItemRandom | undefined;
+  let ticks = before?.ticks ?? 0;
+  const generator = () => (random ??= itemRandom(job.seed, index, before?.chance));
+  globalRandom &&= itemRandom(job.seed, index, before?.globals, 'globals');
+  let abort: AbortController | undefined;
+  return {
+    timeUp: () => abort?.abort(new DOMException(`The item took longer than ${job.itemMs / 1000} s.`, 'TimeoutError')),
+    task: {
+      index,
+      args: task!.args,
+      get signal() {
+        return (abort ??= new AbortController()).signal;
+      },
+      progress: (fraction: number) => {
+        if (taskLog.mayReport()) post({ t: 'progress', index, fraction: Math.min(1, Math.max(0, Number(fraction) || 0)) });
+      },
+      log: (...parts: unknown[]) => taskLog.line(parts),
+      read: async (path: unknown, from?: number, end?: number) => task!.files.read(path, from, end),
+      text: async (path: unknown) => task!.files.text(path),
+      now: () => {
+        if (ticks === pollingReadings && task!.program.clockReadsNow !== true)
+          taskLog.notice('Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.');
+        return job.epochMs + ticks++;
+      },
+      random: () => generator()(),
+      restored: before?.state,
+      checkpoint: (value: unknown) => {
+        const state = encodeResult(value, job.resultItemBytesMax - checkpointOverheadBytes, 'state');
+        return job.checkpoints === true
+          ? pageRequests.storeCheckpoint(
+              index,
+              encodeItemCheckpoint({ ticks, chance: generator().state(), globals: globalRandom?.state(), state }),
+            )
+          : nothingToWaitFor;
+      },
+    },
+  };
+}
+
+const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function';

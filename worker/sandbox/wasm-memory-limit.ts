@@ -1,0 +1,190 @@
+// Enforces a hard limit on WebAssembly memory, by patching every way to create a memory so that it has a maximum. JavaScript's heap has no such limit; the page watches for jobs that fill it. Untrusted code shares this realm and could replace methods, so this code calls only functions that it captured beforehand, and otherwise reads and writes by index.
+
+const pageBytes = 65_536;
+const { apply, construct, defineProperty } = Reflect;
+const U8 = Uint8Array;
+const bigint = BigInt;
+const { isView } = ArrayBuffer;
+const RangeFault = RangeError;
+
+/** The section in which a module declares its own memories. Imported memories were made through the functions limited here. */
+const memorySection = 5;
+
+export const pagesOf = (mebibytes: number): number => Math.min(65_536, mebibytes * (2 ** 20 / pageBytes));
+
+/**
+ * The module, with every memory of its own limited to `pages`. Bytes that are not a module are returned unchanged, and the browser refuses
+ * them.
+ * @throws RangeError if a memory begins with more than `pages`
+ */
+export function cappedModule(bytes: Uint8Array, pages: number): Uint8Array {
+  if (bytes.length < 8) return bytes;
+  const read = { at: 8 };
+  while (read.at < bytes.length) {
+    const began = read.at;
+    const id = bytes[read.at++];
+    const size = leb(bytes, read);
+    const end = read.at + size;
+    if (end > bytes.length) return bytes;
+    if (id === memorySection) return withMemories(bytes, began, read.at, end, pages);
+    // Memories come before code, so there are none after this point.
+    if (id !== undefined && id > memorySection && id < 13) return bytes;
+    read.at = end;
+  }
+  return bytes;
+}
+
+/** Copies everything but the memory section. There, every maximum becomes at most `pages`. */
+function withMemories(bytes: Uint8Array, began: number, from: number, end: number, pages: number): Uint8Array {
+  const read = { at: from };
+  const count = leb(bytes, read);
+  // Adding a maximum that was missing can make a limit five bytes longer.
+  const section = { bytes: new U8(end - from + 16 + 8 * count), length: 0 };
+  put(section, count);
+  for (let i = 0; i < count; i++) {
+    const flags = leb(bytes, read);
+    const min = leb(bytes, read);
+    const max = (flags & 1) === 1 ? leb(bytes, read) : pages;
+    const custom = (flags & 8) === 8;
+    const log2 = custom ? leb(bytes, read) : 16;
+    const pagesHere = pages * 2 ** (16 - log2);
+    if (min > pagesHere) throw limitError(pages);
+    put(section, flags | 1);
+    put(section, min);
+    put(section, (flags & 1) === 1 && max < pagesHere ? max : pagesHere);
+    if (custom) put(section, log2);
+  }
+  const head = { bytes: new U8(8), length: 0 };
+  put(head, section.length);
+  const out = new U8(began + 1 + head.length + section.length + bytes.length - end);
+  let at = 0;
+  for (let i = 0; i <= began; i++) out[at++] = bytes[i]!;
+  for (let i = 0; i < head.length; i++) out[at++] = head.bytes[i]!;
+  for (let i = 0; i < section.length; i++) out[at++] = section.bytes[i]!;
+  for (let i = end; i < bytes.length; i++) out[at++] = bytes[i]!;
+  return out;
+}
+
+/** Unsigned LEB128. Values above 2^53 lose precision, but they are only compared with much smaller ones. */
+function leb(bytes: Uint8Array, read: { at: number }): number {
+  let value = 0;
+  for (let shift = 1; read.at < bytes.length; shift *= 128) {
+    const byte = bytes[read.at++]!;
+    value += (byte & 127) * shift;
+    if (byte < 128) break;
+  }
+  return value;
+}
+
+function put(to: { readonly bytes: Uint8Array; length: number }, value: number): void {
+  let rest = value;
+  do {
+    const low = rest % 128;
+    rest = (rest - low) / 128;
+    to.bytes[to.length++] = rest > 0 ? low | 128 : low;
+  } while (rest > 0);
+}
+
+const limitError = (pages: number) => new RangeFault(`The job may use ${pages / 16} MiB of memory for WebAssembly, and asks for more.`);
+
+/** Makes every way to get a memory from `wasm` respect the limit. Call it once, before untrusted code is loaded. */
+export function capWebAssembly(wasm: typeof WebAssembly, mebibytes: number): void {
+  const pages = pagesOf(mebibytes);
+  const { Module, Memory, compile, instantiate } = wasm;
+  const { buffer: bufferOf } = lengthGetters();
+
+  /** For bytes, a limited copy of the module; anything else is returned unchanged. */
+  const capped = (source: unknown): unknown => {
+    if (isView(source)) return cappedModule(new U8(copyOf(source)), pages);
+    return bufferOf(source) ? cappedModule(new U8(copyOf(new U8(source as ArrayBuffer))), pages) : source;
+  };
+
+  replaceConstructor(wasm, 'Module', Module, (newTarget, source) => construct(Module, [capped(source)], newTarget));
+  replaceConstructor(wasm, 'Memory', Memory, (newTarget, descriptor) =>
+    construct(Memory, [cappedDescriptor(descriptor, pages)], newTarget),
+  );
+  for (const name of ['exports', 'imports', 'customSections'] as const)
+    defineProperty(wasm.Module, name, { value: Module[name], configurable: true, writable: true });
+  set(wasm, 'compile', async (source: unknown) => (await apply(compile, wasm, [capped(source)])) as unknown);
+  set(
+    wasm,
+    'instantiate',
+    async (source: unknown, imports: unknown) => (await apply(instantiate, wasm, [capped(source), imports])) as unknown,
+  );
+}
+
+interface Descriptor {
+  readonly initial?: number | bigint;
+  readonly minimum?: number | bigint;
+  readonly maximum?: number | bigint;
+  readonly shared?: boolean;
+  readonly address?: string;
+  readonly index?: string;
+}
+
+/** Reads each field only once, so that the value checked is the value used. */
+function cappedDescriptor(source: unknown, pages: number): unknown {
+  if (typeof source !== 'object' || source === null) return source;
+  const { initial, minimum, maximum, shared, address, index } = source as Descriptor;
+  const min = initial ?? minimum;
+  if (min !== undefined && min > pages) throw limitError(pages);
+  const limit = typeof min === 'bigint' || address === 'i64' || index === 'i64' ? bigint(pages) : pages;
+  return {
+    initial: min,
+    maximum: maximum !== undefined && maximum < pages ? maximum : limit,
+    ...(shared !== undefined && { shared }),
+    ...(address !== undefined && { address }),
+    ...(index !== undefined && { index }),
+  };
+}
+
+function copyOf(view: ArrayBufferView): ArrayBuffer {
+  const { byteLength } = view;
+  const from = new U8(view.buffer, view.byteOffset, byteLength);
+  const to = new U8(byteLength);
+  for (let i = 0; i < byteLength; i++) to[i] = from[i]!;
+  return to.buffer;
+}
+
+/** Tells whether a value is an ArrayBuffer or SharedArrayBuffer, whatever its prototype pretends. */
+function lengthGetters(): { buffer: (value: unknown) => boolean } {
+  const getters: (() => number)[] = [];
+  for (const type of [ArrayBuffer, typeof SharedArrayBuffer === 'undefined' ? undefined : SharedArrayBuffer]) {
+    const getter = type && Reflect.getOwnPropertyDescriptor(type.prototype, 'byteLength')?.get;
+    if (getter !== undefined) getters[getters.length] = getter;
+  }
+  return {
+    buffer: (value) => {
+      for (let i = 0; i < getters.length; i++) {
+        try {
+          apply(getters[i]!, value, []);
+          return true;
+        } catch {
+          // Not of this type.
+        }
+      }
+      return false;
+    },
+  };
+}
+
+/** The new constructor takes over the old one's prototype, so that nothing leads back to the old one. */
+function replaceConstructor(
+  wasm: object,
+  name: string,
+  old: { prototype: object },
+  make: (newTarget: new () => unknown, argument: unknown) => object,
+): void {
+  const replaced = function (this: unknown, argument: unknown): object {
+    if (new.target === undefined) throw new TypeError(`WebAssembly.${name} must be invoked with 'new'`);
+    return make(new.target as unknown as new () => unknown, argument);
+  };
+  defineProperty(replaced, 'name', { value: name });
+  defineProperty(replaced, 'prototype', { value: old.prototype, writable: false });
+  defineProperty(old.prototype, 'constructor', { value: replaced, configurable: true, writable: true });
+  set(wasm, name, replaced);
+}
+
+const set = (owner: object, name: string, value: unknown) => {
+  defineProperty(owner, name, { value, configurable: true, writable: true });
+};

@@ -1,0 +1,80 @@
+// Caches the site itself, so that it opens without the server and shows what this browser stores. It does not handle data, jobs or their code.
+import { files, version } from 'virtual:site-files';
+
+const scope = globalThis as unknown as ServiceWorkerGlobalScope;
+const cacheName = `lull-site-${version}`;
+/** The page, and what it requests before it can draw. These names contain no hash. */
+const shell = ['/', '/config.json', '/boot.xml', '/icons/lull.svg', '/manifest.webmanifest'];
+/** The page in which untrusted code runs. It is cached with the headers that make it a sandbox. */
+const sandbox = '/sandbox.html';
+/** If the server has not responded after this long, the cached page opens and joins when it can. */
+const navigateMsMax = 4_000;
+
+scope.addEventListener('install', (event) => {
+  // Cache one complete version, because a page must find every asset that it requests later.
+  event.waitUntil(caches.open(cacheName).then((cache) => cache.addAll([...shell, sandbox, ...files])));
+});
+
+scope.addEventListener('activate', (event) => {
+  const old = caches.keys().then((names) => names.filter((name) => name.startsWith('lull-site-') && name !== cacheName));
+  event.waitUntil(old.then((names) => Promise.all(names.map((name) => caches.delete(name)))));
+  // Lets pages that were opened before this service worker use the cache too.
+  event.waitUntil(scope.clients.claim());
+});
+
+scope.addEventListener('fetch', (event) => {
+  const { request } = event;
+  const url = new URL(request.url);
+  if (request.method !== 'GET' || url.origin !== scope.location.origin || request.headers.has('range')) return;
+  const path = url.pathname;
+  // The sandbox page is requested here only if the server did not send it (web/adapters/sandbox/worker-sandbox.ts).
+  if (path.startsWith('/assets/') || path === sandbox) event.respondWith(fromCache(request).then((found) => found ?? fetch(request)));
+  // Engines are large and many donors never need them, so they are cached on first use. Packages belong to the jobs.
+  else if (path.startsWith('/engines/') && !path.startsWith('/engines/packages/'))
+    event.respondWith(fromCache(request).then((found) => found ?? fetchAndCache(request)));
+  // All pages of the site are the same file. What other sites may open or frame is not cached.
+  else if (request.mode === 'navigate' && !path.includes('.') && path !== '/embed') event.respondWith(page(request));
+  else if (shell.includes(path) && path !== '/')
+    event.respondWith(fetch(request).catch(async () => (await fromCache(request)) ?? Response.error()));
+});
+
+// For notifications that a page could not show itself (web/dashboard/job/actions/notification.ts).
+scope.addEventListener('notificationclick', (event) => {
+  event.notification.close();
+  const { path } = event.notification.data as { readonly path: string };
+  event.waitUntil(
+    scope.clients.matchAll({ type: 'window' }).then(async (all) => {
+      // Skip pages that another site holds in a frame.
+      const open = all.find(({ frameType }) => frameType === 'top-level');
+      if (open === undefined) return void (await scope.clients.openWindow(path));
+      // Navigating to another address would reload the page and end what runs in it.
+      open.postMessage({ go: path });
+      await open.focus();
+    }),
+  );
+});
+
+const fromCache = async (request: Request | string): Promise<Response | undefined> => (await caches.open(cacheName)).match(request);
+
+async function fetchAndCache(request: Request): Promise<Response> {
+  const response = await fetch(request);
+  if (response.ok) await (await caches.open(cacheName)).put(request, response.clone());
+  return response;
+}
+
+/** Network first, because the server may have a newer page. Falls back to the cache. */
+async function page(request: Request): Promise<Response> {
+  const away = new AbortController();
+  const timer = setTimeout(() => away.abort(), navigateMsMax);
+  try {
+    const response = await fetch(request, { signal: away.signal });
+    if (response.status < 500) return response;
+    return (await fromCache('/')) ?? response;
+  } catch (error) {
+    const found = await fromCache('/');
+    if (found !== undefined) return found;
+    throw error;
+  } finally {
+    clearTimeout(timer);
+  }
+}
