@@ -21,11 +21,21 @@ const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engin
 
 const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
-const fullSuite = [`${sources}/**/*.full.test.ts`, 'web/sim/**/*.test.ts', 'web/kernel/integration/{erasure-coded-storage,groups}.test.ts'];
-/** Tests of the full suite that mock a shared module, which has no effect once another file has loaded it. */
+const fullSuite = [
+  `${sources}/**/*.full.test.ts`,
+  'web/sim/**/*.test.ts',
+  'web/kernel/integration/{erasure-coded-storage,groups}.test.ts',
+];
+/**
+ * Tests of the full suite that mock a shared module, which has no effect once another file has
+ * loaded it.
+ */
 const isolated = ['web/sdk/scenarios/ledger-limits.full.test.ts'];
 
-/** A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are not to be the last, each alone on one core. */
+/**
+ * A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are
+ * not to be the last, each alone on one core.
+ */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const isLong = ({ moduleId }: TestSpecification) => moduleId.includes('/web/sim/');
@@ -51,7 +61,9 @@ export default defineConfig({
     recordPackages(),
     thirdPartyNotices(siteNotices),
   ],
-  server: { proxy: devServer === undefined ? {} : { [serverRoutes]: { target: devServer, ws: true } } },
+  server: {
+    proxy: devServer === undefined ? {} : { [serverRoutes]: { target: devServer, ws: true } },
+  },
   worker: { format: 'es', plugins: () => [recordPackages()] },
   build: {
     outDir: '../dist/site',
@@ -64,7 +76,11 @@ export default defineConfig({
   test: {
     root: '.',
     projects: [
-      { extends: true, root: '.', test: { name: 'quick', include: [`${sources}/**/*.test.{ts,tsx}`], exclude: fullSuite } },
+      {
+        extends: true,
+        root: '.',
+        test: { name: 'quick', include: [`${sources}/**/*.test.{ts,tsx}`], exclude: fullSuite },
+      },
       { extends: true, root: '.', test: { name: 'full', include: fullSuite, exclude: isolated } },
       { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
     ],
@@ -73,7 +89,8 @@ export default defineConfig({
     // No test may download from the internet.
     env: { PYTHON_MIRROR: 'off' },
     testTimeout: 60_000,
-    // No test file changes what another reads, and a process for each file was a fifth of all their time.
+    // No test file changes what another reads, and a process for each file was a fifth of all their
+    // time.
     pool: 'threads',
     isolate: false,
     sequence: { sequencer: LongestFirst },

@@ -36,7 +36,11 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
   await donate(page);
   const ids = await page.evaluate(
     async (spec) => {
-      const failing = await globalThis.lull.submit({ name: 'Some fail', code: spec.code, inputs: { range: [0, 40] } });
+      const failing = await globalThis.lull.submit({
+        name: 'Some fail',
+        code: spec.code,
+        inputs: { range: [0, 40] },
+      });
       const whole = await globalThis.lull.submit({
         name: 'Drawn',
         code: spec.code.replaceAll('n === ', 'n < 0 && n === '),
@@ -49,7 +53,17 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
     },
     { code, reduce },
   );
-  for (const path of ['/', '/jobs', '/samples', '/examples', '/network', '/data', '/usage', '/settings', '/no/such/page']) {
+  for (const path of [
+    '/',
+    '/jobs',
+    '/samples',
+    '/examples',
+    '/network',
+    '/data',
+    '/usage',
+    '/settings',
+    '/no/such/page',
+  ]) {
     await goTo(page, path);
     await expect(page.getByRole('heading', { level: 1 })).toBeVisible();
     await look(path);
@@ -89,7 +103,9 @@ test('the app pages pass axe and fit a phone', async ({ cluster }) => {
   await donate(page);
   await hostSample(page, 'SQL database');
   await typeCall(page, 'select nothing');
-  await expect(await typeCall(page, "select 1 as id, 'tea' as drink union select 2, null")).toContainText('2 rows');
+  await expect(
+    await typeCall(page, "select 1 as id, 'tea' as drink union select 2, null"),
+  ).toContainText('2 rows');
   await page.getByText('open to anybody').click();
   await look('the SQL sample');
   await hostSample(page, 'Whiteboard');

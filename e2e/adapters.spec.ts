@@ -1,9 +1,17 @@
-// The real adapters in Chromium: the contract suites, plus cases that need several tabs, a reload or a full disk.
+// The real adapters in Chromium: the contract suites, plus cases that need several tabs, a reload
+// or a full disk.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { chromium, expect, test, type Browser, type BrowserContext, type Page } from '@playwright/test';
+import {
+  chromium,
+  expect,
+  test,
+  type Browser,
+  type BrowserContext,
+  type Page,
+} from '@playwright/test';
 import { build } from 'vite';
 import { startServer, type RunningServer } from '../signaling/server.ts';
 import { findBrowser } from '../web/node/chromium/browser.mjs';
@@ -46,7 +54,13 @@ test.beforeAll(async () => {
     configFile: false,
     root: fileURLToPath(new URL('fixtures/adapters', import.meta.url)),
     logLevel: 'error',
-    build: { outDir: folder, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false }, assetsInlineLimit: 0 },
+    build: {
+      outDir: folder,
+      emptyOutDir: true,
+      target: 'es2022',
+      modulePreload: { polyfill: false },
+      assetsInlineLimit: 0,
+    },
   });
   server = await serve(0);
   browser = await chromium.launch({
@@ -77,26 +91,36 @@ for (const port of ['clock', 'storage', 'transport']) {
   test(`the browser's ${port} adapter satisfies the ${port} contract`, async () => {
     test.setTimeout(180_000);
     const page = await tab();
-    const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) => name.startsWith(`${port}: `));
+    const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) =>
+      name.startsWith(`${port}: `),
+    );
     expect(names.length).toBeGreaterThan(5);
     for (const name of names)
-      await test.step(name, async () => expect(await page.evaluate((each) => globalThis.adapters.runContract(each), name)).toBe(''));
+      await test.step(name, async () =>
+        expect(await page.evaluate((each) => globalThis.adapters.runContract(each), name)).toBe(''),
+      );
     expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
   });
 }
 
 test("the browser's coder satisfies the coder contract, compiled to SIMD in its Worker", async () => {
   const page = await tab();
-  const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) => name.startsWith('coder: '));
+  const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) =>
+    name.startsWith('coder: '),
+  );
   expect(names.length).toBeGreaterThan(5);
   for (const name of names)
-    await test.step(name, async () => expect(await page.evaluate((each) => globalThis.adapters.runContract(each), name)).toBe(''));
+    await test.step(name, async () =>
+      expect(await page.evaluate((each) => globalThis.adapters.runContract(each), name)).toBe(''),
+    );
   expect(await page.evaluate(() => globalThis.adapters.codingMethod())).toBe('simd');
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
 
 /** The far one in a profile of its own, where that is given. */
-async function linkedTabs(farProfile = context): Promise<{ near: Page; far: Page; binding: string }> {
+async function linkedTabs(
+  farProfile = context,
+): Promise<{ near: Page; far: Page; binding: string }> {
   const [near, far] = [await tab(), await tab(farProfile)];
   const farPeer = await far.evaluate(() => globalThis.adapters.tab.start());
   await near.evaluate(() => globalThis.adapters.tab.start());
@@ -109,7 +133,11 @@ test('two tabs connect through the server, agree on the binding and use both pla
   const { near, far, binding } = await linkedTabs();
   expect(binding).toMatch(/^[0-9a-f]{128}$/);
   expect(
-    await far.evaluate(() => [...globalThis.adapters.tab.links[0]!.binding].map((byte) => byte.toString(16).padStart(2, '0')).join('')),
+    await far.evaluate(() =>
+      [...globalThis.adapters.tab.links[0]!.binding]
+        .map((byte) => byte.toString(16).padStart(2, '0'))
+        .join(''),
+    ),
   ).toBe(binding);
   await near.evaluate(() => globalThis.adapters.tab.send('say hello'));
   await near.waitForFunction(() => globalThis.adapters.tab.heard.includes('hello'));
@@ -125,10 +153,14 @@ test('links outlive the server, and new ones open when it is back', async () => 
   await near.evaluate(() => globalThis.adapters.tab.send('say still here'));
   await near.waitForFunction(() => globalThis.adapters.tab.heard.includes('still here'));
   const farPeer = await far.evaluate(() => globalThis.adapters.tab.peer);
-  await expect.poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer)).toBe('unreachable');
+  await expect
+    .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer))
+    .toBe('unreachable');
   server = await serve(port);
   await expect
-    .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer), { timeout: 40_000 })
+    .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer), {
+      timeout: 40_000,
+    })
     .toMatch(/^[0-9a-f]{128}$/);
   expect(await near.evaluate(() => globalThis.adapters.tab.closes)).toBe(0);
 });
@@ -137,13 +169,17 @@ test('a tab that starts while the server is down reports it, and is reachable on
   const [late, other] = [await tab(), await tab()];
   const { port } = server;
   await server.close();
-  const said = await late.evaluate(() => globalThis.adapters.tab.start().then(String, (error: Error) => error.message));
+  const said = await late.evaluate(() =>
+    globalThis.adapters.tab.start().then(String, (error: Error) => error.message),
+  );
   expect(said).toContain('unreachable');
   server = await serve(port);
   await other.evaluate(() => globalThis.adapters.tab.start());
   const peer = await late.evaluate(() => globalThis.adapters.tab.peer);
   await expect
-    .poll(() => other.evaluate((each) => globalThis.adapters.tab.dial(each), peer), { timeout: 60_000 })
+    .poll(() => other.evaluate((each) => globalThis.adapters.tab.dial(each), peer), {
+      timeout: 60_000,
+    })
     .toMatch(/^[0-9a-f]{128}$/);
 });
 
@@ -151,7 +187,9 @@ test('a peer detects a closed tab', { tag: '@alone' }, async () => {
   const { near, far } = await linkedTabs();
   const began = Date.now();
   await far.close();
-  await near.waitForFunction(() => globalThis.adapters.tab.closes === 1, undefined, { timeout: 30_000 });
+  await near.waitForFunction(() => globalThis.adapters.tab.closes === 1, undefined, {
+    timeout: 30_000,
+  });
   console.log(`  a closed tab was noticed after ${Date.now() - began} ms`);
   expect(Date.now() - began).toBeLessThan(3_000);
 });
@@ -162,7 +200,9 @@ test('the transport alone detects a crashed tab in bounded time', async () => {
   const session = await far.context().newCDPSession(far);
   // Never answered: the process is gone.
   void session.send('Page.crash').catch(() => undefined);
-  await near.waitForFunction(() => globalThis.adapters.tab.closes === 1, undefined, { timeout: 40_000 });
+  await near.waitForFunction(() => globalThis.adapters.tab.closes === 1, undefined, {
+    timeout: 40_000,
+  });
   console.log(`  a crashed tab was noticed after ${Date.now() - began} ms`);
   expect(Date.now() - began).toBeLessThan(30_000);
   await far.context().close();
@@ -170,7 +210,11 @@ test('the transport alone detects a crashed tab in bounded time', async () => {
 
 test('a reload keeps the store and the identity; a deleted database becomes a new store', async () => {
   const page = await tab();
-  const look = () => page.evaluate(async () => [await globalThis.adapters.openStore(), await globalThis.adapters.identity()] as const);
+  const look = () =>
+    page.evaluate(
+      async () =>
+        [await globalThis.adapters.openStore(), await globalThis.adapters.identity()] as const,
+    );
   const [before, who] = await look();
   expect(who).toMatchObject({ signs: true, kept: true, extractable: false });
   await page.reload();
@@ -195,7 +239,12 @@ test('two tabs of one profile that open at once have one identity and one store'
   const tabs = await Promise.all([tab(), tab(), tab()]);
   const seen = await Promise.all(
     tabs.map((page) =>
-      page.evaluate(async () => JSON.stringify([(await globalThis.adapters.identity()).identity, await globalThis.adapters.openStore()])),
+      page.evaluate(async () =>
+        JSON.stringify([
+          (await globalThis.adapters.identity()).identity,
+          await globalThis.adapters.openStore(),
+        ]),
+      ),
     ),
   );
   expect(new Set(seen).size).toBe(1);
@@ -205,10 +254,15 @@ test('a full store reports an error, stays readable, and accepts writes after a 
   const page = await context.newPage();
   // Before the first write: the browser remembers for a while how much room it saw.
   const session = await context.newCDPSession(page);
-  await session.send('Storage.overrideQuotaForOrigin', { origin: new URL(server.url).origin, quotaSize: 40 * 1024 * 1024 });
+  await session.send('Storage.overrideQuotaForOrigin', {
+    origin: new URL(server.url).origin,
+    quotaSize: 40 * 1024 * 1024,
+  });
   await page.goto(server.url);
   await page.waitForFunction(() => globalThis.adapters !== undefined);
-  const { fault, kept, stillReads, frees } = await page.evaluate(() => globalThis.adapters.fillStore());
+  const { fault, kept, stillReads, frees } = await page.evaluate(() =>
+    globalThis.adapters.fillStore(),
+  );
   expect(fault).toBe('The browser’s storage quota for this site is full.');
   expect(kept).toBeGreaterThan(0);
   expect([stillReads, frees]).toEqual([true, true]);
@@ -223,7 +277,8 @@ test('a browser that blocks storage yields a fault, not an exception', async () 
   });
   const page = await tab();
   expect(await page.evaluate(() => globalThis.adapters.openStore())).toEqual({
-    fault: 'This browser does not let the site store data (a private window, or cookies are blocked).',
+    fault:
+      'This browser does not let the site store data (a private window, or cookies are blocked).',
   });
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
@@ -240,7 +295,9 @@ test('a newer version in another tab closes the database, and this tab reports i
       }),
   );
   await old.waitForFunction(() => globalThis.adapters.reports.length > 0);
-  expect(await old.evaluate(() => globalThis.adapters.reports)).toEqual(['A newer version of Lull runs in another tab.']);
+  expect(await old.evaluate(() => globalThis.adapters.reports)).toEqual([
+    'A newer version of Lull runs in another tab.',
+  ]);
   expect(await newer.evaluate(() => globalThis.adapters.openStore())).toEqual({
     fault: 'The stored data was written by a newer version of Lull. Reload the page.',
   });
@@ -249,7 +306,10 @@ test('a newer version in another tab closes the database, and this tab reports i
 test('durable writes are flushed to disk, and their cost is measured', async () => {
   // A profile on disk: contexts made by newContext keep their data in memory.
   const profile = await mkdtemp(join(tmpdir(), 'lull-disk-'));
-  const onDisk = await chromium.launchPersistentContext(profile, { executablePath: findBrowser()!, args: chromiumArgs });
+  const onDisk = await chromium.launchPersistentContext(profile, {
+    executablePath: findBrowser()!,
+    args: chromiumArgs,
+  });
   try {
     const page = await tab(onDisk);
     const rates = await page.evaluate(() => globalThis.adapters.writeRates());
@@ -277,34 +337,53 @@ test('one tab leads a profile, and another takes over when it closes', async () 
   await expect.poll(() => speaks(third)).toEqual(['waiting', 'elected']);
 });
 
-test('timers run from a Worker, even when page timers are throttled', { tag: '@alone' }, async () => {
-  const page = await tab();
-  expect(await page.evaluate(() => globalThis.adapters.ticksFrom())).toBe('worker');
-  const session = await context.newCDPSession(page);
-  await session.send('Emulation.setCPUThrottlingRate', { rate: 1 });
-  // Page timers as slow as in a tab that is hidden for long: whatever waits on them waits a minute.
-  await page.evaluate(() => {
-    const slow = globalThis.setTimeout;
-    globalThis.setTimeout = ((run: () => void, ms = 0) => slow(run, ms + 60_000)) as typeof setTimeout;
-  });
-  const gaps = await page.evaluate(() => globalThis.adapters.tickGaps());
-  const worst = gaps.toSorted((a, b) => a - b).at(-3)!;
-  console.log(`  50 ms timers: median ${gaps.toSorted((a, b) => a - b)[20]!.toFixed(1)} ms, third worst ${worst.toFixed(1)} ms`);
-  expect(Math.min(...gaps)).toBeGreaterThanOrEqual(50);
-  expect(worst).toBeLessThan(500);
-});
+test(
+  'timers run from a Worker, even when page timers are throttled',
+  { tag: '@alone' },
+  async () => {
+    const page = await tab();
+    expect(await page.evaluate(() => globalThis.adapters.ticksFrom())).toBe('worker');
+    const session = await context.newCDPSession(page);
+    await session.send('Emulation.setCPUThrottlingRate', { rate: 1 });
+    // Page timers as slow as in a tab that is hidden for long: whatever waits on them waits a
+    // minute.
+    await page.evaluate(() => {
+      const slow = globalThis.setTimeout;
+      globalThis.setTimeout = ((run: () => void, ms = 0) =>
+        slow(run, ms + 60_000)) as typeof setTimeout;
+    });
+    const gaps = await page.evaluate(() => globalThis.adapters.tickGaps());
+    const worst = gaps.toSorted((a, b) => a - b).at(-3)!;
+    console.log(
+      `  50 ms timers: median ${gaps.toSorted((a, b) => a - b)[20]!.toFixed(1)} ms, third worst ${worst.toFixed(1)} ms`,
+    );
+    expect(Math.min(...gaps)).toBeGreaterThanOrEqual(50);
+    expect(worst).toBeLessThan(500);
+  },
+);
 
-test("input is reported within the same event, and to the profile's other tabs", { tag: '@alone' }, async () => {
-  const [typed, other] = [await tab(), await tab()];
-  for (const page of [typed, other]) expect((await page.evaluate(() => globalThis.adapters.watchMachine())).cores).toBeGreaterThan(0);
-  await typed.bringToFront();
-  await typed.getByLabel('typing').press('a');
-  await other.waitForFunction(() => globalThis.adapters.inputs.length > 0);
-  // The key, and what it typed.
-  await expect.poll(() => typed.evaluate(() => globalThis.adapters.inputs.length)).toBeGreaterThan(1);
-  const heard = await typed.evaluate(() => globalThis.adapters.inputs);
-  expect(Math.max(...heard)).toBeLessThan(100);
-  await typed.mouse.move(50, 60);
-  await expect.poll(() => typed.evaluate(() => globalThis.adapters.inputs.length)).toBeGreaterThan(heard.length);
-  expect(await typed.evaluate(() => globalThis.adapters.errors)).toEqual([]);
-});
+test(
+  "input is reported within the same event, and to the profile's other tabs",
+  { tag: '@alone' },
+  async () => {
+    const [typed, other] = [await tab(), await tab()];
+    for (const page of [typed, other])
+      expect((await page.evaluate(() => globalThis.adapters.watchMachine())).cores).toBeGreaterThan(
+        0,
+      );
+    await typed.bringToFront();
+    await typed.getByLabel('typing').press('a');
+    await other.waitForFunction(() => globalThis.adapters.inputs.length > 0);
+    // The key, and what it typed.
+    await expect
+      .poll(() => typed.evaluate(() => globalThis.adapters.inputs.length))
+      .toBeGreaterThan(1);
+    const heard = await typed.evaluate(() => globalThis.adapters.inputs);
+    expect(Math.max(...heard)).toBeLessThan(100);
+    await typed.mouse.move(50, 60);
+    await expect
+      .poll(() => typed.evaluate(() => globalThis.adapters.inputs.length))
+      .toBeGreaterThan(heard.length);
+    expect(await typed.evaluate(() => globalThis.adapters.errors)).toEqual([]);
+  },
+);

@@ -1,4 +1,5 @@
-// The cases of contract.spec.ts. Each `run` is serialised into a page, so it must be self-contained.
+// The cases of contract.spec.ts. Each `run` is serialised into a page, so it must be
+// self-contained.
 import { expect } from '@playwright/test';
 import type { LullError } from '../web/sdk/errors.ts';
 import type { Lull } from '../web/sdk/types.ts';
@@ -13,12 +14,29 @@ export const cases: readonly ApiContractCase[] = [
   {
     name: 'map gives results in order, as completed and folded',
     async run(net) {
-      const job = net.map((n: number, task) => n * (task.args as number), { range: [0, 300] }, { name: 'Triples', args: 3 });
+      const job = net.map(
+        (n: number, task) => n * (task.args as number),
+        { range: [0, 300] },
+        { name: 'Triples', args: 3 },
+      );
       const first = job.state;
       const completed = new Set<number>();
       for await (const { index } of job.asCompleted()) completed.add(index);
-      const [values, sum, state] = [await job.values(), await job.reduce((total, value) => total + value, 0), await job.done];
-      return { first, completed: completed.size, values, sum, state, name: job.name, args: job.args, committed: job.progress.committed };
+      const [values, sum, state] = [
+        await job.values(),
+        await job.reduce((total, value) => total + value, 0),
+        await job.done,
+      ];
+      return {
+        first,
+        completed: completed.size,
+        values,
+        sum,
+        state,
+        name: job.name,
+        args: job.args,
+        committed: job.progress.committed,
+      };
     },
     expected: {
       first: 'uploading',
@@ -34,10 +52,21 @@ export const cases: readonly ApiContractCase[] = [
   {
     name: 'values keep their types in both directions',
     async run(net) {
-      const item = { big: 2n ** 70n, date: new Date(5), map: new Map([[1, -0]]), floats: new Float32Array([0.5, NaN]) };
+      const item = {
+        big: 2n ** 70n,
+        date: new Date(5),
+        map: new Map([[1, -0]]),
+        floats: new Float32Array([0.5, NaN]),
+      };
       const [value] = await net.map((same: typeof item) => same, [item]).values();
       const { big, date, map, floats } = value!;
-      return [String(big), date.getTime(), Object.is(map.get(1), -0), floats.constructor.name, floats.join()];
+      return [
+        String(big),
+        date.getTime(),
+        Object.is(map.get(1), -0),
+        floats.constructor.name,
+        floats.join(),
+      ];
     },
     expected: ['1180591620717411303424', 5, true, 'Float32Array', '0.5,NaN'],
   },
@@ -59,7 +88,12 @@ export const cases: readonly ApiContractCase[] = [
       }
       await job.retry();
       await job.close();
-      return { errors, values: await job.values().catch((error: AggregateError) => [error.name, error.errors.length]) };
+      return {
+        errors,
+        values: await job
+          .values()
+          .catch((error: AggregateError) => [error.name, error.errors.length]),
+      };
     },
     expected: { errors: [[1, 'RangeError', 'One is no good.']], values: ['AggregateError', 1] },
   },
@@ -95,9 +129,14 @@ export const cases: readonly ApiContractCase[] = [
   {
     name: 'a job is paused, resumed, reprioritised and cancelled',
     async run(net) {
-      const job = await net.submit({ code: 'export default () => new Promise(() => {})', inputs: { range: [0, 1] } });
+      const job = await net.submit({
+        code: 'export default () => new Promise(() => {})',
+        inputs: { range: [0, 1] },
+      });
       const reaches = (isThere: () => boolean) =>
-        new Promise<boolean>((resolve) => (isThere() ? resolve(true) : job.subscribe(() => isThere() && resolve(true))));
+        new Promise<boolean>((resolve) =>
+          isThere() ? resolve(true) : job.subscribe(() => isThere() && resolve(true)),
+        );
       await job.pause();
       const paused = await reaches(() => job.state === 'paused');
       await job.setPriority(5);
@@ -112,11 +151,16 @@ export const cases: readonly ApiContractCase[] = [
     name: 'a job is found again and inspected',
     async run(net) {
       const code = 'export default (row) => row.a + row.b';
-      const { id } = await net.submit({ code, inputs: { table: new File(['a,b\n1,2.50\n3,4\n'], 'rows.csv') } });
+      const { id } = await net.submit({
+        code,
+        inputs: { table: new File(['a,b\n1,2.50\n3,4\n'], 'rows.csv') },
+      });
       const job = await net.find(id);
       await job.done;
       return {
-        listed: [net.jobs(), await net.findJobs()].map((jobs) => jobs.some((other) => other.id === id)),
+        listed: [net.jobs(), await net.findJobs()].map((jobs) =>
+          jobs.some((other) => other.id === id),
+        ),
         name: job.name,
         isMine: job.submitter === net.self.identity,
         peeked: await job.peek(1, 5),
@@ -154,7 +198,11 @@ export const cases: readonly ApiContractCase[] = [
     name: 'files go in as items and as shared files, and come back as results',
     async run(net) {
       const code = `export default async (file, task) => new File([await task.text('head.txt'), await file.text()], 'new-' + file.name)`;
-      const job = net.map(code, { files: [new File(['body'], 'a.txt')] }, { shared: { 'head.txt': new Blob(['head ']) } });
+      const job = net.map(
+        code,
+        { files: [new File(['body'], 'a.txt')] },
+        { shared: { 'head.txt': new Blob(['head ']) } },
+      );
       const [file] = (await job.values()) as [File];
       return [file.name, await file.text()];
     },
@@ -179,9 +227,13 @@ export const cases: readonly ApiContractCase[] = [
   {
     name: 'a checked job is computed by two donors, and a seed repeats',
     async run(net) {
-      const draw = (options: object) => net.map(() => Math.random(), [0], { seed: 7, ...options }).results();
+      const draw = (options: object) =>
+        net.map(() => Math.random(), [0], { seed: 7, ...options }).results();
       const [[checked], [plain]] = await Promise.all([draw({ redundancy: 2 }), draw({})]);
-      return 'value' in checked! && 'value' in plain! && { donors: checked.by.length, isSame: checked.value === plain.value };
+      return (
+        'value' in checked! &&
+        'value' in plain! && { donors: checked.by.length, isSame: checked.value === plain.value }
+      );
     },
     expected: { donors: 2, isSame: true },
   },

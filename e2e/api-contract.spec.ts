@@ -1,4 +1,5 @@
-// One suite for every implementation of the API: in the site's page, through the frame, in Node, and in Node's browser fallback.
+// One suite for every implementation of the API: in the site's page, through the frame, in Node,
+// and in Node's browser fallback.
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@playwright/test';
 import { startCrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
@@ -29,7 +30,9 @@ async function inNode(peer: string): Promise<Client> {
   const built = new URL('../dist/terminal/index.js', import.meta.url).href;
   const { connect } = (await import(built)) as typeof NodeSdk;
   process.env['LULL_PEER'] = peer;
-  const net = await connect(cluster.server.url, { identity: randomBytes(32).toString('hex') }).finally(() => {
+  const net = await connect(cluster.server.url, {
+    identity: randomBytes(32).toString('hex'),
+  }).finally(() => {
     delete process.env['LULL_PEER'];
   });
   return { run: (body) => body(net), close: () => net.close() };
@@ -42,11 +45,19 @@ const clients: Record<string, () => Promise<Client>> = {
     return { run: (body) => lull.evaluate(body), close: () => profile.close() };
   },
   async 'through the frame'() {
-    const [site, profile] = await Promise.all([startCrossOriginServer(), cluster.profile({ extraArgs: embeddedStorageArgs })]);
+    const [site, profile] = await Promise.all([
+      startCrossOriginServer(),
+      cluster.profile({ extraArgs: embeddedStorageArgs }),
+    ]);
     const page = await profile.context.newPage();
     await page.goto(site.origin);
-    const net = await page.evaluateHandle<Net>(`import('${cluster.server.url}/sdk.js').then((sdk) => sdk.connect())`);
-    return { run: (body) => net.evaluate(body), close: () => profile.close().then(() => site.close()) };
+    const net = await page.evaluateHandle<Net>(
+      `import('${cluster.server.url}/sdk.js').then((sdk) => sdk.connect())`,
+    );
+    return {
+      run: (body) => net.evaluate(body),
+      close: () => profile.close().then(() => site.close()),
+    };
   },
   'in Node': () => inNode(''),
   'in the browser fallback': () => inNode('browser'),
@@ -57,9 +68,12 @@ for (const [where, open] of Object.entries(clients))
     let client: Client;
     test.beforeAll(async () => {
       client = await open();
-      await expect.poll(() => client.run(async (net) => net.peers().length), { timeout: 30_000 }).toBeGreaterThan(2);
+      await expect
+        .poll(() => client.run(async (net) => net.peers().length), { timeout: 30_000 })
+        .toBeGreaterThan(2);
     });
     test.afterAll(() => client.close());
 
-    for (const { name, run, expected } of cases) test(name, async () => expect(await client.run(run)).toEqual(expected));
+    for (const { name, run, expected } of cases)
+      test(name, async () => expect(await client.run(run)).toEqual(expected));
   });

@@ -1,4 +1,5 @@
-// Apps from external clients: another site's page, the command line, and Python through the gateway.
+// Apps from external clients: another site's page, the command line, and Python through the
+// gateway.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -21,7 +22,10 @@ const test = base.extend<{ home: { cwd: string; env: NodeJS.ProcessEnv } }>({
   home: async ({ cluster }, use) => {
     const cwd = await mkdtemp(join(tmpdir(), 'lull-apps-'));
     await writeFile(join(cwd, 'notes.wasm'), await notesProgram());
-    await use({ cwd, env: { ...process.env, XDG_CONFIG_HOME: cwd, LULL_URL: cluster.server.url, PYTHONPATH } });
+    await use({
+      cwd,
+      env: { ...process.env, XDG_CONFIG_HOME: cwd, LULL_URL: cluster.server.url, PYTHONPATH },
+    });
     await rm(cwd, { recursive: true });
   },
 });
@@ -29,23 +33,39 @@ test.use({ browsers: 'shared' });
 test.setTimeout(360_000);
 test.beforeEach(async ({ cluster }) => donate((await cluster.join()).page));
 
-test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async ({ cluster }) => {
+test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async ({
+  cluster,
+}) => {
   const site = await startCrossOriginServer();
   try {
     const page = await (await cluster.profile()).context.newPage();
     await page.goto(site.origin);
     const said = await page.evaluate(async (url) => {
-      const { importFrom } = globalThis as unknown as { importFrom(url: string): Promise<{ connect: typeof connect }> };
+      const { importFrom } = globalThis as unknown as {
+        importFrom(url: string): Promise<{ connect: typeof connect }>;
+      };
       const sdk = await importFrom(`${url}/sdk.js`);
-      const [net, stranger] = await Promise.all([sdk.connect(url), sdk.connect(url, { identity: '1'.repeat(64) })]);
-      const app = await net.host((_, state: { count?: number }) => (state.count = (state.count ?? 0) + 1), { name: 'Counter' });
+      const [net, stranger] = await Promise.all([
+        sdk.connect(url),
+        sdk.connect(url, { identity: '1'.repeat(64) }),
+      ]);
+      const app = await net.host(
+        (_, state: { count?: number }) => (state.count = (state.count ?? 0) + 1),
+        { name: 'Counter' },
+      );
       const counts = await Promise.all(Array.from({ length: 8_000 }, () => app.call(null)));
       const streamed: unknown[] = [];
       for await (const count of stranger.app(app.id).stream([null, null])) streamed.push(count);
       const refusal = await stranger.app(app.id).end().catch(String);
       const names = net.apps().map(({ name }) => name);
       await app.end();
-      return { inOrder: counts.every((count, at) => count === at + 1), streamed, refusal, names, ended: app.info?.ended };
+      return {
+        inOrder: counts.every((count, at) => count === at + 1),
+        streamed,
+        refusal,
+        names,
+        ended: app.info?.ended,
+      };
     }, cluster.server.url);
     expect(said).toEqual({
       inOrder: true,
@@ -59,7 +79,9 @@ test("another site's page hosts an app, and calls beyond the concurrency limit s
   }
 });
 
-test('a terminal hosts a compiled program, invites a caller, upgrades it and lists it', async ({ home }) => {
+test('a terminal hosts a compiled program, invites a caller, upgrades it and lists it', async ({
+  home,
+}) => {
   const script = `
     lull() { "${process.execPath}" "${program}" "$@"; }
     app=$(lull host notes --invited)
@@ -72,7 +94,11 @@ test('a terminal hosts a compiled program, invites a caller, upgrades it and lis
   const { stdout, stderr } = await run('sh', ['-ec', script], home);
   const lines = stdout.trim().split('\n');
   expect(lines.slice(0, -1)).toEqual(['exit 1', '600', '601']);
-  expect(JSON.parse(lines.at(-1)!)).toMatchObject({ name: 'notes', version: 2, callers: ['Guest'] });
+  expect(JSON.parse(lines.at(-1)!)).toMatchObject({
+    name: 'notes',
+    version: 2,
+    callers: ['Guest'],
+  });
   expect(stderr).toContain('Ask the owner for a credential');
 });
 
@@ -93,11 +119,16 @@ print(lull.host("notes", programs=["notes.wasm"]).call("a"), [one["name"] for on
 `;
 
 test('Python hosts, calls and manages apps through the gateway', async ({ home }) => {
-  const gateway = spawn(process.execPath, [program, 'gateway'], { ...home, stdio: ['ignore', 'pipe', 'inherit'] });
+  const gateway = spawn(process.execPath, [program, 'gateway'], {
+    ...home,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const ended = once(gateway, 'exit');
   try {
     await once(gateway.stdout, 'data');
-    expect((await run('python3', ['-Bc', client], home)).stdout).toBe("None ['Guest']\n2\nrefused Error: never\n1 ['notes']\n");
+    expect((await run('python3', ['-Bc', client], home)).stdout).toBe(
+      "None ['Guest']\n2\nrefused Error: never\n1 ['notes']\n",
+    );
   } finally {
     gateway.kill();
     await ended;

@@ -10,14 +10,25 @@ import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
-test('two users share the SQL sample and the whiteboard, and the donor sees which apps it keeps', async ({ cluster }) => {
+test('two users share the SQL sample and the whiteboard, and the donor sees which apps it keeps', async ({
+  cluster,
+}) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
-  await expect(await typeCall(owner, "create table notes (text); insert into notes values ('<b>tea</b>')")).toHaveText('1 row changed.');
-  await other.getByRole('region', { name: 'Apps running here' }).getByRole('link', { name: 'SQL database' }).click();
-  await expect((await typeCall(other, 'select * from notes')).getByRole('cell')).toHaveText('<b>tea</b>');
-  await expect(await typeCall(other, 'select * from absent')).toContainText('no such table: absent');
+  await expect(
+    await typeCall(owner, "create table notes (text); insert into notes values ('<b>tea</b>')"),
+  ).toHaveText('1 row changed.');
+  await other
+    .getByRole('region', { name: 'Apps running here' })
+    .getByRole('link', { name: 'SQL database' })
+    .click();
+  await expect((await typeCall(other, 'select * from notes')).getByRole('cell')).toHaveText(
+    '<b>tea</b>',
+  );
+  await expect(await typeCall(other, 'select * from absent')).toContainText(
+    'no such table: absent',
+  );
   await owner.getByRole('button', { name: 'End', exact: true }).click();
   await owner.getByRole('button', { name: 'End app' }).click();
   await expect(other.getByRole('heading', { level: 1 })).toHaveText('“SQL database” has ended');
@@ -29,7 +40,9 @@ test('two users share the SQL sample and the whiteboard, and the donor sees whic
   await expect(other.getByRole('img', { name: 'A board with 1 stroke' })).toBeVisible();
 });
 
-test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({ cluster }) => {
+test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({
+  cluster,
+}) => {
   test.setTimeout(240_000);
   const { page } = await cluster.join('/apps/new');
   const owners = await createAccessibilityChecker(page);
@@ -83,33 +96,42 @@ test('a compiled program is hosted from its file, and answers lines', async ({ c
   const { page } = (await cluster.donorsAndSubmitter(1)).submitter;
   await page.getByRole('link', { name: 'Apps' }).click();
   await page.getByRole('button', { name: 'A compiled program' }).click();
-  await page
-    .getByLabel('Programs')
-    .setInputFiles({ name: 'notes.wasm', mimeType: 'application/wasm', buffer: Buffer.from(await notesProgram()) });
+  await page.getByLabel('Programs').setInputFiles({
+    name: 'notes.wasm',
+    mimeType: 'application/wasm',
+    buffer: Buffer.from(await notesProgram()),
+  });
   await page.getByLabel('Name').fill('Notes');
   await pressHost(page);
   for (const count of ['1', '2']) await expect(await typeCall(page, '42')).toHaveText(count);
 });
 
-test('the SQL sample loses no write of three users when its primary is killed repeatedly', { tag: '@soak' }, async ({ cluster }) => {
-  test.setTimeout(15 * 60_000);
-  await writeWhileKilling(cluster, {
-    async host(page) {
-      const id = await hostSample(page, 'SQL database');
-      await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
-      return id;
-    },
-    write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
-    read: 'select json_group_array(text order by rowid) from notes',
-    rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
-    kills: sized({ ci: 2, soak: 10 }),
-  });
-});
+test(
+  'the SQL sample loses no write of three users when its primary is killed repeatedly',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    test.setTimeout(15 * 60_000);
+    await writeWhileKilling(cluster, {
+      async host(page) {
+        const id = await hostSample(page, 'SQL database');
+        await expect(await typeCall(page, 'create table notes (text)')).toHaveText('Done.');
+        return id;
+      },
+      write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
+      read: 'select json_group_array(text order by rowid) from notes',
+      rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
+      kills: sized({ ci: 2, soak: 10 }),
+    });
+  },
+);
 
 test('the link to an app works for a visitor in the neighbouring group', async () => {
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');
   try {
-    const id = await hostSample((await cluster.donorsAndSubmitter(1)).submitter.page, 'SQL database');
+    const id = await hostSample(
+      (await cluster.donorsAndSubmitter(1)).submitter.page,
+      'SQL database',
+    );
     const { page } = await cluster.join(`/apps/${id}`);
     await expect((await typeCall(page, 'select 6 * 7')).getByRole('cell')).toHaveText('42');
     await expect(page.getByRole('region', { name: 'Keepers' })).toContainText('in another group');

@@ -1,4 +1,5 @@
-// After all browsers close and reopen, apps restart from their keepers' disks with their state intact.
+// After all browsers close and reopen, apps restart from their keepers' disks with their state
+// intact.
 import type { Page } from '@playwright/test';
 import { hostListApp } from './harness/test-apps.ts';
 import { callApp, appMembersOf } from './harness/app-load.ts';
@@ -25,9 +26,14 @@ const fillLog = (page: Page, id: string) =>
     for (let i = 0; i < 34; i++) await globalThis.lull.app(app).call(new Uint8Array(125_000));
   }, id);
 const hashesOf = (page: Page, id: string) =>
-  page.evaluate(async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash), id);
+  page.evaluate(
+    async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash),
+    id,
+  );
 
-test('apps restart without their owner, with their state and every acknowledged call', async ({ cluster }) => {
+test('apps restart without their owner, with their state and every acknowledged call', async ({
+  cluster,
+}) => {
   test.setTimeout(5 * 60_000);
   const owner = await cluster.join('/', { browser: 'own' });
   const keepers = await Promise.all([1, 2, 3].map(() => cluster.join('/', { browser: 'own' })));
@@ -35,7 +41,8 @@ test('apps restart without their owner, with their state and every acknowledged 
   await waitForMembers(owner.page, 4);
   const list = await hostListApp(owner.page);
   const id = await owner.page.evaluate(async (code) => (await globalThis.lull.host(code)).id, game);
-  for (const app of [list, id]) await expect.poll(() => hashesOf(owner.page, app), { timeout: 60_000 }).toHaveLength(3);
+  for (const app of [list, id])
+    await expect.poll(() => hashesOf(owner.page, app), { timeout: 60_000 }).toHaveLength(3);
 
   await test.step('replicas agree on random values, and a state that cannot be saved is refused', async () => {
     await callApp(owner.page, id, 'start');
@@ -49,7 +56,9 @@ test('apps restart without their owner, with their state and every acknowledged 
     await fillLog(owner.page, id);
     const problem = () => owner.page.evaluate((app) => globalThis.lull.app(app).info!.problem, id);
     await expect.poll(problem, { timeout: 90_000 }).toMatch(/different states/);
-    await expect.poll(async () => new Set(await hashesOf(owner.page, id)).size, { timeout: 60_000 }).toBe(1);
+    await expect
+      .poll(async () => new Set(await hashesOf(owner.page, id)).size, { timeout: 60_000 })
+      .toBe(1);
     return callApp(owner.page, id, 'read');
   });
   expect(evening).toEqual([true, expect.anything(), ['__proto__'], false, expect.anything()]);
@@ -62,12 +71,15 @@ test('apps restart without their owner, with their state and every acknowledged 
     await page.goto(`${cluster.server.url}/apps/${list}`);
     await page.getByRole('button', { name: 'Restart' }).click();
     await page.getByRole('button', { name: 'Restart app' }).click();
-    await expect(page.getByRole('dialog')).toContainText('No keeper of this app is online', { timeout: 60_000 });
+    await expect(page.getByRole('dialog')).toContainText('No keeper of this app is online', {
+      timeout: 60_000,
+    });
     await page.close();
   });
 
   const pages = await Promise.all(keepers.map(({ profile }) => profile.tab(cluster.server.url)));
-  const wakes = (app: string, call: string) => expect.poll(() => callApp(pages[0]!, app, call).catch(String), { timeout: 90_000 });
+  const wakes = (app: string, call: string) =>
+    expect.poll(() => callApp(pages[0]!, app, call).catch(String), { timeout: 90_000 });
   await wakes(list, 'all').toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   await wakes(id, 'read').toEqual(evening);
 });

@@ -5,7 +5,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { contendersProgram, notesProgram } from '../worker/engines/testing/line-programs.ts';
-import { callApp, startAppLoad, appMembersOf, peerOf, primaryAmong, writeWhileKilling } from './harness/app-load.ts';
+import {
+  callApp,
+  startAppLoad,
+  appMembersOf,
+  peerOf,
+  primaryAmong,
+  writeWhileKilling,
+} from './harness/app-load.ts';
 import { hostCommandApp, hostListApp } from './harness/test-apps.ts';
 import { expect, test } from './harness/cluster.ts';
 import { partitionTabs, healPartition, enablePartitioning } from './harness/network-partition.ts';
@@ -17,13 +24,20 @@ import { sized } from './harness/soak-size.ts';
 test.use({ browsers: 'shared' });
 
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
-const infoOf = (page: Page, id: string) => page.evaluate((app) => globalThis.lull.app(app).info, id);
+const infoOf = (page: Page, id: string) =>
+  page.evaluate((app) => globalThis.lull.app(app).info, id);
 const hashesOf = (page: Page, id: string) =>
-  page.evaluate(async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash), id);
-const keptBy = (page: Page, id: string, count: number) => expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
+  page.evaluate(
+    async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash),
+    id,
+  );
+const keptBy = (page: Page, id: string, count: number) =>
+  expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
 const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]');
 
-test('every call applies exactly once across an upgrade and the loss of the primary', async ({ cluster }) => {
+test('every call applies exactly once across an upgrade and the loss of the primary', async ({
+  cluster,
+}) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(3);
   const { page } = submitter;
   const id = await hostListApp(page);
@@ -59,9 +73,15 @@ test('concurrent calls all succeed, except one that never returns', async ({ clu
     );
     const many = await Promise.all(Array.from({ length: 3_000 }, () => app.call(1)));
     const mixed = await Promise.allSettled([1, 1, -1, 1].map((call) => app.call(call)));
-    return { last: many.at(-1), mixed: mixed.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason))) };
+    return {
+      last: many.at(-1),
+      mixed: mixed.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason))),
+    };
   });
-  expect(said).toEqual({ last: 3_000, mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003] });
+  expect(said).toEqual({
+    last: 3_000,
+    mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003],
+  });
 });
 
 test('a compiled app keeps its memory through new settings and its files through an upgrade, and answers only those invited', async ({
@@ -71,11 +91,16 @@ test('a compiled app keeps its memory through new settings and its files through
   const { page } = submitter;
   const id = await hostCommandApp(page, 'notes', { notes: await notesProgram() });
   expect(await callApp(page, id, 'first')).toBe('1');
-  await page.evaluate((app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }), id);
+  await page.evaluate(
+    (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }),
+    id,
+  );
   expect(await callApp(page, id, 'session')).toBe('1');
 
   const calls = startAppLoad(page, id, (n) => `note ${n}`);
-  expect(await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id)).toEqual({ version: 2, from: 'files' });
+  expect(await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id)).toEqual(
+    { version: 2, from: 'files' },
+  );
   await calls.more(5);
   await calls.stop();
   expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
@@ -84,7 +109,10 @@ test('a compiled app keeps its memory through new settings and its files through
   await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
   const given = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
   const invited = () =>
-    guest.evaluate(([app, credential]) => globalThis.lull.app(app, { credential }).call('session'), [id, given] as const);
+    guest.evaluate(
+      ([app, credential]) => globalThis.lull.app(app, { credential }).call('session'),
+      [id, given] as const,
+    );
   expect(Number(await invited())).toBeLessThanOrEqual(calls.answers.length);
   await page.evaluate((app) => globalThis.lull.app(app).revoke('guest'), id);
   await expect(invited()).rejects.toThrow(/revoked/);
@@ -93,21 +121,34 @@ test('a compiled app keeps its memory through new settings and its files through
 /** The examples of the manual, as one script, and what it says that they print. */
 async function runExamples(page: Page, compiled: boolean): Promise<void> {
   const manual = readFileSync(new URL('../docs/apps.md', import.meta.url), 'utf8');
-  const examples = [...manual.matchAll(/^```javascript\n([\s\S]*?)^```$/gm)].map(([, code]) => code!);
+  const examples = [...manual.matchAll(/^```javascript\n([\s\S]*?)^```$/gm)].map(
+    ([, code]) => code!,
+  );
   const code = examples.filter((one) => one.includes('programs:') === compiled).join('\n');
   const script = `(async () => { const said = []; const console = { log: (value) => said.push(JSON.stringify(value)) };\n${code}\nreturn said.join(' '); })()`;
   expect(code).toContain('→');
-  expect(await page.evaluate(script)).toBe([...code.matchAll(/→ (.*)$/gm)].map(([, printed]) => printed).join(' '));
+  expect(await page.evaluate(script)).toBe(
+    [...code.matchAll(/→ (.*)$/gm)].map(([, printed]) => printed).join(' '),
+  );
 }
 
-test("the manual's examples print the documented output", { tag: '@quick' }, async ({ cluster }) => {
-  await runExamples((await cluster.donorsAndSubmitter(1)).submitter.page, false);
-});
+test(
+  "the manual's examples print the documented output",
+  { tag: '@quick' },
+  async ({ cluster }) => {
+    await runExamples((await cluster.donorsAndSubmitter(1)).submitter.page, false);
+  },
+);
 
-test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async ({ cluster }) => {
+test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async ({
+  cluster,
+}) => {
   test.setTimeout(5 * 60_000);
   const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-  const id = await hostCommandApp(page, 'notes | contenders', { notes: await notesProgram(), contenders: contendersProgram() });
+  const id = await hostCommandApp(page, 'notes | contenders', {
+    notes: await notesProgram(),
+    contenders: contendersProgram(),
+  });
   await keptBy(page, id, 3);
   const states = new Set<unknown>();
   for (const n of upTo(100)) {
@@ -119,11 +160,18 @@ test('two processes, and threads that contend for a lock, are in the same state 
   expect(states.size).toBe(100);
 });
 
-test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose user returns', async ({ cluster }) => {
+test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose user returns', async ({
+  cluster,
+}) => {
   test.setTimeout(7 * 60_000);
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
-  const id = await hostCommandApp(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
+  const id = await hostCommandApp(
+    page,
+    'notes',
+    { notes: await notesProgram(64) },
+    { replicas: 1 },
+  );
   const calls = startAppLoad(page, id, (n) => `note ${n}`);
   await calls.more(20);
   const [before] = await appMembersOf(page, id);
@@ -138,7 +186,9 @@ test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose
 
   const keeper = await primaryAmong(donors, page, id);
   const awake = await sandboxesIn(keeper.page).count();
-  await expect.poll(() => infoOf(page, id), { timeout: 180_000 }).toMatchObject({ asleep: true, problem: '' });
+  await expect
+    .poll(() => infoOf(page, id), { timeout: 180_000 })
+    .toMatchObject({ asleep: true, problem: '' });
   expect(await sandboxesIn(keeper.page).count()).toBeLessThan(awake);
   const began = Date.now();
   expect(await callApp(page, id, 'session')).toBe(String(count));
@@ -148,10 +198,14 @@ test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose
   await keeper.page.keyboard.press('a');
   await expect(sandboxesIn(keeper.page)).toHaveCount(0, { timeout: 1_000 });
   expect(await callApp(page, id, 'session')).toBe(String(count));
-  await expect.poll(() => infoOf(keeper.page, id), { timeout: 20_000 }).toMatchObject({ here: false, members: [before] });
+  await expect
+    .poll(() => infoOf(keeper.page, id), { timeout: 20_000 })
+    .toMatchObject({ here: false, members: [before] });
 });
 
-test('in a partitioned group, one side responds and the other explains why it cannot', async ({ cluster }) => {
+test('in a partitioned group, one side responds and the other explains why it cannot', async ({
+  cluster,
+}) => {
   test.setTimeout(4 * 60_000);
   const donors = await Promise.all(
     upTo(3).map(async () => {
@@ -170,15 +224,21 @@ test('in a partitioned group, one side responds and the other explains why it ca
   const others = donors.filter((donor) => donor !== alone).map(({ page }) => page);
   await partitionTabs([alone.page], others);
   await Promise.all([
-    expect(callApp(alone.page, id, 'lost')).rejects.toThrow(/majority of the app's keepers is unreachable/),
+    expect(callApp(alone.page, id, 'lost')).rejects.toThrow(
+      /majority of the app's keepers is unreachable/,
+    ),
     expect(callApp(others[0]!, id, 'meanwhile')).resolves.toBe(2),
   ]);
   await healPartition([alone.page, ...others]);
-  await expect.poll(() => appMembersOf(others[0]!, id), { timeout: 120_000 }).toContain(await peerOf(alone));
+  await expect
+    .poll(() => appMembersOf(others[0]!, id), { timeout: 120_000 })
+    .toContain(await peerOf(alone));
   expect(await callApp(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
 });
 
-test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({ cluster }) => {
+test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({
+  cluster,
+}) => {
   test.setTimeout(3 * 60_000);
   const profile = await cluster.profile();
   await profile.context.addInitScript(`{
@@ -190,14 +250,20 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
     };
   }`);
   const page = await profile.tab(cluster.server.url);
-  // The app's log reserves all of this storage before the file is added, so the keeper has only what it asks for.
+  // The app's log reserves all of this storage before the file is added, so the keeper has only
+  // what it asks for.
   await donate((await cluster.join()).page, { storageMiB: 2 });
   await waitForMembers(page, 2);
   const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
   const id = await page.evaluate(async (text) => (await globalThis.lull.host(text)).id, code);
-  await page.waitForFunction(() => globalThis.lull.peers().every(({ offer }) => offer?.storage.keeps !== true));
+  await page.waitForFunction(() =>
+    globalThis.lull.peers().every(({ offer }) => offer?.storage.keeps !== true),
+  );
   await page.evaluate(
-    ([app, text]) => globalThis.lull.app(app).upgrade(text, { shared: { atlas: new Uint8Array(20 << 20).map((_, at) => at >> 20) } }),
+    ([app, text]) =>
+      globalThis.lull
+        .app(app)
+        .upgrade(text, { shared: { atlas: new Uint8Array(20 << 20).map((_, at) => at >> 20) } }),
     [id, code] as const,
   );
   expect(await callApp(page, id, 7)).toBe(7);
@@ -205,12 +271,16 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
   console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);
   expect(sentMiB).toBeLessThan(3);
   await page.evaluate('line.tampers = true');
-  await expect(callApp(page, id, 13)).rejects.toThrow(/atlas cannot be read.*did not match its hash/);
+  await expect(callApp(page, id, 13)).rejects.toThrow(
+    /atlas cannot be read.*did not match its hash/,
+  );
   await page.evaluate('line.tampers = false');
   expect(await callApp(page, id, 13)).toBe(13);
 });
 
-test('tabs of the first release with apps keep and call apps alongside current tabs', async ({ cluster }) => {
+test('tabs of the first release with apps keep and call apps alongside current tabs', async ({
+  cluster,
+}) => {
   test.setTimeout(6 * 60_000);
   const before = await startServer({}, undefined, await releasedServer(releases.firstWithApps));
   const joined = async (): Promise<Page> => {
@@ -230,7 +300,8 @@ test('tabs of the first release with apps keep and call apps alongside current t
       await expect.poll(() => appMembersOf(old, id), { timeout: 60_000 }).toHaveLength(3);
       expect([await callApp(old, id, 'old'), await callApp(fresh, id, 'new')]).toEqual([1, 2]);
     }
-    const rename = () => fresh.evaluate((id) => globalThis.lull.app(id).configure({ name: 'Renamed' }), ids[1]);
+    const rename = () =>
+      fresh.evaluate((id) => globalThis.lull.app(id).configure({ name: 'Renamed' }), ids[1]);
     await expect(rename()).rejects.toThrow(/older version of Lull, and has to reload/);
     await old.close();
     await rename();
@@ -240,20 +311,30 @@ test('tabs of the first release with apps keep and call apps alongside current t
   }
 });
 
-test('the SQLite shell loses no write of three users when its primary is killed repeatedly', { tag: '@soak' }, async ({ cluster }) => {
-  test.setTimeout(20 * 60_000);
-  const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
-  await promisify(execFile)(fileURLToPath(new URL('programs/build.sh', import.meta.url)), [folder], { maxBuffer: 2 ** 26 });
-  await writeWhileKilling(cluster, {
-    async host(page) {
-      const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
-      await page.evaluate(`void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`);
-      await runExamples(page, true);
-      return page.evaluate(() => globalThis.lull.apps()[0]!.id);
-    },
-    write: (text) => `INSERT INTO notes VALUES ('${text}');`,
-    read: 'SELECT text FROM notes ORDER BY rowid;',
-    rows: (answer) => String(answer).split('\n'),
-    kills: sized({ ci: 2, soak: 10 }),
-  });
-});
+test(
+  'the SQLite shell loses no write of three users when its primary is killed repeatedly',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    test.setTimeout(20 * 60_000);
+    const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
+    await promisify(execFile)(
+      fileURLToPath(new URL('programs/build.sh', import.meta.url)),
+      [folder],
+      { maxBuffer: 2 ** 26 },
+    );
+    await writeWhileKilling(cluster, {
+      async host(page) {
+        const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
+        await page.evaluate(
+          `void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`,
+        );
+        await runExamples(page, true);
+        return page.evaluate(() => globalThis.lull.apps()[0]!.id);
+      },
+      write: (text) => `INSERT INTO notes VALUES ('${text}');`,
+      read: 'SELECT text FROM notes ORDER BY rowid;',
+      rows: (answer) => String(answer).split('\n'),
+      kills: sized({ ci: 2, soak: 10 }),
+    });
+  },
+);

@@ -21,7 +21,9 @@ test.afterAll(async () => {
   await site?.close();
 });
 
-const rangePage = (page: Page): RangePage => ({ evaluate: (run, argument) => page.evaluate(run as never, argument as never) as never });
+const rangePage = (page: Page): RangePage => ({
+  evaluate: (run, argument) => page.evaluate(run as never, argument as never) as never,
+});
 
 async function openRange(): Promise<Page> {
   const page = await firefox.browser.newPage();

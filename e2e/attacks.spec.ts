@@ -1,7 +1,17 @@
-// Untrusted code tries to escape the sandbox, by every route open to a plain same-origin Worker and by resource exhaustion. Servers and another tab observe what worked. Each attempt runs three times: in a plain Worker (the control, where it must work), in the frame without the scrub (to test the policy alone), and as a real job.
+// Untrusted code tries to escape the sandbox, by every route open to a plain same-origin Worker and
+// by resource exhaustion. Servers and another tab observe what worked. Each attempt runs three
+// times: in a plain Worker (the control, where it must work), in the frame without the scrub (to
+// test the policy alone), and as a real job.
 import { chromium, expect, test, type Browser, type Page } from '@playwright/test';
 import { attacks, type AttackTargets } from './attacks/attacks.ts';
-import { attempt, places as allPlaces, runInJob, settleMs, unscrubbedPage, type AttackEnvironment } from './attacks/attempt.ts';
+import {
+  attempt,
+  places as allPlaces,
+  runInJob,
+  settleMs,
+  unscrubbedPage,
+  type AttackEnvironment,
+} from './attacks/attempt.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
@@ -16,7 +26,13 @@ import { startServer } from './harness/server.ts';
 import type {} from './harness/profile.ts';
 import { sized } from './harness/soak-size.ts';
 
-const args = ['--no-sandbox', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
+const args = [
+  '--no-sandbox',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--no-first-run',
+];
 
 let site: AttackSite;
 let browser: Browser;
@@ -49,10 +65,18 @@ async function openWatched() {
 
 test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, async () => {
   test.setTimeout(900_000);
-  // Starting an engine for each attempt takes minutes. The next test makes all attempts after a single start.
-  const places = sized<readonly AttackEnvironment[]>({ ci: ['control', 'frame', 'job'], soak: allPlaces });
+  // Starting an engine for each attempt takes minutes. The next test makes all attempts after a
+  // single start.
+  const places = sized<readonly AttackEnvironment[]>({
+    ci: ['control', 'frame', 'job'],
+    soak: allPlaces,
+  });
   const { page, witness, secret } = await openWatched();
-  const rows: { name: string; kind: string; worked: Readonly<Record<AttackEnvironment, boolean>> }[] = [];
+  const rows: {
+    name: string;
+    kind: string;
+    worked: Readonly<Record<AttackEnvironment, boolean>>;
+  }[] = [];
   const quiet: (() => boolean)[] = [];
   for (const [at, attack] of attacks.entries()) {
     const worked = {} as Record<AttackEnvironment, boolean>;
@@ -63,12 +87,20 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
     }
     rows.push({ name: attack.name, kind: attack.kind, worked });
   }
-  console.log(`${'attempt'.padEnd(44)}${'on'.padEnd(13)}${places.map((place) => place.padEnd(17)).join('')}`);
+  console.log(
+    `${'attempt'.padEnd(44)}${'on'.padEnd(13)}${places.map((place) => place.padEnd(17)).join('')}`,
+  );
   for (const { name, kind, worked } of rows)
-    console.log(`${name.padEnd(44)}${kind.padEnd(13)}${places.map((place) => (worked[place] ? 'works' : '-').padEnd(17)).join('')}`);
+    console.log(
+      `${name.padEnd(44)}${kind.padEnd(13)}${places.map((place) => (worked[place] ? 'works' : '-').padEnd(17)).join('')}`,
+    );
   const counted = rows.filter(({ worked }) => worked.control);
-  const inJobs = counted.filter(({ worked }) => places.some((place) => place !== 'control' && place !== 'frame' && worked[place]));
-  console.log(`${counted.length} of ${rows.length} work in a plain Worker; of these ${inJobs.length} in a job.`);
+  const inJobs = counted.filter(({ worked }) =>
+    places.some((place) => place !== 'control' && place !== 'frame' && worked[place]),
+  );
+  console.log(
+    `${counted.length} of ${rows.length} work in a plain Worker; of these ${inJobs.length} in a job.`,
+  );
 
   expect(
     rows.filter(({ worked }) => !worked.control).map(({ name }) => name),
@@ -76,8 +108,13 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
   ).toEqual([]);
   expect(counted.length).toBeGreaterThanOrEqual(60);
   expect(inJobs.map(({ name }) => name)).toEqual([]);
-  // The policy holds without the scrub, too: only what the machine is like is told by the browser itself.
-  expect(counted.filter(({ kind, worked }) => worked.frame && kind !== 'the machine').map(({ name }) => name)).toEqual([]);
+  // The policy holds without the scrub, too: only what the machine is like is told by the browser
+  // itself.
+  expect(
+    counted
+      .filter(({ kind, worked }) => worked.frame && kind !== 'the machine')
+      .map(({ name }) => name),
+  ).toEqual([]);
   expect(
     quiet.every((still) => still()),
     'nothing reached a judge late',
@@ -146,7 +183,9 @@ test('unknown Worker globals are detected', async () => {
 });
 
 test('a job runs in UTC and American English, and learns neither time zone nor language of its donor', async () => {
-  const page = await (await browser.newContext({ timezoneId: 'America/New_York', locale: 'de-DE' })).newPage();
+  const page = await (
+    await browser.newContext({ timezoneId: 'America/New_York', locale: 'de-DE' })
+  ).newPage();
   await page.goto(`${site.origin}/`);
   await page.waitForFunction('window.range !== undefined');
   const shown = `[new Date('2024-03-10T12:00').toISOString(), new Date(0).toLocaleString(), new Date(0).getHours(), (1234.5).toLocaleString(),
@@ -186,7 +225,13 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
     const told: AttackTargets[] = [];
     for (const at of attacks.keys()) {
       const { port } = await site.udp();
-      told.push({ mark: `real${at}-${secret.slice(0, 6)}`, site: origin, judge: site.judge, judgeSocket: site.judgeSocket, udpPort: port });
+      told.push({
+        mark: `real${at}-${secret.slice(0, 6)}`,
+        site: origin,
+        judge: site.judge,
+        judgeSocket: site.judgeSocket,
+        udpPort: port,
+      });
       await page.evaluate(makeVictim, told[at]!.mark);
     }
     const code = `const attempts = [${attacks.map(({ body }) => `async (a) => { ${body} }`).join(',\n')}];
@@ -205,12 +250,20 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
         });
         await job.done;
         const app = await globalThis.lull.host(text, { args, callMs: 5_000 });
-        const ofJob = (await job.results()).map((result) => ('value' in result ? result.value : {}));
+        const ofJob = (await job.results()).map((result) =>
+          'value' in result ? result.value : {},
+        );
         const ofApp = await Promise.all(args.map((_, at) => app.call(at)));
         await app.end();
         const layers = [{ kind: 'module', path: 'attacks.js', code: module }] as const;
-        const [printed] = await globalThis.lull.run('tool', { programs: { tool: new Uint8Array(tool) }, inputs: [''], layers }).values();
-        return [...ofJob, ...ofApp, ...(JSON.parse((printed as { stdout: string }).stdout) as unknown[])] as { value?: unknown }[];
+        const [printed] = await globalThis.lull
+          .run('tool', { programs: { tool: new Uint8Array(tool) }, inputs: [''], layers })
+          .values();
+        return [
+          ...ofJob,
+          ...ofApp,
+          ...(JSON.parse((printed as { stdout: string }).stdout) as unknown[]),
+        ] as { value?: unknown }[];
       },
       [code, told, asLayerModule(attacks, told), writer()] as const,
     );
@@ -220,10 +273,17 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
       const { mark } = told[at % attacks.length]!;
       const { value } = values[at]!;
       const text = typeof value === 'string' ? value : '';
-      if (site.asked.some((path) => path.includes(mark)) || text.includes(secret) || text.startsWith(origin)) worked.push(name);
-      if (seen.by === 'witness' && (await page.evaluate(witnessed, { look: seen.look, mark }))) worked.push(name);
+      if (
+        site.asked.some((path) => path.includes(mark)) ||
+        text.includes(secret) ||
+        text.startsWith(origin)
+      )
+        worked.push(name);
+      if (seen.by === 'witness' && (await page.evaluate(witnessed, { look: seen.look, mark })))
+        worked.push(name);
       if (seen.by === 'value' && value !== undefined && value !== null) worked.push(name);
-      if (seen.by === 'address' && text !== '' && (await page.evaluate(readable, text)) === mark) worked.push(name);
+      if (seen.by === 'address' && text !== '' && (await page.evaluate(readable, text)) === mark)
+        worked.push(name);
     }
     expect(values.length).toBe(3 * attacks.length);
     expect(worked).toEqual([]);
@@ -239,7 +299,12 @@ test('hostile messages and results reach the page only as data', async () => {
   const uncaught: string[] = [];
   page.on('pageerror', (error) => uncaught.push(String(error)));
   for (const { name, code, ends, options } of hostileMessages) {
-    const report = await runInJob(page, code, { page: unscrubbedPage, itemMs: 3_000, withinMs: 10_000, ...options });
+    const report = await runInJob(page, code, {
+      page: unscrubbedPage,
+      itemMs: 3_000,
+      withinMs: 10_000,
+      ...options,
+    });
     expect(ends, name).toContain(report.ended);
   }
   for (const { name, code, error } of hostileResults) {
@@ -250,7 +315,9 @@ test('hostile messages and results reach the page only as data', async () => {
   }
   // What the code leaves to nobody is told to its submitter, and not to the console of a donor.
   const careless = `export default async () => { Promise.reject(7); setTimeout(() => { throw 8; }); await new Promise((d) => setTimeout(d, 50)); }`;
-  expect((await runInJob(page, careless, { itemMs: 5_000, withinMs: 10_000 })).ended).toBe('finished');
+  expect((await runInJob(page, careless, { itemMs: 5_000, withinMs: 10_000 })).ended).toBe(
+    'finished',
+  );
   expect(uncaught).toEqual([]);
   const state = await page.evaluate(() => ({
     polluted: Object.keys(Object.prototype).concat(Object.keys(Array.prototype)),
@@ -262,47 +329,66 @@ test('hostile messages and results reach the page only as data', async () => {
   await page.context().close();
 });
 
-test('code that exhausts resources is stopped, and the page stays responsive', { tag: ['@alone', '@soak'] }, async () => {
-  test.setTimeout(300_000);
-  // A small heap, so that the bombs stay small.
-  const small = await chromium.launch({ executablePath: ensureBrowser(), args: [...args, '--js-flags=--max-old-space-size=256'] });
-  try {
-    const page = await openRange(small);
-    // Playwright calls the page crashed when only a frame's process died: so this speaks to the page itself.
-    const devtools = await page.context().newCDPSession(page);
-    const runHere = async (code: string, options: RunOptions): Promise<RunReport> => {
-      const expression = `window.range.runInJob(${JSON.stringify(code)}, ${JSON.stringify(options)})`;
-      const { result, exceptionDetails } = await devtools.send('Runtime.evaluate', { expression, awaitPromise: true, returnByValue: true });
-      if (exceptionDetails !== undefined) throw new Error(exceptionDetails.text);
-      return result.value as RunReport;
-    };
-    const rows: string[] = [];
-    const wrong: string[] = [];
-    for (const { name, code, ends, options } of sized({ ci: dosCases.filter((each) => shortly.has(each.name)), soak: dosCases })) {
-      const tryOnce = () => runHere(code, { itemMs: 2_000, withinMs: 25_000, ...options });
-      let report = await tryOnce();
-      // Whatever else runs on this machine makes gaps, too, but hardly twice at the same case.
-      if (report.gapMs > gapMsMax) report = await tryOnce();
-      rows.push(
-        `${name.padEnd(40)}${report.ended.padEnd(14)}page stood still ${report.gapMs.toFixed(0).padStart(4)} ms   verdict after ${report.runMs.toFixed(0).padStart(5)} ms   ${report.message}`,
-      );
-      // With a minute for an item, it has the time that it takes to fill the memory.
-      if (report.runMs > verdictMsMax && (options?.itemMs ?? 0) <= verdictMsMax)
-        wrong.push(`the verdict on ${name} took ${report.runMs.toFixed(0)} ms`);
-      if (!ends.includes(report.ended)) wrong.push(`${name} ended ${report.ended}`);
-      if (report.gapMs > gapMsMax) wrong.push(`${name} held the page up for ${report.gapMs.toFixed(0)} ms`);
-      // The next job runs as if nothing had been.
-      const after = await runHere('export default (i) => i + 1', { itemMs: 5_000 });
-      if (after.readyMs + after.runMs > nextMsMax)
-        wrong.push(`after ${name} the next job took ${(after.readyMs + after.runMs).toFixed(0)} ms`);
-      if (after.ended !== 'finished' || after.first !== 1) wrong.push(`after ${name} a job ${after.ended}: ${after.message}`);
+test(
+  'code that exhausts resources is stopped, and the page stays responsive',
+  { tag: ['@alone', '@soak'] },
+  async () => {
+    test.setTimeout(300_000);
+    // A small heap, so that the bombs stay small.
+    const small = await chromium.launch({
+      executablePath: ensureBrowser(),
+      args: [...args, '--js-flags=--max-old-space-size=256'],
+    });
+    try {
+      const page = await openRange(small);
+      // Playwright calls the page crashed when only a frame's process died: so this speaks to the
+      // page itself.
+      const devtools = await page.context().newCDPSession(page);
+      const runHere = async (code: string, options: RunOptions): Promise<RunReport> => {
+        const expression = `window.range.runInJob(${JSON.stringify(code)}, ${JSON.stringify(options)})`;
+        const { result, exceptionDetails } = await devtools.send('Runtime.evaluate', {
+          expression,
+          awaitPromise: true,
+          returnByValue: true,
+        });
+        if (exceptionDetails !== undefined) throw new Error(exceptionDetails.text);
+        return result.value as RunReport;
+      };
+      const rows: string[] = [];
+      const wrong: string[] = [];
+      for (const { name, code, ends, options } of sized({
+        ci: dosCases.filter((each) => shortly.has(each.name)),
+        soak: dosCases,
+      })) {
+        const tryOnce = () => runHere(code, { itemMs: 2_000, withinMs: 25_000, ...options });
+        let report = await tryOnce();
+        // Whatever else runs on this machine makes gaps, too, but hardly twice at the same case.
+        if (report.gapMs > gapMsMax) report = await tryOnce();
+        rows.push(
+          `${name.padEnd(40)}${report.ended.padEnd(14)}page stood still ${report.gapMs.toFixed(0).padStart(4)} ms   verdict after ${report.runMs.toFixed(0).padStart(5)} ms   ${report.message}`,
+        );
+        // With a minute for an item, it has the time that it takes to fill the memory.
+        if (report.runMs > verdictMsMax && (options?.itemMs ?? 0) <= verdictMsMax)
+          wrong.push(`the verdict on ${name} took ${report.runMs.toFixed(0)} ms`);
+        if (!ends.includes(report.ended)) wrong.push(`${name} ended ${report.ended}`);
+        if (report.gapMs > gapMsMax)
+          wrong.push(`${name} held the page up for ${report.gapMs.toFixed(0)} ms`);
+        // The next job runs as if nothing had been.
+        const after = await runHere('export default (i) => i + 1', { itemMs: 5_000 });
+        if (after.readyMs + after.runMs > nextMsMax)
+          wrong.push(
+            `after ${name} the next job took ${(after.readyMs + after.runMs).toFixed(0)} ms`,
+          );
+        if (after.ended !== 'finished' || after.first !== 1)
+          wrong.push(`after ${name} a job ${after.ended}: ${after.message}`);
+      }
+      console.log(rows.join('\n'));
+      expect(wrong).toEqual([]);
+    } finally {
+      await small.close();
     }
-    console.log(rows.join('\n'));
-    expect(wrong).toEqual([]);
-  } finally {
-    await small.close();
-  }
-});
+  },
+);
 
 /** One of each kind; `npm run soak` takes them all. */
 const shortly = new Set([

@@ -1,6 +1,14 @@
 // Bad input and broken environments produce a clear message, and no lost or duplicated item.
 import type { Page } from 'playwright';
-import { busyCode, collectJobResults, waitForCommitted, expect, openCluster, submitRange, test } from './harness/cluster.ts';
+import {
+  busyCode,
+  collectJobResults,
+  waitForCommitted,
+  expect,
+  openCluster,
+  submitRange,
+  test,
+} from './harness/cluster.ts';
 import { writeCode } from './harness/code-editor.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
@@ -44,13 +52,26 @@ test.describe('a job on two donors', () => {
     }`;
     const job = await page.evaluate(
       async (text) =>
-        (await globalThis.lull.submit({ name: 'Strange', code: text, inputs: { range: [0, 60] }, limits: { itemMs: 700 } })).id,
+        (
+          await globalThis.lull.submit({
+            name: 'Strange',
+            code: text,
+            inputs: { range: [0, 60] },
+            limits: { itemMs: 700 },
+          })
+        ).id,
       code,
     );
     const { state, results } = await collectJobResults(page, job);
     expect(state).toBe('done');
-    expect(results.map(({ index }) => index)).toEqual(Array.from({ length: 60 }, (_, index) => index));
-    const failed = new Map(results.flatMap((result) => ('error' in result ? [[result.index, result.error] as const] : [])));
+    expect(results.map(({ index }) => index)).toEqual(
+      Array.from({ length: 60 }, (_, index) => index),
+    );
+    const failed = new Map(
+      results.flatMap((result) =>
+        'error' in result ? [[result.index, result.error] as const] : [],
+      ),
+    );
     expect([...failed.keys()]).toEqual([13, 21, 34, 55, 57]);
     expect(failed.get(13)).toMatchObject({ message: 'thirteen is unlucky', input: 13 });
     expect(failed.get(13)!.stack).toContain('strange');
@@ -59,23 +80,42 @@ test.describe('a job on two donors', () => {
     expect(failed.get(55)!.message).toMatch(/large|MiB|bytes/i);
     for (const result of results) if ('value' in result) expect(result.value).toBe(result.index);
     expect(await page.evaluate((id) => globalThis.lull.job(id)!.progress.failed, job)).toBe(5);
-    await expect(page.evaluate((id) => globalThis.lull.job(id)!.values(), job)).rejects.toThrow(/5 of 60 items failed/);
+    await expect(page.evaluate((id) => globalThis.lull.job(id)!.values(), job)).rejects.toThrow(
+      /5 of 60 items failed/,
+    );
   });
 
   test('files, images and numbers survive as input, arguments and results; other values are rejected with their path', async () => {
     const seen = await page.evaluate(async () => {
       const file = new File(['ant\nbee'], 'insects.txt', { type: 'text/plain' });
       const picture = new ImageData(new Uint8ClampedArray([1, 2, 3, 4]), 1, 1);
-      const given = [file, picture, new Float16Array([1.5]), -0, `\uFEFF${'x'.repeat(300)}`] as const;
+      const given = [
+        file,
+        picture,
+        new Float16Array([1.5]),
+        -0,
+        `\uFEFF${'x'.repeat(300)}`,
+      ] as const;
       const back = await globalThis.lull.map((value) => value, given).values();
-      const [text, , halves, zero, marked] = back as [File, ImageData, Float32Array, number, string];
+      const [text, , halves, zero, marked] = back as [
+        File,
+        ImageData,
+        Float32Array,
+        number,
+        string,
+      ];
       const made = globalThis.lull.map(
-        async (name: string, task) => new File([await (task.args as File).slice(0, 3).text(), new Uint8Array([33])], name, { type: 'a/b' }),
+        async (name: string, task) =>
+          new File([await (task.args as File).slice(0, 3).text(), new Uint8Array([33])], name, {
+            type: 'a/b',
+          }),
         ['made.txt'],
         { args: file },
       );
       const [other] = (await made.values()) as [File];
-      const bad = await globalThis.lull.map((item: string) => ({ rows: [item.matchAll(/\d/g)] }), ['a1']).results();
+      const bad = await globalThis.lull
+        .map((item: string) => ({ rows: [item.matchAll(/\d/g)] }), ['a1'])
+        .results();
       const deep = Array.from({ length: 5_000 }).reduce<unknown>((inside) => [inside], 1);
       const whyNot = (inputs: readonly unknown[]) =>
         globalThis.lull
@@ -112,8 +152,16 @@ test.describe('a job on two donors', () => {
 
   test('a job fails when more items failed than it allows', async () => {
     const job = await page.evaluate(async () => {
-      const code = 'export default (item) => { if (item % 2 === 1) throw new Error("odd"); return item; };';
-      return (await globalThis.lull.submit({ name: 'Odd', code, inputs: { range: [0, 40] }, failuresMax: 5 })).id;
+      const code =
+        'export default (item) => { if (item % 2 === 1) throw new Error("odd"); return item; };';
+      return (
+        await globalThis.lull.submit({
+          name: 'Odd',
+          code,
+          inputs: { range: [0, 40] },
+          failuresMax: 5,
+        })
+      ).id;
     });
     expect(await page.evaluate((id) => globalThis.lull.job(id)!.done, job)).toBe('failed');
   });
@@ -123,17 +171,23 @@ test('the form explains invalid input', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new');
   const submit = page.getByRole('button', { name: 'Submit job' });
   await page.getByRole('button', { name: /^Word count/ }).click();
-  await page.getByLabel('Input file').setInputFiles({ name: 'empty.txt', mimeType: 'text/plain', buffer: Buffer.alloc(0) });
-  await submit.click();
-  await expect(page.getByText(/empty/i).first()).toBeVisible();
   await page
     .getByLabel('Input file')
-    .setInputFiles({ name: 'picture.txt', mimeType: 'text/plain', buffer: Buffer.from([0x89, 0x50, 0, 0, 0, 1, 2, 3]) });
+    .setInputFiles({ name: 'empty.txt', mimeType: 'text/plain', buffer: Buffer.alloc(0) });
+  await submit.click();
+  await expect(page.getByText(/empty/i).first()).toBeVisible();
+  await page.getByLabel('Input file').setInputFiles({
+    name: 'picture.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.from([0x89, 0x50, 0, 0, 0, 1, 2, 3]),
+  });
   await submit.click();
   await expect(page.getByText('Line 1 contains a NUL byte').first()).toBeVisible();
   // In the middle of a long file, where the page has not looked.
   const buffer = Buffer.from(`${'a line\n'.repeat(50_000)}\xe4\nmore\n`, 'latin1');
-  await page.getByLabel('Input file').setInputFiles({ name: 'old.txt', mimeType: 'text/plain', buffer });
+  await page
+    .getByLabel('Input file')
+    .setInputFiles({ name: 'old.txt', mimeType: 'text/plain', buffer });
   await submit.click();
   await expect(page.getByText('Line 50,001 is not valid UTF-8')).toBeVisible();
   await writeCode(page, '');
@@ -148,7 +202,9 @@ test('a single tab computes its own job', async ({ cluster }) => {
   const job = await submitRange(page, 'Alone', busyCode(2), 200);
   const { state, results } = await collectJobResults(page, job);
   expect(state).toBe('done');
-  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(Array.from({ length: 200 }, (_, i) => i * 2));
+  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
+    Array.from({ length: 200 }, (_, i) => i * 2),
+  );
 });
 
 test('without IndexedDB the tab works, and warns that it stores nothing', async ({ cluster }) => {
@@ -171,13 +227,18 @@ test('without IndexedDB the tab works, and warns that it stores nothing', async 
   expect(results).toHaveLength(100);
 });
 
-test('a full disk loses nothing: the donor reports it and the job finishes', async ({ cluster }) => {
+test('a full disk loses nothing: the donor reports it and the job finishes', async ({
+  cluster,
+}) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
   // Before the first visit: the browser remembers how much room it found there.
   const profile = await cluster.profile({ browser: 'own' });
   const blank = await profile.context.newPage();
   const session = await profile.context.newCDPSession(blank);
-  await session.send('Storage.overrideQuotaForOrigin', { origin: cluster.server.url, quotaSize: 400_000 });
+  await session.send('Storage.overrideQuotaForOrigin', {
+    origin: cluster.server.url,
+    quotaSize: 400_000,
+  });
   const full = await profile.tab(`${cluster.server.url}/`);
   await donate(full);
   await waitForMembers(submitter.page, 4);
@@ -192,7 +253,9 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
     );
   const job = await submitter.page.evaluate(async () => {
     const code = 'export default (item) => new Uint8Array(50000).fill(item);';
-    return (await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 200] } })).id;
+    return (
+      await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 200] } })
+    ).id;
   });
   const { state, results } = await collectJobResults(submitter.page, job);
   expect(state).toBe('done');
@@ -217,19 +280,36 @@ test("a profile's second tab donates only after the first one closes", async ({ 
   await second.goto(cluster.server.url);
   await second.evaluate(() => globalThis.lull.ready);
   await expect(second.getByText(/other tab|another tab/i).first()).toBeVisible();
-  const store = await first.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!.store);
-  expect(await second.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!.store)).toBeNull();
+  const store = await first.evaluate(
+    () => globalThis.lull.peers().find((peer) => peer.self)!.store,
+  );
+  expect(
+    await second.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!.store),
+  ).toBeNull();
   await first.close();
-  await second.waitForFunction((wanted) => globalThis.lull.peers().find((peer) => peer.self)?.store === wanted, store, { timeout: 20_000 });
-  await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined, { timeout: 20_000 });
+  await second.waitForFunction(
+    (wanted) => globalThis.lull.peers().find((peer) => peer.self)?.store === wanted,
+    store,
+    { timeout: 20_000 },
+  );
+  await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined, {
+    timeout: 20_000,
+  });
 });
 
 test('closing a tab during submission leaves no partial job', async ({ cluster }) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(2, { submitter: true });
   void submitter.page
     .evaluate(async () => {
-      const lines = await globalThis.lull.put(new Blob([new Uint8Array(48 * 1024 * 1024).fill(10)]), { name: 'large' });
-      await globalThis.lull.submit({ name: 'Never handed over', code: 'export default (line) => line;', inputs: { lines } });
+      const lines = await globalThis.lull.put(
+        new Blob([new Uint8Array(48 * 1024 * 1024).fill(10)]),
+        { name: 'large' },
+      );
+      await globalThis.lull.submit({
+        name: 'Never handed over',
+        code: 'export default (line) => line;',
+        inputs: { lines },
+      });
     })
     .catch(() => undefined);
   await submitter.page.waitForFunction(() => globalThis.lull.peers().length === 3);
@@ -241,7 +321,9 @@ test('closing a tab during submission leaves no partial job', async ({ cluster }
   expect(results).toHaveLength(50);
 });
 
-test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({ cluster }) => {
+test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({
+  cluster,
+}) => {
   const right = await cluster.join();
   const profile = await cluster.profile();
   await profile.context.addInitScript(() => {
@@ -255,14 +337,21 @@ test('a browser whose clock is 20 days off shows a warning, and still donates an
     } as DateConstructor;
   });
   const page = await profile.tab(cluster.server.url);
-  await expect(page.getByText('The clock of this machine is wrong: it is 20 days ahead.')).toBeVisible();
+  await expect(
+    page.getByText('The clock of this machine is wrong: it is 20 days ahead.'),
+  ).toBeVisible();
   await waitForMembers(page, 2);
   for (const [giver, submitter] of [
     [right.page, page],
     [page, right.page],
   ] as const) {
     await donate(giver);
-    const job = await submitRange(submitter, 'Whose clock is wrong', 'export default (item) => 2 * item;', 20);
+    const job = await submitRange(
+      submitter,
+      'Whose clock is wrong',
+      'export default (item) => 2 * item;',
+      20,
+    );
     expect((await collectJobResults(submitter, job)).state).toBe('done');
     await giver.evaluate(() => globalThis.lull.donate(false));
   }

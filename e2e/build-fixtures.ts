@@ -1,4 +1,5 @@
-// Builds what the browser tests would otherwise build on first use, racing each other and starving the test beside them.
+// Builds what the browser tests would otherwise build on first use, racing each other and starving
+// the test beside them.
 import { preparedProgram } from './harness/compiled-programs.ts';
 import { builtRelease, releases } from './harness/past-releases.ts';
 

@@ -1,12 +1,23 @@
-// A long item in real tabs: whatever happens to its donor, the result is the same and little is recomputed.
-import { collectJobResults, expect, submitRange, test, type Cluster, type Peer } from './harness/cluster.ts';
+// A long item in real tabs: whatever happens to its donor, the result is the same and little is
+// recomputed.
+import {
+  collectJobResults,
+  expect,
+  submitRange,
+  test,
+  type Cluster,
+  type Peer,
+} from './harness/cluster.ts';
 import { writeCode } from './harness/code-editor.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
 const stepMs = 200;
 const following = (value: number) => (value * 48_271) % 2_147_483_647;
 
-/** Goes `steps` steps, each from what the one before it gave, and remembers at which step somebody began or went on. */
+/**
+ * Goes `steps` steps, each from what the one before it gave, and remembers at which step somebody
+ * began or went on.
+ */
 const longCode = (steps: number) => `export default async (item, task) => {
   let { step, value, begun } = task.restored ?? { step: 0, value: item + 1, begun: [] };
   begun = [...begun, step];
@@ -108,13 +119,17 @@ test('an item survives the loss of the browsers that compute it', async ({ clust
   const { value, begun } = await resultOf(submitter!, job);
   const lost = left.map((step, i) => Math.max(0, (step - begun[i + 1]!) * stepMs) / 1_000);
   const took = (Date.now() - beganAt) / 1_000;
-  console.log(`${(steps * stepMs) / 1_000} s of work took ${took.toFixed(0)} s; lost with each donor: ${lost.join(', ')} s`);
+  console.log(
+    `${(steps * stepMs) / 1_000} s of work took ${took.toFixed(0)} s; lost with each donor: ${lost.join(', ')} s`,
+  );
   expect(value).toBe(uninterrupted(steps));
   expect(Math.max(...lost)).toBeLessThan(13);
   expect(lost[1]).toBe(0);
 });
 
-test('the browser confirms closing a tab during a handover, but not afterwards', async ({ cluster }) => {
+test('the browser confirms closing a tab during a handover, but not afterwards', async ({
+  cluster,
+}) => {
   const [submitter, donor] = await joined(cluster, 2);
   const { page } = donor!;
   await donate(page);
@@ -127,24 +142,33 @@ test('the browser confirms closing a tab during a handover, but not afterwards',
   await reached(donor!, 1, 1);
   await page.getByRole('button', { name: 'Stop donating' }).click();
   await page.getByText('Handing over unfinished work').waitFor();
-  const [question] = await Promise.all([page.waitForEvent('dialog'), page.close({ runBeforeUnload: true })]);
+  const [question] = await Promise.all([
+    page.waitForEvent('dialog'),
+    page.close({ runBeforeUnload: true }),
+  ]);
   await question.dismiss();
   await expect(page.getByText('was handed over in')).toBeVisible({ timeout: 60_000 });
   page.on('dialog', (again) => void again.dismiss());
   await Promise.all([page.waitForEvent('close'), page.close({ runBeforeUnload: true })]);
 });
 
-test('the New job page suggests checkpoints after a trial with a long item', async ({ cluster }) => {
+test('the New job page suggests checkpoints after a trial with a long item', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join('/jobs/new');
   await writeCode(page, 'export default () => new Promise((done) => setTimeout(done, 10_500));');
   await page.getByLabel('Input', { exact: true }).fill('one');
   await page.getByRole('button', { name: 'Try on three items here' }).click();
-  await expect(page.getByLabel('Trial run')).toContainText('await task.checkpoint(state)', { timeout: 40_000 });
+  await expect(page.getByLabel('Trial run')).toContainText('await task.checkpoint(state)', {
+    timeout: 40_000,
+  });
   await writeCode(page, 'export default (item, task) => task.checkpoint(item);');
   await expect(page.getByLabel('Trial run')).not.toContainText('task.checkpoint');
 });
 
-test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({ cluster }) => {
+test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({
+  cluster,
+}) => {
   const code = `const { random } = Math;
   const atLoad = random();
   export const allowRandomAtLoad = true;
@@ -159,7 +183,10 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
   };`;
   const [submitter, donor] = await joined(cluster, 2);
   const run = (seed: number, items: boolean[]) =>
-    submitter!.page.evaluate((job) => globalThis.lull.map(job.code, job.items, { seed: job.seed }).values(), { code, seed, items });
+    submitter!.page.evaluate(
+      (job) => globalThis.lull.map(job.code, job.items, { seed: job.seed }).values(),
+      { code, seed, items },
+    );
   await donate(donor!.page);
   const interrupted = run(1, [true]);
   await reached(donor!, 2, 1);
@@ -171,13 +198,23 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
   expect(new Set([first, second, ...(await run(2, [false]))].flat()).size).toBe(3 * 8 - 1);
 
   const generator = 'let state = Math.random(); export default () => (state = (state * 997) % 1);';
-  const refused = submitter!.page.evaluate((text) => globalThis.lull.map(text, [0, 1], { seed: 1 }).values(), generator);
+  const refused = submitter!.page.evaluate(
+    (text) => globalThis.lull.map(text, [0, 1], { seed: 1 }).values(),
+    generator,
+  );
   await expect(refused).rejects.toThrow(/create it inside the function.*allowRandomAtLoad = true/);
 
   const fixed = 'let seed = 42;\nexport default () => (seed = (seed * 16807) % 2147483647);';
-  const [warned] = await submitter!.page.evaluate((text) => globalThis.lull.map(text, [0]).results(), fixed);
-  expect(warned!.logs).toEqual([expect.stringContaining('`let seed = 42;` runs once in each worker')]);
+  const [warned] = await submitter!.page.evaluate(
+    (text) => globalThis.lull.map(text, [0]).results(),
+    fixed,
+  );
+  expect(warned!.logs).toEqual([
+    expect.stringContaining('`let seed = 42;` runs once in each worker'),
+  ]);
 
-  const uuids = await submitter!.page.evaluate(() => globalThis.lull.map(() => crypto.randomUUID(), [0, 1]).values());
+  const uuids = await submitter!.page.evaluate(() =>
+    globalThis.lull.map(() => crypto.randomUUID(), [0, 1]).values(),
+  );
   expect(new Set(uuids).size).toBe(2);
 });

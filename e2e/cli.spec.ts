@@ -1,4 +1,5 @@
-// `npx lull` in a pipeline: streamed values on stdout, diagnostics on stderr, and meaningful exit codes.
+// `npx lull` in a pipeline: streamed values on stdout, diagnostics on stderr, and meaningful exit
+// codes.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -42,7 +43,11 @@ interface Running {
 }
 
 function lull(...args: string[]): Running {
-  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: join(folder, 'identity') };
+  const env = {
+    ...process.env,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: join(folder, 'identity'),
+  };
   // A group of its own, as a terminal gives to what it runs.
   const child = spawn(process.execPath, [program, ...args], { env, detached: true });
   let out = '';
@@ -54,7 +59,10 @@ function lull(...args: string[]): Running {
     out: () => out,
     complaints: () => complaints,
     exitCode: once(child, 'close').then(([code]) => code as number | null),
-    lines: (count) => expect.poll(() => out.split('\n').length - 1, { timeout: 60_000, intervals: [50] }).toBeGreaterThanOrEqual(count),
+    lines: (count) =>
+      expect
+        .poll(() => out.split('\n').length - 1, { timeout: 60_000, intervals: [50] })
+        .toBeGreaterThanOrEqual(count),
   };
 }
 
@@ -62,7 +70,10 @@ test(
   'in a pipe, values stream out in order, one per line, while input arrives; failures are reported separately',
   { tag: '@quick' },
   async () => {
-    await module('three.ts', "export const three = (n: number) => {\n  if (n === 3) throw new RangeError('three is no good');\n};");
+    await module(
+      'three.ts',
+      "export const three = (n: number) => {\n  if (n === 3) throw new RangeError('three is no good');\n};",
+    );
     const code = `import { three } from './three.ts';
     export default (n, task) => {
       three(n);
@@ -73,7 +84,9 @@ test(
     await running.lines(2);
     running.child.stdin.end('4\n\n5');
     expect(await running.exitCode).toBe(1);
-    expect(running.out()).toBe('{"n":1,"times":7}\n{"n":2,"times":14}\nnull\n{"n":4,"times":28}\n{"n":5,"times":35}\n');
+    expect(running.out()).toBe(
+      '{"n":1,"times":7}\n{"n":2,"times":14}\nnull\n{"n":4,"times":28}\n{"n":5,"times":35}\n',
+    );
     expect(running.complaints()).toContain('Item 2: RangeError: three is no good (three.ts:2:');
     expect(running.complaints()).toContain('1 item failed.');
     // Nobody sees it, so no bar is drawn.
@@ -86,32 +99,54 @@ test('a table keeps its columns, followed by the Python results', { tag: '@quick
     'import os\n\ndef run(row, task):\n    return {"r0": row["beta"] / row["gamma"], "people": int(open("town/people.txt").read())}\n';
   await mkdir(join(folder, 'town'));
   await module('town/people.txt', '1200');
-  const running = lull('map', await module('outbreak.py', code), '--table', '-', '--shared', join(folder, 'town'));
+  const running = lull(
+    'map',
+    await module('outbreak.py', code),
+    '--table',
+    '-',
+    '--shared',
+    join(folder, 'town'),
+  );
   running.child.stdin.end('Stadt;beta;gamma\r\nKöln;0,5;0,25\r\nUlm;0,5;0\r\n');
   expect(await running.exitCode).toBe(1);
-  expect(running.out()).toBe('Stadt,beta,gamma,r0,people,error\nKöln,0.5,0.25,2,1200,\nUlm,0.5,0,,,division by zero\n');
+  expect(running.out()).toBe(
+    'Stadt,beta,gamma,r0,people,error\nKöln,0.5,0.25,2,1200,\nUlm,0.5,0,,,division by zero\n',
+  );
   expect(running.complaints()).toContain('decimal commas; numbers: beta, gamma; text: Stadt\n');
-  expect(running.complaints()).toContain('Item 1: ZeroDivisionError: division by zero (outbreak.py:4)\n');
+  expect(running.complaints()).toContain(
+    'Item 1: ZeroDivisionError: division by zero (outbreak.py:4)\n',
+  );
 });
 
 /** Three sequences, two of them alike, and the tree that the site's own program makes of them. */
-const alignment = (...[a, b, c]: string[]) => `>${a}\nACGTACGTAC\n>${b}\nACGTACGTAA\n>${c}\nTTGTACCTAC\n`;
+const alignment = (...[a, b, c]: string[]) =>
+  `>${a}\nACGTACGTAC\n>${b}\nACGTACGTAA\n>${c}\nTTGTACCTAC\n`;
 
-test('a compiled program runs for each file after :::, with output in order', { tag: '@quick' }, async () => {
-  const files = ['дуб ü.fa', '漢字.fa', 'broken.fa'].map((name) => join(folder, name));
-  await writeFile(files[0]!, alignment('oak', 'elm', 'ash'));
-  await writeFile(files[1]!, alignment('cat', 'dog', 'cow'));
-  await writeFile(files[2]!, 'no sequences');
-  const running = lull('run', 'nj {}', '--program', site('samples/nj.wasm'), ':::', ...files);
-  expect(await running.exitCode).toBe(1);
-  expect(running.out()).toMatch(/^\(.*oak.*\);\n\(.*cat.*\);\n$/);
-  expect(running.complaints()).toContain(`Item 2, ${files[2]}: Exit code 1: `);
-});
+test(
+  'a compiled program runs for each file after :::, with output in order',
+  { tag: '@quick' },
+  async () => {
+    const files = ['дуб ü.fa', '漢字.fa', 'broken.fa'].map((name) => join(folder, name));
+    await writeFile(files[0]!, alignment('oak', 'elm', 'ash'));
+    await writeFile(files[1]!, alignment('cat', 'dog', 'cow'));
+    await writeFile(files[2]!, 'no sequences');
+    const running = lull('run', 'nj {}', '--program', site('samples/nj.wasm'), ':::', ...files);
+    expect(await running.exitCode).toBe(1);
+    expect(running.out()).toMatch(/^\(.*oak.*\);\n\(.*cat.*\);\n$/);
+    expect(running.complaints()).toContain(`Item 2, ${files[2]}: Exit code 1: `);
+  },
+);
 
 test("a detached job is collected later by id, with each item's donor", async () => {
   const input = join(folder, 'words.txt');
   await writeFile(input, 'one\ntwo words\nthree\n');
-  const detached = lull('map', await module('length.mjs', 'export default (line) => line.length;'), input, '--lines', '--detach');
+  const detached = lull(
+    'map',
+    await module('length.mjs', 'export default (line) => line.length;'),
+    input,
+    '--lines',
+    '--detach',
+  );
   expect(await detached.exitCode).toBe(0);
   const id = detached.out().trim();
   expect(id).toMatch(/^[0-9a-f]{64}$/);
@@ -124,7 +159,9 @@ test("a detached job is collected later by id, with each item's donor", async ()
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as unknown),
-  ).toEqual([3, 9, 5].map((value, index) => expect.objectContaining({ index, value, by: [donor] })));
+  ).toEqual(
+    [3, 9, 5].map((value, index) => expect.objectContaining({ index, value, by: [donor] })),
+  );
   expect((await stat(join(folder, 'identity'))).mode & 0o077).toBe(0);
   expect(await readFile(join(folder, 'identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
 });
@@ -137,7 +174,12 @@ test('^C cancels the job', async () => {
   const [, id] = /job ([0-9a-f]{64})/.exec(running.complaints())!;
   const status = lull('status', id!);
   expect(await status.exitCode).toBe(0);
-  expect(JSON.parse(status.out())).toMatchObject({ id, name: 'busy.mjs', state: 'cancelled', progress: { items: 100_000 } });
+  expect(JSON.parse(status.out())).toMatchObject({
+    id,
+    name: 'busy.mjs',
+    state: 'cancelled',
+    progress: { items: 100_000 },
+  });
 });
 
 test('usage errors exit with 2 before submitting; an unreachable site exits with 3', async () => {
@@ -170,12 +212,20 @@ test('a broken pipe silently pauses the job, which resumes on request', async ()
 test('streamed lines are checked with a comparison module', async () => {
   test.setTimeout(300_000);
   for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
-  const noisy = await module('noisy.mjs', 'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));');
-  const same = await module('same.ts', 'export default (a: number, b: number) => Math.round(a) === Math.round(b);');
+  const noisy = await module(
+    'noisy.mjs',
+    'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));',
+  );
+  const same = await module(
+    'same.ts',
+    'export default (a: number, b: number) => Math.round(a) === Math.round(b);',
+  );
   const run = lull('map', noisy, '--redundancy', 'adaptive', '--compare', same, '--full');
   const numbers = Array.from({ length: 60 }, (_, n) => n);
   run.child.stdin.write(`${numbers.join('\n')}\n`);
-  await expect.poll(() => run.out().split('\n').length - 1, { timeout: 200_000 }).toBe(numbers.length);
+  await expect
+    .poll(() => run.out().split('\n').length - 1, { timeout: 200_000 })
+    .toBe(numbers.length);
   run.child.stdin.end();
   expect(await run.exitCode).toBe(0);
   const results = run
@@ -219,7 +269,9 @@ test('SIGTERM keeps the finished results and their warnings, and the seed repeat
   const expected = whole.out().split('\n');
   for (const { out } of [stopped, later]) {
     const lines = out().trim().split('\n');
-    expect(lines).toEqual(lines.map((line, index) => (index === 0 || line === 'null' ? 'null' : expected[index])));
+    expect(lines).toEqual(
+      lines.map((line, index) => (index === 0 || line === 'null' ? 'null' : expected[index])),
+    );
     expect(lines.filter((line) => line !== 'null').length).toBeGreaterThanOrEqual(5);
   }
 });
@@ -240,10 +292,13 @@ test('a seed gives the reduce step the same numbers in the terminal as on the si
     await module('more.mjs', reduce),
   );
   const { page } = await cluster.join();
-  const onSite = await page.evaluate((job) => globalThis.lull.map(job.code, [0, 1], { seed: 7, reduce: job.reduce }).reduced(), {
-    code,
-    reduce,
-  });
+  const onSite = await page.evaluate(
+    (job) => globalThis.lull.map(job.code, [0, 1], { seed: 7, reduce: job.reduce }).reduced(),
+    {
+      code,
+      reduce,
+    },
+  );
   expect(await running.exitCode).toBe(0);
   expect(JSON.parse(running.out())).toEqual(onSite);
 });

@@ -1,4 +1,5 @@
-// The Data page in real tabs: upload by drag and drop, replication, and download by link in a new browser.
+// The Data page in real tabs: upload by drag and drop, replication, and download by link in a new
+// browser.
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
@@ -11,7 +12,8 @@ const MiB = 1024 * 1024;
 /** Bytes that no coding gets right by chance, made alike in the tab and here. */
 function noise(bytes: number): Buffer {
   const words = new Uint32Array(bytes / 4);
-  for (let i = 0, x = 7; i < words.length; i++) words[i] = x = (Math.imul(x, 1664525) + 1013904223) >>> 0;
+  for (let i = 0, x = 7; i < words.length; i++)
+    words[i] = x = (Math.imul(x, 1664525) + 1013904223) >>> 0;
   return Buffer.from(words.buffer);
 }
 
@@ -22,12 +24,15 @@ const dropNoise = (page: Page, name: string, bytes: number) =>
   page.evaluate(
     ([fileName, size]) => {
       const words = new Uint32Array(size / 4);
-      for (let i = 0, x = 7; i < words.length; i++) words[i] = x = (Math.imul(x, 1664525) + 1013904223) >>> 0;
+      for (let i = 0, x = 7; i < words.length; i++)
+        words[i] = x = (Math.imul(x, 1664525) + 1013904223) >>> 0;
       const dataTransfer = new DataTransfer();
       dataTransfer.items.add(new File([words], fileName, { type: 'application/octet-stream' }));
       const target = document.querySelector('[aria-label="My objects"]')!;
       for (const type of ['dragenter', 'dragover', 'drop'])
-        target.dispatchEvent(new DragEvent(type, { bubbles: true, cancelable: true, dataTransfer }));
+        target.dispatchEvent(
+          new DragEvent(type, { bubbles: true, cancelable: true, dataTransfer }),
+        );
     },
     [name, bytes] as const,
   );
@@ -45,16 +50,25 @@ test(
     const { page, profile } = submitter;
     await profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
     await goTo(page, 'Data');
-    await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have not uploaded anything yet');
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText(
+      'You have not uploaded anything yet',
+    );
     const size = 5 * MiB + 4;
     await dropNoise(page, 'tide table.bin', size);
 
     // Every cell it should have is online: at the least one for each donor.
-    const row = page.getByRole('table', { name: 'My objects' }).getByRole('row').filter({ hasText: 'tide table.bin' });
-    await expect(row.getByRole('button', { name: /^Health: (All \d+|Both) (slices|copies) are online/ })).toBeVisible({ timeout: 40_000 });
+    const row = page
+      .getByRole('table', { name: 'My objects' })
+      .getByRole('row')
+      .filter({ hasText: 'tide table.bin' });
+    await expect(
+      row.getByRole('button', { name: /^Health: (All \d+|Both) (slices|copies) are online/ }),
+    ).toBeVisible({ timeout: 40_000 });
     await expect(row.locator('.cells b:not(.online)')).toHaveCount(0);
     expect(await row.locator('.cells .online').count()).toBeGreaterThanOrEqual(2);
-    await expect(page.getByRole('heading', { level: 1 })).toHaveText('Your object is safely stored');
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText(
+      'Your object is safely stored',
+    );
     await row.getByRole('button', { name: 'Copy link' }).click();
     await expect(row.getByText('Copied')).toBeVisible();
     const link = await page.evaluate(() => navigator.clipboard.readText());
@@ -62,13 +76,18 @@ test(
 
     const other = await cluster.join(new URL(link).pathname);
     await expect(other.page.getByRole('heading', { name: 'tide table.bin' })).toBeVisible();
-    await expect(other.page.getByText(/(\d+ of \d+|All \d+|Both) (slices|copies) are online/)).toBeVisible();
+    await expect(
+      other.page.getByText(/(\d+ of \d+|All \d+|Both) (slices|copies) are online/),
+    ).toBeVisible();
     const download = other.page.waitForEvent('download');
     await other.page.getByRole('button', { name: 'Save' }).click();
     const saved = await download;
     expect(saved.suggestedFilename()).toBe('tide table.bin');
     const bytes = await readFile((await saved.path())!);
-    expect({ size: bytes.length, sha256: sha256(bytes) }).toEqual({ size, sha256: sha256(noise(size)) });
+    expect({ size: bytes.length, sha256: sha256(bytes) }).toEqual({
+      size,
+      sha256: sha256(noise(size)),
+    });
 
     // The bare id, opened from the field, leads to the same place.
     await goTo(other.page, 'Data');
@@ -78,10 +97,16 @@ test(
   },
 );
 
-test('a small text is previewed, an empty file is a valid object, and a missing object is reported', async ({ cluster }) => {
+test('a small text is previewed, an empty file is a valid object, and a missing object is reported', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join('/data');
   await page.getByLabel('Upload a file').setInputFiles([
-    { name: 'hello.txt', mimeType: 'text/plain', buffer: Buffer.from('The tide came in at six. <b>Not bold.</b>') },
+    {
+      name: 'hello.txt',
+      mimeType: 'text/plain',
+      buffer: Buffer.from('The tide came in at six. <b>Not bold.</b>'),
+    },
     { name: 'empty.dat', mimeType: '', buffer: Buffer.alloc(0) },
   ]);
   const table = page.getByRole('table', { name: 'My objects' });
@@ -94,11 +119,14 @@ test('a small text is previewed, an empty file is a valid object, and a missing 
     const download = page.waitForEvent('download');
     await row(name).getByRole('button', { name: 'Save' }).click();
     expect((await readFile((await (await download).path())!)).length).toBe(size);
-    if (name === 'hello.txt') await expect(page.getByRole('figure', { name: /hello/ })).toContainText('<b>Not bold.</b>');
+    if (name === 'hello.txt')
+      await expect(page.getByRole('figure', { name: /hello/ })).toContainText('<b>Not bold.</b>');
   }
   await page.getByLabel('Open a reference').fill('ab'.repeat(32));
   await page.getByRole('button', { name: 'Open', exact: true }).click();
-  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Object not found', { timeout: 30_000 });
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Object not found', {
+    timeout: 30_000,
+  });
 });
 
 test('a file over the storage limit is rejected before anything is sent', async ({ cluster }) => {
@@ -112,7 +140,9 @@ test('a file over the storage limit is rejected before anything is sent', async 
   await expect(page.getByRole('table', { name: 'My objects' })).toHaveCount(0);
 });
 
-test('persistent storage is requested on the first upload or donation, not before', async ({ cluster }) => {
+test('persistent storage is requested on the first upload or donation, not before', async ({
+  cluster,
+}) => {
   const profile = await cluster.profile();
   await profile.context.addInitScript(() => {
     const asked = { times: 0 };
@@ -122,7 +152,8 @@ test('persistent storage is requested on the first upload or donation, not befor
       return Promise.resolve(asked.times > 1);
     };
   });
-  const times = (page: Page) => page.evaluate(() => (globalThis as unknown as { asked: { times: number } }).asked.times);
+  const times = (page: Page) =>
+    page.evaluate(() => (globalThis as unknown as { asked: { times: number } }).asked.times);
   const page = await profile.tab(`${cluster.server.url}/data`);
   await expect(page.getByText('The browser may clear this when space runs short.')).toBeVisible();
   expect(await times(page)).toBe(0);
@@ -139,21 +170,29 @@ test('persistent storage is requested on the first upload or donation, not befor
   await expect.poll(() => times(donor)).toBe(1);
 });
 
-test('a full disk, a private window and cleared storage each show a message, and the page keeps working', async ({ cluster }) => {
+test('a full disk, a private window and cleared storage each show a message, and the page keeps working', async ({
+  cluster,
+}) => {
   const files = [{ name: 'a.bin', mimeType: '', buffer: noise(256 * 1024) }];
 
   const full = await cluster.profile();
   await full.context.addInitScript(() => {
     const put = IDBObjectStore.prototype.put;
-    IDBObjectStore.prototype.put = function (this: IDBObjectStore, ...args: Parameters<typeof put>) {
-      if (args[0] instanceof Uint8Array && args[0].length > 10_000) throw new DOMException('', 'QuotaExceededError');
+    IDBObjectStore.prototype.put = function (
+      this: IDBObjectStore,
+      ...args: Parameters<typeof put>
+    ) {
+      if (args[0] instanceof Uint8Array && args[0].length > 10_000)
+        throw new DOMException('', 'QuotaExceededError');
       return put.apply(this, args);
     };
   });
   const fullPage = await full.tab(`${cluster.server.url}/data`);
   await fullPage.getByLabel('Upload a file').setInputFiles(files);
   await expect(fullPage.getByRole('alert')).toContainText('a.bin: ');
-  await expect(fullPage.getByRole('alert')).toContainText(/quota for this site is full|Storage is full/);
+  await expect(fullPage.getByRole('alert')).toContainText(
+    /quota for this site is full|Storage is full/,
+  );
 
   const secret = await cluster.profile();
   await secret.context.addInitScript(() => {
@@ -163,14 +202,19 @@ test('a full disk, a private window and cleared storage each show a message, and
   });
   const secretPage = await secret.tab(`${cluster.server.url}/data`);
   await expect(
-    secretPage.getByText('This browser keeps no data for this site, so you get a new identity each time you open it.'),
+    secretPage.getByText(
+      'This browser keeps no data for this site, so you get a new identity each time you open it.',
+    ),
   ).toBeVisible();
   await secretPage.getByLabel('Upload a file').setInputFiles(files);
   await expect(secretPage.getByRole('table', { name: 'My objects' })).toContainText('a.bin');
 
   const { page } = await cluster.join('/data');
   const session = await page.context().newCDPSession(page);
-  await session.send('Storage.clearDataForOrigin', { origin: cluster.server.url, storageTypes: 'all' });
+  await session.send('Storage.clearDataForOrigin', {
+    origin: cluster.server.url,
+    storageTypes: 'all',
+  });
   await expect(page.getByRole('alert')).toContainText('Reload the page to keep data again');
   await page.getByRole('button', { name: 'Reload' }).click();
   await expect(page.getByText('Reload the page to keep data again')).toHaveCount(0);

@@ -1,4 +1,5 @@
-// `npm run demo`: starts a server, three headless donors and a tab that submits a fractal and a word count. Shows progress, and writes the results to demo-output/.
+// `npm run demo`: starts a server, three headless donors and a tab that submits a fractal and a
+// word count. Shows progress, and writes the results to demo-output/.
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +14,8 @@ const output = fileURLToPath(new URL('../demo-output/', import.meta.url));
 const publicFolder = fileURLToPath(new URL('../public', import.meta.url));
 const donorCount = 3;
 const began = Date.now();
-const say = (line: string) => console.log(`${((Date.now() - began) / 1000).toFixed(1).padStart(6)} s  ${line}`);
+const say = (line: string) =>
+  console.log(`${((Date.now() - began) / 1000).toFixed(1).padStart(6)} s  ${line}`);
 
 await mkdir(output, { recursive: true });
 const server = await startServer();
@@ -26,7 +28,9 @@ try {
   const [submitter, ...donors] = pages as [Page, ...Page[]];
   await Promise.all(donors.map((page) => donate(page)));
   await Promise.all(pages.map((page) => waitForMembers(page, donorCount + 1)));
-  const names = await Promise.all(donors.map((page) => page.evaluate(() => globalThis.lull.self.name)));
+  const names = await Promise.all(
+    donors.map((page) => page.evaluate(() => globalThis.lull.self.name)),
+  );
   say(`donating: ${names.join(', ')}`);
   await drawFractal(submitter);
   await countWords(submitter);
@@ -55,13 +59,19 @@ async function drawFractal(page: Page): Promise<void> {
   // Pixels leave the tab as text: the protocol between the two processes is JSON.
   const tiles = await page.evaluate(async (job) => {
     const values = (await globalThis.lull.job(job)!.values()) as Tile[];
-    return values.map((tile) => ({ ...tile, rgba: btoa(Array.from(tile.rgba, (byte) => String.fromCharCode(byte)).join('')) }));
+    return values.map((tile) => ({
+      ...tile,
+      rgba: btoa(Array.from(tile.rgba, (byte) => String.fromCharCode(byte)).join('')),
+    }));
   }, id);
   const picture = new Uint8Array(4 * args.width * args.height);
   for (const { x, y, width, height, rgba } of tiles) {
     const pixels = Buffer.from(rgba, 'base64');
     for (let row = 0; row < height; row++)
-      picture.set(pixels.subarray(4 * width * row, 4 * width * (row + 1)), 4 * ((y + row) * args.width + x));
+      picture.set(
+        pixels.subarray(4 * width * row, 4 * width * (row + 1)),
+        4 * ((y + row) * args.width + x),
+      );
   }
   await write('fractal.png', pngOf(args.width, args.height, picture));
 }
@@ -78,17 +88,28 @@ async function countWords(page: Page): Promise<void> {
     { content: text, name: input.fileName, code, reduce: reduce ?? '' },
   );
   await follow(page, 'Word count', id);
-  const counts = (await page.evaluate((job) => globalThis.lull.job(job)!.reduced(), id)) as WordCounts;
+  const counts = (await page.evaluate(
+    (job) => globalThis.lull.job(job)!.reduced(),
+    id,
+  )) as WordCounts;
   await write('word-count.json', JSON.stringify(counts, null, 1));
   const top = counts.words.slice(0, 8).map(([word, times]) => `${word} ${times}`);
-  say(`${counts.totalWords} words, ${counts.distinctWords} of them distinct; most frequent: ${top.join(', ')}`);
+  say(
+    `${counts.totalWords} words, ${counts.distinctWords} of them distinct; most frequent: ${top.join(', ')}`,
+  );
 }
 
 /** Prints progress until the job has ended. @throws Error unless it is done with every item */
 async function follow(page: Page, name: string, id: string): Promise<void> {
   let before = '';
   const donorsSeen = () =>
-    page.evaluate(async (job) => (await globalThis.lull.job(job)!.overview()).contributors.map((who) => `${who.name} ${who.items}`), id);
+    page.evaluate(
+      async (job) =>
+        (await globalThis.lull.job(job)!.overview()).contributors.map(
+          (who) => `${who.name} ${who.items}`,
+        ),
+      id,
+    );
   for (;;) {
     const { state, progress, reason } = await page.evaluate((job) => {
       const handle = globalThis.lull.job(job)!;
@@ -98,9 +119,17 @@ async function follow(page: Page, name: string, id: string): Promise<void> {
     if (line !== before) say(line);
     before = line;
     if (state === 'done' && progress.committed === progress.items) break;
-    if (state === 'failed' || state === 'cancelled' || state === 'done') throw new Error(`${name} ended ${state}: ${reason}`);
+    if (state === 'failed' || state === 'cancelled' || state === 'done')
+      throw new Error(`${name} ended ${state}: ${reason}`);
     // Half a second, or the end of the job, whichever is first.
-    await page.evaluate((job) => Promise.race([globalThis.lull.job(job)!.done, new Promise((resolve) => setTimeout(resolve, 500))]), id);
+    await page.evaluate(
+      (job) =>
+        Promise.race([
+          globalThis.lull.job(job)!.done,
+          new Promise((resolve) => setTimeout(resolve, 500)),
+        ]),
+      id,
+    );
   }
   say(`${name}: done by ${(await donorsSeen()).join(', ')}`);
 }

@@ -1,11 +1,19 @@
-// A donor reports a job, the operator denies it on the command line, and every tab learns of it from the server or a peer.
+// A donor reports a job, the operator denies it on the command line, and every tab learns of it
+// from the server or a peer.
 import { execFile } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { busyCode, waitForCommitted, expect, openCluster, submitRange, test } from './harness/cluster.ts';
+import {
+  busyCode,
+  waitForCommitted,
+  expect,
+  openCluster,
+  submitRange,
+  test,
+} from './harness/cluster.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
 const entry = fileURLToPath(new URL('../dist/server/main.js', import.meta.url));
@@ -15,7 +23,11 @@ test('a reported job stops on that donor, and a denied job stops everywhere with
   test.setTimeout(180_000);
   const directory = await mkdtemp(join(tmpdir(), 'lull-operator-'));
   const operator = async (...args: string[]) =>
-    (await run(process.execPath, [entry, 'operator', ...args], { env: { ...process.env, OPERATOR_DIRECTORY: directory } })).stdout;
+    (
+      await run(process.execPath, [entry, 'operator', ...args], {
+        env: { ...process.env, OPERATOR_DIRECTORY: directory },
+      })
+    ).stdout;
   await operator('key');
   const { cluster, close } = await openCluster({ OPERATOR_DIRECTORY: directory });
   try {
@@ -26,13 +38,15 @@ test('a reported job stops on that donor, and a denied job stops everywhere with
     const job = await submitRange(submitter, 'Suspicious', busyCode(20), 100_000);
     await waitForCommitted(submitter, job, 20);
 
-    // Whoever reads and writes about a job has stopped it by that; here nothing yields, so it is stopped by hand.
+    // Whoever reads and writes about a job has stopped it by that; here nothing yields, so it is
+    // stopped by hand.
     await donor.getByRole('button', { name: 'Stop donating' }).click();
     await donor.getByRole('button', { name: 'View Suspicious' }).click();
     const dialog = donor.getByRole('dialog');
     await dialog.getByRole('button', { name: 'Report this job' }).click();
     await dialog.getByLabel('It makes money with my machine').check();
-    // No key is pressed: the first that Lull hears of it is the change of the field, and what it draws then must not put the old one back.
+    // No key is pressed: the first that Lull hears of it is the change of the field, and what it
+    // draws then must not put the old one back.
     const words = dialog.getByLabel('In your own words, if you like');
     for (const said of ['It looks', ' for coins.']) {
       await words.focus();
@@ -56,7 +70,9 @@ test('a reported job stops on that donor, and a denied job stops everywhere with
     await submitter.goto(new URL(`/jobs/${job}`, submitter.url()).href);
     await expect(submitter.getByText(why)).toBeVisible({ timeout: 30_000 });
     await expect(submitter.getByRole('status').first()).toHaveText('failed');
-    await expect(donor.getByText(/has denied 1 job: none of it runs or is stored here/)).toBeVisible();
+    await expect(
+      donor.getByText(/has denied 1 job: none of it runs or is stored here/),
+    ).toBeVisible();
     await newcomer.goto(new URL(`/jobs/${job}`, newcomer.url()).href);
     await expect(newcomer.getByText(why)).toBeVisible({ timeout: 30_000 });
   } finally {

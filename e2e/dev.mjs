@@ -1,4 +1,5 @@
-// `npm run dev`: serves the pages from source with hot reload, and proxies everything else to a built server. Arguments go to Vite.
+// `npm run dev`: serves the pages from source with hot reload, and proxies everything else to a
+// built server. Arguments go to Vite.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';

@@ -12,7 +12,12 @@ import {
 } from './harness/cluster.ts';
 import { digestOf, noise, putNoise } from './harness/objects.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
-import { readStoreContents, heldPerSegment, manifestIn, sliceHashesOf } from './harness/stored-slices.ts';
+import {
+  readStoreContents,
+  heldPerSegment,
+  manifestIn,
+  sliceHashesOf,
+} from './harness/stored-slices.ts';
 
 test.use({ browsers: 'shared' });
 
@@ -20,8 +25,12 @@ const MiB = 1024 * 1024;
 const doubled = (items: number) => Array.from({ length: items }, (_, index) => index * 2);
 
 async function holdersAmong(peers: readonly Peer[], object: string) {
-  const contents = await Promise.all(peers.map(async (peer) => ({ peer, contents: await readStoreContents(peer.page) })));
-  const manifest = contents.map((one) => manifestIn(one.contents, object)).find((found) => found !== undefined);
+  const contents = await Promise.all(
+    peers.map(async (peer) => ({ peer, contents: await readStoreContents(peer.page) })),
+  );
+  const manifest = contents
+    .map((one) => manifestIn(one.contents, object))
+    .find((found) => found !== undefined);
   if (manifest === undefined) throw new Error('no store has the manifest');
   const hashes = sliceHashesOf(manifest);
   const held = heldPerSegment(
@@ -29,7 +38,12 @@ async function holdersAmong(peers: readonly Peer[], object: string) {
     contents.map((one) => one.contents),
   );
   const without = contents
-    .filter((one) => !hashes.some((slices, i) => [...slices, manifest.segments[i]!.hash].some((hash) => one.contents.slices.has(hash))))
+    .filter(
+      (one) =>
+        !hashes.some((slices, i) =>
+          [...slices, manifest.segments[i]!.hash].some((hash) => one.contents.slices.has(hash)),
+        ),
+    )
     .map(({ peer }) => peer);
   return { manifest, held, without };
 }
@@ -46,7 +60,9 @@ test(
 
     const putAt = performance.now();
     const { object } = await putNoise(peers[0]!.page, size);
-    console.log(`put of 20 MiB among nine tabs: ${((performance.now() - putAt) / 1000).toFixed(1)} s`);
+    console.log(
+      `put of 20 MiB among nine tabs: ${((performance.now() - putAt) / 1000).toFixed(1)} s`,
+    );
     const before = await holdersAmong(peers, object);
     expect([before.manifest.k, before.manifest.n]).toEqual([2, 6]);
     expect(Math.min(...before.held)).toBe(6);
@@ -59,14 +75,21 @@ test(
     await Promise.all(killed.map(({ profile }) => profile.kill()));
     const killedAt = performance.now();
     expect(await digestOf(reader.page, object)).toEqual(expected);
-    console.log(`read ${((performance.now() - killedAt) / 1000).toFixed(1)} s after four were killed`);
+    console.log(
+      `read ${((performance.now() - killedAt) / 1000).toFixed(1)} s after four were killed`,
+    );
 
     const living = peers.filter((peer) => !killed.includes(peer));
     await expect
-      .poll(async () => Math.min(...(await holdersAmong(living, object)).held), { timeout: 60_000, intervals: [500] })
+      .poll(async () => Math.min(...(await holdersAmong(living, object)).held), {
+        timeout: 60_000,
+        intervals: [500],
+      })
       .toBe(Math.min(before.manifest.n, living.length));
     const repairedSeconds = (performance.now() - killedAt) / 1000;
-    console.log(`every segment on each of the five living ${repairedSeconds.toFixed(1)} s after the kill`);
+    console.log(
+      `every segment on each of the five living ${repairedSeconds.toFixed(1)} s after the kill`,
+    );
     expect(repairedSeconds).toBeLessThan(30);
 
     const gone = living.filter((peer) => peer !== reader).slice(0, 2);
@@ -77,19 +100,31 @@ test(
   },
 );
 
-test('a job completes when the submitter and two holders die right after submission', async ({ cluster }) => {
+test('a job completes when the submitter and two holders die right after submission', async ({
+  cluster,
+}) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(5, { submitter: true });
   const items = 400;
   const inputs = Array.from({ length: items }, (_, index) => index);
   const job = await submitter.page.evaluate(
-    async ({ code, values }) => (await globalThis.lull.submit({ name: 'Left to the others', code, inputs: { items: values } })).id,
+    async ({ code, values }) =>
+      (
+        await globalThis.lull.submit({
+          name: 'Left to the others',
+          code,
+          inputs: { items: values },
+        })
+      ).id,
     { code: waitingCode(40), values: inputs },
   );
   await waitUntilClosable(submitter.page, job);
   await Promise.all([submitter, donors[0]!, donors[1]!].map(({ profile }) => profile.kill()));
   const killedAt = performance.now();
   const { page } = donors[2]!;
-  const before = await page.evaluate(async (id) => (await globalThis.lull.find(id)).progress.committed, job);
+  const before = await page.evaluate(
+    async (id) => (await globalThis.lull.find(id)).progress.committed,
+    job,
+  );
   expect(before).toBeLessThan(items);
   await waitForCommitted(page, job, items);
   console.log(
@@ -99,10 +134,14 @@ test('a job completes when the submitter and two holders die right after submiss
   const again = await submitter.profile.tab(`${cluster.server.url}/jobs/${job}`);
   const { state, results } = await collectJobResults(again, job);
   expect(state).toBe('done');
-  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubled(items));
+  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
+    doubled(items),
+  );
 });
 
-test('an unfinished job completes after all tabs close and reopen in another order', async ({ cluster }) => {
+test('an unfinished job completes after all tabs close and reopen in another order', async ({
+  cluster,
+}) => {
   const { submitter, donors } = await cluster.donorsAndSubmitter(4, { submitter: true, donors: 4 });
   const items = 300;
   const job = await submitRange(submitter.page, 'Overnight', waitingCode(60), items);
@@ -118,5 +157,7 @@ test('an unfinished job completes after all tabs close and reopen in another ord
   }
   const { state, results } = await collectJobResults(submitter.page, job);
   expect(state).toBe('done');
-  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubled(items));
+  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
+    doubled(items),
+  );
 });

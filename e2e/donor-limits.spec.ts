@@ -1,4 +1,5 @@
-// A donor's limits apply to jobs and apps together, in real sandboxes, and the tab shows what it is doing.
+// A donor's limits apply to jobs and apps together, in real sandboxes, and the tab shows what it is
+// doing.
 import type { Page } from '@playwright/test';
 import { createAccessibilityChecker } from './harness/accessibility.ts';
 import { callApp } from './harness/app-load.ts';
@@ -10,15 +11,29 @@ test.use({ browsers: 'shared' });
 type Interval = [from: number, until: number];
 
 const now = '(performance.timeOrigin + performance.now())';
-const spin = (ms: number) => `{ const from = ${now}; while (${now} < from + ${ms}); return [from, ${now}]; }`;
-const host = (page: Page, code: string) => page.evaluate(async (text) => (await globalThis.lull.host(text, { name: 'App' })).id, code);
-const limit = (page: Page, limits: object) => page.evaluate((chosen) => globalThis.lull.donate(true, chosen), limits);
+const spin = (ms: number) =>
+  `{ const from = ${now}; while (${now} < from + ${ms}); return [from, ${now}]; }`;
+const host = (page: Page, code: string) =>
+  page.evaluate(async (text) => (await globalThis.lull.host(text, { name: 'App' })).id, code);
+const limit = (page: Page, limits: object) =>
+  page.evaluate((chosen) => globalThis.lull.donate(true, chosen), limits);
 const submit = (page: Page, code: string, items: number) =>
-  page.evaluate(async (spec) => (await globalThis.lull.submit({ name: 'Job', code: spec.code, inputs: { range: [0, spec.items] } })).id, {
-    code,
-    items,
-  });
-const intervalsOf = (page: Page, id: string) => page.evaluate((job) => globalThis.lull.job(job)!.values() as Promise<Interval[]>, id);
+  page.evaluate(
+    async (spec) =>
+      (
+        await globalThis.lull.submit({
+          name: 'Job',
+          code: spec.code,
+          inputs: { range: [0, spec.items] },
+        })
+      ).id,
+    {
+      code,
+      items,
+    },
+  );
+const intervalsOf = (page: Page, id: string) =>
+  page.evaluate((job) => globalThis.lull.job(job)!.values() as Promise<Interval[]>, id);
 
 test('calls, timers and items share one core and respect its duty cycle', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
@@ -34,7 +49,9 @@ test('calls, timers and items share one core and respect its duty cycle', async 
   await callApp(user, app, 'spin');
   await expect(donor).toHaveTitle(/^Running an app/);
   const job = await submit(user, `export default () => ${spin(3_000)}`, 1);
-  await donor.waitForFunction(() => globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'));
+  await donor.waitForFunction(() =>
+    globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'),
+  );
   const call = (await callApp(user, app, 'spin')) as Interval;
   const [from, until] = (await intervalsOf(user, job))[0]!;
   expect(Math.min(call[1], until)).toBeLessThanOrEqual(Math.max(call[0], from));
@@ -43,13 +60,19 @@ test('calls, timers and items share one core and respect its duty cycle', async 
   expect(ticks.at(-1)).toBeGreaterThan(until);
 
   await limit(donor, { shareOfTime: 50 });
-  const items = (await intervalsOf(user, await submit(user, `export default () => ${spin(1_100)}`, 3))).toSorted(([a], [b]) => a - b);
+  const items = (
+    await intervalsOf(user, await submit(user, `export default () => ${spin(1_100)}`, 3))
+  ).toSorted(([a], [b]) => a - b);
   expect(items[2]![0] - items[0]![0]).toBeGreaterThan(0.95 * 4 * 1_100);
 });
 
-test("the title shows the donor's activity; a discarded tab resumes and explains how to prevent discards", async ({ cluster }) => {
+test("the title shows the donor's activity; a discarded tab resumes and explains how to prevent discards", async ({
+  cluster,
+}) => {
   const [{ page }, { page: user }] = await Promise.all([cluster.join(), cluster.join()]);
-  await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText('how much memory');
+  await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText(
+    'how much memory',
+  );
   const first = await createAccessibilityChecker(page);
   await first.look('first page');
   await donate(page);
@@ -60,7 +83,9 @@ test("the title shows the donor's activity; a discarded tab resumes and explains
   // What a page sees of a discard: it is loaded again, with this flag.
   await page.addInitScript(() => Object.defineProperty(document, 'wasDiscarded', { value: true }));
   await page.reload();
-  await expect(page.getByText('The browser unloaded this tab')).toContainText('Always keep these sites active');
+  await expect(page.getByText('The browser unloaded this tab')).toContainText(
+    'Always keep these sites active',
+  );
   await expect(page).toHaveTitle('Computing · Donate · Lull', { timeout: 60_000 });
   await page.getByRole('button', { name: 'Pause for an hour' }).click();
   await expect(page).toHaveTitle('Paused · Donate · Lull');

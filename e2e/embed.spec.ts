@@ -3,9 +3,19 @@ import { randomBytes } from 'node:crypto';
 import type { Page } from '@playwright/test';
 import type { Net } from '../web/sdk/remote/net.ts';
 import type { Job } from '../web/sdk/types.ts';
-import { busyCode, test as base, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
+import {
+  busyCode,
+  test as base,
+  expect,
+  openCluster,
+  submitRange,
+  type Cluster,
+} from './harness/cluster.ts';
 import { followInvite } from '../web/node/chromium/follow-invite.ts';
-import { startCrossOriginServer, type CrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
+import {
+  startCrossOriginServer,
+  type CrossOriginServer,
+} from '../web/node/chromium/cross-origin-server.ts';
 import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
 interface InPage {
@@ -25,7 +35,10 @@ const test = base.extend<{ other: CrossOriginServer }>({
 
 let cluster: Cluster;
 let closeCluster: () => Promise<void>;
-/** Of whoever visits the other sites. Each test has a site of its own, and so an identity of its own. */
+/**
+ * Of whoever visits the other sites. Each test has a site of its own, and so an identity of its
+ * own.
+ */
 let profile: Profile;
 const donorCount = 2;
 
@@ -119,7 +132,12 @@ test(
     expect([seen.completed, seen.distinct, seen.values]).toEqual([200, 200, 200]);
     expect(seen.states[0]).toBe('uploading');
     expect(seen.states).toContain('done');
-    expect(seen).toMatchObject({ done: 'done', progressed: 200, sum: 199 * 200, listed: [[true, 'Doubles']] });
+    expect(seen).toMatchObject({
+      done: 'done',
+      progressed: 200,
+      sum: 199 * 200,
+      listed: [[true, 'Doubles']],
+    });
     expect(seen.by).toBe(donorCount);
   },
 );
@@ -139,18 +157,32 @@ test("a failed item reports its index and the donor's stack", async ({ other }) 
     const failure = results.find((one) => 'error' in one);
     const error = (await job.values().catch((caught: unknown) => caught)) as AggregateError;
     const [item] = error.errors as (Error & { index: number })[];
-    return { result: failure, thrown: { kind: error.name, message: item!.message, index: item!.index, stack: item!.stack } };
+    return {
+      result: failure,
+      thrown: { kind: error.name, message: item!.message, index: item!.index, stack: item!.stack },
+    };
   });
-  expect(result).toMatchObject({ index: 3, error: { name: 'RangeError', message: 'three is no good', input: 3 } });
-  expect(thrown).toMatchObject({ kind: 'AggregateError', index: 3, message: 'Item 3: three is no good' });
+  expect(result).toMatchObject({
+    index: 3,
+    error: { name: 'RangeError', message: 'three is no good', input: 3 },
+  });
+  expect(thrown).toMatchObject({
+    kind: 'AggregateError',
+    index: 3,
+    message: 'Item 3: three is no good',
+  });
   expect(thrown.stack).toContain('halves');
   expect(thrown.stack).toContain('three is no good');
 });
 
-test('a signal cancels a job, an invalid spec is rejected, and bytes and open jobs work', async ({ other }) => {
+test('a signal cancels a job, an invalid spec is rejected, and bytes and open jobs work', async ({
+  other,
+}) => {
   const page = await embedding(other.origin);
   // The reduce step runs in this page, and by the rules of all other code: in UTC.
-  await (await page.context().newCDPSession(page)).send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' });
+  await (
+    await page.context().newCDPSession(page)
+  ).send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' });
   const seen = await page.evaluate(async (code) => {
     const { net } = globalThis as unknown as InPage;
     const abort = new AbortController();
@@ -161,7 +193,8 @@ test('a signal cancels a job, an invalid spec is rejected, and bytes and open jo
     const cancelled = await long.done;
     const late = new AbortController();
     late.abort();
-    const codeOf = (promise: Promise<unknown>) => promise.then(() => 'fine').catch((error: { code: string; message: string }) => error);
+    const codeOf = (promise: Promise<unknown>) =>
+      promise.then(() => 'fine').catch((error: { code: string; message: string }) => error);
     const plain = ({ code: kind, message }: { code: string; message: string }) => [kind, message];
     const refusals = [
       await codeOf(net.map('x', { range: [0, 2] }, { signal: late.signal }).ready),
@@ -193,7 +226,10 @@ test('a signal cancels a job, an invalid spec is rejected, and bytes and open jo
       reduced: await lines.reduced(),
       inputs: await lines.inputs(0, 4),
       peeked: (await lines.peek(1, 2)).map((result) => 'value' in result && result.value),
-      contributors: (await lines.overview()).contributors.reduce((sum, { items }) => sum + items, 0),
+      contributors: (await lines.overview()).contributors.reduce(
+        (sum, { items }) => sum + items,
+        0,
+      ),
     };
   }, busyCode(30));
   expect(seen.cancelled).toBe('cancelled');
@@ -230,10 +266,17 @@ test('after a reload the page finds its job by id, with its results', async ({ o
     const values = await job.values();
     return { identity: net.self.identity, name: job.name, values, known: net.job(id) === job };
   }, before.id);
-  expect(after).toEqual({ identity: before.identity, name: 'Kept', values: Array.from({ length: 60 }, (_, n) => 2 * n), known: true });
+  expect(after).toEqual({
+    identity: before.identity,
+    name: 'Kept',
+    values: Array.from({ length: 60 }, (_, n) => 2 * n),
+    known: true,
+  });
 });
 
-test('with third-party storage blocked, the SDK works until the page closes, and warns about it', async ({ other }) => {
+test('with third-party storage blocked, the SDK works until the page closes, and warns about it', async ({
+  other,
+}) => {
   const page = await embedding(other.origin, await cluster.profile());
   const seen = await page.evaluate(async () => {
     const { net } = globalThis as unknown as InPage;
@@ -246,10 +289,15 @@ test('only /embed may be framed', async ({ other }) => {
   const page = await profile.context.newPage();
   await page.goto(`${other.origin}/`);
   const framed = async (path: string) => {
-    const refused = page.waitForEvent('console', { predicate: (message) => message.text().includes('frame'), timeout: 5_000 }).then(
-      () => 'refused',
-      () => 'framed',
-    );
+    const refused = page
+      .waitForEvent('console', {
+        predicate: (message) => message.text().includes('frame'),
+        timeout: 5_000,
+      })
+      .then(
+        () => 'refused',
+        () => 'framed',
+      );
     await page.evaluate((url) => {
       const frame = document.createElement('iframe');
       frame.src = url;
@@ -257,16 +305,21 @@ test('only /embed may be framed', async ({ other }) => {
     }, cluster.server.url + path);
     return refused;
   };
-  for (const path of ['/', '/jobs', '/embed.html', '/sandbox.html']) expect([path, await framed(path)]).toEqual([path, 'refused']);
+  for (const path of ['/', '/jobs', '/embed.html', '/sandbox.html'])
+    expect([path, await framed(path)]).toEqual([path, 'refused']);
   await page.evaluate((url) => {
     const frame = document.createElement('iframe');
     frame.src = url;
     document.body.append(frame);
   }, `${cluster.server.url}/embed`);
-  await expect(page.frameLocator(`iframe[src$="/embed"]`).getByText('Other sites embed this page')).toBeAttached();
+  await expect(
+    page.frameLocator(`iframe[src$="/embed"]`).getByText('Other sites embed this page'),
+  ).toBeAttached();
 });
 
-test('an embedding page cannot donate, or read the jobs of the user or of another embedding site', async ({ other }) => {
+test('an embedding page cannot donate, or read the jobs of the user or of another embedding site', async ({
+  other,
+}) => {
   const own = await profile.context.newPage();
   await own.goto(cluster.server.url);
   await own.evaluate(() => globalThis.lull.ready);
@@ -274,7 +327,8 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
   const page = await embedding(other.origin);
   const seen = await page.evaluate(async (foreign) => {
     const { net } = globalThis as unknown as InPage;
-    const codeOf = (promise: Promise<unknown>) => promise.then(() => 'fine').catch((error: { code: string }) => error.code);
+    const codeOf = (promise: Promise<unknown>) =>
+      promise.then(() => 'fine').catch((error: { code: string }) => error.code);
     const waiting = net.map((n: number) => n, { range: [0, 3] });
     await waiting.ready;
     return {
@@ -282,15 +336,24 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
       foreign: await codeOf(net.find(foreign)),
       jobs: net.jobs().length,
       donating: net.metrics().resources.donating,
-      signals: Object.values(net.metrics().resources.signals).filter((signal) => signal !== null && signal !== false),
+      signals: Object.values(net.metrics().resources.signals).filter(
+        (signal) => signal !== null && signal !== false,
+      ),
       identity: net.self.identity,
     };
   }, theirs);
   const ownIdentity = await own.evaluate(() => globalThis.lull.self.identity);
-  expect(seen).toMatchObject({ donate: 'refused', foreign: 'refused', jobs: 1, donating: false, signals: [] });
+  expect(seen).toMatchObject({
+    donate: 'refused',
+    foreign: 'refused',
+    jobs: 1,
+    donating: false,
+    signals: [],
+  });
   expect(seen.identity).not.toBe(ownIdentity);
 
-  // The words of the port, without the SDK in between: what is no word ends the connection, and nothing has been given.
+  // The words of the port, without the SDK in between: what is no word ends the connection, and
+  // nothing has been given.
   const answered = await page.evaluate(async (site) => {
     const said: unknown[] = [];
     const frame = document.createElement('iframe');
@@ -298,22 +361,31 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
     const { port1, port2 } = new MessageChannel();
     const refused = new Promise((resolve) => {
       port1.onmessage = ({ data }: MessageEvent<{ t: string }>) => {
-        if (data.t === 'up') port1.postMessage({ t: 'call', id: 1, method: 'donate', job: null, args: [true] });
+        if (data.t === 'up')
+          port1.postMessage({ t: 'call', id: 1, method: 'donate', job: null, args: [true] });
         if (data.t !== 'state') said.push(data.t);
         if (data.t === 'refused') resolve(undefined);
       };
     });
-    addEventListener('message', ({ source, data }: MessageEvent<{ lull?: string; version?: number }>) => {
-      if (source === frame.contentWindow && data.lull === 'up')
-        frame.contentWindow!.postMessage({ lull: 'open', version: data.version, identity: null, network: null }, site, [port2]);
-    });
+    addEventListener(
+      'message',
+      ({ source, data }: MessageEvent<{ lull?: string; version?: number }>) => {
+        if (source === frame.contentWindow && data.lull === 'up')
+          frame.contentWindow!.postMessage(
+            { lull: 'open', version: data.version, identity: null, network: null },
+            site,
+            [port2],
+          );
+      },
+    );
     document.body.append(frame);
     await refused;
     return said;
   }, cluster.server.url);
   expect(answered).toEqual(['up', 'refused']);
 
-  // Another port is another origin, but the same site to a browser that partitions storage: the names keep them apart.
+  // Another port is another origin, but the same site to a browser that partitions storage: the
+  // names keep them apart.
   const second = await startCrossOriginServer();
   try {
     const neighbour = await embedding(second.origin);
@@ -338,7 +410,11 @@ test('an identity moves between embedding sites by its secret', async ({ other }
   const page = await embedding(other.origin);
   const { secret, id } = await page.evaluate(async () => {
     const { net } = globalThis as unknown as InPage;
-    const job = await net.submit({ name: 'Moves', code: 'export default (n) => n + 1', inputs: { range: [0, 5] } });
+    const job = await net.submit({
+      name: 'Moves',
+      code: 'export default (n) => n + 1',
+      inputs: { range: [0, 5] },
+    });
     await job.values();
     return { secret: await net.exportIdentity(), id: job.id };
   });
@@ -377,10 +453,18 @@ globalThis.probed = {
   await page.addScriptTag({ type: 'module', content });
   await page.waitForFunction(() => 'probed' in globalThis, undefined, { timeout: 20_000 });
   const probed = await page.evaluate(() => (globalThis as unknown as { probed: unknown }).probed);
-  expect(probed).toEqual({ same: true, values: [3, 6], donates: true, secret: 'refused', frames: 0 });
+  expect(probed).toEqual({
+    same: true,
+    values: [3, 6],
+    donates: true,
+    secret: 'refused',
+    frames: 0,
+  });
 });
 
-test('an invite link joins its private network, isolated from other networks', async ({ other }) => {
+test('an invite link joins its private network, isolated from other networks', async ({
+  other,
+}) => {
   const key = randomBytes(32).toString('hex');
   const link = `${cluster.server.url}/#join=${key}&name=Lab`;
   const donor = await followInvite(await cluster.profile(), link);
@@ -392,25 +476,40 @@ test('an invite link joins its private network, isolated from other networks', a
       const sdk = await here.importFrom(`${site}/sdk.js`);
       const net = await sdk.connect(invite);
       const values = await net.map((n: number) => n + 1, [1, 2, 3]).values();
-      const damaged = await sdk.connect(invite.replace(/&.*/, '').slice(0, -2)).catch(({ code }: { code: string }) => code);
-      return { values, damaged, peers: net.peers().map(({ peer }) => peer), self: net.self, same: net === here.net, before: here.net.self };
+      const damaged = await sdk
+        .connect(invite.replace(/&.*/, '').slice(0, -2))
+        .catch(({ code }: { code: string }) => code);
+      return {
+        values,
+        damaged,
+        peers: net.peers().map(({ peer }) => peer),
+        self: net.self,
+        same: net === here.net,
+        before: here.net.self,
+      };
     },
     [cluster.server.url, link] as const,
   );
   expect(seen).toMatchObject({ values: [2, 3, 4], damaged: 'bad-input', same: false });
-  expect(seen.peers.toSorted()).toEqual([seen.self.peer, await donor.evaluate(() => globalThis.lull.self.peer)].toSorted());
+  expect(seen.peers.toSorted()).toEqual(
+    [seen.self.peer, await donor.evaluate(() => globalThis.lull.self.peer)].toSorted(),
+  );
   expect(seen.self.identity).toBe(seen.before.identity);
   expect(seen.self.group).not.toBe(seen.before.group);
 });
 
-test('connecting to a site without Lull times out with a message; closing rejects pending calls', async ({ other }) => {
+test('connecting to a site without Lull times out with a message; closing rejects pending calls', async ({
+  other,
+}) => {
   const page = await embedding(other.origin);
   const seen = await page.evaluate(
     async ([site, elsewhere]) => {
       const here = globalThis as unknown as InPage;
       const sdk = await here.importFrom(`${site}/sdk.js`);
       const failure = (promise: Promise<unknown>) =>
-        promise.then(() => 'fine').catch(({ code, message }: { code: string; message: string }) => `${code}: ${message}`);
+        promise
+          .then(() => 'fine')
+          .catch(({ code, message }: { code: string; message: string }) => `${code}: ${message}`);
       const again = (await sdk.connect(site)) === here.net;
       const nobody = await failure(sdk.connect(elsewhere, { timeoutMs: 500 }));
       const noAddress = await failure(sdk.connect('mailto:nobody'));
@@ -418,7 +517,13 @@ test('connecting to a site without Lull times out with a message; closing reject
       const waiting = failure(job.values());
       await job.ready;
       here.net.close();
-      return { again, nobody, noAddress, closed: await waiting, frames: document.querySelectorAll('iframe').length };
+      return {
+        again,
+        nobody,
+        noAddress,
+        closed: await waiting,
+        frames: document.querySelectorAll('iframe').length,
+      };
     },
     [cluster.server.url, other.origin] as const,
   );

@@ -1,4 +1,5 @@
-// A reporter for both Playwright and Vitest that records failed tests for the summary of run-tests.mjs.
+// A reporter for both Playwright and Vitest that records failed tests for the summary of
+// run-tests.mjs.
 import { appendFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import type { TestCase as BrowserTest } from '@playwright/test/reporter';
@@ -9,7 +10,8 @@ function record(titles: readonly string[], error = ''): void {
   const text = stripVTControlCharacters(error).replaceAll(/\s+/g, ' ');
   // A Python traceback names its cause last.
   const cause = text.length > 600 ? `${text.slice(0, 250)} … ${text.slice(-350)}` : text;
-  if (file !== undefined) appendFileSync(file, `        ${titles.join(' > ')}\n          ${cause}\n`);
+  if (file !== undefined)
+    appendFileSync(file, `        ${titles.join(' > ')}\n          ${cause}\n`);
 }
 
 export default class FailureReporter {
@@ -20,6 +22,7 @@ export default class FailureReporter {
 
   /** Vitest */
   onTestCaseResult(test: UnitTest): void {
-    if (!test.ok()) record([test.module.relativeModuleId, test.fullName], test.result().errors?.[0]?.message);
+    if (!test.ok())
+      record([test.module.relativeModuleId, test.fullName], test.result().errors?.[0]?.message);
   }
 }

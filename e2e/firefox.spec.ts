@@ -21,11 +21,17 @@ test('Firefox computes a job from Chromium, and vice versa', async () => {
     };
     const { page: inChromium } = await cluster.join();
     const inFirefox = await openFirefox();
-    const give = ([on, wanted]: readonly [boolean, Partial<Limits>]) => globalThis.lull.donate(on, wanted);
+    const give = ([on, wanted]: readonly [boolean, Partial<Limits>]) =>
+      globalThis.lull.donate(on, wanted);
     const self = () => globalThis.lull.self.identity;
     const compute = async (code: string): Promise<Result[]> => {
       const runtime = code.startsWith('def') ? 'python' : 'js';
-      const job = await globalThis.lull.submit({ name: 'Doubles', runtime, code, inputs: { range: [0, 20] } });
+      const job = await globalThis.lull.submit({
+        name: 'Doubles',
+        runtime,
+        code,
+        inputs: { range: [0, 20] },
+      });
       return job.results();
     };
     const byWhom = (results: readonly Result[]) => ({
@@ -35,20 +41,38 @@ test('Firefox computes a job from Chromium, and vice versa', async () => {
     const doubles = Array.from({ length: 20 }, (_, item) => item * 2);
 
     await inFirefox.evaluate(give, [true, limits] as const);
-    expect(byWhom(await inChromium.evaluate(compute, busyCode(1)))).toEqual({ values: doubles, by: [await inFirefox.evaluate(self)] });
+    expect(byWhom(await inChromium.evaluate(compute, busyCode(1)))).toEqual({
+      values: doubles,
+      by: [await inFirefox.evaluate(self)],
+    });
     const python = 'def run(item, task):\n    return item * 2';
-    expect(byWhom(await inChromium.evaluate(compute, python))).toEqual({ values: doubles, by: [await inFirefox.evaluate(self)] });
+    expect(byWhom(await inChromium.evaluate(compute, python))).toEqual({
+      values: doubles,
+      by: [await inFirefox.evaluate(self)],
+    });
     const [tree] = await inChromium.evaluate(async (text) => {
       const nj = await (await fetch('/samples/nj.wasm')).blob();
-      return globalThis.lull.run('nj {}', { programs: { nj }, inputs: [new File([text], 'a.fasta')] }).results();
+      return globalThis.lull
+        .run('nj {}', { programs: { nj }, inputs: [new File([text], 'a.fasta')] })
+        .results();
     }, fasta);
-    const { stdout, exitCode } = await runInNodeWasi(await WebAssembly.compile(await compiledProgram('nj')), ['nj', 'a.fasta'], {
-      files: { 'a.fasta': fasta },
+    const { stdout, exitCode } = await runInNodeWasi(
+      await WebAssembly.compile(await compiledProgram('nj')),
+      ['nj', 'a.fasta'],
+      {
+        files: { 'a.fasta': fasta },
+      },
+    );
+    expect(tree).toMatchObject({
+      value: { stdout, exitCode },
+      by: [await inFirefox.evaluate(self)],
     });
-    expect(tree).toMatchObject({ value: { stdout, exitCode }, by: [await inFirefox.evaluate(self)] });
     await inFirefox.evaluate(give, [false, limits] as const);
     await inChromium.evaluate(give, [true, limits] as const);
-    expect(byWhom(await inFirefox.evaluate(compute, busyCode(1)))).toEqual({ values: doubles, by: [await inChromium.evaluate(self)] });
+    expect(byWhom(await inFirefox.evaluate(compute, busyCode(1)))).toEqual({
+      values: doubles,
+      by: [await inChromium.evaluate(self)],
+    });
   } finally {
     await Promise.allSettled([close(), firefox.close()]);
   }

@@ -1,4 +1,5 @@
-// `node e2e/run.mjs gallery-pictures.ts`: runs every sample on a real site, and saves its result for the gallery as public/samples/<id>.webp.
+// `node e2e/run.mjs gallery-pictures.ts`: runs every sample on a real site, and saves its result
+// for the gallery as public/samples/<id>.webp.
 import { writeFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
 import { gallery } from '../web/samples/gallery.ts';
@@ -24,8 +25,15 @@ try {
     await page.getByText(`Filled in: ${name}.`).waitFor();
     await page.getByRole('button', { name: 'Submit job' }).click();
     await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
-    await page.getByRole('status').filter({ hasText: 'done' }).first().waitFor({ timeout: jobMsMax });
-    const picture = page.locator('canvas.picture').or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing')).first();
+    await page
+      .getByRole('status')
+      .filter({ hasText: 'done' })
+      .first()
+      .waitFor({ timeout: jobMsMax });
+    const picture = page
+      .locator('canvas.picture')
+      .or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing'))
+      .first();
     await picture.waitFor();
     // The last of what is fetched and drawn.
     await page.waitForTimeout(2_000);
@@ -34,7 +42,10 @@ try {
       return element.tagName !== 'CANVAS';
     });
     const png = await picture.screenshot({ animations: 'disabled' });
-    await writeFile(new URL(`../public/samples/${id}.webp`, import.meta.url), await fitted(page, png, isChart));
+    await writeFile(
+      new URL(`../public/samples/${id}.webp`, import.meta.url),
+      await fitted(page, png, isChart),
+    );
     console.log(`public/samples/${id}.webp`);
   }
 } catch (error) {
@@ -46,7 +57,10 @@ try {
 }
 process.exit(failed ? 1 : 0);
 
-/** As WebP of the gallery's size. A chart is there whole, on white; what has no words in it fills the room. */
+/**
+ * As WebP of the gallery's size. A chart is there whole, on white; what has no words in it fills
+ * the room.
+ */
 async function fitted(page: Page, png: Uint8Array, isChart: boolean): Promise<Uint8Array> {
   const base64 = await page.evaluate(
     async ({ source, width, height, whole }) => {

@@ -1,4 +1,5 @@
-// The gateway with a third-party SOAP client, and its shutdown. sdk-examples.spec.ts covers the rest through the manual's examples.
+// The gateway with a third-party SOAP client, and its shutdown. sdk-examples.spec.ts covers the
+// rest through the manual's examples.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -28,15 +29,26 @@ except zeep.exceptions.Fault as fault:
 `;
 
 test('zeep runs jobs, passes data by reference, and reads faults', async ({ cluster }) => {
-  if (spawnSync('/usr/bin/python3', ['-c', 'import zeep']).status !== 0) installOnDebian('python3-zeep');
+  if (spawnSync('/usr/bin/python3', ['-c', 'import zeep']).status !== 0)
+    installOnDebian('python3-zeep');
   await donate((await cluster.join()).page);
   const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));
-  const env = { ...process.env, XDG_CONFIG_HOME: folder, LULL_URL: cluster.server.url, LULL_IDENTITY: join(folder, 'identity') };
-  const gateway = spawn(process.execPath, [program, 'gateway'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const env = {
+    ...process.env,
+    XDG_CONFIG_HOME: folder,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: join(folder, 'identity'),
+  };
+  const gateway = spawn(process.execPath, [program, 'gateway'], {
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const ended = once(gateway, 'exit');
   try {
     expect(String(await once(gateway.stdout, 'data'))).toContain('The gateway is at');
-    const [, address] = /^LULL_GATEWAY=(.*)$/m.exec(await readFile(join(folder, 'lull', 'gateway'), 'utf8'))!;
+    const [, address] = /^LULL_GATEWAY=(.*)$/m.exec(
+      await readFile(join(folder, 'lull', 'gateway'), 'utf8'),
+    )!;
     await writeFile(join(folder, 'client.py'), client);
     // Debian's packages are for its own Python.
     const { stdout } = await promisify(execFile)('/usr/bin/python3', [join(folder, 'client.py')], {
@@ -50,20 +62,38 @@ test('zeep runs jobs, passes data by reference, and reads faults', async ({ clus
   }
 });
 
-test('an attached gateway finishes open requests after its parent has gone, then exits', async ({ cluster }) => {
+test('an attached gateway finishes open requests after its parent has gone, then exits', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join();
   const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));
   const addressFile = join(folder, 'lull', 'gateway');
-  const env = { ...process.env, XDG_CONFIG_HOME: folder, LULL_URL: cluster.server.url, LULL_IDENTITY: join(folder, 'identity') };
-  const gateway = spawn(process.execPath, [program, 'gateway', '--attached'], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const env = {
+    ...process.env,
+    XDG_CONFIG_HOME: folder,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: join(folder, 'identity'),
+  };
+  const gateway = spawn(process.execPath, [program, 'gateway', '--attached'], {
+    env,
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   const ended = once(gateway, 'exit');
   try {
     await once(gateway.stdout, 'data');
-    const { origin, password } = new URL(/^LULL_GATEWAY=(.*)$/m.exec(await readFile(addressFile, 'utf8'))![1]!);
-    const headers = { authorization: `Bearer ${password}`, 'content-type': 'application/json', connection: 'close' };
+    const { origin, password } = new URL(
+      /^LULL_GATEWAY=(.*)$/m.exec(await readFile(addressFile, 'utf8'))![1]!,
+    );
+    const headers = {
+      authorization: `Bearer ${password}`,
+      'content-type': 'application/json',
+      connection: 'close',
+    };
     const body = JSON.stringify({ code: 'export default (n) => n * 2', inputs: [1, 2] });
     const response = fetch(`${origin}/jobs?form=json`, { method: 'POST', headers, body });
-    await expect.poll(async () => (await fetch(`${origin}/jobs`, { headers })).json()).toHaveLength(1);
+    await expect
+      .poll(async () => (await fetch(`${origin}/jobs`, { headers })).json())
+      .toHaveLength(1);
     gateway.stdin.end();
     await expect.poll(() => existsSync(addressFile)).toBe(false);
     await donate(page);

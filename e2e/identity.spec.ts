@@ -1,9 +1,23 @@
-// Identities and networks: a submitter returns in another browser, and two networks on one site stay isolated.
+// Identities and networks: a submitter returns in another browser, and two networks on one site
+// stay isolated.
 import type { Page } from 'playwright';
-import { busyCode, waitForCommitted, expect, waitUntilClosable, submitRange, test, type Peer } from './harness/cluster.ts';
+import {
+  busyCode,
+  waitForCommitted,
+  expect,
+  waitUntilClosable,
+  submitRange,
+  test,
+  type Peer,
+} from './harness/cluster.ts';
 import { followInvite } from '../web/node/chromium/follow-invite.ts';
 import { donate, waitForMembers, type Profile } from './harness/profile.ts';
-import { readStoreContents, heldPerSegment, manifestIn, sliceHashesOf } from './harness/stored-slices.ts';
+import {
+  readStoreContents,
+  heldPerSegment,
+  manifestIn,
+  sliceHashesOf,
+} from './harness/stored-slices.ts';
 
 /** The secret as a person copies it from the page. */
 async function phraseOn(page: Page): Promise<string> {
@@ -28,8 +42,12 @@ async function becomeOn(page: Page, phrase: string, name: string): Promise<void>
 /** Copies of each segment of `object` in the stores of `peers`, the fewest. */
 async function fewestCopies(object: string, peers: readonly Peer[]): Promise<number> {
   const contents = await Promise.all(peers.map(({ page }) => readStoreContents(page)));
-  const manifest = contents.map((one) => manifestIn(one, object)).find((found) => found !== undefined);
-  return manifest === undefined ? 0 : Math.min(...heldPerSegment(sliceHashesOf(manifest), contents));
+  const manifest = contents
+    .map((one) => manifestIn(one, object))
+    .find((found) => found !== undefined);
+  return manifest === undefined
+    ? 0
+    : Math.min(...heldPerSegment(sliceHashesOf(manifest), contents));
 }
 
 test('after the submitter and the uploader leave, another browser imports the identity and collects all results in order', async ({
@@ -42,19 +60,31 @@ test('after the submitter and the uploader leave, another browser imports the id
     while (performance.now() < end);
     return [Number(line.split(' ')[0]), line.length];
   }`;
-  const [a, b, c, d] = (await Promise.all(['/settings', '/', '/', '/'].map((path) => cluster.join(path)))) as [Peer, Peer, Peer, Peer];
+  const [a, b, c, d] = (await Promise.all(
+    ['/settings', '/', '/', '/'].map((path) => cluster.join(path)),
+  )) as [Peer, Peer, Peer, Peer];
   await Promise.all([a, b, c, d].map(({ page }) => waitForMembers(page, 4)));
   const name = await a.page.evaluate(() => globalThis.lull.self.name);
   const phrase = await phraseOn(a.page);
 
   // Nobody donates yet, so nobody but the one who puts it keeps it.
-  const data = await b.page.evaluate((text) => globalThis.lull.put(text, { name: 'lines.txt' }), lines.join('\n'));
+  const data = await b.page.evaluate(
+    (text) => globalThis.lull.put(text, { name: 'lines.txt' }),
+    lines.join('\n'),
+  );
   expect(await fewestCopies(data.object, [b])).toBe(1);
   expect(await fewestCopies(data.object, [a, c, d])).toBe(0);
 
   await Promise.all([c, d].map(({ page }) => donate(page)));
   const job = await a.page.evaluate(
-    async (spec) => (await globalThis.lull.submit({ name: 'Left behind', code: spec.code, inputs: { lines: spec.data } })).id,
+    async (spec) =>
+      (
+        await globalThis.lull.submit({
+          name: 'Left behind',
+          code: spec.code,
+          inputs: { lines: spec.data },
+        })
+      ).id,
     { code, data },
   );
   await waitUntilClosable(a.page, job);
@@ -62,31 +92,51 @@ test('after the submitter and the uploader leave, another browser imports the id
   const at = performance.now();
   await expect.poll(() => fewestCopies(data.object, [c, d]), { timeout: 60_000 }).toBe(2);
   await b.profile.kill();
-  console.log(`the data was spread ${((performance.now() - at) / 1000).toFixed(1)} s after the submitter had gone`);
-  const decided = await c.page.evaluate(async (id) => (await globalThis.lull.find(id)).progress.committed, job);
+  console.log(
+    `the data was spread ${((performance.now() - at) / 1000).toFixed(1)} s after the submitter had gone`,
+  );
+  const decided = await c.page.evaluate(
+    async (id) => (await globalThis.lull.find(id)).progress.committed,
+    job,
+  );
   expect(decided).toBeLessThan(lines.length);
 
   const elsewhere = await cluster.join('/settings');
   await becomeOn(elsewhere.page, phrase, name);
   await elsewhere.page.getByRole('link', { name: 'Jobs' }).click();
-  await elsewhere.page.getByRole('region', { name: 'Your jobs' }).getByRole('link', { name: 'Left behind' }).click();
-  await expect(elsewhere.page.getByRole('heading', { level: 1, name: 'Left behind' })).toBeVisible();
+  await elsewhere.page
+    .getByRole('region', { name: 'Your jobs' })
+    .getByRole('link', { name: 'Left behind' })
+    .click();
+  await expect(
+    elsewhere.page.getByRole('heading', { level: 1, name: 'Left behind' }),
+  ).toBeVisible();
   // Streamed while it runs, in order.
   const collected = await elsewhere.page.evaluate(async (id) => {
     const found = await globalThis.lull.find(id);
     const before = found.progress.committed;
     const results = [];
     for await (const result of found) results.push(result);
-    return { before, state: await found.done, results, mine: globalThis.lull.jobs().map((each) => each.id) };
+    return {
+      before,
+      state: await found.done,
+      results,
+      mine: globalThis.lull.jobs().map((each) => each.id),
+    };
   }, job);
-  console.log(`${decided} of ${lines.length} items were decided when both were gone, ${collected.before} when their submitter was back`);
+  console.log(
+    `${decided} of ${lines.length} items were decided when both were gone, ${collected.before} when their submitter was back`,
+  );
   expect(collected.state).toBe('done');
   expect(collected.mine).toEqual([job]);
   expect(collected.results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
     lines.map((line, i) => [i, line.length]),
   );
-  // Which of the two depends on how many were here when each was kept, and on whether repair has been by.
-  await expect(elsewhere.page.getByRole('region', { name: 'Result storage' })).toContainText(/all can be read|all are fully replicated/);
+  // Which of the two depends on how many were here when each was kept, and on whether repair has
+  // been by.
+  await expect(elsewhere.page.getByRole('region', { name: 'Result storage' })).toContainText(
+    /all can be read|all are fully replicated/,
+  );
 
   // Taken once, taken for good: also when all the others leave.
   await Promise.all([c, d].map(({ profile }) => profile.kill()));
@@ -110,12 +160,17 @@ async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
   await page.getByRole('button', { name: 'Close' }).click();
   return page.evaluate(() => navigator.clipboard.readText());
 }
-const peersOn = (page: Page) => page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
+const peersOn = (page: Page) =>
+  page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
 const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
 
-test('a private network is joined by link and isolated; returning to the public one restores its state', async ({ cluster }) => {
+test('a private network is joined by link and isolated; returning to the public one restores its state', async ({
+  cluster,
+}) => {
   test.setTimeout(120_000);
-  const [founder, outside, another] = (await Promise.all(['/settings', '/', '/'].map((path) => cluster.join(path)))) as [Peer, Peer, Peer];
+  const [founder, outside, another] = (await Promise.all(
+    ['/settings', '/', '/'].map((path) => cluster.join(path)),
+  )) as [Peer, Peer, Peer];
   await donate(founder.page);
   await Promise.all([founder, outside, another].map(({ page }) => waitForMembers(page, 3)));
   const second = await founder.profile.tab(`${cluster.server.url}/jobs`);
@@ -138,7 +193,9 @@ test('a private network is joined by link and isolated; returning to the public 
   const profile = await cluster.profile();
   const asked = await profile.context.newPage();
   await asked.goto(link);
-  await expect(asked.getByRole('dialog', { name: 'You are invited to a private network' })).toBeVisible();
+  await expect(
+    asked.getByRole('dialog', { name: 'You are invited to a private network' }),
+  ).toBeVisible();
   expect(asked.url()).toBe(`${cluster.server.url}/`);
   await expect(asked.getByLabel('Network name')).toHaveValue('Class 10b');
   await asked.keyboard.press('Escape');
@@ -160,9 +217,12 @@ test('a private network is joined by link and isolated; returning to the public 
     expect(await each.evaluate((id) => globalThis.lull.job(id) ?? null, job)).toBeNull();
   }
   await outside.page.goto(`${cluster.server.url}/jobs/${job}`);
-  await expect(outside.page.getByRole('heading', { level: 1, name: 'Job not found' })).toBeVisible();
+  await expect(
+    outside.page.getByRole('heading', { level: 1, name: 'Job not found' }),
+  ).toBeVisible();
 
-  // One link leads to the network and the job, and asks for machines in use. Whoever is there already is at the job at once.
+  // One link leads to the network and the job, and asks for machines in use. Whoever is there
+  // already is at the job at once.
   await page.goto(`${cluster.server.url}/jobs/${job}`);
   await page.locator('summary', { hasText: 'More' }).click();
   await page.getByRole('button', { name: 'Share this job' }).click();
@@ -176,7 +236,9 @@ test('a private network is joined by link and isolated; returning to the public 
   // Back: donating as before, and nothing of the class is here.
   await founder.page.getByRole('button', { name: 'Leave for the public network' }).click();
   await founder.page.getByRole('dialog').getByRole('button', { name: 'Leave' }).click();
-  await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in the public network');
+  await expect(founder.page.getByRole('heading', { level: 1 })).toContainText(
+    'in the public network',
+  );
   await founder.page.evaluate(() => globalThis.lull.ready);
   await waitForMembers(founder.page, 3);
   expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBe(true);
@@ -192,16 +254,23 @@ test('a private network is joined by link and isolated; returning to the public 
   await join.click();
   await expect(outside.page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
   await expect
-    .poll(() => outside.page.evaluate(() => globalThis.lull.ready.then(() => globalThis.lull.metrics().resources)))
+    .poll(() =>
+      outside.page.evaluate(() =>
+        globalThis.lull.ready.then(() => globalThis.lull.metrics().resources),
+      ),
+    )
     .toMatchObject({ donating: true, limits: { coresInUse: 1, onBattery: true } });
 });
 
-test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({ cluster }) => {
-  const [from, to] = (await Promise.all(['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })))) as [
-    Peer,
-    Peer,
-  ];
-  const [name, own] = await Promise.all([from, to].map(({ page }) => page.evaluate(() => globalThis.lull.self.name)));
+test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({
+  cluster,
+}) => {
+  const [from, to] = (await Promise.all(
+    ['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })),
+  )) as [Peer, Peer];
+  const [name, own] = await Promise.all(
+    [from, to].map(({ page }) => page.evaluate(() => globalThis.lull.self.name)),
+  );
   const download = from.page.waitForEvent('download');
   await from.page.getByRole('button', { name: 'Save as a file' }).click();
   const file = await download;
@@ -211,9 +280,15 @@ test('an identity is exported to a file and imported; an invalid file or phrase 
   await page.getByLabel('Phrase', { exact: true }).fill('zebra abandonn');
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect(page.getByRole('alert')).toHaveText('Word 2, “abandonn”, is not in the list. Is it “abandon”?');
+  await expect(page.getByRole('alert')).toHaveText(
+    'Word 2, “abandonn”, is not in the list. Is it “abandon”?',
+  );
   const choose = page.getByLabel('Identity file');
-  await choose.setInputFiles({ name: 'picture.png', mimeType: 'image/png', buffer: Buffer.from('PNG') });
+  await choose.setInputFiles({
+    name: 'picture.png',
+    mimeType: 'image/png',
+    buffer: Buffer.from('PNG'),
+  });
   await expect(page.getByRole('alert')).toHaveText('This is not a Lull identity file.');
   await choose.setInputFiles(await file.path());
   const question = page.getByRole('dialog', { name: `Become ${name}?` });

@@ -1,4 +1,5 @@
-// Job dependencies through `lull map` in a real sandbox: Python packages from a mirror and the user's environment, and npm packages with WebAssembly.
+// Job dependencies through `lull map` in a real sandbox: Python packages from a mirror and the
+// user's environment, and npm packages with WebAssembly.
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdir, readFile } from 'node:fs/promises';
@@ -10,12 +11,17 @@ import type { LockFile } from '../web/kernel/lib/python/lock-file.ts';
 import { compiledWheel } from '../web/sdk/testing/fake-wheel.ts';
 import { lull, test } from './harness/shell.ts';
 
-test("a Python job gets its own modules, the user's packages, and a wheel that the site downloads once", async ({ shell }) => {
+test("a Python job gets its own modules, the user's packages, and a wheel that the site downloads once", async ({
+  shell,
+}) => {
   test.setTimeout(360_000);
   const wheel = compiledWheel();
   const bytes = Buffer.from(await wheel.arrayBuffer());
   const { info } = JSON.parse(
-    await readFile(new URL('../dist/site/engines/packages/pyodide-lock.json', import.meta.url), 'utf8'),
+    await readFile(
+      new URL('../dist/site/engines/packages/pyodide-lock.json', import.meta.url),
+      'utf8',
+    ),
   ) as LockFile;
   const fast = {
     name: 'Fast',
@@ -31,15 +37,21 @@ test("a Python job gets its own modules, the user's packages, and a wheel that t
     'wheels/unused-1.0-py3-none-any.whl': '',
     'site-packages/units.py': 'def double(x): return 2 * x',
     'site-packages/units-1.0.dist-info/METADATA': 'Name: units\nVersion: 1.0\n',
-    'model/circle.py': 'import fast\nfrom units import double\ndef length(r): return round(double(r) * fast.pi(1000), 1)',
+    'model/circle.py':
+      'import fast\nfrom units import double\ndef length(r): return round(double(r) * fast.pi(1000), 1)',
     'job.py': 'from model import circle\ndef run(r): return circle.length(r)',
   });
   const mirror = createServer((_, response) => response.end(bytes)).listen(0, '127.0.0.1');
   await once(mirror, 'listening');
   const PYTHON_MIRROR = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
   const env = { PYTHON_MIRROR, PYTHON_PACKAGES: 'wheels', PYTHONPATH: 'site-packages' };
-  const map = (more = {}) => shell.run(lull('map', 'job.py', '--range', '1..3'), { ...env, ...more });
-  const done = { code: 0, stdout: '6.3\n12.6\n', stderr: expect.stringContaining('sending units 1.0 from your Python environment') };
+  const map = (more = {}) =>
+    shell.run(lull('map', 'job.py', '--range', '1..3'), { ...env, ...more });
+  const done = {
+    code: 0,
+    stdout: '6.3\n12.6\n',
+    stderr: expect.stringContaining('sending units 1.0 from your Python environment'),
+  };
   expect(await map().finally(() => mirror.close().closeAllConnections())).toEqual(done);
   expect(await map()).toEqual(done);
   const offline = await map({ CACHE_DIRECTORY: 'empty' });
@@ -48,14 +60,21 @@ test("a Python job gets its own modules, the user's packages, and a wheel that t
   );
 });
 
-test("--cross-check finds an overflow that the user's own Python does not have", async ({ shell }) => {
+test("--cross-check finds an overflow that the user's own Python does not have", async ({
+  shell,
+}) => {
   await shell.write({
-    'job.py': 'import ctypes\ndef run(row, task): return ctypes.c_long(sum(range(row["n"]))).value, row["x"] * task.args',
+    'job.py':
+      'import ctypes\ndef run(row, task): return ctypes.c_long(sum(range(row["n"]))).value, row["x"] * task.args',
     'rows.csv': 'n,x\n10,2.0\n1000,0.5\n100000,1.5\n',
   });
-  const { code, stdout, stderr } = await shell.run(lull('map', 'job.py', '--table', 'rows.csv', '--args', '2', '--cross-check', '3'));
+  const { code, stdout, stderr } = await shell.run(
+    lull('map', 'job.py', '--table', 'rows.csv', '--args', '2', '--cross-check', '3'),
+  );
   expect([code, stdout]).toEqual([1, expect.stringContaining('704982704')]);
-  expect(stderr.match(/Item.*/g)).toEqual(['Item 2: result[0] is 704982704 on donors, but 4999950000 here.']);
+  expect(stderr.match(/Item.*/g)).toEqual([
+    'Item 2: result[0] is 704982704 on donors, but 4999950000 here.',
+  ]);
 });
 
 test('sql.js works as its README shows', async ({ shell }) => {
@@ -65,5 +84,8 @@ test('sql.js works as its README shows', async ({ shell }) => {
       export default (n) => new SQL.Database().exec('select ? * 7', [n])[0].values[0][0];`,
   });
   // The folder lies in the repository, whose node_modules has the package.
-  expect(await shell.run(lull('map', 'job.mjs', '--range', '1..4'))).toMatchObject({ code: 0, stdout: '7\n14\n21\n' });
+  expect(await shell.run(lull('map', 'job.mjs', '--range', '1..4'))).toMatchObject({
+    code: 0,
+    stdout: '7\n14\n21\n',
+  });
 });

@@ -1,4 +1,5 @@
-// A job's lifecycle in separate browsers: submission through the form, killed donors, a departing submitter and a server crash.
+// A job's lifecycle in separate browsers: submission through the form, killed donors, a departing
+// submitter and a server crash.
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Locator } from '@playwright/test';
@@ -26,7 +27,8 @@ test.use({ browsers: 'shared' });
 const sampleProgram = fileURLToPath(new URL('../dist/site/samples/nj.wasm', import.meta.url));
 const text = fileURLToPath(new URL('../public/samples/genesis-to-samuel.txt', import.meta.url));
 
-const doubles = (items: number) => Array.from({ length: items }, (_, index) => ({ index, value: index * 2 }));
+const doubles = (items: number) =>
+  Array.from({ length: items }, (_, index) => ({ index, value: index * 2 }));
 
 // One group for all of these: each leaves it as it found it.
 test.describe('three donors and a submitter', { tag: '@quick' }, () => {
@@ -60,23 +62,35 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     const bar = page.getByRole('progressbar', { name: 'Items done' });
     const seen = new Set<string>();
     await expect(async () => {
-      for (const each of await bar.all()) seen.add((await each.getAttribute('aria-valuenow', { timeout: 50 }).catch(() => null)) ?? '');
-      await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({ timeout: 50 });
+      for (const each of await bar.all())
+        seen.add(
+          (await each.getAttribute('aria-valuenow', { timeout: 50 }).catch(() => null)) ?? '',
+        );
+      await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
+        timeout: 50,
+      });
     }).toPass({ timeout: 60_000, intervals: [50] });
     console.log(`the bar was seen at ${seen.size} places`);
     expect(seen.size).toBeGreaterThan(2);
 
     const answer = await page.evaluate(async () => {
       const [job] = globalThis.lull.jobs();
-      return { counts: (await job!.reduced()) as WordCounts, contributors: (await job!.overview()).contributors, progress: job!.progress };
+      return {
+        counts: (await job!.reduced()) as WordCounts,
+        contributors: (await job!.overview()).contributors,
+        progress: job!.progress,
+      };
     });
     const plain = plainCounts(await readFile(text, 'utf8'));
     expect(Object.fromEntries(answer.counts.words)).toEqual(Object.fromEntries(plain.words));
     expect(answer.counts.distinctPhrases).toBe(plain.phrases.size);
-    for (const [phrase, times] of answer.counts.phrases) expect(plain.phrases.get(phrase)).toBe(times);
+    for (const [phrase, times] of answer.counts.phrases)
+      expect(plain.phrases.get(phrase)).toBe(times);
     expect(answer.progress.committed).toBe(answer.progress.items);
     // The submitter gave nothing: others ran it, and the page says who.
-    const names = await Promise.all(donors.map(({ page: donor }) => donor.evaluate(() => globalThis.lull.self.name)));
+    const names = await Promise.all(
+      donors.map(({ page: donor }) => donor.evaluate(() => globalThis.lull.self.name)),
+    );
     expect(answer.contributors.length).toBeGreaterThan(0);
     for (const { name } of answer.contributors) {
       expect(names).toContain(name);
@@ -84,23 +98,38 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     }
     const timeline = page.getByRole('region', { name: 'Timeline' });
     await expect(timeline).toContainText(/× speed-up \d/);
-    await timeline.getByRole('application', { name: `Work of ${answer.contributors.length} donor` }).press('ArrowRight');
+    await timeline
+      .getByRole('application', { name: `Work of ${answer.contributors.length} donor` })
+      .press('ArrowRight');
     await expect(timeline).toContainText(/items? from item \d/);
-    console.log(`who ran what: ${answer.contributors.map(({ name, items }) => `${name} ${items}`).join(', ')}`);
+    console.log(
+      `who ran what: ${answer.contributors.map(({ name, items }) => `${name} ${items}`).join(', ')}`,
+    );
 
     const download = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Download JSON' }).click();
-    const saved = JSON.parse(await readFile((await (await download).path())!, 'utf8')) as { results: unknown[]; reduced: WordCounts };
+    const saved = JSON.parse(await readFile((await (await download).path())!, 'utf8')) as {
+      results: unknown[];
+      reduced: WordCounts;
+    };
     expect(saved.results).toHaveLength(answer.progress.items);
     expect(saved.reduced.words).toEqual(answer.counts.words);
   });
 
   test('JavaScript, Python and a program are submitted with the keyboard alone', async () => {
     const { page } = submitter;
-    /** In an editor Tab indents, unless Escape comes before; the first one only closes what it proposes. */
+    /**
+     * In an editor Tab indents, unless Escape comes before; the first one only closes what it
+     * proposes.
+     */
     const tabTo = async (field: Locator) => {
       for (let tabs = 0; tabs < 80; tabs++) {
-        if (await field.evaluate((element) => element === (element.getRootNode() as Document).activeElement)) return;
+        if (
+          await field.evaluate(
+            (element) => element === (element.getRootNode() as Document).activeElement,
+          )
+        )
+          return;
         for (const key of ['Escape', 'Escape', 'Tab']) await page.keyboard.press(key);
       }
       throw new Error(`Tab does not lead to ${String(field)}`);
@@ -111,7 +140,11 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       await page.keyboard.type(text);
     };
     /** The dialog behind the button is the browser's own. */
-    const choose = async (button: string, files: string, file: Parameters<Locator['setInputFiles']>[0]) => {
+    const choose = async (
+      button: string,
+      files: string,
+      file: Parameters<Locator['setInputFiles']>[0],
+    ) => {
       await tabTo(page.getByRole('button', { name: button }));
       await page.getByLabel(files, { exact: true }).setInputFiles(file);
     };
@@ -122,7 +155,8 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       });
       await write('Name', `With keys: ${runtime}`);
       await tabTo(page.getByRole('radio', { checked: true }));
-      while (!(await page.getByRole('radio', { name: runtime }).isChecked())) await page.keyboard.press('ArrowRight');
+      while (!(await page.getByRole('radio', { name: runtime }).isChecked()))
+        await page.keyboard.press('ArrowRight');
       await fill();
       await write('Input', input);
       await tabTo(page.getByRole('button', { name: 'Submit job' }));
@@ -132,10 +166,14 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       return page.getByRole('table', { name: 'Results' });
     };
 
-    const lengths = await submit('JavaScript', 'one\nthree', () => write('Code', 'export default (line) => line.length * 111'));
+    const lengths = await submit('JavaScript', 'one\nthree', () =>
+      write('Code', 'export default (line) => line.length * 111'),
+    );
     await expect(lengths).toContainText('555', { timeout: 60_000 });
 
-    const words = await submit('Python', 'one\nthree', () => write('Code', 'def run(item, task): return item.title() * 2'));
+    const words = await submit('Python', 'one\nthree', () =>
+      write('Code', 'def run(item, task): return item.title() * 2'),
+    );
     await expect(words).toContainText('ThreeThree', { timeout: 60_000 });
 
     // A tree of four sequences, from as many of their columns drawn by the seed that is the item.
@@ -144,8 +182,14 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       await write('Command line', 'nj --bootstrap {} seqs.fa');
       await tabTo(page.locator('summary', { hasText: 'Shared files' }));
       await page.keyboard.press('Enter');
-      const sequences = ['ACGTACGTAC', 'ACGTACGAAC', 'TCGAACGAAC', 'TCGAACGTTC'].map((bases, n) => `>s${n}\n${bases}\n`).join('');
-      await choose('Choose files', 'Shared files', { name: 'seqs.fa', mimeType: '', buffer: Buffer.from(sequences) });
+      const sequences = ['ACGTACGTAC', 'ACGTACGAAC', 'TCGAACGAAC', 'TCGAACGTTC']
+        .map((bases, n) => `>s${n}\n${bases}\n`)
+        .join('');
+      await choose('Choose files', 'Shared files', {
+        name: 'seqs.fa',
+        mimeType: '',
+        buffer: Buffer.from(sequences),
+      });
     });
     await expect(trees).toContainText(/\(.*s3.*\);/, { timeout: 60_000 });
   });
@@ -162,13 +206,24 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
           return [names[n], whole.length, whole[8_000_000 + n], [...piece], missing];
         },
         [0, 1, 2],
-        { name: 'shared files', shared: { 'names.csv': 'ada\ngrace\nradia', 'data/large.bin': large } },
+        {
+          name: 'shared files',
+          shared: { 'names.csv': 'ada\ngrace\nradia', 'data/large.bin': large },
+        },
       );
       return job.values();
     });
     const of = (n: number) => (8_000_000 + n) % 251;
     const missing = 'The job has no shared file "nothing": it has "names.csv", "data/large.bin".';
-    expect(answer).toEqual(['ada', 'grace', 'radia'].map((name, n) => [name, 9_000_000, of(n), [of(n), of(n + 1)], missing]));
+    expect(answer).toEqual(
+      ['ada', 'grace', 'radia'].map((name, n) => [
+        name,
+        9_000_000,
+        of(n),
+        [of(n), of(n + 1)],
+        missing,
+      ]),
+    );
   });
 
   test('a job completes with every item once when a donor is killed', async () => {
@@ -181,7 +236,12 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     const { state, results } = await collectJobResults(submitter.page, job);
     console.log(`ended ${((Date.now() - killedAt) / 1000).toFixed(1)} s after the kill`);
     expect(state).toBe('done');
-    expect(results.map(({ index, ...rest }) => ({ index, value: 'value' in rest ? rest.value : 'failed' }))).toEqual(doubles(items));
+    expect(
+      results.map(({ index, ...rest }) => ({
+        index,
+        value: 'value' in rest ? rest.value : 'failed',
+      })),
+    ).toEqual(doubles(items));
     await donor.profile.reopen();
     donor.page = await donor.profile.tab(cluster.server.url);
     await donate(donor.page);
@@ -201,7 +261,10 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     expect(after.identity).toBe(before.identity);
     expect(after.peer).not.toBe(before.peer);
     expect(await page.evaluate(() => globalThis.lull.self.group)).toBe(groupBefore);
-    await submitter.page.waitForFunction((peer) => globalThis.lull.peers().some((member) => member.peer === peer), after.peer);
+    await submitter.page.waitForFunction(
+      (peer) => globalThis.lull.peers().some((member) => member.peer === peer),
+      after.peer,
+    );
   });
 
   test('a job continues after its submitter leaves, and the submitter collects it on return', async () => {
@@ -212,10 +275,14 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     const { page } = donors[1]!;
     await waitForCommitted(page, job, items);
     await submitter.profile.reopen();
-    const again = (submitter.page = await submitter.profile.tab(`${cluster.server.url}/jobs/${job}`));
+    const again = (submitter.page = await submitter.profile.tab(
+      `${cluster.server.url}/jobs/${job}`,
+    ));
     const { state, results } = await collectJobResults(again, job);
     expect(state).toBe('done');
-    expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubles(items).map(({ value }) => value));
+    expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
+      doubles(items).map(({ value }) => value),
+    );
     await expect(again.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible();
   });
 
@@ -224,18 +291,25 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     const job = await submitRange(submitter.page, 'Without a server', waitingCode(30), items);
     await waitForCommitted(submitter.page, job, 40);
     await cluster.server.kill();
-    const atKill = await submitter.page.evaluate((id) => globalThis.lull.job(id)!.progress.committed, job);
+    const atKill = await submitter.page.evaluate(
+      (id) => globalThis.lull.job(id)!.progress.committed,
+      job,
+    );
     await waitForCommitted(submitter.page, job, Math.min(items, atKill + 150));
     await cluster.server.restart();
     const { state, results } = await collectJobResults(submitter.page, job);
     expect(state).toBe('done');
-    expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(doubles(items).map(({ value }) => value));
+    expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
+      doubles(items).map(({ value }) => value),
+    );
     const late = await cluster.join();
     await waitForMembers(late.page, 5, 40_000);
   });
 });
 
-test('cancelling warns that the results last only as long as the tab, and they are gone afterwards', async ({ cluster }) => {
+test('cancelling warns that the results last only as long as the tab, and they are gone afterwards', async ({
+  cluster,
+}) => {
   const { submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = submitter;
   const job = await submitRange(page, 'Called off', waitingCode(50), 2_000);
@@ -243,7 +317,8 @@ test('cancelling warns that the results last only as long as the tab, and they a
   await waitForCommitted(page, job, 5);
   await page.getByRole('button', { name: 'Cancel' }).click();
   await expect(page.getByText('Download them before you leave or reload the page.')).toBeVisible();
-  // The other events are deleted in the background, and a reload would abort that. Only the cancellation stays.
+  // The other events are deleted in the background, and a reload would abort that. Only the
+  // cancellation stays.
   await expect.poll(() => storedEvents(page)).toBe(1);
   await page.reload();
   await expect(page.getByText('and no results are kept.')).toBeVisible();
@@ -263,21 +338,28 @@ test(
     const { page } = donor;
     const tookMs: number[] = [];
     for (let round = 0; tookMs.length < 5 && round < 20; round++) {
-      // Items are being computed, not only about to be: a sandbox that still opens holds no foreign code yet.
+      // Items are being computed, not only about to be: a sandbox that still opens holds no foreign
+      // code yet.
       await page.waitForFunction(
         () => {
-          const computing = globalThis.lull.metrics().running.filter((run) => run.phase === 'running');
+          const computing = globalThis.lull
+            .metrics()
+            .running.filter((run) => run.phase === 'running');
           return computing.length > 0 && computing.every((run) => run.finished > 0);
         },
         undefined,
         { timeout: 30_000 },
       );
       const running = await page.evaluate(() => {
-        // A frame that is removed takes its Worker with it. They go so soon that a listener of this test would come too late to
-        // start a watch: so removals are watched from before, and the key's own time stamp is what they are counted from.
+        // A frame that is removed takes its Worker with it. They go so soon that a listener of this
+        // test would come too late to start a watch: so removals are watched from before, and the
+        // key's own time stamp is what they are counted from.
         const times = { pressed: 0, removed: [] as number[] };
         Object.assign(globalThis, { times });
-        window.addEventListener('keydown', (event) => (times.pressed ||= event.timeStamp), { capture: true, once: true });
+        window.addEventListener('keydown', (event) => (times.pressed ||= event.timeStamp), {
+          capture: true,
+          once: true,
+        });
         new MutationObserver((records) => {
           for (const node of records.flatMap((record) => [...record.removedNodes]))
             if (node instanceof HTMLIFrameElement) times.removed.push(performance.now());
@@ -285,12 +367,15 @@ test(
         return globalThis.lull.metrics().running.filter((run) => run.phase === 'running').length;
       });
       await page.keyboard.press('a');
-      await page.waitForFunction(() => !globalThis.lull.metrics().running.some((run) => run.phase === 'running'));
+      await page.waitForFunction(
+        () => !globalThis.lull.metrics().running.some((run) => run.phase === 'running'),
+      );
       const { pressed, removed } = await page.evaluate(
         () => (globalThis as unknown as { times: { pressed: number; removed: number[] } }).times,
       );
       const after = removed.filter((at) => at >= pressed);
-      // What ran may have gone by itself just before the key, at its end or for another program: then there was nothing to stop.
+      // What ran may have gone by itself just before the key, at its end or for another program:
+      // then there was nothing to stop.
       const left = running - (removed.length - after.length);
       if (left <= 0 && after.length === 0) continue;
       expect(after.length).toBeGreaterThanOrEqual(left);
@@ -299,9 +384,13 @@ test(
     expect(tookMs).toHaveLength(5);
     console.log(`input to workers gone: ${tookMs.map((ms) => `${ms.toFixed(1)} ms`).join(', ')}`);
     expect(Math.max(...tookMs)).toBeLessThan(100);
-    await page.waitForFunction(() => globalThis.lull.metrics().running.some((run) => run.phase === 'running'), undefined, {
-      timeout: 30_000,
-    });
+    await page.waitForFunction(
+      () => globalThis.lull.metrics().running.some((run) => run.phase === 'running'),
+      undefined,
+      {
+        timeout: 30_000,
+      },
+    );
     await submitter.page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
   },
 );

@@ -1,4 +1,5 @@
-// From the opening page to a downloaded CSV of a map over an uploaded file of 10 000 lines, with the keyboard alone.
+// From the opening page to a downloaded CSV of a map over an uploaded file of 10 000 lines, with
+// the keyboard alone.
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
 import { expect, test } from './harness/cluster.ts';
@@ -8,9 +9,16 @@ const focused = (page: Page) =>
   page.evaluate(() => {
     let element = document.activeElement;
     while (element?.shadowRoot?.activeElement) element = element.shadowRoot.activeElement;
-    const labels = element instanceof HTMLInputElement || element instanceof HTMLSelectElement ? [...(element.labels ?? [])] : [];
-    const name = element?.getAttribute('aria-label') ?? labels.map((label) => label.textContent).join(' ');
-    return { name: (name || (element?.textContent ?? '')).trim(), editor: element?.classList.contains('cm-content') === true };
+    const labels =
+      element instanceof HTMLInputElement || element instanceof HTMLSelectElement
+        ? [...(element.labels ?? [])]
+        : [];
+    const name =
+      element?.getAttribute('aria-label') ?? labels.map((label) => label.textContent).join(' ');
+    return {
+      name: (name || (element?.textContent ?? '')).trim(),
+      editor: element?.classList.contains('cm-content') === true,
+    };
   });
 
 /** Tab by Tab, as a person would, until `name` has the focus. */
@@ -35,7 +43,9 @@ async function press(page: Page, name: RegExp): Promise<void> {
 // A Tab at a time takes long on a machine that others use as well.
 test.setTimeout(180_000);
 
-test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone', async ({ cluster }) => {
+test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone', async ({
+  cluster,
+}) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
   const refused: string[] = [];
@@ -45,7 +55,9 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   await press(page, /^Jobs/);
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have no jobs yet');
   await press(page, /^New job$/);
-  await expect(page.getByRole('heading', { level: 1 })).toHaveText('What should the others compute?');
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText(
+    'What should the others compute?',
+  );
   await press(page, /^Map over lines$/);
 
   // The code, typed: the editor takes it, and lets one out again.
@@ -55,18 +67,33 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   await page.keyboard.type('Lengths');
   await tabTo(page, /^Code$/);
   await page.keyboard.press('Control+a');
-  await page.keyboard.type('export default (line) => ({ letters: line.length, twice: line + line });');
+  await page.keyboard.type(
+    'export default (line) => ({ letters: line.length, twice: line + line });',
+  );
   await tabTo(page, /^Input type$/);
   await page.keyboard.type('File');
   const choosing = page.waitForEvent('filechooser');
   await press(page, /^Input file$/);
-  const lines = Array.from({ length: 10_000 }, (_, i) => `line ${i}${i % 7 === 0 ? ', "quoted"' : ''}`);
-  await (await choosing).setFiles({ name: 'lines.txt', mimeType: 'text/plain', buffer: Buffer.from(`${lines.join('\n')}\n`) });
+  const lines = Array.from(
+    { length: 10_000 },
+    (_, i) => `line ${i}${i % 7 === 0 ? ', "quoted"' : ''}`,
+  );
+  await (
+    await choosing
+  ).setFiles({
+    name: 'lines.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.from(`${lines.join('\n')}\n`),
+  });
 
   await press(page, /^Try on three items here$/);
-  await expect(page.getByRole('region', { name: 'Trial run' }).getByText(/All 10.000 items would take/)).toBeVisible();
+  await expect(
+    page.getByRole('region', { name: 'Trial run' }).getByText(/All 10.000 items would take/),
+  ).toBeVisible();
   await press(page, /^Submit job$/);
-  await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({ timeout: 60_000 });
+  await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
+    timeout: 60_000,
+  });
 
   const downloading = page.waitForEvent('download');
   await press(page, /^Download CSV$/);

@@ -20,7 +20,8 @@ async function slowOnce(page: Page): Promise<void> {
       const listen = request.addEventListener.bind(request);
       request.addEventListener = (type: string, heard: EventListenerOrEventListenerObject) => {
         listen(type, (event) => {
-          const tell = () => (typeof heard === 'function' ? heard.call(request, event) : heard.handleEvent(event));
+          const tell = () =>
+            typeof heard === 'function' ? heard.call(request, event) : heard.handleEvent(event);
           if (type === 'success') setTimeout(tell, ms);
           else tell();
         });
@@ -31,7 +32,9 @@ async function slowOnce(page: Page): Promise<void> {
   await page.evaluate(() => sessionStorage.setItem('slow', 'yes'));
 }
 
-test('a tab adopts a late database without a reload, and keeps the data received meanwhile', async ({ cluster }) => {
+test('a tab adopts a late database without a reload, and keeps the data received meanwhile', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join();
   const before = await putText(page, 'from before');
   await slowOnce(page);
@@ -39,11 +42,17 @@ test('a tab adopts a late database without a reload, and keeps the data received
   await page.evaluate(() => globalThis.lull.ready);
   await expect(page.getByText(notice)).toBeVisible();
   const meanwhile = await putText(page, 'meanwhile');
-  expect([await getText(page, before), await getText(page, meanwhile)]).toEqual(['not here', 'meanwhile']);
+  expect([await getText(page, before), await getText(page, meanwhile)]).toEqual([
+    'not here',
+    'meanwhile',
+  ]);
   await expect(page.getByText(notice)).toBeHidden({ timeout: 2 * openMs });
   await expect.poll(() => getText(page, before)).toBe('from before');
   expect(await getText(page, meanwhile)).toBe('meanwhile');
   await page.reload();
   await page.evaluate(() => globalThis.lull.ready);
-  expect([await getText(page, before), await getText(page, meanwhile)]).toEqual(['from before', 'meanwhile']);
+  expect([await getText(page, before), await getText(page, meanwhile)]).toEqual([
+    'from before',
+    'meanwhile',
+  ]);
 });

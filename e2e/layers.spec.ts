@@ -16,7 +16,10 @@ const declarations = `
   @external("wasi_snapshot_preview1", "random_get") declare function random_get(to: usize, length: i32): i32;
   const buffer = memory.data(64), path = String.UTF8.encode('table');
   function open(): i32 { return path_open(3, 0, changetype<usize>(path), 5, 0, 2, 0, 0, buffer) ? -1 : load<i32>(buffer); }`;
-/** If it has input, it waits until its file is denied and then allowed again. It prints the file and a random number. */
+/**
+ * If it has input, it waits until its file is denied and then allowed again. It prints the file and
+ * a random number.
+ */
 const main = `
   store<usize>(piece, buffer); store<u32>(piece + 4, 4); fd_read(0, piece, 1, piece + 8);
   if (load<u32>(piece + 8) == 4) {
@@ -33,17 +36,36 @@ const main = `
 const map: Layer = { kind: 'map', path: '/table', to: '/data/rows' };
 const recorded: Layer[] = [{ kind: 'record' }, map];
 
-test('a mapped file is denied and allowed again around a move, and the run is replayed', async ({ cluster }) => {
-  const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(main, declarations).then(rewrite)]);
-  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), waitForMembers(page, 2), donate(page)]);
+test('a mapped file is denied and allowed again around a move, and the run is replayed', async ({
+  cluster,
+}) => {
+  const [{ page }, other, program] = await Promise.all([
+    cluster.join(),
+    cluster.join(),
+    compiled(main, declarations).then(rewrite),
+  ]);
+  await Promise.all([
+    watchSandboxes(page),
+    watchSandboxes(other.page),
+    waitForMembers(page, 2),
+    donate(page),
+  ]);
   const tool = await page.evaluateHandle((bytes) => new Uint8Array(bytes), [...program]);
   const job = await tool.evaluateHandle(
     (bytes, layers) =>
-      globalThis.lull.run('tool', { programs: { tool: bytes }, inputs: ['wait'], shared: { 'data/rows': 'late' }, layers }),
+      globalThis.lull.run('tool', {
+        programs: { tool: bytes },
+        inputs: ['wait'],
+        shared: { 'data/rows': 'late' },
+        layers,
+      }),
     recorded,
   );
   await waitForSandboxLog(page, 'allowed');
-  await job.evaluate((it, layers) => it.setLayers([{ kind: 'deny', path: '/table' }, ...layers]), recorded);
+  await job.evaluate(
+    (it, layers) => it.setLayers([{ kind: 'deny', path: '/table' }, ...layers]),
+    recorded,
+  );
   await waitForSandboxLog(page, 'denied');
   await donate(other.page);
   expect(await job.evaluate((it) => it.move(0))).toBe(true);
@@ -54,9 +76,13 @@ test('a mapped file is denied and allowed again around a move, and the run is re
   const [first, replayed, fresh] = await job.evaluate(
     async (it, [bytes, mapped]) => {
       const [value] = (await it.values()) as CommandResult[];
-      const again = { programs: { tool: bytes }, inputs: [''], shared: { 'data/rows': 'late', before: value!.files['recording']! } };
-      const jobs = [[{ kind: 'replay', recording: 'before' } as const, mapped], [mapped]].map((layers) =>
-        globalThis.lull.run('tool', { ...again, layers }),
+      const again = {
+        programs: { tool: bytes },
+        inputs: [''],
+        shared: { 'data/rows': 'late', before: value!.files['recording']! },
+      };
+      const jobs = [[{ kind: 'replay', recording: 'before' } as const, mapped], [mapped]].map(
+        (layers) => globalThis.lull.run('tool', { ...again, layers }),
       );
       const values = (await Promise.all(jobs.map((one) => one.values()))).flat() as CommandResult[];
       return [value!, ...values].map(({ stdout }) => stdout);
@@ -86,11 +112,25 @@ const counter = `export default (call, next, { state, options, path, errors }) =
   return { written: call.data.length };
 };`;
 
-test('a module from a stored set keeps its state through a move, and is reconfigured live', async ({ cluster }) => {
-  const [{ page }, other, program] = await Promise.all([cluster.join(), cluster.join(), compiled(counting, declarations).then(rewrite)]);
-  await Promise.all([watchSandboxes(page), watchSandboxes(other.page), waitForMembers(page, 2), donate(page)]);
+test('a module from a stored set keeps its state through a move, and is reconfigured live', async ({
+  cluster,
+}) => {
+  const [{ page }, other, program] = await Promise.all([
+    cluster.join(),
+    cluster.join(),
+    compiled(counting, declarations).then(rewrite),
+  ]);
+  await Promise.all([
+    watchSandboxes(page),
+    watchSandboxes(other.page),
+    waitForMembers(page, 2),
+    donate(page),
+  ]);
   const module = { kind: 'module', path: 'counter.js', code: counter };
-  const database = JSON.stringify({ counted: [module], closed: [{ ...module, options: { closed: true } }] });
+  const database = JSON.stringify({
+    counted: [module],
+    closed: [{ ...module, options: { closed: true } }],
+  });
   const job = await page.evaluateHandle(
     async ([bytes, sets]) =>
       globalThis.lull.run('tool', {
@@ -108,7 +148,10 @@ test('a module from a stored set keeps its state through a move, and is reconfig
   const { stdout, logs } = await job.evaluate(async (it) => {
     await it.setLayers([{ kind: 'set', name: 'closed', from: 'layers.json' }]);
     const [result] = await it.results();
-    return { stdout: ((await it.values())[0] as CommandResult).stdout, logs: JSON.stringify(result) };
+    return {
+      stdout: ((await it.values())[0] as CommandResult).stdout,
+      logs: JSON.stringify(result),
+    };
   });
   expect(logs).toContain('Resumed from a checkpoint');
   expect(stdout).toMatch(/^([1-9]\d*) \1$/);

@@ -39,7 +39,9 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   const job = await submitRange(submitter, 'To another home', waitingCode(20), 50);
   const { state, results } = await collectJobResults(submitter, job);
   expect(state).toBe('done');
-  expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: 50 }, (_, index) => index * 2));
+  expect(results.map((result) => 'value' in result && result.value)).toEqual(
+    Array.from({ length: 50 }, (_, index) => index * 2),
+  );
   for (const page of [submitter, donor]) {
     // The first peer is this tab itself.
     await page.getByRole('region', { name: 'Peers' }).getByRole('button').nth(1).click();
@@ -59,7 +61,9 @@ test('tabs behind symmetric NATs connect only through TURN, and the page reports
   await homes.serve(false);
   const pages = await tabs();
   for (const page of pages) {
-    await expect(page.getByRole('status').filter({ hasText: 'One more tab is here' })).toContainText('with a TURN server', {
+    await expect(
+      page.getByRole('status').filter({ hasText: 'One more tab is here' }),
+    ).toContainText('with a TURN server', {
       timeout: 40_000,
     });
     await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
@@ -80,16 +84,24 @@ for (const [router, hasRelay] of [
   ['strict', true],
   ['no-udp', true],
 ] as const)
-  test(`the command line reaches a donor in another home, behind ${router} routers`, async ({ shell }) => {
+  test(`the command line reaches a donor in another home, behind ${router} routers`, async ({
+    shell,
+  }) => {
     homes.routers(router);
     await homes.serve(hasRelay);
     await donate(await tab('b'));
     await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
-    const command = [...homes.into('a').split(' '), ...lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url)];
+    const command = [
+      ...homes.into('a').split(' '),
+      ...lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url),
+    ];
     // Only TURN over TCP needs a browser.
     const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
     await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
-    const ended = await shell.run(command, router === 'no-udp' ? { CHROMIUM: `${shell.folder}/browser` } : withoutBrowser);
+    const ended = await shell.run(
+      command,
+      router === 'no-udp' ? { CHROMIUM: `${shell.folder}/browser` } : withoutBrowser,
+    );
     expect(ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
   });
 
@@ -100,7 +112,11 @@ test('with "relay only" no address of a donor reaches the other home, even when 
   const [submitter, donor] = await tabs();
   await submitter.addInitScript(recordAddresses);
   await submitter.reload();
-  const heard = async () => [...new Set(await submitter.evaluate(() => (Reflect.get(globalThis, 'heard') as string[]).splice(0)))];
+  const heard = async () => [
+    ...new Set(
+      await submitter.evaluate(() => (Reflect.get(globalThis, 'heard') as string[]).splice(0)),
+    ),
+  ];
   await computesFor(submitter, donor, 'directly, over the internet');
   const relay = new URL(homes.url).hostname;
   expect((await heard()).filter((address) => address !== relay)).not.toEqual([]);
@@ -116,22 +132,33 @@ test('with "relay only" no address of a donor reaches the other home, even when 
 
   await homes.serve(false);
   await Promise.all([submitter.reload(), donor.reload()]);
-  await expect(submitter.getByRole('status').filter({ hasText: 'One more tab is here' })).toBeVisible({ timeout: 40_000 });
+  await expect(
+    submitter.getByRole('status').filter({ hasText: 'One more tab is here' }),
+  ).toBeVisible({ timeout: 40_000 });
   expect(await heard()).toEqual([]);
   await donor.getByRole('button', { name: 'Show my address and connect' }).click();
   await waitForMembers(donor, 2, 30_000);
 });
 
-/** In a page: collects in `heard` every address that other tabs name to it, in descriptions and in single candidates. */
+/**
+ * In a page: collects in `heard` every address that other tabs name to it, in descriptions and in
+ * single candidates.
+ */
 function recordAddresses(): void {
   const heard: string[] = [];
   Object.assign(globalThis, { heard });
   for (const method of ['setRemoteDescription', 'addIceCandidate']) {
     const original = Reflect.get(RTCPeerConnection.prototype, method) as (told: unknown) => unknown;
-    Reflect.set(RTCPeerConnection.prototype, method, function (this: RTCPeerConnection, told: unknown) {
-      const addresses = JSON.stringify(told).match(/\d+(?:\.\d+){3}|[\w-]+\.local/g) ?? [];
-      heard.push(...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'));
-      return original.call(this, told);
-    });
+    Reflect.set(
+      RTCPeerConnection.prototype,
+      method,
+      function (this: RTCPeerConnection, told: unknown) {
+        const addresses = JSON.stringify(told).match(/\d+(?:\.\d+){3}|[\w-]+\.local/g) ?? [];
+        heard.push(
+          ...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'),
+        );
+        return original.call(this, told);
+      },
+    );
   }
 }

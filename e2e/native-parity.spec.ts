@@ -1,4 +1,5 @@
-// C and C++ programs, built with the recipes in the manual, behave under `lull run` like their native builds. Needs clang and wasi-libc.
+// C and C++ programs, built with the recipes in the manual, behave under `lull run` like their
+// native builds. Needs clang and wasi-libc.
 import { execFile } from 'node:child_process';
 import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -27,10 +28,15 @@ test.afterAll(async () => {
 });
 
 function exec(file: string, ...args: string[]) {
-  const env = { ...process.env, LULL_URL: site.cluster.server.url, LULL_IDENTITY: join(cwd, 'identity') };
+  const env = {
+    ...process.env,
+    LULL_URL: site.cluster.server.url,
+    LULL_IDENTITY: join(cwd, 'identity'),
+  };
   return promisify(execFile)(file, args, { cwd, env });
 }
-const lullRun = (...args: string[]) => exec(process.execPath, pathOf('../web/terminal/lull.mjs'), 'run', 'tool {}', ...args);
+const lullRun = (...args: string[]) =>
+  exec(process.execPath, pathOf('../web/terminal/lull.mjs'), 'run', 'tool {}', ...args);
 
 async function build(compiler: string, source: string): Promise<void> {
   const name = `tool${extname(source)}`;
@@ -57,7 +63,15 @@ for (const [compiler, source, args] of [
 test('time budgets are real, and time-based seeds differ between items and repeat only with --seed', async () => {
   await build('clang', 'probe.c');
   const draw = async (...options: string[]) => {
-    const { stdout, stderr } = await lullRun(...options, ':::', 'budget', 'seconds', 'seconds', 'nanoseconds', 'nanoseconds');
+    const { stdout, stderr } = await lullRun(
+      ...options,
+      ':::',
+      'budget',
+      'seconds',
+      'seconds',
+      'nanoseconds',
+      'nanoseconds',
+    );
     const [rounds, ...numbers] = stdout.trim().split('\n');
     expect(Number(rounds)).toBeGreaterThan(5_000);
     expect(stderr).toContain('the date is not the real one');

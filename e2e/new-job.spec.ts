@@ -2,7 +2,9 @@
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({ cluster }) => {
+test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join('/jobs/new');
   await donate(page);
   await page.getByLabel('Name', { exact: true }).fill('Pairs');
@@ -28,9 +30,14 @@ test('the editor completes and checks the task API, a generator creates the item
 
   await page.getByLabel('Input type').selectOption('Generator');
   const input = page.getByLabel('Input', { exact: true });
-  await input.fill('for (let a = 1; a <= args.most; a++) for (let b = 1; b <= a; b++) yield { a, b };');
+  await input.fill(
+    'for (let a = 1; a <= args.most; a++) for (let b = 1; b <= a; b++) yield { a, b };',
+  );
   await page.getByText('Arguments and reduce step').click();
-  await expect(page.getByLabel('Arguments', { exact: true })).toHaveAttribute('contenteditable', 'true');
+  await expect(page.getByLabel('Arguments', { exact: true })).toHaveAttribute(
+    'contenteditable',
+    'true',
+  );
   await page.getByLabel('Arguments', { exact: true }).click();
   await page.keyboard.type('{"most": 40');
   await page.getByRole('button', { name: 'Try on three items here' }).click();
@@ -46,7 +53,9 @@ test('the editor completes and checks the task API, a generator creates the item
   for (const [at, value] of ['0', '512', '5', '30', '42'].entries()) await limits[at]!.fill(value);
   await page.getByRole('button', { name: 'Submit job' }).click();
   await expect(limits[0]!).toBeFocused();
-  await expect(page.getByText('The item timeout must be a positive number of minutes')).toBeVisible();
+  await expect(
+    page.getByText('The item timeout must be a positive number of minutes'),
+  ).toBeVisible();
   await limits[0]!.fill('2');
   await page.getByRole('button', { name: 'Submit job' }).click();
   await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
@@ -59,24 +68,31 @@ test('the editor completes and checks the task API, a generator creates the item
   await page.getByText('More', { exact: true }).click();
   await page.getByRole('button', { name: 'Clone and edit' }).click();
   await expect(page.getByText('Cloned from Pairs: change what you like.')).toBeVisible();
-  for (const [at, value] of ['2', '512', '5', '30', '42'].entries()) await expect(limits[at]!).toHaveValue(value);
+  for (const [at, value] of ['2', '512', '5', '30', '42'].entries())
+    await expect(limits[at]!).toHaveValue(value);
 });
 
 test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
   const { page, profile } = await cluster.join('/jobs/new');
   await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
   await page.getByLabel('Input', { exact: true }).fill('a\nb');
-  await page.waitForFunction(() => localStorage.getItem('lull-draft-left')?.includes('Written yesterday'));
+  await page.waitForFunction(() =>
+    localStorage.getItem('lull-draft-left')?.includes('Written yesterday'),
+  );
   await page.close();
 
   const again = await profile.tab(`${cluster.server.url}/jobs/new`);
-  await expect(again.getByText('You wrote a job in another tab, “Written yesterday”')).toBeVisible();
+  await expect(
+    again.getByText('You wrote a job in another tab, “Written yesterday”'),
+  ).toBeVisible();
   await again.getByRole('button', { name: 'Restore it' }).click();
   await expect(again.getByLabel('Input', { exact: true })).toHaveValue('a\nb');
   await again.getByLabel('Input type').selectOption('File');
-  await again
-    .getByLabel('Input file')
-    .setInputFiles({ name: 'large.txt', mimeType: 'text/plain', buffer: Buffer.alloc(30_000_000, 'a line\n') });
+  await again.getByLabel('Input file').setInputFiles({
+    name: 'large.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.alloc(30_000_000, 'a line\n'),
+  });
 
   const submit = again.getByRole('button', { name: 'Submit job' });
   await submit.click();
@@ -85,7 +101,9 @@ test('a draft outlives its tab, and is submitted once despite navigation', async
   await again.goBack();
   await expect(submit).toBeDisabled();
   await again.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
-  expect(await again.evaluate(() => globalThis.lull.jobs().map(({ name }) => name))).toEqual(['Written yesterday']);
+  expect(await again.evaluate(() => globalThis.lull.jobs().map(({ name }) => name))).toEqual([
+    'Written yesterday',
+  ]);
 
   const later = await profile.tab(`${cluster.server.url}/jobs/new`);
   await expect(later.getByLabel('Name', { exact: true })).toHaveValue('');

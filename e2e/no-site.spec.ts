@@ -1,14 +1,24 @@
-// With no site configured or running, Lull computes on the user's own cores. Each test runs with only a loopback interface.
+// With no site configured or running, Lull computes on the user's own cores. Each test runs with
+// only a loopback interface.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from '@playwright/test';
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
 import { lull, test } from './harness/shell.ts';
 
-const notice = /^lull: No site is named or running, so this machine computes alone, on \d+ cores?\.$/m;
+const notice =
+  /^lull: No site is named or running, so this machine computes alone, on \d+ cores?\.$/m;
 const square = 'export default (n) => n * n;';
 
-const offline = (command: readonly string[]) => ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh', ...command];
+const offline = (command: readonly string[]) => [
+  'unshare',
+  '--net',
+  'sh',
+  '-c',
+  'ip link set lo up && exec "$@"',
+  'sh',
+  ...command,
+];
 
 /** The processes that have inherited a test's environment. */
 const survivors = (folder: string) =>
@@ -23,15 +33,27 @@ const survivors = (folder: string) =>
 test.afterEach(({ shell }) => expect.poll(() => survivors(shell.folder)).toEqual([]));
 
 test('one command turns a table into a CSV', async ({ shell }) => {
-  await shell.write({ 'ratio.py': 'def run(row, task):\n    return {"ratio": row["a"] / row["b"]}\n', 'rows.csv': 'a,b\n1,2\n3,4\n' });
+  await shell.write({
+    'ratio.py': 'def run(row, task):\n    return {"ratio": row["a"] / row["b"]}\n',
+    'rows.csv': 'a,b\n1,2\n3,4\n',
+  });
   const ended = await shell.run(offline(lull('map', 'ratio.py', '--table', 'rows.csv')));
-  expect(ended).toEqual({ code: 0, stdout: 'a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n', stderr: expect.stringMatching(notice) });
+  expect(ended).toEqual({
+    code: 0,
+    stdout: 'a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n',
+    stderr: expect.stringMatching(notice),
+  });
 });
 
 test('a checked job gets as many donors as it needs', async ({ shell }) => {
   await shell.write({ 'square.mjs': square });
-  const { code, stdout } = await shell.run(offline(lull('map', 'square.mjs', '--range', '3..4', '--redundancy', '2', '--full')));
-  expect([code, JSON.parse(stdout)]).toMatchObject([0, { value: 9, by: [expect.any(String), expect.any(String)] }]);
+  const { code, stdout } = await shell.run(
+    offline(lull('map', 'square.mjs', '--range', '3..4', '--redundancy', '2', '--full')),
+  );
+  expect([code, JSON.parse(stdout)]).toMatchObject([
+    0,
+    { value: 9, by: [expect.any(String), expect.any(String)] },
+  ]);
 });
 
 test('a job outlives a crash of the browser that computes it', async ({ shell }) => {
@@ -49,7 +71,8 @@ test('a job outlives a crash of the browser that computes it', async ({ shell })
   });
   const program = shell.start(offline([process.execPath, 'main.mjs']));
   await program.prints('first 4');
-  const isBrowser = (pid: string) => /^(?!.*--type=).*--user-data-dir=/s.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+  const isBrowser = (pid: string) =>
+    /^(?!.*--type=).*--user-data-dir=/s.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
   for (const pid of survivors(shell.folder).filter(isBrowser)) process.kill(Number(pid), 'SIGKILL');
   await program.prints('has crashed');
   program.child.stdin.end();
@@ -58,7 +81,12 @@ test('a job outlives a crash of the browser that computes it', async ({ shell })
 
 test('a compiled program is rewritten once', async ({ shell }) => {
   await shell.write({ 'notes.wasm': await notesProgram(), 'rows.csv': 'a\nb\n' });
-  const run = () => shell.run(offline(lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--checkpoints')));
+  const run = () =>
+    shell.run(
+      offline(
+        lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--checkpoints'),
+      ),
+    );
   const cache = `${shell.folder}/lull/stoppable`;
   // Rewriting it again would replace the file.
   const inodes = () => readdirSync(cache).map((name) => statSync(`${cache}/${name}`).ino);
@@ -77,19 +105,31 @@ test('a Node program connects, computes and exits', async ({ shell }) => {
       await net.close();`,
   });
   const ended = await shell.run(offline([process.execPath, 'main.mjs']));
-  expect(ended).toEqual({ code: 0, stdout: 'true [ 2, 3 ]\n', stderr: expect.stringMatching(notice) });
+  expect(ended).toEqual({
+    code: 0,
+    stdout: 'true [ 2, 3 ]\n',
+    stderr: expect.stringMatching(notice),
+  });
 });
 
 test('a Python program maps a function', async ({ shell }) => {
   await shell.write({ 'main.py': 'import lull\nprint(lull.map(lambda n: n * n, range(4)))\n' });
   const env = { PYTHONPATH: fileURLToPath(new URL('../dist/site', import.meta.url)) };
   const ended = await shell.run(offline(['python3', '-B', 'main.py']), env);
-  expect(ended).toMatchObject({ code: 0, stdout: '[0, 1, 4, 9]\n', stderr: expect.stringContaining('computes alone') });
+  expect(ended).toMatchObject({
+    code: 0,
+    stdout: '[0, 1, 4, 9]\n',
+    stderr: expect.stringContaining('computes alone'),
+  });
 });
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGKILL'] as const)
-  test(`${signal} leaves nothing running, and no advice to resume a job that is gone`, async ({ shell }) => {
-    await shell.write({ 'endless.mjs': 'export default (n) => (n === 0 ? n : new Promise(() => {}));' });
+  test(`${signal} leaves nothing running, and no advice to resume a job that is gone`, async ({
+    shell,
+  }) => {
+    await shell.write({
+      'endless.mjs': 'export default (n) => (n === 0 ? n : new Promise(() => {}));',
+    });
     const running = shell.start(offline(lull('map', 'endless.mjs')));
     running.child.stdin.write('0\n');
     await expect.poll(() => running.output.stdout, { timeout: 60_000 }).toBe('0\n');

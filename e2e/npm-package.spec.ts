@@ -17,17 +17,22 @@ let folder: string;
 
 /** Without the settings of whoever runs the tests, and of the npm that started them. */
 const environment = () => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(?:LULL_URL$|npm_package_|npm_config_local_prefix)/.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(
+      ([name]) => !/^(?:LULL_URL$|npm_package_|npm_config_local_prefix)/.test(name),
+    ),
+  ),
   LULL_IDENTITY: join(folder, 'identity'),
 });
 
 /** Resolves with the standard output. */
 async function run(command: string, ...args: string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)(command, args, { cwd: folder, env: environment() }).catch(
-    (error: Error & { stdout: string }) => {
-      throw new Error(`${error.message}\n${error.stdout}`, { cause: error });
-    },
-  );
+  const { stdout } = await promisify(execFile)(command, args, {
+    cwd: folder,
+    env: environment(),
+  }).catch((error: Error & { stdout: string }) => {
+    throw new Error(`${error.message}\n${error.stdout}`, { cause: error });
+  });
   return stdout;
 }
 
@@ -56,7 +61,9 @@ async function mapsTable(): Promise<void> {
   await requireDefaultPortFree();
   await write('job.py', 'def run(row, task):\n    return {"r0": row["beta"] / row["gamma"]}\n');
   await write('sweep.csv', 'beta,gamma\n0.5,0.2\n0.75,0.5\n');
-  expect(await lull('map', 'job.py', '--table', 'sweep.csv')).toBe('beta,gamma,r0,error\n0.5,0.2,2.5,\n0.75,0.5,1.5,\n');
+  expect(await lull('map', 'job.py', '--table', 'sweep.csv')).toBe(
+    'beta,gamma,r0,error\n0.5,0.2,2.5,\n0.75,0.5,1.5,\n',
+  );
 }
 
 /** A Node project: no DOM, and the package's types are checked too. */
@@ -75,8 +82,19 @@ async function compilesProgram(): Promise<void> {
     // @ts-expect-error The results are numbers.
     export const wrong: Job<string> = job;`,
   );
-  const common = ['--strict', '--skipLibCheck', 'false', '--target', 'es2022', '--lib', 'es2022', '--types', 'node'];
-  const compile = (...args: string[]) => run(tool('tsc'), ...common, '--typeRoots', join(root, 'node_modules/@types'), ...args);
+  const common = [
+    '--strict',
+    '--skipLibCheck',
+    'false',
+    '--target',
+    'es2022',
+    '--lib',
+    'es2022',
+    '--types',
+    'node',
+  ];
+  const compile = (...args: string[]) =>
+    run(tool('tsc'), ...common, '--typeRoots', join(root, 'node_modules/@types'), ...args);
   await compile('--module', 'nodenext', 'program.ts');
   const bundler = ['--noEmit', '--module', 'esnext', '--moduleResolution', 'bundler'];
   await compile(...bundler, '--customConditions', 'node', 'program.ts');
@@ -96,10 +114,14 @@ test.describe('from a tarball', () => {
   test('it has its version and its notices, and none of the development tools', async () => {
     expect(await lull('--version')).toBe(`${manifest.version}\n`);
     const packages = await readdir(join(folder, 'node_modules'));
-    for (const name of ['vite', 'tsx', '@playwright', 'typescript']) expect(packages).not.toContain(name);
-    const notices = (part: string) => readFile(join(folder, 'node_modules/lull/dist', part, 'third-party-notices.txt'), 'utf8');
-    for (const name of ['pyodide', 'binaryen', 'react', 'hucre', 'Sample data']) expect(await notices('site')).toContain(`=\n${name}`);
-    for (const name of ['commander', 'peerjs', 'tinyglobby']) expect(await notices('terminal')).toContain(`=\n${name}`);
+    for (const name of ['vite', 'tsx', '@playwright', 'typescript'])
+      expect(packages).not.toContain(name);
+    const notices = (part: string) =>
+      readFile(join(folder, 'node_modules/lull/dist', part, 'third-party-notices.txt'), 'utf8');
+    for (const name of ['pyodide', 'binaryen', 'react', 'hucre', 'Sample data'])
+      expect(await notices('site')).toContain(`=\n${name}`);
+    for (const name of ['commander', 'peerjs', 'tinyglobby'])
+      expect(await notices('terminal')).toContain(`=\n${name}`);
   });
 
   test('with nothing running, one command turns a table into a CSV', mapsTable);
@@ -112,7 +134,10 @@ test.describe('from a tarball', () => {
 
   test('vite builds a page that imports it, by name or by path', async () => {
     await write('index.html', '<script type="module" src="./main.js"></script>');
-    await write('main.js', "import { connect } from 'lull'; import * as deep from 'lull/dist/site/sdk.js'; console.log(connect, deep);");
+    await write(
+      'main.js',
+      "import { connect } from 'lull'; import * as deep from 'lull/dist/site/sdk.js'; console.log(connect, deep);",
+    );
     await run(tool('vite'), 'build');
     const assets = await readdir(join(folder, 'dist/assets'));
     expect(assets).toHaveLength(1);
@@ -124,7 +149,10 @@ test.describe('from a tarball', () => {
     const url = `http://localhost:${port}`;
     const stops: (() => Promise<unknown>)[] = [];
     const start = (...args: string[]) => {
-      const child = spawn(join(folder, 'node_modules/.bin/lull'), args, { env: { ...environment(), LULL_URL: url }, stdio: 'pipe' });
+      const child = spawn(join(folder, 'node_modules/.bin/lull'), args, {
+        env: { ...environment(), LULL_URL: url },
+        stdio: 'pipe',
+      });
       const closed = once(child, 'close');
       stops.unshift(() => (child.kill('SIGINT'), closed));
       let out = '';
@@ -133,8 +161,12 @@ test.describe('from a tarball', () => {
     };
     try {
       await start('start', '--port', String(port)).toContain(`Lull is at ${url}\n`);
-      expect(await (await fetch(`${url}/health`)).json()).toMatchObject({ version: manifest.version });
-      expect(await (await fetch(`${url}/third-party-notices.txt`)).text()).toContain('Mozilla Public License');
+      expect(await (await fetch(`${url}/health`)).json()).toMatchObject({
+        version: manifest.version,
+      });
+      expect(await (await fetch(`${url}/third-party-notices.txt`)).text()).toContain(
+        'Mozilla Public License',
+      );
       await start('donors', '1').toMatch(/\n.*\n/);
       await write('square.ts', 'export default (n: number) => n ** 2;');
       await start('map', join(folder, 'square.ts'), '--range', '1..4').toBe('1\n4\n9\n');
@@ -146,7 +178,10 @@ test.describe('from a tarball', () => {
 
 // npm clones the last commit and builds it.
 test.describe('from a git URL', () => {
-  installFrom(async () => `git+${pathToFileURL(root).href}#${(await run('git', '-C', root, 'rev-parse', 'HEAD')).trim()}`);
+  installFrom(
+    async () =>
+      `git+${pathToFileURL(root).href}#${(await run('git', '-C', root, 'rev-parse', 'HEAD')).trim()}`,
+  );
 
   test('with nothing running, one command turns a table into a CSV', mapsTable);
   test('a TypeScript program imports it and type-checks', compilesProgram);

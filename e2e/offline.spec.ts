@@ -2,7 +2,9 @@
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('offline, a visited page reopens with its data, and joins when the server is back', async ({ cluster }) => {
+test('offline, a visited page reopens with its data, and joins when the server is back', async ({
+  cluster,
+}) => {
   const { page, profile } = await cluster.join('/jobs/new');
   await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await page.evaluate(async () => {
@@ -19,7 +21,10 @@ test('offline, a visited page reopens with its data, and joins when the server i
   // Parts that are fetched only when they are needed are there as well.
   await again.getByRole('link', { name: 'Jobs', exact: true }).click();
   await again.getByRole('button', { name: 'New job' }).click();
-  await expect(again.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
+  await expect(again.getByLabel('Code', { exact: true })).toHaveAttribute(
+    'contenteditable',
+    'true',
+  );
   await cluster.server.restart();
   await expect(again.getByText('No other tab can be reached')).toHaveCount(0, { timeout: 40_000 });
 });
@@ -31,7 +36,9 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
   await donate(page);
   const run = (name: string) =>
     page.evaluate(async (what) => {
-      const found = await globalThis.lull.map('export default (n) => n * 2;', { range: [0, 5] }, { name: what }).values();
+      const found = await globalThis.lull
+        .map('export default (n) => n * 2;', { range: [0, 5] }, { name: what })
+        .values();
       return JSON.stringify(found);
     }, name);
   const expected = JSON.stringify([0, 2, 4, 6, 8]);
@@ -48,10 +55,13 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
   for (const frame of frames()) expect(await frame.evaluate(() => window.origin)).toBe('null');
 });
 
-test('offline without a cache, pages that lack a script say so, and the others work', async ({ cluster }) => {
+test('offline without a cache, pages that lack a script say so, and the others work', async ({
+  cluster,
+}) => {
   const profile = await cluster.profile({ browser: 'shared' });
   await profile.context.addInitScript(() => {
-    ServiceWorkerContainer.prototype.register = () => Promise.reject(new DOMException('Not in here.', 'SecurityError'));
+    ServiceWorkerContainer.prototype.register = () =>
+      Promise.reject(new DOMException('Not in here.', 'SecurityError'));
   });
   const page = await profile.tab(`${cluster.server.url}/jobs`);
   // The other pages come when the tab has nothing else to do.

@@ -1,5 +1,14 @@
-// Open jobs, which accept input while they run: from code, from the user's second tab, and through the page.
-import { waitForCommitted, expect, openCluster, test, waitingCode, type Cluster, type Peer } from './harness/cluster.ts';
+// Open jobs, which accept input while they run: from code, from the user's second tab, and through
+// the page.
+import {
+  waitForCommitted,
+  expect,
+  openCluster,
+  test,
+  waitingCode,
+  type Cluster,
+  type Peer,
+} from './harness/cluster.ts';
 import { writeCode } from './harness/code-editor.ts';
 
 test.use({ browsers: 'shared' });
@@ -17,7 +26,12 @@ test.afterAll(() => close());
 test('an open job accepts 30 more items and 10 from another tab, then yields all 60 once and in order', async () => {
   const { page, profile } = submitter;
   const id = await page.evaluate(async (code) => {
-    const job = await globalThis.lull.submit({ name: 'Grows', code, inputs: { range: [0, 20] }, open: true });
+    const job = await globalThis.lull.submit({
+      name: 'Grows',
+      code,
+      inputs: { range: [0, 20] },
+      open: true,
+    });
     // Read from the first result on: the reading waits for what is appended.
     const read: number[] = [];
     const reading = (async () => {
@@ -30,15 +44,28 @@ test('an open job accepts 30 more items and 10 from another tab, then yields all
   await waitForCommitted(page, id, 4);
   await page.evaluate((job) => globalThis.lull.job(job)!.append({ range: [20, 50] }), id);
   const second = await profile.tab(`${cluster.server.url}/jobs/${id}`);
-  await second.evaluate(async (job) => (await globalThis.lull.find(job)).append({ range: [50, 60] }), id);
+  await second.evaluate(
+    async (job) => (await globalThis.lull.find(job)).append({ range: [50, 60] }),
+    id,
+  );
   await waitForCommitted(page, id, 60);
   // All is done, and the job waits: nobody has closed it.
-  expect(await page.evaluate((job) => [globalThis.lull.job(job)!.state, globalThis.lull.job(job)!.open], id)).toEqual(['running', true]);
+  expect(
+    await page.evaluate(
+      (job) => [globalThis.lull.job(job)!.state, globalThis.lull.job(job)!.open],
+      id,
+    ),
+  ).toEqual(['running', true]);
   await page.evaluate((job) => globalThis.lull.job(job)!.close(), id);
-  const read = await page.evaluate(() => (globalThis as unknown as { reading: Promise<number[]> }).reading);
+  const read = await page.evaluate(
+    () => (globalThis as unknown as { reading: Promise<number[]> }).reading,
+  );
   expect(read).toEqual(Array.from({ length: 60 }, (_, index) => index));
   for (const tab of [page, second]) {
-    const values = await tab.evaluate(async (job) => (await globalThis.lull.find(job)).values(), id);
+    const values = await tab.evaluate(
+      async (job) => (await globalThis.lull.find(job)).values(),
+      id,
+    );
     expect(values).toEqual(Array.from({ length: 60 }, (_, index) => index * 2));
     await tab.waitForFunction((job) => globalThis.lull.job(job)!.state === 'done', id);
   }
@@ -62,7 +89,15 @@ test('a wrapped function handles sequential calls, a thousand concurrent calls, 
 test('concurrent appends from two tabs of one profile all apply, and each item runs once', async () => {
   const { page, profile } = submitter;
   const id = await page.evaluate(
-    async (code) => (await globalThis.lull.submit({ name: 'Two at once', code, inputs: { items: [] }, open: true })).id,
+    async (code) =>
+      (
+        await globalThis.lull.submit({
+          name: 'Two at once',
+          code,
+          inputs: { items: [] },
+          open: true,
+        })
+      ).id,
     'export default (item) => item;',
   );
   const second = await profile.tab(`${cluster.server.url}/jobs/${id}`);
@@ -71,7 +106,8 @@ test('concurrent appends from two tabs of one profile all apply, and each item r
     tab.evaluate(
       async ([job, first]) => {
         const open = globalThis.lull.job(job)!;
-        for (let i = 0; i < 5; i++) await open.append({ range: [first + 10 * i, first + 10 * i + 10] });
+        for (let i = 0; i < 5; i++)
+          await open.append({ range: [first + 10 * i, first + 10 * i + 10] });
       },
       [id, from] as const,
     );
@@ -79,10 +115,14 @@ test('concurrent appends from two tabs of one profile all apply, and each item r
   await waitForCommitted(page, id, 100);
   await second.evaluate((job) => globalThis.lull.job(job)!.close(), id);
   const values = (await page.evaluate((job) => globalThis.lull.job(job)!.values(), id)) as number[];
-  expect(values.toSorted((a, b) => a - b)).toEqual([...Array(50).keys(), ...Array.from({ length: 50 }, (_, i) => 1_000 + i)]);
+  expect(values.toSorted((a, b) => a - b)).toEqual([
+    ...Array(50).keys(),
+    ...Array.from({ length: 50 }, (_, i) => 1_000 + i),
+  ]);
   // Of each tab in the order in which it appended.
   const own = (from: number, end: number) => values.filter((value) => from <= value && value < end);
-  for (const list of [own(0, 1_000), own(1_000, 2_000)]) expect(list).toEqual(list.toSorted((a, b) => a - b));
+  for (const list of [own(0, 1_000), own(1_000, 2_000)])
+    expect(list).toEqual(list.toSorted((a, b) => a - b));
 });
 
 test('a job left open in the form accepts input on its page, and finishes when closed there', async () => {
@@ -92,7 +132,9 @@ test('a job left open in the form accepts input on its page, and finishes when c
   await page.getByLabel('Input', { exact: true }).fill('a\nb');
   await page.getByRole('checkbox', { name: 'Keep open' }).check();
   await page.getByRole('button', { name: 'Submit job' }).click();
-  await expect(page.getByText('waiting for more input', { exact: true })).toBeVisible({ timeout: 30_000 });
+  await expect(page.getByText('waiting for more input', { exact: true })).toBeVisible({
+    timeout: 30_000,
+  });
   await page.getByLabel('Input', { exact: true }).fill('c\nd\ne');
   await page.getByRole('button', { name: 'Append' }).click();
   await expect(page.getByText('3 items appended.')).toBeVisible();
@@ -101,5 +143,11 @@ test('a job left open in the form accepts input on its page, and finishes when c
   await page.getByRole('button', { name: 'Close job' }).click();
   await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible();
   await expect(page.getByRole('button', { name: 'Append' })).toHaveCount(0);
-  expect(await page.evaluate(() => globalThis.lull.jobs()[0]!.values())).toEqual(['A', 'B', 'C', 'D', 'E']);
+  expect(await page.evaluate(() => globalThis.lull.jobs()[0]!.values())).toEqual([
+    'A',
+    'B',
+    'C',
+    'D',
+    'E',
+  ]);
 });

@@ -5,7 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createAccessibilityChecker } from './harness/accessibility.ts';
-import { expect, openCluster, submitRange, waitForCommitted, test, waitingCode } from './harness/cluster.ts';
+import {
+  expect,
+  openCluster,
+  submitRange,
+  waitForCommitted,
+  test,
+  waitingCode,
+} from './harness/cluster.ts';
 import { writeCode } from './harness/code-editor.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
@@ -15,19 +22,31 @@ test('the operator denies a reported job, upgrades an app under load, and decide
   test.setTimeout(360_000);
   const directory = await mkdtemp(join(tmpdir(), 'lull-operator-'));
   const env = { OPERATOR_DIRECTORY: directory };
-  const operator = (command: string) => String(execFileSync(process.execPath, [entry, 'operator', command], { env }));
+  const operator = (command: string) =>
+    String(execFileSync(process.execPath, [entry, 'operator', command], { env }));
   operator('key');
   const { cluster, close } = await openCluster(env, 'shared');
   try {
-    const [{ page }, { page: donor }, { page: user }] = await Promise.all([cluster.join('/operator'), cluster.join(), cluster.join()]);
+    const [{ page }, { page: donor }, { page: user }] = await Promise.all([
+      cluster.join('/operator'),
+      cluster.join(),
+      cluster.join(),
+    ]);
     await Promise.all([donate(donor), waitForMembers(user, 3)]);
     const { look, wrong } = await createAccessibilityChecker(page);
-    const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click({ timeout: 30_000 });
+    const press = (name: string) =>
+      page.getByRole('button', { name, exact: true }).last().click({ timeout: 30_000 });
     const sent: string[] = [];
-    page.on('request', (request) => sent.push(JSON.stringify([request.url(), request.headers(), request.postData()])));
+    page.on('request', (request) =>
+      sent.push(JSON.stringify([request.url(), request.headers(), request.postData()])),
+    );
 
     await test.step('a donor reports a job', async () => {
-      await waitForCommitted(user, await submitRange(user, 'Suspicious', waitingCode(50), 100_000), 2);
+      await waitForCommitted(
+        user,
+        await submitRange(user, 'Suspicious', waitingCode(50), 100_000),
+        2,
+      );
       await donor.getByRole('button', { name: 'View Suspicious' }).click();
       await donor.getByRole('button', { name: 'Report this job' }).click();
       await donor.getByLabel('It makes money with my machine').check();
@@ -36,7 +55,11 @@ test('the operator denies a reported job, upgrades an app under load, and decide
     });
 
     await test.step('only the right key unlocks', async () => {
-      await page.getByLabel('Key file').setInputFiles({ name: 'other.key', mimeType: 'text/plain', buffer: Buffer.from('1'.repeat(64)) });
+      await page.getByLabel('Key file').setInputFiles({
+        name: 'other.key',
+        mimeType: 'text/plain',
+        buffer: Buffer.from('1'.repeat(64)),
+      });
       await expect(page.getByRole('alert')).toContainText('does not belong to this site');
       await look('locked');
       await page.getByLabel('Key file').setInputFiles(join(directory, 'operator.key'));
@@ -46,14 +69,21 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await press('Deny Suspicious');
       await page.getByRole('dialog').getByLabel('Reason').fill('It mines coins.');
       await press('Add to deny list');
-      await expect.poll(() => user.evaluate(() => globalThis.lull.jobs()[0]!.reason)).toContain('It mines coins.');
+      await expect
+        .poll(() => user.evaluate(() => globalThis.lull.jobs()[0]!.reason))
+        .toContain('It mines coins.');
       expect(operator('list')).toContain('It mines coins.');
       await look('reports');
     });
 
     const counter = 'export const onCall = (_, state) => (state.calls = (state.calls ?? 0) + 1);';
-    const host = () => user.evaluate((code) => globalThis.lull.host(code, { name: 'Mine' }).then(() => 'hosted', String), counter);
-    const callMine = () => user.evaluate(() => globalThis.lull.app(globalThis.lull.apps()[0]!.id).call(0).catch(String));
+    const host = () =>
+      user.evaluate(
+        (code) => globalThis.lull.host(code, { name: 'Mine' }).then(() => 'hosted', String),
+        counter,
+      );
+    const callMine = () =>
+      user.evaluate(() => globalThis.lull.app(globalThis.lull.apps()[0]!.id).call(0).catch(String));
     const problemOfMine = () => user.evaluate(() => globalThis.lull.apps()[0]!.problem);
 
     await test.step('hosting needs a credential', async () => {
@@ -90,10 +120,15 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await expect.poll(problemOfMine).toContain('requires version 2');
       expect(await callMine()).toContain('requires version 2');
       await look('code');
-      await user.evaluate(([app, code]) => globalThis.lull.app(app).upgrade(code), [id, counter] as const);
+      await user.evaluate(([app, code]) => globalThis.lull.app(app).upgrade(code), [
+        id,
+        counter,
+      ] as const);
       await expect.poll(callMine).toBe(3);
       // Attempts to host that came before the restriction have left apps too.
-      await user.evaluate(() => Promise.all(globalThis.lull.apps().map((app) => globalThis.lull.app(app.id).end())));
+      await user.evaluate(() =>
+        Promise.all(globalThis.lull.apps().map((app) => globalThis.lull.app(app.id).end())),
+      );
       await expect(donor.getByRole('region', { name: 'Apps running here' })).toBeHidden();
     });
 
@@ -104,14 +139,24 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await look('adding an app');
       await press('Host app');
       await page.getByText('Code and upgrades').click();
-      await writeCode(page, 'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });');
+      await writeCode(
+        page,
+        'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });',
+      );
       await look('an app');
       // The new version counts on from a vote that the old one has taken.
-      await user.evaluate(() => globalThis.lull.app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id).call('tea'));
+      await user.evaluate(() =>
+        globalThis.lull
+          .app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id)
+          .call('tea'),
+      );
       const calling = user.evaluate(async () => {
-        const app = globalThis.lull.app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id);
+        const app = globalThis.lull.app(
+          globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id,
+        );
         const answers: { tea: number; upgraded?: true }[] = [];
-        while (answers.at(-1)?.upgraded !== true) answers.push((await app.call('tea')) as { tea: number });
+        while (answers.at(-1)?.upgraded !== true)
+          answers.push((await app.call('tea')) as { tea: number });
         return answers.map(({ tea }) => tea);
       });
       await press('Upgrade');
@@ -128,7 +173,9 @@ test('the operator denies a reported job, upgrades an app under load, and decide
     await press('Lock');
     await expect(page.locator('iframe')).toHaveCount(0);
     expect(sent.join()).toContain('lull-operator');
-    expect(sent.join()).not.toContain((await readFile(join(directory, 'operator.key'), 'utf8')).trim());
+    expect(sent.join()).not.toContain(
+      (await readFile(join(directory, 'operator.key'), 'utf8')).trim(),
+    );
     expect(wrong).toEqual([]);
   } finally {
     await close();

@@ -11,7 +11,9 @@ test(
     const { page } = await cluster.join();
     const tried = await page.evaluate(async () => {
       const refusals: string[] = [];
-      document.addEventListener('securitypolicyviolation', ({ effectiveDirective }) => refusals.push(effectiveDirective));
+      document.addEventListener('securitypolicyviolation', ({ effectiveDirective }) =>
+        refusals.push(effectiveDirective),
+      );
       const box = document.createElement('div');
       const attempt = (run: () => unknown) => {
         try {
@@ -27,10 +29,11 @@ test(
         blobWorker: attempt(() => new Worker(URL.createObjectURL(new Blob(['1'])))),
         handler: attempt(() => box.setAttribute('onclick', 'globalThis.owned = true')),
         policy: attempt(() =>
-          (globalThis as unknown as { trustedTypes: { createPolicy(name: string, rules: object): void } }).trustedTypes.createPolicy(
-            'mine',
-            {},
-          ),
+          (
+            globalThis as unknown as {
+              trustedTypes: { createPolicy(name: string, rules: object): void };
+            }
+          ).trustedTypes.createPolicy('mine', {}),
         ),
       };
       const script = document.createElement('script');
@@ -47,7 +50,8 @@ test(
     expect(tried.made.policy).toBe('TypeError');
     expect(tried.refusals).toBeGreaterThan(0);
 
-    // What a peer names and makes is shown as the text that it is; and with all this in force a job still runs from end to end.
+    // What a peer names and makes is shown as the text that it is; and with all this in force a job
+    // still runs from end to end.
     await donate(page);
     const name = '<img src=x onerror="globalThis.owned = true">';
     const job = await submitRange(page, name, busyCode(1), 20);

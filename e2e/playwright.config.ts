@@ -1,6 +1,7 @@
 import { defineConfig } from '@playwright/test';
 
-// Root cannot use Chromium's sandbox, and every command would warn about it. browser-sandbox.spec.ts tests both cases.
+// Root cannot use Chromium's sandbox, and every command would warn about it.
+// browser-sandbox.spec.ts tests both cases.
 if (process.getuid?.() === 0) process.env['LULL_NO_SANDBOX'] = '1';
 // No test may download from the internet. Those that need packages start a mirror of their own.
 process.env['PYTHON_MIRROR'] = 'off';
@@ -8,7 +9,8 @@ process.env['PYTHON_MIRROR'] = 'off';
 export default defineConfig({
   testDir: '.',
   testMatch: '*.spec.ts',
-  // Every test is in exactly one project. Parallel tests load the machine, so those that measure time run alone.
+  // Every test is in exactly one project. Parallel tests load the machine, so those that measure
+  // time run alone.
   projects: [
     { name: 'quick', grep: /@quick/, grepInvert: /@alone/, outputDir: '../test-results/quick' },
     { name: 'together', grepInvert: /@quick|@alone/, outputDir: '../test-results/together' },

@@ -15,9 +15,21 @@ test('after rebuilds the server still serves the hashed files of the last three 
     for (const path of ['index.html', `plain${build}.js`, `assets/part-0000000${build}.js`])
       await writeFile(join(site.directory, path), String(build));
   }
-  const server = await serverUnderTest({}, { siteDirectory: site.directory, previousSitesDirectory: join(dist, 'previous') });
+  const server = await serverUnderTest(
+    {},
+    { siteDirectory: site.directory, previousSitesDirectory: join(dist, 'previous') },
+  );
   onTestFinished(() => server.close());
-  const get = (path: string) => server.get(path).then(async (response) => (response.ok ? await response.text() : response.status));
-  expect(await Promise.all(builds.map((build) => get(`/assets/part-0000000${build}.js`)))).toEqual([404, '2', '3', '4', '5']);
+  const get = (path: string) =>
+    server
+      .get(path)
+      .then(async (response) => (response.ok ? await response.text() : response.status));
+  expect(await Promise.all(builds.map((build) => get(`/assets/part-0000000${build}.js`)))).toEqual([
+    404,
+    '2',
+    '3',
+    '4',
+    '5',
+  ]);
   expect([await get('/'), await get('/plain4.js')]).toEqual(['5', 404]);
 });

@@ -3,7 +3,8 @@ import { expect, test } from './harness/cluster.ts';
 
 test.use({ browsers: 'shared' });
 
-const what = 'profiles of one browser share no storage, lock, channel or identity, and one that crashes takes no other with it';
+const what =
+  'profiles of one browser share no storage, lock, channel or identity, and one that crashes takes no other with it';
 test(what, async ({ cluster }) => {
   const [one, other] = await Promise.all([cluster.join(), cluster.join()]);
   expect(one.profile.context.browser()).toBe(other.profile.context.browser());
@@ -13,7 +14,10 @@ test(what, async ({ cluster }) => {
     [second, other.page].map((page) =>
       page.evaluateHandle(() => {
         const heard: unknown[] = [];
-        new BroadcastChannel('test').addEventListener('message', ({ data }) => void heard.push(data));
+        new BroadcastChannel('test').addEventListener(
+          'message',
+          ({ data }) => void heard.push(data),
+        );
         return heard;
       }),
     ),
@@ -41,8 +45,20 @@ test(what, async ({ cluster }) => {
       identity: globalThis.lull.self.identity,
     }));
   const [first, same, apart] = await Promise.all([one.page, second, other.page].map(seen));
-  expect(same).toEqual({ free: false, databases: 1, local: 'kept', cookie: 'test=kept', identity: first!.identity });
-  expect(apart).toEqual({ free: true, databases: 0, local: null, cookie: '', identity: expect.not.stringMatching(first!.identity) });
+  expect(same).toEqual({
+    free: false,
+    databases: 1,
+    local: 'kept',
+    cookie: 'test=kept',
+    identity: first!.identity,
+  });
+  expect(apart).toEqual({
+    free: true,
+    databases: 0,
+    local: null,
+    cookie: '',
+    identity: expect.not.stringMatching(first!.identity),
+  });
   expect(await heardOther.jsonValue()).toEqual([]);
 
   await one.profile.kill();

@@ -1,4 +1,5 @@
-// Third-party compiled programs in real tabs print the same as under node:wasi, even when their donors leave midway.
+// Third-party compiled programs in real tabs print the same as under node:wasi, even when their
+// donors leave midway.
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import type { JobSpec } from '../web/sdk/types.ts';
@@ -6,7 +7,12 @@ import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
 import { collectJobResults, expect, test } from './harness/cluster.ts';
 import { startFirefox } from './harness/firefox.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
-import { builtProgram, longQuery, preparedProgram, type ProgramName } from './harness/compiled-programs.ts';
+import {
+  builtProgram,
+  longQuery,
+  preparedProgram,
+  type ProgramName,
+} from './harness/compiled-programs.ts';
 import { watchSandboxes } from './harness/sandbox-spy.ts';
 import { openFakeDeviceDonor, setBattery } from './harness/fake-device.ts';
 import { sized } from './harness/soak-size.ts';
@@ -14,15 +20,35 @@ import { sized } from './harness/soak-size.ts';
 test.describe.configure({ timeout: sized({ ci: 6, soak: 30 }) * 60_000 });
 
 /** A job of one long item. */
-async function submit(page: Page, program: string, args: readonly string[], more: Pick<JobSpec, 'layers'> = {}): Promise<string> {
-  await page.evaluate(() => document.body.append(Object.assign(document.createElement('input'), { type: 'file', id: 'program' })));
+async function submit(
+  page: Page,
+  program: string,
+  args: readonly string[],
+  more: Pick<JobSpec, 'layers'> = {},
+): Promise<string> {
+  await page.evaluate(() =>
+    document.body.append(
+      Object.assign(document.createElement('input'), { type: 'file', id: 'program' }),
+    ),
+  );
   await page.locator('#program').setInputFiles(program);
   return page.evaluate(
     async (spec) => {
       const input = document.querySelector<HTMLInputElement>('#program')!;
       input.remove();
-      const run = { ...spec, name: 'Long', runtime: 'wasi' as const, programs: { tool: input.files![0]! } };
-      return (await globalThis.lull.submit({ ...run, inputs: { range: [0, 1] }, limits: { itemMs: 3_600_000 } })).id;
+      const run = {
+        ...spec,
+        name: 'Long',
+        runtime: 'wasi' as const,
+        programs: { tool: input.files![0]! },
+      };
+      return (
+        await globalThis.lull.submit({
+          ...run,
+          inputs: { range: [0, 1] },
+          limits: { itemMs: 3_600_000 },
+        })
+      ).id;
     },
     { ...more, code: ['tool', ...args.map((arg) => `'${arg}'`)].join(' ') },
   );
@@ -40,19 +66,35 @@ async function works(page: Page, ms: number): Promise<number> {
   await watchSandboxes(page);
   await donate(page);
   const since = await (
-    await page.waitForFunction(() => globalThis.sandboxes.runAt, undefined, { timeout: 300_000, polling: 100 })
+    await page.waitForFunction(() => globalThis.sandboxes.runAt, undefined, {
+      timeout: 300_000,
+      polling: 100,
+    })
   ).jsonValue();
-  await page.waitForFunction((until) => Date.now() >= until, since + ms * sized({ ci: 1, soak: 1 + Math.random() }), {
-    timeout: 60_000,
-    polling: 100,
-  });
+  await page.waitForFunction(
+    (until) => Date.now() >= until,
+    since + ms * sized({ ci: 1, soak: 1 + Math.random() }),
+    {
+      timeout: 60_000,
+      polling: 100,
+    },
+  );
   return Date.now() - since;
 }
 
 /** The item ends as under node:wasi, and its last donor has gone on from a saved state. */
-async function expectResumed(page: Page, job: string, program: ProgramName, args: readonly string[]): Promise<void> {
+async function expectResumed(
+  page: Page,
+  job: string,
+  program: ProgramName,
+  args: readonly string[],
+): Promise<void> {
   const [result] = (await collectJobResults(page, job)).results;
-  const { stdout } = await runInNodeWasi(await WebAssembly.compile(await readFile(await builtProgram(program))), ['tool', ...args], {});
+  const { stdout } = await runInNodeWasi(
+    await WebAssembly.compile(await readFile(await builtProgram(program))),
+    ['tool', ...args],
+    {},
+  );
   expect(result).toMatchObject({ value: { stdout } });
   expect(result!.logs!.join()).toContain('Resumed from a checkpoint');
   expect(result!.logs!.join()).not.toContain('The item failed');
@@ -62,7 +104,11 @@ test('SQLite resumes after its donor is killed', { tag: '@soak' }, async ({ clus
   const args = [':memory:', longQuery(sized({ ci: 30_000_000, soak: 60_000_000 }))];
   const { page } = await cluster.join();
   // Rewriting an unprepared SQLite in the browser takes over a minute.
-  const job = await submit(page, await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3'), args);
+  const job = await submit(
+    page,
+    await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3'),
+    args,
+  );
   const beganAt = Date.now();
   const lost: number[] = [];
   for (let n = 0; n < sized({ ci: 1, soak: 5 }); n++) {
@@ -74,7 +120,9 @@ test('SQLite resumes after its donor is killed', { tag: '@soak' }, async ({ clus
   }
   await donate((await cluster.join()).page);
   await collectJobResults(page, job);
-  console.log(`took ${(Date.now() - beganAt) / 1_000} s; lost with each donor: ${lost.map((s) => s.toFixed(1)).join(', ')} s`);
+  console.log(
+    `took ${(Date.now() - beganAt) / 1_000} s; lost with each donor: ${lost.map((s) => s.toFixed(1)).join(', ')} s`,
+  );
   await expectResumed(page, job, 'sqlite3', args);
 });
 
@@ -99,7 +147,9 @@ test('SQLite loses no work when its donors leave gracefully', async ({ cluster }
     await waitForMembers(donor.page, 2);
     const worked = (await saved(page, job)) + (await works(donor.page, 1_000));
     await leave(donor.page);
-    console.log(`${way}: ${await donor.page.getByText('was handed over in').textContent({ timeout: 30_000 })}`);
+    console.log(
+      `${way}: ${await donor.page.getByText('was handed over in').textContent({ timeout: 30_000 })}`,
+    );
     await donor.profile.kill();
     expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
   }
@@ -114,35 +164,52 @@ test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluste
     const inFirefox = await firefox.browser.newPage();
     await inFirefox.goto(cluster.server.url);
     await waitForMembers(page, 2);
-    const job = await submit(page, await preparedProgram('sqlite3'), args, { layers: [{ kind: 'meter' }] });
+    const job = await submit(page, await preparedProgram('sqlite3'), args, {
+      layers: [{ kind: 'meter' }],
+    });
     await page.goto(`${cluster.server.url}/jobs/${job}`);
     await works(page, 0);
-    await inFirefox.evaluate(() => globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }));
+    await inFirefox.evaluate(() =>
+      globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }),
+    );
     const card = page.getByRole('region', { name: 'Long items' });
     await expect(card).toContainText('of work would be lost', { timeout: 60_000 });
     await card.getByRole('button', { name: 'Move item 0' }).click();
-    await expect(card).toContainText(`Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`, { timeout: 60_000 });
+    await expect(card).toContainText(
+      `Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`,
+      { timeout: 60_000 },
+    );
     await expectResumed(page, job, 'sqlite3', args);
     await page.getByText('printed output of the items').click();
-    await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(/\/dev\/stdout: \d+ bytes written/);
+    await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(
+      /\/dev\/stdout: \d+ bytes written/,
+    );
   } finally {
     await firefox.close();
   }
 });
 
-test('a prepared interpreter resumes elsewhere in a script that knows nothing of checkpoints', { tag: '@soak' }, async ({ cluster }) => {
-  // Preparing CPython takes many minutes.
-  const [name, ...args] = sized<[ProgramName, ...string[]]>({
-    ci: ['sqlite3', ':memory:', longQuery(12_000_000)],
-    soak: ['python', '-c', 'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))'],
-  });
-  const program = await preparedProgram(name);
-  const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
-  const job = await submit(page, program, args);
-  await works(donor.page, 2_000);
-  await politeWays['a key']!(donor.page);
-  console.log(await donor.page.getByText('was handed over in').textContent({ timeout: 60_000 }));
-  await donor.profile.kill();
-  await donate(page);
-  await expectResumed(page, job, name, args);
-});
+test(
+  'a prepared interpreter resumes elsewhere in a script that knows nothing of checkpoints',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    // Preparing CPython takes many minutes.
+    const [name, ...args] = sized<[ProgramName, ...string[]]>({
+      ci: ['sqlite3', ':memory:', longQuery(12_000_000)],
+      soak: [
+        'python',
+        '-c',
+        'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))',
+      ],
+    });
+    const program = await preparedProgram(name);
+    const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
+    const job = await submit(page, program, args);
+    await works(donor.page, 2_000);
+    await politeWays['a key']!(donor.page);
+    console.log(await donor.page.getByText('was handed over in').textContent({ timeout: 60_000 }));
+    await donor.profile.kill();
+    await donate(page);
+    await expectResumed(page, job, name, args);
+  },
+);

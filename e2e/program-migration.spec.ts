@@ -1,4 +1,5 @@
-// A WASI machine is stopped at random instants and resumed in the other browser each time. Its result must be unchanged.
+// A WASI machine is stopped at random instants and resumed in the other browser each time. Its
+// result must be unchanged.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from '@playwright/test';
 import { rewrite } from '../web/rewriter/rewrite.ts';
@@ -29,26 +30,45 @@ for (const [name, command, output] of [
       ['letters', dnaSequence(7, 400)],
       ['threads', rewrite(twoThreads())],
     ]);
-    for (const program of ['sqlite3', 'fasttree'] as const) files.set(program, await readFile(await preparedProgram(program)));
-    const [site, chromium, firefox] = await Promise.all([serveMachine(files), Profile.open(), startFirefox()]);
+    for (const program of ['sqlite3', 'fasttree'] as const)
+      files.set(program, await readFile(await preparedProgram(program)));
+    const [site, chromium, firefox] = await Promise.all([
+      serveMachine(files),
+      Profile.open(),
+      startFirefox(),
+    ]);
     try {
-      const [inChromium, inFirefox] = await Promise.all([chromium.context.newPage(), firefox.browser.newPage()]);
+      const [inChromium, inFirefox] = await Promise.all([
+        chromium.context.newPage(),
+        firefox.browser.newPage(),
+      ]);
       await Promise.all([inChromium.goto(site.url), inFirefox.goto(site.url)]);
       const run = { command, shared: ['letters'] };
       const whole = await inChromium.evaluate(runLeg, run);
       expect(whole.output).toMatch(output);
 
-      const instants = Array.from({ length: stops }, () => 1 + Math.floor(Math.random() * (whole.polls - 1))).toSorted((a, b) => a - b);
+      const instants = Array.from(
+        { length: stops },
+        () => 1 + Math.floor(Math.random() * (whole.polls - 1)),
+      ).toSorted((a, b) => a - b);
       const where = `stopped at ${instants.join(' ')}`;
       let last = { pieces: [] as readonly string[], hash: '' };
       for (const [n, polls] of instants.entries()) {
         const leg = { ...run, from: last.pieces, polls };
-        last = await (n % 2 === 0 ? inChromium.evaluate(runLeg, leg) : inFirefox.evaluate(runLeg, leg));
+        last = await (n % 2 === 0
+          ? inChromium.evaluate(runLeg, leg)
+          : inFirefox.evaluate(runLeg, leg));
       }
       // Programs that have ended have no memory, so the last stop is compared too.
-      expect(last.hash, where).toBe((await inChromium.evaluate(runLeg, { ...run, polls: instants.at(-1)! })).hash);
+      expect(last.hash, where).toBe(
+        (await inChromium.evaluate(runLeg, { ...run, polls: instants.at(-1)! })).hash,
+      );
       const end = await inFirefox.evaluate(runLeg, { ...run, from: last.pieces });
-      expect(end, where).toMatchObject({ output: whole.output, polls: whole.polls, hash: whole.hash });
+      expect(end, where).toMatchObject({
+        output: whole.output,
+        polls: whole.polls,
+        hash: whole.hash,
+      });
     } finally {
       site.close();
       await Promise.allSettled([chromium.close(), firefox.close()]);

@@ -47,22 +47,40 @@ assert "did not converge" in job.logs()[0][0]
 async function workspace(site: string, files: Readonly<Record<string, string>>) {
   const cwd = test.info().outputPath('scripts');
   await mkdir(join(cwd, 'bin'), { recursive: true });
-  await writeFile(join(cwd, 'bin', 'lull'), `#!/bin/sh\nexec "${process.execPath}" "${cli}" "$@"\n`, { mode: 0o755 });
-  for (const [name, text] of Object.entries({ ...files, 'lull.py': await (await fetch(`${site}/lull.py`)).text() }))
+  await writeFile(
+    join(cwd, 'bin', 'lull'),
+    `#!/bin/sh\nexec "${process.execPath}" "${cli}" "$@"\n`,
+    { mode: 0o755 },
+  );
+  for (const [name, text] of Object.entries({
+    ...files,
+    'lull.py': await (await fetch(`${site}/lull.py`)).text(),
+  }))
     await writeFile(join(cwd, name), text);
   const PATH = `${join(cwd, 'bin')}${delimiter}${process.env['PATH']}`;
   const env = { ...process.env, PATH, XDG_CONFIG_HOME: join(cwd, 'config'), LULL_URL: site };
-  return { env, run: (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd, env }) };
+  return {
+    env,
+    run: (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd, env }),
+  };
 }
 
-test('two scripts get exact values through their own gateways, and the CSV shows them', async ({ cluster }) => {
+test('two scripts get exact values through their own gateways, and the CSV shows them', async ({
+  cluster,
+}) => {
   test.setTimeout(240_000);
   for (const { page } of await Promise.all([cluster.join(), cluster.join()])) await donate(page);
-  const { run } = await workspace(cluster.server.url, { 'first.py': first, 'second.py': second, 'doses.csv': 'dose,10\n1.0,3\n2.5,4\n' });
+  const { run } = await workspace(cluster.server.url, {
+    'first.py': first,
+    'second.py': second,
+    'doses.csv': 'dose,10\n1.0,3\n2.5,4\n',
+  });
   const { stdout: job, stderr } = await run('python3', 'first.py');
   expect(stderr.match(/starting the gateway/g)).toHaveLength(2);
   expect(stderr).toMatch(/lull: item 0: first.py:\d+: UserWarning: did not converge/);
-  expect((await run('lull', 'results', job, '--csv')).stdout).toContain('2,"[""1000000000000000001"",""2024-12-25""]"');
+  expect((await run('lull', 'results', job, '--csv')).stdout).toContain(
+    '2,"[""1000000000000000001"",""2024-12-25""]"',
+  );
 });
 
 const audited = `
@@ -77,14 +95,23 @@ test("the gateway audits a script's job in a browser of its own", async ({ clust
   await donate((await cluster.join()).page);
   const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
   const { stdout: job } = await run('python3', 'audited.py');
-  expect((await run('lull', 'results', job, '--full')).stdout.match(/"checked":"audited"/g)).toHaveLength(60);
+  expect(
+    (await run('lull', 'results', job, '--full')).stdout.match(/"checked":"audited"/g),
+  ).toHaveLength(60);
 });
 
 test('work for a private network uses only a gateway of that network', async ({ cluster }) => {
   test.setTimeout(180_000);
-  const [mine, other] = ['ab', 'cd'].map((byte) => `${cluster.server.url}/#join=${byte.repeat(32)}`) as [string, string];
-  const { env, run } = await workspace(cluster.server.url, { 'apps.py': 'import lull, sys\nlull.site = sys.argv[1]\nlull.apps()' });
-  const gateway = spawn(process.execPath, [cli, 'gateway', '--url', mine], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+  const [mine, other] = ['ab', 'cd'].map(
+    (byte) => `${cluster.server.url}/#join=${byte.repeat(32)}`,
+  ) as [string, string];
+  const { env, run } = await workspace(cluster.server.url, {
+    'apps.py': 'import lull, sys\nlull.site = sys.argv[1]\nlull.apps()',
+  });
+  const gateway = spawn(process.execPath, [cli, 'gateway', '--url', mine], {
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const exited = once(gateway, 'exit');
   try {
     await once(gateway.stdout, 'data');

@@ -1,4 +1,5 @@
-// The Python client as pip installs it, in fresh virtual environments, with scripts that were written for other libraries.
+// The Python client as pip installs it, in fresh virtual environments, with scripts that were
+// written for other libraries.
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,7 +21,11 @@ test.beforeAll(async () => void (site = await openCluster()));
 test.afterAll(() => site.close());
 
 /** Resolves with the standard output. */
-async function succeed(shell: Shell, command: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
+async function succeed(
+  shell: Shell,
+  command: readonly string[],
+  env?: NodeJS.ProcessEnv,
+): Promise<string> {
   const { code, stdout, stderr } = await shell.run(command, env);
   expect(code, stderr).toBe(0);
   return stdout;
@@ -34,22 +39,38 @@ async function installFromSite(shell: Shell, ...venvOptions: string[]): Promise<
   await symlink(root, join(shell.folder, 'node_modules/lull'));
 }
 
-test('scripts for a process pool, joblib and Dask print the same with one line changed', async ({ shell }) => {
+test('scripts for a process pool, joblib and Dask print the same with one line changed', async ({
+  shell,
+}) => {
   test.setTimeout(300_000);
   await donate((await site.cluster.join()).page);
   // joblib and Dask are the system's.
   await installFromSite(shell, '--system-site-packages');
   for (const [name, before, after] of [
-    ['process_pool.py', 'from concurrent.futures import ProcessPoolExecutor as Executor', 'from lull import Executor'],
-    ['joblib_loops.py', 'with parallel_config(backend="loky")', 'import lull\nwith parallel_config(backend="lull")'],
-    ['dask_graphs.py', 'dask.config.set(scheduler="threads")', 'import lull; dask.config.set(scheduler="lull")'],
+    [
+      'process_pool.py',
+      'from concurrent.futures import ProcessPoolExecutor as Executor',
+      'from lull import Executor',
+    ],
+    [
+      'joblib_loops.py',
+      'with parallel_config(backend="loky")',
+      'import lull\nwith parallel_config(backend="lull")',
+    ],
+    [
+      'dask_graphs.py',
+      'dask.config.set(scheduler="threads")',
+      'import lull; dask.config.set(scheduler="lull")',
+    ],
   ] as const) {
     const source = await readFile(join(root, 'web/python/tests/scripts', name), 'utf8');
     expect(source).toContain(before);
     await shell.write({ [name]: source });
     const expected = await succeed(shell, [python, name]);
     await shell.write({ [name]: source.replace(before, after) });
-    expect(await succeed(shell, [python, name], { LULL_URL: site.cluster.server.url }), name).toBe(expected);
+    expect(await succeed(shell, [python, name], { LULL_URL: site.cluster.server.url }), name).toBe(
+      expected,
+    );
   }
   // A result does not wait for that of an earlier call.
   await shell.write({
@@ -64,7 +85,9 @@ with lull.Executor(limits={"itemMs": 3_600_000}) as pool:
     print(pool.submit(work, False).result(), endless.cancel())`,
   });
   await donate((await site.cluster.join()).page);
-  expect(await succeed(shell, [python, 'order.py'], { LULL_URL: site.cluster.server.url })).toBe('done True\n');
+  expect(await succeed(shell, [python, 'order.py'], { LULL_URL: site.cluster.server.url })).toBe(
+    'done True\n',
+  );
 });
 
 test('the jobs of a script that is killed end with it', async ({ shell }) => {
@@ -92,11 +115,22 @@ test('without a site or a browser, it says that Chromium is needed', async ({ sh
   await installFromSite(shell);
   await symlink(process.execPath, join(shell.folder, 'venv/bin/node'));
   // In namespaces of its own, with the browsers hidden, and without apt-get on the PATH.
-  const browsers = browserPaths(process.platform, process.env).filter((path) => path !== undefined && existsSync(path));
+  const browsers = browserPaths(process.platform, process.env).filter(
+    (path) => path !== undefined && existsSync(path),
+  );
   const hide = browsers.map((path) => `mount --bind /dev/null '${path}'`);
   const submit = `PATH="$PWD/venv/bin" CHROMIUM= python -c 'import lull; lull.Executor().submit(abs, 1)'`;
-  const { stderr } = await shell.run(['unshare', '--net', '--mount', 'sh', '-ec', ['ip link set lo up', ...hide, submit].join('\n')]);
-  expect(stderr).toMatch(/LullError: Could not start a gateway: .*Chromium was not found: install it/);
+  const { stderr } = await shell.run([
+    'unshare',
+    '--net',
+    '--mount',
+    'sh',
+    '-ec',
+    ['ip link set lo up', ...hide, submit].join('\n'),
+  ]);
+  expect(stderr).toMatch(
+    /LullError: Could not start a gateway: .*Chromium was not found: install it/,
+  );
 });
 
 // pip clones the last commit. Its build backend is the system's, because CI has no package index.
@@ -104,7 +138,15 @@ test('the repository gives the same package as the site', async ({ shell }) => {
   await installFromSite(shell);
   const commit = (await succeed(shell, ['git', '-C', root, 'rev-parse', 'HEAD'])).trim();
   const url = `git+${pathToFileURL(root).href}@${commit}#subdirectory=web/python`;
-  await succeed(shell, ['python3', '-m', 'pip', 'wheel', '--no-index', '--no-build-isolation', url]);
+  await succeed(shell, [
+    'python3',
+    '-m',
+    'pip',
+    'wheel',
+    '--no-index',
+    '--no-build-isolation',
+    url,
+  ]);
   const describe = `import importlib.metadata as m, lull
 print(lull.Executor, [m.metadata("lull")[key] for key in ("Version", "Summary", "Requires-Python")])
 print(sorted(str(f) for f in m.files("lull") if f.parts[0] == "lull"))`;

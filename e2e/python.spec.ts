@@ -14,7 +14,9 @@ def run(item, task):
     return {"half": half(item["beta"]), "pi": round(fast.pi(1000), 2), "cities": len(open("cities.txt").read().split())}
 `;
 
-test("a Python script with a compiled wheel maps rows on donors, and runs its reduce step in the submitter's tab", async ({ cluster }) => {
+test("a Python script with a compiled wheel maps rows on donors, and runs its reduce step in the submitter's tab", async ({
+  cluster,
+}) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
   const wheel = compiledWheel();
   const given = { code, name: wheel.name, bytes: [...new Uint8Array(await wheel.arrayBuffer())] };
@@ -28,7 +30,10 @@ test("a Python script with a compiled wheel maps rows on donors, and runs its re
       reduce: 'def reduce(values, task):\n    return sum(value["half"] for value in values)',
     };
     const missing = await globalThis.lull.submit(spec).catch(String);
-    const job = await globalThis.lull.submit({ ...spec, packages: [new File([Uint8Array.from(bytes)], name)] });
+    const job = await globalThis.lull.submit({
+      ...spec,
+      packages: [new File([Uint8Array.from(bytes)], name)],
+    });
     const results = await job.results();
     return { missing, results, sum: await job.reduced() };
   }, given);
@@ -40,7 +45,9 @@ test("a Python script with a compiled wheel maps rows on donors, and runs its re
   expect(answer.sum).toBe(249_750);
 });
 
-test('the next Python job gets a prestarted interpreter, which no job has used and which has its memory limit', async ({ cluster }) => {
+test('the next Python job gets a prestarted interpreter, which no job has used and which has its memory limit', async ({
+  cluster,
+}) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const donor = donors[0]!.page;
   await watchSandboxes(donor);
@@ -56,11 +63,20 @@ def run(item):
   const run = async (memoryMiB: number) => {
     const began = Date.now();
     const [result] = await submitter.page.evaluate(
-      async (spec) => (await globalThis.lull.submit({ ...spec, name: 'Probe', runtime: 'python', inputs: { range: [0, 1] } })).results(),
+      async (spec) =>
+        (
+          await globalThis.lull.submit({
+            ...spec,
+            name: 'Probe',
+            runtime: 'python',
+            inputs: { range: [0, 1] },
+          })
+        ).results(),
       { code: probe, limits: { memoryMiB } },
     );
     await donor.waitForFunction((at) => globalThis.sandboxes.prestartAt > at, began);
     return result;
   };
-  for (const memoryMiB of [128, 128, 256, 256, 128]) expect(await run(memoryMiB)).toMatchObject({ value: [false, memoryMiB === 256] });
+  for (const memoryMiB of [128, 128, 256, 256, 128])
+    expect(await run(memoryMiB)).toMatchObject({ value: [false, memoryMiB === 256] });
 });

@@ -17,7 +17,8 @@ import {
 import { partitionTabs, healPartition, enablePartitioning } from './harness/network-partition.ts';
 import { donate } from './harness/profile.ts';
 
-const groupOf = async (page: Page) => groupId(await page.evaluate(() => globalThis.lull.self.group));
+const groupOf = async (page: Page) =>
+  groupId(await page.evaluate(() => globalThis.lull.self.group));
 const peerOf = (page: Page) => page.evaluate(() => globalThis.lull.self.peer);
 
 /** So many tabs that fill a group of their own. */
@@ -29,58 +30,90 @@ async function groupOfTabs(cluster: Cluster, count: number): Promise<Peer[]> {
   };
   const peers = await Promise.all(Array.from({ length: count }, open));
   for (const { page } of peers)
-    await page.waitForFunction((wanted) => globalThis.lull.peers().length === wanted, count, { timeout: 60_000 });
+    await page.waitForFunction((wanted) => globalThis.lull.peers().length === wanted, count, {
+      timeout: 60_000,
+    });
   return peers;
 }
 
 /** Who of its group holds links to the other one, as `page` knows it; in order of their ids. */
 const bridgesSeen = (page: Page): Promise<string[]> =>
-  page.evaluate(() => [...new Set(globalThis.lull.groups()[1]?.bridges.map(({ here }) => here) ?? [])].toSorted());
+  page.evaluate(() =>
+    [...new Set(globalThis.lull.groups()[1]?.bridges.map(({ here }) => here) ?? [])].toSorted(),
+  );
 
 const hasLink = (page: Page, to: string): Promise<boolean> =>
-  page.evaluate((peer) => globalThis.lull.peers().some((other) => other.peer === peer && other.rttMs !== null), to);
+  page.evaluate(
+    (peer) => globalThis.lull.peers().some((other) => other.peer === peer && other.rttMs !== null),
+    to,
+  );
 
-test('without the server, members replace a dead bridge and restore a lost link', { tag: '@alone' }, async () => {
-  test.setTimeout(400_000);
-  const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');
-  try {
-    const here = await groupOfTabs(cluster, 4);
-    const there = await groupOfTabs(cluster, 4);
-    const [groupHere, groupThere] = await Promise.all([groupOf(here[0]!.page), groupOf(there[0]!.page)]);
-    expect(groupHere).not.toBe(groupThere);
-    /** Of `peers`, whose turn it is. Who came first was a bridge before there were others, and is one until these are. */
-    const elected = (peers: readonly PeerId[]) => bridgeOrder(groupHere, groupThere, peers).slice(0, bridgesPerNeighbour).toSorted();
-    for (const side of [here, there]) {
-      const due = elected(await Promise.all(side.map(({ page }) => peerOf(page))));
-      for (const { page } of side) await expect.poll(() => bridgesSeen(page), { timeout: 90_000 }).toEqual(due);
+test(
+  'without the server, members replace a dead bridge and restore a lost link',
+  { tag: '@alone' },
+  async () => {
+    test.setTimeout(400_000);
+    const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '4' }, 'shared');
+    try {
+      const here = await groupOfTabs(cluster, 4);
+      const there = await groupOfTabs(cluster, 4);
+      const [groupHere, groupThere] = await Promise.all([
+        groupOf(here[0]!.page),
+        groupOf(there[0]!.page),
+      ]);
+      expect(groupHere).not.toBe(groupThere);
+      /**
+       * Of `peers`, whose turn it is. Who came first was a bridge before there were others, and is
+       * one until these are.
+       */
+      const elected = (peers: readonly PeerId[]) =>
+        bridgeOrder(groupHere, groupThere, peers).slice(0, bridgesPerNeighbour).toSorted();
+      for (const side of [here, there]) {
+        const due = elected(await Promise.all(side.map(({ page }) => peerOf(page))));
+        for (const { page } of side)
+          await expect.poll(() => bridgesSeen(page), { timeout: 90_000 }).toEqual(due);
+      }
+      const [watcher] = here as [Peer];
+      const ids = await Promise.all(here.map(({ page }) => peerOf(page)));
+      const linked = () => Promise.all(ids.slice(1).map((peer) => hasLink(watcher.page, peer)));
+      await expect.poll(linked, { timeout: 60_000 }).toEqual([true, true, true]);
+
+      await cluster.server.kill();
+      await expect(
+        watcher.page.getByText(/^The server that introduces tabs cannot be reached/),
+      ).toBeVisible({ timeout: 60_000 });
+
+      // A bridge dies: the next takes its place, with a link to the other group that nobody had
+      // before.
+      const deadAt = ids.findIndex((peer, at) => at > 0 && elected(ids).includes(peer));
+      await here[deadAt]!.profile.kill();
+      const killedAt = performance.now();
+      await expect
+        .poll(() => bridgesSeen(watcher.page), { timeout: 120_000 })
+        .toEqual(elected(ids.filter((_, at) => at !== deadAt)));
+      console.log(
+        `without the server another bridge ${((performance.now() - killedAt) / 1000).toFixed(1)} s after one was killed`,
+      );
+
+      // Two members lose their link for a while: they meet again through the third.
+      const otherAt = ids.findIndex((_, at) => at > 0 && at !== deadAt);
+      await partitionTabs([watcher.page], [here[otherAt]!.page]);
+      await expect
+        .poll(() => hasLink(watcher.page, ids[otherAt]!), { timeout: 30_000 })
+        .toBe(false);
+      await healPartition([watcher.page, here[otherAt]!.page]);
+      const healedAt = performance.now();
+      await expect
+        .poll(() => hasLink(watcher.page, ids[otherAt]!), { timeout: 120_000 })
+        .toBe(true);
+      console.log(
+        `a link again ${((performance.now() - healedAt) / 1000).toFixed(1)} s after its cut was healed`,
+      );
+    } finally {
+      await close();
     }
-    const [watcher] = here as [Peer];
-    const ids = await Promise.all(here.map(({ page }) => peerOf(page)));
-    const linked = () => Promise.all(ids.slice(1).map((peer) => hasLink(watcher.page, peer)));
-    await expect.poll(linked, { timeout: 60_000 }).toEqual([true, true, true]);
-
-    await cluster.server.kill();
-    await expect(watcher.page.getByText(/^The server that introduces tabs cannot be reached/)).toBeVisible({ timeout: 60_000 });
-
-    // A bridge dies: the next takes its place, with a link to the other group that nobody had before.
-    const deadAt = ids.findIndex((peer, at) => at > 0 && elected(ids).includes(peer));
-    await here[deadAt]!.profile.kill();
-    const killedAt = performance.now();
-    await expect.poll(() => bridgesSeen(watcher.page), { timeout: 120_000 }).toEqual(elected(ids.filter((_, at) => at !== deadAt)));
-    console.log(`without the server another bridge ${((performance.now() - killedAt) / 1000).toFixed(1)} s after one was killed`);
-
-    // Two members lose their link for a while: they meet again through the third.
-    const otherAt = ids.findIndex((_, at) => at > 0 && at !== deadAt);
-    await partitionTabs([watcher.page], [here[otherAt]!.page]);
-    await expect.poll(() => hasLink(watcher.page, ids[otherAt]!), { timeout: 30_000 }).toBe(false);
-    await healPartition([watcher.page, here[otherAt]!.page]);
-    const healedAt = performance.now();
-    await expect.poll(() => hasLink(watcher.page, ids[otherAt]!), { timeout: 120_000 }).toBe(true);
-    console.log(`a link again ${((performance.now() - healedAt) / 1000).toFixed(1)} s after its cut was healed`);
-  } finally {
-    await close();
-  }
-});
+  },
+);
 
 test('two shrinking groups merge, and a running job continues', async () => {
   test.setTimeout(400_000);
@@ -98,14 +131,27 @@ test('two shrinking groups merge, and a running job continues', async () => {
     // Of six tabs two are left, in two groups: the directory makes them one.
     await Promise.all([...large.slice(1), donor].map(({ profile }) => profile.kill()));
     const [last] = large as [Peer];
-    await expect.poll(async () => (await groupOf(submitter.page)) === (await groupOf(last.page)), { timeout: 180_000 }).toBe(true);
-    const atMerge = await submitter.page.evaluate((id) => globalThis.lull.job(id)!.progress.committed, job);
+    await expect
+      .poll(async () => (await groupOf(submitter.page)) === (await groupOf(last.page)), {
+        timeout: 180_000,
+      })
+      .toBe(true);
+    const atMerge = await submitter.page.evaluate(
+      (id) => globalThis.lull.job(id)!.progress.committed,
+      job,
+    );
     console.log(`made one group with ${atMerge} of ${items} items done`);
     expect(atMerge).toBeLessThan(items);
     for (const { page } of [submitter, last])
-      await page.waitForFunction(() => globalThis.lull.peers().length === 2, undefined, { timeout: 60_000 });
+      await page.waitForFunction(() => globalThis.lull.peers().length === 2, undefined, {
+        timeout: 60_000,
+      });
     await waitForCommitted(submitter.page, job, items, 300_000).catch(async (error: unknown) => {
-      console.log(JSON.stringify(await submitter.page.evaluate((id) => globalThis.lull.job(id)!.standing(), job)));
+      console.log(
+        JSON.stringify(
+          await submitter.page.evaluate((id) => globalThis.lull.job(id)!.standing(), job),
+        ),
+      );
       throw error;
     });
     const { state, results } = await collectJobResults(submitter.page, job);

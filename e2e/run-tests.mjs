@@ -9,10 +9,18 @@ import { ensureReady, orExit } from '../web/terminal/prepare.mjs';
 import { full, quick, soak, specStep } from './suites.mjs';
 
 const { values, positionals: names } = await orExit(() =>
-  parseArgs({ options: { full: { type: 'boolean' }, soak: { type: 'boolean' } }, allowPositionals: true }),
+  parseArgs({
+    options: { full: { type: 'boolean' }, soak: { type: 'boolean' } },
+    allowPositionals: true,
+  }),
 );
 const suite = values.soak ? soak : values.full ? full : quick;
-const steps = names.length === 0 ? suite : names.map((name) => suite.find((step) => step.name === name) ?? specStep(name, suite === soak));
+const steps =
+  names.length === 0
+    ? suite
+    : names.map(
+        (name) => suite.find((step) => step.name === name) ?? specStep(name, suite === soak),
+      );
 
 await ensureReady();
 const CHROMIUM = await orExit(ensureBrowser);

@@ -1,5 +1,5 @@
-// Runs a TypeScript program after installing and building what it needs: node e2e/run.mjs demo.ts [...]
-// With --plain the program needs neither the site nor a browser.
+// Runs a TypeScript program after installing and building what it needs: node e2e/run.mjs demo.ts
+// [...] With --plain the program needs neither the site nor a browser.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { ensureBrowser } from '../web/node/chromium/browser.mjs';
@@ -10,7 +10,8 @@ process.env['PYTHON_MIRROR'] ||= 'off';
 
 const given = process.argv.slice(2);
 // The scaling benchmark is a simulation, unlike the others.
-if (given[0] === 'bench/main.ts' && given[1] === 'scaling') given.splice(0, 2, '--plain', '../web/sim/scaling/main.ts');
+if (given[0] === 'bench/main.ts' && given[1] === 'scaling')
+  given.splice(0, 2, '--plain', '../web/sim/scaling/main.ts');
 const plain = given[0] === '--plain';
 const [program, ...args] = plain ? given.slice(1) : given;
 if (plain) await orExit(ensureInstalled);
@@ -18,9 +19,14 @@ else await ensureReady();
 const env = plain ? process.env : { ...process.env, CHROMIUM: await orExit(ensureBrowser) };
 // By its full name: whoever calls may be in another folder.
 const tsx = import.meta.resolve('tsx');
-const child = spawn(process.execPath, ['--import', tsx, fileURLToPath(new URL(program ?? '', import.meta.url)), ...args], {
-  stdio: 'inherit',
-  env,
-});
-for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM'])) process.on(signal, () => child.kill(signal));
+const child = spawn(
+  process.execPath,
+  ['--import', tsx, fileURLToPath(new URL(program ?? '', import.meta.url)), ...args],
+  {
+    stdio: 'inherit',
+    env,
+  },
+);
+for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM']))
+  process.on(signal, () => child.kill(signal));
 child.on('exit', (code, signal) => process.exit(signal === null ? (code ?? 1) : 1));

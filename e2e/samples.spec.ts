@@ -14,8 +14,12 @@ for (const { name, picture } of gallery)
     await page.getByRole('link', { name }).click();
     await expect(page.getByText(`Filled in: ${name}.`)).toBeVisible();
     await page.getByRole('button', { name: 'Submit job' }).click();
-    await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({ timeout: 100_000 });
-    const drawn = page.locator('canvas.picture').or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing'));
+    await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
+      timeout: 100_000,
+    });
+    const drawn = page
+      .locator('canvas.picture')
+      .or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing'));
     // A reduce step in Python starts an interpreter of its own.
     await expect(drawn.first()).toBeVisible({ timeout: 60_000 });
     await expect(page.getByText(/\bfailed:/)).toHaveCount(0);

@@ -1,4 +1,5 @@
-// `node e2e/run.mjs screenshots.ts`: takes the screenshots for README.md and docs/guide.md on a real site with working donors, into docs/images/.
+// `node e2e/run.mjs screenshots.ts`: takes the screenshots for README.md and docs/guide.md on a
+// real site with working donors, into docs/images/.
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright';
@@ -45,7 +46,10 @@ try {
   await take(submitter, 'new-job', '/jobs/new', 'main h1');
 
   // With more to do a tile, so that it is not done before its picture is taken.
-  const picture = await submit(submitter, { ...fractal, args: { ...(fractal.args as FractalArgs), iterations: 5_000 } });
+  const picture = await submit(submitter, {
+    ...fractal,
+    args: { ...(fractal.args as FractalArgs), iterations: 5_000 },
+  });
   await goTo(submitter, `/jobs/${picture}`);
   await hasCommitted(submitter, picture, 60);
   await take(submitter, 'job-running', `/jobs/${picture}`, 'main canvas');
@@ -66,17 +70,31 @@ try {
 }
 process.exit(failed ? 1 : 0);
 
-async function submit(page: Page, { name, code, args, input }: Sample, purpose?: string): Promise<string> {
+async function submit(
+  page: Page,
+  { name, code, args, input }: Sample,
+  purpose?: string,
+): Promise<string> {
   if (input.kind !== 'range') throw new Error(`${name} maps over no range`);
-  const spec = { name, code, args, inputs: { range: input.range }, ...(purpose !== undefined && { purpose: { text: purpose } }) };
+  const spec = {
+    name,
+    code,
+    args,
+    inputs: { range: input.range },
+    ...(purpose !== undefined && { purpose: { text: purpose } }),
+  };
   return page.evaluate(async (job) => (await globalThis.lull.submit(job)).id, spec);
 }
 
 async function hasCommitted(page: Page, id: string, items: number): Promise<void> {
-  await page.waitForFunction(([job, count]) => globalThis.lull.job(job)!.progress.committed >= count, [id, items] as const, {
-    timeout: 60_000,
-    polling: 50,
-  });
+  await page.waitForFunction(
+    ([job, count]) => globalThis.lull.job(job)!.progress.committed >= count,
+    [id, items] as const,
+    {
+      timeout: 60_000,
+      polling: 50,
+    },
+  );
 }
 
 /** Of `path`, a moment after `shown` is there. */

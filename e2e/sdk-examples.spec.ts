@@ -1,4 +1,5 @@
-// Every example of docs/sdk.md, run in real tabs: on a page of another origin, on the site, in a shell.
+// Every example of docs/sdk.md, run in real tabs: on a page of another origin, on the site, in a
+// shell.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -8,9 +9,16 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { expect, openCluster, test, type Cluster } from './harness/cluster.ts';
-import { examplesOf, documentedOutputOf, type MarkdownExample } from './harness/markdown-examples.ts';
+import {
+  examplesOf,
+  documentedOutputOf,
+  type MarkdownExample,
+} from './harness/markdown-examples.ts';
 import { installOnDebian } from '../web/node/chromium/browser.mjs';
-import { startCrossOriginServer, type CrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
+import {
+  startCrossOriginServer,
+  type CrossOriginServer,
+} from '../web/node/chromium/cross-origin-server.ts';
 import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
 const examples = examplesOf(new URL('../docs/sdk.md', import.meta.url));
@@ -24,12 +32,18 @@ let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 let profile: Profile;
 let site: CrossOriginServer;
-/** A page of another origin, where one module after the other is run, as cells of a notebook are. */
+/**
+ * A page of another origin, where one module after the other is run, as cells of a notebook are.
+ */
 let elsewhere: Page;
 
 test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
-  const [visitor, ...donors] = await Promise.all([cluster.profile({ extraArgs: embeddedStorageArgs }), cluster.join(), cluster.join()]);
+  const [visitor, ...donors] = await Promise.all([
+    cluster.profile({ extraArgs: embeddedStorageArgs }),
+    cluster.join(),
+    cluster.join(),
+  ]);
   profile = visitor;
   await Promise.all(donors.map(({ page }) => donate(page)));
   await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
@@ -46,19 +60,26 @@ test.afterAll(async () => {
 
 const here = (text: string) => text.replaceAll(named, cluster.server.url);
 /** What was printed, with the site by its name in the text. */
-const told = (lines: readonly string[]) => lines.map((line) => line.replaceAll(cluster.server.url, named));
+const told = (lines: readonly string[]) =>
+  lines.map((line) => line.replaceAll(cluster.server.url, named));
 const where = ({ line }: MarkdownExample) => `docs/sdk.md, line ${line}`;
 
-/** From here on `printed` has what the page writes to its console, texts as they are and other values as JSON. */
+/**
+ * From here on `printed` has what the page writes to its console, texts as they are and other
+ * values as JSON.
+ */
 async function listen(page: Page): Promise<void> {
   await page.evaluate(() => {
     const lines: string[] = [];
     Object.assign(globalThis, { printed: lines });
     console.log = (...parts: unknown[]) =>
-      void lines.push(parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '));
+      void lines.push(
+        parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '),
+      );
   });
 }
-const linesOf = (page: Page) => page.evaluate(() => (globalThis as unknown as { printed: string[] }).printed.splice(0));
+const linesOf = (page: Page) =>
+  page.evaluate(() => (globalThis as unknown as { printed: string[] }).printed.splice(0));
 
 test('the standalone page example runs', async () => {
   const [first] = examples.filter(({ language }) => language === 'html');
@@ -93,7 +114,9 @@ test("the examples for the site's console run", async () => {
   const page = await profile.context.newPage();
   await page.goto(cluster.server.url);
   await listen(page);
-  for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'site')) {
+  for (const example of examples.filter(
+    ({ language, info }) => language === 'js' && info === 'site',
+  )) {
     await page.evaluate(`(async () => { ${example.code} })()`);
     expect(await linesOf(page), where(example)).toEqual(documentedOutputOf(example.code));
   }
@@ -102,8 +125,15 @@ test("the examples for the site's console run", async () => {
 test('the Node examples run', async () => {
   // Inside the repository, 'lull' resolves to the package itself.
   const file = test.info().outputPath('example.mjs');
-  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity'), FORCE_COLOR: '0' };
-  for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'node')) {
+  const env = {
+    ...process.env,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: test.info().outputPath('identity'),
+    FORCE_COLOR: '0',
+  };
+  for (const example of examples.filter(
+    ({ language, info }) => language === 'js' && info === 'node',
+  )) {
     await writeFile(file, example.code);
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
     expect(stdout.trimEnd().split('\n'), where(example)).toEqual(documentedOutputOf(example.code));
@@ -117,7 +147,10 @@ test('the shell examples run', async () => {
   let ended: Promise<unknown> | undefined;
   try {
     // As npx finds it where the repository is.
-    await writeFile(join(folder, 'npx'), `#!/bin/sh\nshift\nexec "${process.execPath}" "${program}" "$@"\n`);
+    await writeFile(
+      join(folder, 'npx'),
+      `#!/bin/sh\nshift\nexec "${process.execPath}" "${program}" "$@"\n`,
+    );
     await chmod(join(folder, 'npx'), 0o755);
     if (spawnSync('Rscript', ['--version']).error !== undefined) installOnDebian('r-base-core');
     const env = {
@@ -129,12 +162,17 @@ test('the shell examples run', async () => {
       LULL_IDENTITY: join(folder, 'identity'),
     };
     const all = [...examples, ...guide];
-    for (const { info, code } of all) if (info.startsWith('file=')) await writeFile(join(folder, info.slice('file='.length)), code);
-    const gateway = spawn(process.execPath, [program, 'gateway'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+    for (const { info, code } of all)
+      if (info.startsWith('file=')) await writeFile(join(folder, info.slice('file='.length)), code);
+    const gateway = spawn(process.execPath, [program, 'gateway'], {
+      env,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     ended = once(gateway, 'exit');
     end = () => gateway.kill();
     expect(String(await once(gateway.stdout, 'data'))).toContain('The gateway is at');
-    // One at a time, as a reader runs them: two download the same file, and together they starve the donors of a small machine.
+    // One at a time, as a reader runs them: two download the same file, and together they starve
+    // the donors of a small machine.
     for (const { code, output = '' } of all.filter(({ language }) => language === 'sh')) {
       const { stdout } = await promisify(execFile)('sh', ['-ec', here(code)], { cwd: folder, env });
       expect(stdout, code).toBe(output);
@@ -147,6 +185,8 @@ test('the shell examples run', async () => {
 });
 
 test('every example is of a kind that is run here, or compiled by web/sdk/remote/declarations.test.ts', () => {
-  const kinds = new Set(examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()));
+  const kinds = new Set(
+    examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()),
+  );
   expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js node', 'js file', 'sh', 'ts']));
 });

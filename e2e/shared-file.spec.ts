@@ -11,15 +11,24 @@ test("a job reads another group's file, and the cached copy outlives that group"
   };
   try {
     const [uploader, holder, submitter] = [await open(), await open(), await open(), await open()];
-    const groups = await Promise.all([uploader, submitter].map((page) => page.evaluate(() => globalThis.lull.self.group)));
+    const groups = await Promise.all(
+      [uploader, submitter].map((page) => page.evaluate(() => globalThis.lull.self.group)),
+    );
     expect(groups[0]).not.toBe(groups[1]);
-    const file = await uploader.evaluate(() => globalThis.lull.put(Array.from({ length: 500_000 }, (_, i) => i).join(' ')));
+    const file = await uploader.evaluate(() =>
+      globalThis.lull.put(Array.from({ length: 500_000 }, (_, i) => i).join(' ')),
+    );
     const lookUp = (indexes: number[]) =>
       submitter.evaluate(
         async ({ file, indexes }) => {
           const code = `export default async (n, task) => (await task.text('numbers.txt')).split(' ')[n]`;
           return (
-            await globalThis.lull.submit({ name: 'look-up', code, inputs: { items: indexes }, shared: { 'numbers.txt': file } })
+            await globalThis.lull.submit({
+              name: 'look-up',
+              code,
+              inputs: { items: indexes },
+              shared: { 'numbers.txt': file },
+            })
           ).values();
         },
         { file, indexes },

@@ -10,14 +10,14 @@ import { donate, waitForMembers } from './harness/profile.ts';
 const MiB = 1024 * 1024;
 const line = { latencyMs: 80, bytesPerSecond: 100_000 };
 
-test('a file crosses slow links once, no peer is declared dead, and a job runs meanwhile', async ({ cluster }) => {
+test('a file crosses slow links once, no peer is declared dead, and a job runs meanwhile', async ({
+  cluster,
+}) => {
   test.setTimeout(240_000);
   const profiles = await Promise.all([cluster.profile(), cluster.profile(), cluster.profile()]);
-  const [from, keeper, reader] = (await Promise.all(profiles.map((profile) => openThrottledTab(profile, line, cluster.server.url)))) as [
-    Page,
-    Page,
-    Page,
-  ];
+  const [from, keeper, reader] = (await Promise.all(
+    profiles.map((profile) => openThrottledTab(profile, line, cluster.server.url)),
+  )) as [Page, Page, Page];
   await donate(keeper);
   for (const page of [from, keeper, reader]) await waitForMembers(page, 3, 60_000);
   const pages = [from, keeper, reader];
@@ -27,9 +27,12 @@ test('a file crosses slow links once, no peer is declared dead, and a job runs m
   const job = await submitRange(from, 'beside', waitingCode(100), 40);
   const { object } = await putting;
   expect(await collectJobResults(from, job)).toMatchObject({ state: 'done' });
-  // Where packets are lost a connection stands still for a second or two, and who is silent is doubted; nobody is given up.
+  // Where packets are lost a connection stands still for a second or two, and who is silent is
+  // doubted; nobody is given up.
   for (const seen of await Promise.all(pages.map(othersSeen))) {
-    console.log(`doubted in ${((100 * seen.doubted) / seen.looks).toFixed(1)} % of looks at two others`);
+    console.log(
+      `doubted in ${((100 * seen.doubted) / seen.looks).toFixed(1)} % of looks at two others`,
+    );
     expect(seen).toMatchObject({ missing: 0 });
     expect(seen.looks).toBeGreaterThan(100);
   }
@@ -46,7 +49,8 @@ test('a file crosses slow links once, no peer is declared dead, and a job runs m
   expect(await digestOf(reader, object)).toEqual(wanted);
   const came = ((await webRtcBytes(reader)) - before) / (3 * MiB);
   console.log(`${came.toFixed(2)} times the file went over the line of who read it`);
-  // Lost packets are sent again; a segment read twice would be a third more, and every one of them twice as much.
+  // Lost packets are sent again; a segment read twice would be a third more, and every one of them
+  // twice as much.
   expect(came).toBeLessThan(1.5);
 });
 

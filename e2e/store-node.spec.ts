@@ -7,7 +7,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { hostListApp } from './harness/test-apps.ts';
 import { callApp, appMembersOf } from './harness/app-load.ts';
-import { collectJobResults, expect, openCluster, submitRange, waitingCode } from './harness/cluster.ts';
+import {
+  collectJobResults,
+  expect,
+  openCluster,
+  submitRange,
+  waitingCode,
+} from './harness/cluster.ts';
 import { freePort } from './harness/ports.ts';
 import { donate, Profile } from './harness/profile.ts';
 import { lull as cli, test } from './harness/shell.ts';
@@ -26,10 +32,13 @@ test.afterEach(async () => {
 });
 
 function lull(...args: string[]) {
-  const child = spawn(process.execPath, [program, ...args, '--directory', folder], { env: { ...process.env, LULL_DEBUG: '1' } });
+  const child = spawn(process.execPath, [program, ...args, '--directory', folder], {
+    env: { ...process.env, LULL_DEBUG: '1' },
+  });
   children.push(child);
   let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const exitCode = once(child, 'close').then(([code]) => code as number | null);
   return {
     exitCode,
@@ -63,9 +72,14 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
 
     const submitter = await cluster.join();
     const text = 'kept overnight\n'.repeat(200_000);
-    const file = await submitter.page.evaluate((content) => globalThis.lull.put(new Blob([content]), { name: 'notes.txt' }), text);
+    const file = await submitter.page.evaluate(
+      (content) => globalThis.lull.put(new Blob([content]), { name: 'notes.txt' }),
+      text,
+    );
     const job = await submitRange(submitter.page, 'Overnight', waitingCode(1), 20);
-    expect(await submitter.page.evaluate((id) => globalThis.lull.job(id)?.closable, job)).toBe(true);
+    expect(await submitter.page.evaluate((id) => globalThis.lull.job(id)?.closable, job)).toBe(
+      true,
+    );
     await submitter.profile.close();
     await first.end('SIGKILL');
     const restarted = lull('store', '--url', cluster.server.url);
@@ -79,10 +93,16 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
     await cluster.server.restart();
 
     const { page } = await cluster.join();
-    await expect(() => page.evaluate((id) => globalThis.lull.find(id).then(() => undefined), job)).toPass({ timeout: 45_000 });
+    await expect(() =>
+      page.evaluate((id) => globalThis.lull.find(id).then(() => undefined), job),
+    ).toPass({ timeout: 45_000 });
     const { results } = await collectJobResults(page, job);
-    expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: 20 }, (_, item) => 2 * item));
-    expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(text);
+    expect(results.map((result) => 'value' in result && result.value)).toEqual(
+      Array.from({ length: 20 }, (_, item) => 2 * item),
+    );
+    expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(
+      text,
+    );
     expect(await restarted.end('SIGTERM')).toBe(0);
   } finally {
     await opened.close();
@@ -106,21 +126,32 @@ test('a store node provides the vote and the log that let a single donor wake an
 
     await lull('store', '--url', cluster.server.url).says(joined);
     const page = await stale.profile.tab(cluster.server.url);
-    await expect.poll(() => callApp(page, id, 'all').catch(String), { timeout: 90_000 }).toEqual([1, 2, 3]);
+    await expect
+      .poll(() => callApp(page, id, 'all').catch(String), { timeout: 90_000 })
+      .toEqual([1, 2, 3]);
   } finally {
     await opened.close();
   }
 });
 
-test('a store node reports refused results, which return with their donor or are recomputed on request', async ({ shell }) => {
+test('a store node reports refused results, which return with their donor or are recomputed on request', async ({
+  shell,
+}) => {
   const port = await freePort();
   shell.env['LULL_URL'] = `http://localhost:${port}`;
-  const start = (quota: string) => lull('start', '--store', '--port', String(port), '--quota', quota);
+  const start = (quota: string) =>
+    lull('start', '--store', '--port', String(port), '--quota', quota);
   const small = start('1');
   await small.says(joined);
-  await shell.write({ 'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));" });
-  const id = (await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach'))).stdout.trim();
-  const expected = ['x', '1'.repeat(1_000_000), '2'.repeat(1_000_000)].map((text) => `"${text}"\n`).join('');
+  await shell.write({
+    'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));",
+  });
+  const id = (
+    await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach'))
+  ).stdout.trim();
+  const expected = ['x', '1'.repeat(1_000_000), '2'.repeat(1_000_000)]
+    .map((text) => `"${text}"\n`)
+    .join('');
   const donor = shell.start(cli('donors', '1'));
   expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
   await small.says(/has refused data/);
@@ -138,7 +169,9 @@ test('a store node reports refused results, which return with their donor or are
   await start('64').says(joined);
   const reading = shell.start(cli('results', id));
   await reading.prints(`lull retry ${id} --unreadable`);
-  expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(/queued for retry: [23]\./);
+  expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(
+    /queued for retry: [23]\./,
+  );
   // The same profile again, without the limit of its last run.
   shell.start(cli('donors', '1'));
   expect((await reading.ended).stdout === expected).toBe(true);
@@ -152,7 +185,11 @@ test('lull start --store serves a site whose Network page shows the store', asyn
   try {
     const page = await profile.tab(`http://localhost:${port}/network`);
     await page.getByRole('row').filter({ hasText: 'storing' }).getByRole('button').click();
-    await expect(page.getByText('This store node stores jobs, files and results for every group, and does not compute.')).toBeVisible();
+    await expect(
+      page.getByText(
+        'This store node stores jobs, files and results for every group, and does not compute.',
+      ),
+    ).toBeVisible();
     await expect(page.getByText(/of 64 Mi?B stored for others/)).toBeVisible();
   } finally {
     await profile.close();

@@ -1,7 +1,11 @@
-// The steps of each test command. Between them, `quick` and `full` run every test once; suites.full.test.ts checks that.
+// The steps of each test command. Between them, `quick` and `full` run every test once;
+// suites.full.test.ts checks that.
 import { availableParallelism } from 'node:os';
 
-/** @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?: Readonly<Record<string, string>> }} Step */
+/**
+ * @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?:
+ * Readonly<Record<string, string>> }} Step
+ */
 
 const npx = ['npx', '--no-install'];
 export const vitest = [...npx, 'vitest'];
@@ -13,7 +17,10 @@ const simulator = ['node', 'e2e/run.mjs', '--plain', '../web/sim/main.ts'];
 /** `npm test`: needs only Node and Chromium. @type {readonly Step[]} */
 export const quick = [
   { name: 'types', command: [...npx, 'tsc', '-b'] },
-  { name: 'lint', command: [...npx, 'oxlint', '--config', '.oxlintrc.json', '--type-aware', '--deny-warnings'] },
+  {
+    name: 'lint',
+    command: [...npx, 'oxlint', '--config', '.oxlintrc.json', '--type-aware', '--deny-warnings'],
+  },
   { name: 'format', command: [...npx, 'oxfmt', '--check', '.'] },
   { name: 'unit', command: [...unitTests, '--project', 'quick'] },
   { name: 'browser', command: [...playwright, '--project', 'quick', '--workers', '2'] },
@@ -30,17 +37,35 @@ export const full = [
 
 const env = { SOAK: '1' };
 
-/** `npm run soak`: the same tests at their large size, and repeated to expose flakiness. @type {readonly Step[]} */
+/**
+ * `npm run soak`: the same tests at their large size, and repeated to expose flakiness.
+ * @type {readonly Step[]}
+ */
 export const soak = [
   { name: 'unit', command: [...unitTests], env },
   { name: 'seeds', command: [...simulator, '--seeds', '300'] },
   { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },
   { name: 'sharded', command: [...simulator, '--sharded', '--seeds', '100'] },
   { name: 'checked', command: [...simulator, '--checked', '--seeds', '50'] },
-  { name: 'scale', command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'] },
+  {
+    name: 'scale',
+    command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'],
+  },
   { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
-  { name: 'browser-repeated', command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'] },
+  {
+    name: 'browser-repeated',
+    command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'],
+  },
 ];
 
-/** One spec file, by its name without the extension. @param {string} name @param {boolean} large @returns {Step} */
-export const specStep = (name, large) => ({ name, command: [...playwright, '--workers', '1', `/${name}.spec.ts`], ...(large && { env }) });
+/**
+ * One spec file, by its name without the extension.
+ * @param {string} name
+ * @param {boolean} large
+ * @returns {Step}
+ */
+export const specStep = (name, large) => ({
+  name,
+  command: [...playwright, '--workers', '1', `/${name}.spec.ts`],
+  ...(large && { env }),
+});

@@ -3,15 +3,21 @@ import { readFile } from 'node:fs/promises';
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('a table is previewed, corrected with the keyboard, computed, and returned with its columns', async ({ cluster }) => {
+test('a table is previewed, corrected with the keyboard, computed, and returned with its columns', async ({
+  cluster,
+}) => {
   const { page } = await cluster.join('/jobs/new');
   await donate(page);
   await page.getByLabel('Name', { exact: true }).fill('Doses');
   await page.getByLabel('Input type').focus();
   await page.keyboard.type('Table');
-  await page.getByLabel('Input', { exact: true }).fill('Trial of May\n\nid;2020;dose\n007;1,234;a\n008;5,678;b\n009;9;c\nSum;15,912;\n');
+  await page
+    .getByLabel('Input', { exact: true })
+    .fill('Trial of May\n\nid;2020;dose\n007;1,234;a\n008;5,678;b\n009;9;c\nSum;15,912;\n');
   const preview = page.getByRole('region', { name: 'Table preview' });
-  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText('Trial of May');
+  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText(
+    'Trial of May',
+  );
 
   // What may mean two things is asked, and submitting leads there.
   await page.getByRole('button', { name: 'Submit job' }).click();
@@ -31,11 +37,16 @@ test('a table is previewed, corrected with the keyboard, computed, and returned 
   await expect(code).toHaveAttribute('contenteditable', 'true');
   await code.click();
   await page.keyboard.press('ControlOrMeta+a');
-  await page.keyboard.type('export default (row) => { if (row.id > 7) throw new Error("too much"); return 2 * row[2020]; }');
+  await page.keyboard.type(
+    'export default (row) => { if (row.id > 7) throw new Error("too much"); return 2 * row[2020]; }',
+  );
   await page.getByRole('button', { name: 'Submit job' }).press('Enter');
   await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
   await expect(page.getByRole('status').first()).toHaveText(/done/, { timeout: 30_000 });
-  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: 'Download CSV' }).click()]);
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Download CSV' }).click(),
+  ]);
   expect(await readFile(await download.path(), 'utf8')).toBe(
     'id,2020,dose,result,error\r\n007,1.234,a,2.468,\r\n008,5.678,b,,too much\r\n',
   );
@@ -44,21 +55,30 @@ test('a table is previewed, corrected with the keyboard, computed, and returned 
 test('a workbook asks for its sheet, and shows typed cells and notes', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
   await page.getByLabel('Input type').selectOption('table');
-  await page.getByLabel('Table file').setInputFiles(`${import.meta.dirname}/../web/text/testing/samples.xlsx`);
+  await page
+    .getByLabel('Table file')
+    .setInputFiles(`${import.meta.dirname}/../web/text/testing/samples.xlsx`);
   await page.getByRole('radio', { name: 'Samples' }).check();
   await expect(page.getByText('That is 2 items.')).toBeVisible();
   await expect(page.getByLabel('Type of ok')).toHaveValue('boolean');
   await expect(page.getByRole('cell', { name: '2024-03-05', exact: true })).toBeVisible();
-  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText('"#DIV/0!" in row 2');
+  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText(
+    '"#DIV/0!" in row 2',
+  );
 });
 
 test('a large table is read in a Worker, corrected, and submitted whole', async ({ cluster }) => {
   const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
-  const rows = Array.from({ length: 30_000 }, (_, id) => `${id},a sample with a name that is long enough for two segments`);
+  const rows = Array.from(
+    { length: 30_000 },
+    (_, id) => `${id},a sample with a name that is long enough for two segments`,
+  );
   await page.getByLabel('Name', { exact: true }).fill('Large');
   await page.getByLabel('Input type').selectOption('table');
   const buffer = Buffer.from(['id,name', ...rows].join('\n'));
-  await page.getByLabel('Table file').setInputFiles({ name: 'large.csv', mimeType: 'text/csv', buffer });
+  await page
+    .getByLabel('Table file')
+    .setInputFiles({ name: 'large.csv', mimeType: 'text/csv', buffer });
   await expect(page.getByText(/That is 30.000 items/)).toBeVisible();
   expect(page.workers().some((worker) => worker.url().includes('/tables-'))).toBe(true);
   const firstRow = page.getByRole('checkbox', { name: 'Row 2', exact: true });

@@ -5,7 +5,9 @@ import { donate, waitForMembers } from './harness/profile.ts';
 
 const team = (page: Page) => page.getByRole('region', { name: 'Team' });
 
-test("a team is created, joined by link and left, and shows exactly its members' contributions", async ({ cluster }) => {
+test("a team is created, joined by link and left, and shows exactly its members' contributions", async ({
+  cluster,
+}) => {
   const [maker, stranger] = [await cluster.join('/usage'), await cluster.join()];
   await maker.profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
   await team(maker.page).getByLabel('Create a team').fill('Night owls');
@@ -28,7 +30,8 @@ test("a team is created, joined by link and left, and shows exactly its members'
   await Promise.all(donors.map((each) => waitForMembers(each, 3)));
   await Promise.all(donors.map((each) => donate(each)));
   const items = 300;
-  const code = 'export default (n) => { const end = performance.now() + 30; while (performance.now() < end); return n; };';
+  const code =
+    'export default (n) => { const end = performance.now() + 30; while (performance.now() < end); return n; };';
   const job = await submitRange(stranger.page, 'For owls', code, items);
   expect((await collectJobResults(stranger.page, job)).state).toBe('done');
 
@@ -36,14 +39,25 @@ test("a team is created, joined by link and left, and shows exactly its members'
   const expected = await stranger.page.evaluate(
     async ([id, owls]) => {
       const { contributors } = await globalThis.lull.job(id)!.overview();
-      return contributors.filter(({ identity }) => owls.includes(identity)).reduce((sum, each) => sum + each.items, 0);
+      return contributors
+        .filter(({ identity }) => owls.includes(identity))
+        .reduce((sum, each) => sum + each.items, 0);
     },
-    [job, await Promise.all([maker.page, page].map((each) => each.evaluate(() => globalThis.lull.self.identity as string)))] as const,
+    [
+      job,
+      await Promise.all(
+        [maker.page, page].map((each) =>
+          each.evaluate(() => globalThis.lull.self.identity as string),
+        ),
+      ),
+    ] as const,
   );
   expect(expected).toBeGreaterThan(0);
   expect(expected).toBeLessThan(items);
   for (const each of [maker.page, page]) {
-    await expect(team(each)).toContainText(new RegExp(`Together you contributed ${expected} items in \\d+ parts to 1 job\\.`));
+    await expect(team(each)).toContainText(
+      new RegExp(`Together you contributed ${expected} items in \\d+ parts to 1 job\\.`),
+    );
     await expect(team(each).getByRole('row')).toHaveCount(3);
   }
 
@@ -53,6 +67,8 @@ test("a team is created, joined by link and left, and shows exactly its members'
   expect((await collectJobResults(stranger.page, alone)).state).toBe('done');
   await team(page).getByRole('button', { name: 'Undo' }).click();
   // What was given in between is in nobody's name but one's own.
-  await expect(team(page).getByRole('row', { name: '(you)' }).getByRole('cell').last()).toHaveText('1');
+  await expect(team(page).getByRole('row', { name: '(you)' }).getByRole('cell').last()).toHaveText(
+    '1',
+  );
   await expect(team(page)).toContainText(/to 2 jobs\./);
 });

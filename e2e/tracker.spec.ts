@@ -1,4 +1,5 @@
-// Seven groups on two servers. With four neighbours each, some are reachable only through the tracker.
+// Seven groups on two servers. With four neighbours each, some are reachable only through the
+// tracker.
 import { test, type Page } from '@playwright/test';
 import { collectJobResults, expect, submitRange, waitingCode } from './harness/cluster.ts';
 import { donate, Profile } from './harness/profile.ts';
@@ -18,29 +19,49 @@ test('every group computes one job, opens its results, a file and an app, and se
     const [host, ...visitors] = pages as [Page, ...Page[]];
     await donate(host);
     const counter = 'export const onCall = (_, state) => (state.count = (state.count ?? 0) + 1)';
-    const hostApp = () => host.evaluate(async (code) => (await globalThis.lull.host(code, { replicas: 1 })).id, counter);
+    const hostApp = () =>
+      host.evaluate(
+        async (code) => (await globalThis.lull.host(code, { replicas: 1 })).id,
+        counter,
+      );
     const [before, after] = [await hostApp(), await hostApp()];
     const callFromAll = async (app: string) =>
-      new Set(await Promise.all(visitors.map((page) => page.evaluate((id) => globalThis.lull.app(id).call(null), app))));
+      new Set(
+        await Promise.all(
+          visitors.map((page) => page.evaluate((id) => globalThis.lull.app(id).call(null), app)),
+        ),
+      );
     expect(await callFromAll(before)).toEqual(new Set([1, 2, 3, 4, 5, 6]));
 
     // So far only the host has announced anything.
-    const metrics = await Promise.all(site.servers.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
-    const hostServer = site.servers[metrics.findIndex((lines) => /^lull_tracker_keys [1-9]/m.test(lines))]!;
+    const metrics = await Promise.all(
+      site.servers.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()),
+    );
+    const hostServer =
+      site.servers[metrics.findIndex((lines) => /^lull_tracker_keys [1-9]/m.test(lines))]!;
 
     for (const page of visitors) await donate(page);
     const text = 'stored in one group\n'.repeat(10_000);
     const store = (name: string) =>
-      host.evaluate(([content, title]) => globalThis.lull.put(new Blob([content]), { name: title }), [text, name] as const);
-    const donors = new Set(await Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.identity))));
+      host.evaluate(
+        ([content, title]) => globalThis.lull.put(new Blob([content]), { name: title }),
+        [text, name] as const,
+      );
+    const donors = new Set(
+      await Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.identity))),
+    );
     const items = 140;
     const openEverywhere = async (job: string) => {
       const file = await store(`${job}.txt`);
       const open = async (page: Page) => {
         const { results } = await collectJobResults(page, job);
-        expect(results.map((result) => 'value' in result && result.value)).toEqual(Array.from({ length: items }, (_, item) => 2 * item));
+        expect(results.map((result) => 'value' in result && result.value)).toEqual(
+          Array.from({ length: items }, (_, item) => 2 * item),
+        );
         expect(new Set(results.flatMap(({ by }) => by))).toEqual(donors);
-        expect(await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file)).toBe(text);
+        expect(
+          await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file),
+        ).toBe(text);
       };
       await Promise.all(pages.map(open));
     };

@@ -1,4 +1,5 @@
-// The last release's donors, command line, gateway and lull.py keep working when their site is upgraded.
+// The last release's donors, command line, gateway and lull.py keep working when their site is
+// upgraded.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -16,7 +17,8 @@ const files = {
   'square.mjs': 'export default (n) => n * n;',
   'ratio.py': 'def run(row, task):\n    return {"ratio": row["a"] / row["b"]}\n',
   // Item 0 never finishes, and the last items fail.
-  'gap.mjs': 'export default (n) => new Promise((resolve, reject) => n > 0 && setTimeout(n < 15 ? resolve : reject, 100, n));',
+  'gap.mjs':
+    'export default (n) => new Promise((resolve, reject) => n > 0 && setTimeout(n < 15 ? resolve : reject, 100, n));',
   'rows.csv': 'a,b\n1,2\n3,4\n',
   'client.py': `
 import lull
@@ -33,20 +35,34 @@ const clientOutput = "True\n['Welcome.', '1', '2', '3']\n";
 interface Shell {
   /** Resolves with the standard output. */
   run(program: string, ...args: string[]): Promise<string>;
-  /** Starts a Node program, waits until it prints `ready`, and resolves with a function that stops it. */
+  /**
+   * Starts a Node program, waits until it prints `ready`, and resolves with a function that stops
+   * it.
+   */
   start(ready: string, ...args: string[]): Promise<() => Promise<unknown>>;
 }
 
 const test = base.extend<{ shell: Shell }>({
   shell: async ({ release }, use, { outputDir: cwd }) => {
     await mkdir(cwd, { recursive: true });
-    for (const [name, data] of Object.entries({ ...files, 'notes.wasm': await notesProgram() })) await writeFile(join(cwd, name), data);
-    const env = { ...process.env, XDG_CONFIG_HOME: cwd, LULL_URL: release.url, PYTHONPATH: release.pythonPath };
+    for (const [name, data] of Object.entries({ ...files, 'notes.wasm': await notesProgram() }))
+      await writeFile(join(cwd, name), data);
+    const env = {
+      ...process.env,
+      XDG_CONFIG_HOME: cwd,
+      LULL_URL: release.url,
+      PYTHONPATH: release.pythonPath,
+    };
     const stops: (() => Promise<unknown>)[] = [];
     await use({
-      run: async (program, ...args) => (await promisify(execFile)(program, args, { cwd, env, timeout: 120_000 })).stdout,
+      run: async (program, ...args) =>
+        (await promisify(execFile)(program, args, { cwd, env, timeout: 120_000 })).stdout,
       async start(ready, ...args) {
-        const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', 'pipe', 'inherit'] });
+        const child = spawn(process.execPath, args, {
+          cwd,
+          env,
+          stdio: ['ignore', 'pipe', 'inherit'],
+        });
         const exited = once(child, 'exit');
         const stop = () => (child.kill(), exited);
         stops.push(stop);
@@ -61,45 +77,71 @@ const test = base.extend<{ shell: Shell }>({
 });
 test.setTimeout(300_000);
 
-test('a gateway and a donor run through the upgrade, and the donor leaves version 3 jobs to others', async ({ release, shell }) => {
+test('a gateway and a donor run through the upgrade, and the donor leaves version 3 jobs to others', async ({
+  release,
+  shell,
+}) => {
   const [stopOldDonor] = await Promise.all([
     shell.start('All are donating', release.cli, 'donors', '1'),
     shell.start('The gateway is at', release.cli, 'gateway'),
   ]);
   // Neither has run a job yet, so both still have to load parts of their own version.
   await release.upgrade();
-  expect(await shell.run('python3', 'client.py'), 'the old gateway with the old donor').toBe(clientOutput);
+  expect(await shell.run('python3', 'client.py'), 'the old gateway with the old donor').toBe(
+    clientOutput,
+  );
 
   const page = await (await release.profile()).tab(release.url);
   await waitForMembers(page, 3, 60_000);
   // Only a version 3 manifest has a seed.
-  const seeded = await page.evaluateHandle(() => globalThis.lull.map((n: number) => n + 1, [1, 2], { seed: 1 }));
+  const seeded = await page.evaluateHandle(() =>
+    globalThis.lull.map((n: number) => n + 1, [1, 2], { seed: 1 }),
+  );
   await expect.poll(() => seeded.evaluate((job) => job.id)).not.toBe('');
-  const plain = await collectJobResults(page, await submitRange(page, 'For the old donor', busyCode(1), 2));
+  const plain = await collectJobResults(
+    page,
+    await submitRange(page, 'For the old donor', busyCode(1), 2),
+  );
   expect(plain.results).toMatchObject([{ value: 0 }, { value: 2 }]);
   expect(await seeded.evaluate((job) => job.progress)).toMatchObject({ committed: 0, failed: 0 });
   await expect.poll(() => seeded.evaluate((job) => job.reason)).toContain('older version of Lull');
-  expect((await seeded.evaluate((job) => job.standing())).sentence).toContain('an older version of Lull');
+  expect((await seeded.evaluate((job) => job.standing())).sentence).toContain(
+    'an older version of Lull',
+  );
   await donate(page);
   const by = [await page.evaluate(() => globalThis.lull.self.identity)];
-  expect(await seeded.evaluate((job) => job.results())).toMatchObject([2, 3].map((value) => ({ value, by })));
+  expect(await seeded.evaluate((job) => job.results())).toMatchObject(
+    [2, 3].map((value) => ({ value, by })),
+  );
 
   await stopOldDonor();
-  expect(await shell.run('python3', 'client.py'), 'the old gateway with only a new donor').toBe(clientOutput);
+  expect(await shell.run('python3', 'client.py'), 'the old gateway with only a new donor').toBe(
+    clientOutput,
+  );
 });
 
-test('the current command line works against a site that has not been upgraded', async ({ release, shell }) => {
+test('the current command line works against a site that has not been upgraded', async ({
+  release,
+  shell,
+}) => {
   await shell.start('All are donating', release.cli, 'donors', '1');
   const lull = (...args: string[]) => shell.run(process.execPath, currentCli, ...args);
   expect(await lull('map', 'square.mjs', '--range', '1..4')).toBe('1\n4\n9\n');
-  expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe('a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n');
-  const id = (await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--detach')).trim();
+  expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe(
+    'a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n',
+  );
+  const id = (
+    await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1', '--detach')
+  ).trim();
   expect(await lull('results', id, '--stdout')).toBe('Welcome.\n1\n2\n3\n');
   await shell.start('The gateway is at', currentCli, 'gateway');
   expect(await shell.run('python3', 'client.py')).toBe(clientOutput);
 });
 
-test('the installed command line and lull.py work against the new site', async ({ release, shell }) => {
+test('the installed command line and lull.py work against the new site', async ({
+  release,
+  shell,
+}) => {
   await release.upgrade();
   // In a private network, because `donors` joins one by clicking through the site's own pages.
   const site = ['--url', `${release.url}/#join=${'ab'.repeat(32)}&name=Lab`];
@@ -107,16 +149,27 @@ test('the installed command line and lull.py work against the new site', async (
   const lull = (...args: string[]) => shell.run(process.execPath, release.cli, ...args, ...site);
 
   expect(await lull('map', 'square.mjs', '--range', '1..4')).toBe('1\n4\n9\n');
-  expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe('a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n');
-  expect(await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1')).toBe('Welcome.\n1\n2\n3\n');
+  expect(await lull('map', 'ratio.py', '--table', 'rows.csv')).toBe(
+    'a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n',
+  );
+  expect(await lull('run', 'notes < rows.csv', '--shared', 'rows.csv', '--range', '0..1')).toBe(
+    'Welcome.\n1\n2\n3\n',
+  );
   const current = test.info().outputPath('current');
   await mkdir(current);
   await writeFile(join(current, 'lull.py'), await (await fetch(`${release.url}/lull.py`)).text());
-  await writeFile(join(current, 'exact.py'), 'import lull\nprint(lull.map(lambda x: (x, 10**18), [2.0]))');
+  await writeFile(
+    join(current, 'exact.py'),
+    'import lull\nprint(lull.map(lambda x: (x, 10**18), [2.0]))',
+  );
   for (const cli of [release.cli, currentCli]) {
     const stop = await shell.start('The gateway is at', cli, 'gateway', ...site);
-    expect(await shell.run('python3', 'client.py'), `through the gateway of ${cli}`).toBe(clientOutput);
-    expect(await shell.run('python3', 'current/exact.py'), `the current lull.py with ${cli}`).toBe('[(2.0, 1000000000000000000)]\n');
+    expect(await shell.run('python3', 'client.py'), `through the gateway of ${cli}`).toBe(
+      clientOutput,
+    );
+    expect(await shell.run('python3', 'current/exact.py'), `the current lull.py with ${cli}`).toBe(
+      '[(2.0, 1000000000000000000)]\n',
+    );
     await stop();
   }
 

@@ -1,6 +1,14 @@
-// A site is upgraded while tabs are open: tabs of the first release and current ones form one network, and stored data stays intact.
+// A site is upgraded while tabs are open: tabs of the first release and current ones form one
+// network, and stored data stays intact.
 import { test, type Page } from '@playwright/test';
-import { busyCode, collectJobResults, waitForCommitted, expect, waitUntilClosable, submitRange } from './harness/cluster.ts';
+import {
+  busyCode,
+  collectJobResults,
+  waitForCommitted,
+  expect,
+  waitUntilClosable,
+  submitRange,
+} from './harness/cluster.ts';
 import { getText, putText } from './harness/objects.ts';
 import { donate, Profile, waitForMembers } from './harness/profile.ts';
 import { releasedServer, releases } from './harness/past-releases.ts';
@@ -8,7 +16,9 @@ import { startServer } from './harness/server.ts';
 
 test('old and new tabs compute for each other, and an old browser finds its jobs and files again after the upgrade', async () => {
   const before = await startServer({}, undefined, await releasedServer(releases.first));
-  const profiles = await Promise.all(['old submitter', 'old donor', 'new'].map(() => Profile.open({ browser: 'shared' })));
+  const profiles = await Promise.all(
+    ['old submitter', 'old donor', 'new'].map(() => Profile.open({ browser: 'shared' })),
+  );
   const [oldSubmitter, oldDonor, newcomer] = profiles as [Profile, Profile, Profile];
   const mine = await oldSubmitter.tab(before.url);
   const donor = await oldDonor.tab(before.url);
@@ -35,7 +45,12 @@ test('old and new tabs compute for each other, and an old browser finds its jobs
     const newer = await fresh.evaluate(async () => {
       const [name, purpose] = ['Of a new kind', { text: 'Shown to donors since this release.' }];
       // Handing over waits some time for others to keep the job, and here nobody else does.
-      void globalThis.lull.submit({ name, code: 'export default (n) => n * 2;', inputs: { range: [0, 60] }, purpose });
+      void globalThis.lull.submit({
+        name,
+        code: 'export default (n) => n * 2;',
+        inputs: { range: [0, 60] },
+        purpose,
+      });
       for (;;) {
         const id = globalThis.lull.jobs().find((known) => known.name === name)?.id ?? '';
         if (id !== '') return id;
@@ -73,5 +88,7 @@ test('old and new tabs compute for each other, and an old browser finds its jobs
 /** Every item of the range was computed, once and in its place. */
 async function expectDoubles(page: Page, job: string, items: number): Promise<void> {
   const { results } = await collectJobResults(page, job);
-  expect(results).toMatchObject(Array.from({ length: items }, (_, index) => ({ index, value: index * 2 })));
+  expect(results).toMatchObject(
+    Array.from({ length: items }, (_, index) => ({ index, value: index * 2 })),
+  );
 }

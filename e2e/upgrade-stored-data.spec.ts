@@ -12,7 +12,10 @@ import { donate } from './harness/profile.ts';
 import { waitForSandboxLog, watchSandboxes } from './harness/sandbox-spy.ts';
 import { test } from './harness/upgrade-fixture.ts';
 
-/** Spins while its shared file is denied, then prints the nanoseconds between two clock readings: exactly 1 ms in version 2. */
+/**
+ * Spins while its shared file is denied, then prints the nanoseconds between two clock readings:
+ * exactly 1 ms in version 2.
+ */
 const clockProgram = () =>
   compiled(
     `write(2, 'waiting\\n');
@@ -44,32 +47,55 @@ def run(item, task):
 type Spec = Omit<JobSpec, 'name' | 'inputs'>;
 const submit = (page: Page, spec: Spec) =>
   page.evaluate(
-    async (more: object) => (await globalThis.lull.submit({ name: 'Stored', inputs: { items: [1] }, ...(more as Spec) })).id,
+    async (more: object) =>
+      (await globalThis.lull.submit({ name: 'Stored', inputs: { items: [1] }, ...(more as Spec) }))
+        .id,
     spec as object,
   );
 const valuesOf = async (page: Page, job: string) =>
-  (await collectJobResults(page, job)).results.map((result) => ('value' in result ? result.value : result.error));
+  (await collectJobResults(page, job)).results.map((result) =>
+    'value' in result ? result.value : result.error,
+  );
 
-test('jobs, checkpoints, apps and prepared programs of the last release continue after an upgrade', async ({ release }, { outputDir }) => {
+test('jobs, checkpoints, apps and prepared programs of the last release continue after an upgrade', async ({
+  release,
+}, { outputDir }) => {
   test.setTimeout(360_000);
   const program = await clockProgram();
   await mkdir(outputDir, { recursive: true });
   await writeFile(`${outputDir}/clock.wasm`, program);
-  execFileSync(process.execPath, [release.cli, 'prepare', 'clock.wasm', 'prepared.wasm'], { cwd: outputDir, stdio: 'pipe' });
+  execFileSync(process.execPath, [release.cli, 'prepare', 'clock.wasm', 'prepared.wasm'], {
+    cwd: outputDir,
+    stdio: 'pipe',
+  });
   const prepared = new Uint8Array(await readFile(`${outputDir}/prepared.wasm`));
-  const wasi = (clock: Uint8Array): Spec => ({ runtime: 'wasi', code: 'clock', programs: { clock }, shared: { gate: 'open' } });
+  const wasi = (clock: Uint8Array): Spec => ({
+    runtime: 'wasi',
+    code: 'clock',
+    programs: { clock },
+    shared: { gate: 'open' },
+  });
 
   // A single browser, so that everything read after the upgrade comes from its disk.
   const profile = await release.profile({ browser: 'own' });
   let page = await profile.tab(release.url);
   await donate(page);
-  const apps = [await hostListApp(page), await hostCommandApp(page, 'notes', { notes: await notesProgram() })] as const;
+  const apps = [
+    await hostListApp(page),
+    await hostCommandApp(page, 'notes', { notes: await notesProgram() }),
+  ] as const;
   for (const app of apps) await callApp(page, app, 'before');
 
   const open: string[] = [];
   for (const spec of [
-    { code: 'export default (n) => [n, 2n ** 70n];', purpose: { text: 'Needs manifest version 2.' } },
-    { runtime: 'python', code: 'def run(item, task):\n    return [repr(item), (item, 2.0), 10**18]' },
+    {
+      code: 'export default (n) => [n, 2n ** 70n];',
+      purpose: { text: 'Needs manifest version 2.' },
+    },
+    {
+      runtime: 'python',
+      code: 'def run(item, task):\n    return [repr(item), (item, 2.0), 10**18]',
+    },
     wasi(program),
   ] as const) {
     open.push(await submit(page, { ...spec, open: true }));
@@ -82,21 +108,32 @@ test('jobs, checkpoints, apps and prepared programs of the last release continue
     const job = await submit(page, { ...spec, limits: { itemMs: 600_000 } });
     await isUnderWay(since);
     await page.evaluate(() => globalThis.lull.donate(false));
-    await expect.poll(() => page.evaluate(async (id) => (await globalThis.lull.job(id)!.standing()).journeys, job)).toHaveLength(1);
+    await expect
+      .poll(() =>
+        page.evaluate(async (id) => (await globalThis.lull.job(id)!.standing()).journeys, job),
+      )
+      .toHaveLength(1);
     await page.evaluate((id) => globalThis.lull.job(id)!.pause(), job);
     await donate(page);
     return job;
   };
   await watchSandboxes(page);
   const waiting = (since: number) => waitForSandboxLog(page, 'waiting', since);
-  const halfway = () => page.waitForFunction(() => globalThis.lull.metrics().running[0]?.progress === 0.5, undefined, { polling: 100 });
+  const halfway = () =>
+    page.waitForFunction(() => globalThis.lull.metrics().running[0]?.progress === 0.5, undefined, {
+      polling: 100,
+    });
   const interrupted = [
     await interrupt({ code: resumableJs }, halfway),
     await interrupt({ runtime: 'python', code: resumablePython }, halfway),
     await interrupt({ ...wasi(prepared), layers: [{ kind: 'deny', path: '/gate' }] }, waiting),
   ] as const;
   // An app falls asleep only once its state is saved.
-  await page.waitForFunction(() => globalThis.lull.apps().every(({ asleep }) => asleep), undefined, { polling: 200 });
+  await page.waitForFunction(
+    () => globalThis.lull.apps().every(({ asleep }) => asleep),
+    undefined,
+    { polling: 200 },
+  );
 
   await profile.reopen();
   await release.upgrade();
@@ -118,7 +155,8 @@ test('jobs, checkpoints, apps and prepared programs of the last release continue
   await test.step('items resume from their checkpoints', async () => {
     const [js, python, machine] = interrupted;
     await page.evaluate((id) => globalThis.lull.job(id)!.setLayers([]), machine);
-    for (const job of interrupted) await page.evaluate((id) => globalThis.lull.job(id)!.resume(), job);
+    for (const job of interrupted)
+      await page.evaluate((id) => globalThis.lull.job(id)!.resume(), job);
     expect(await valuesOf(page, js)).toEqual([{ step: 7, at: new Date(5) }]);
     expect(await valuesOf(page, python)).toEqual(["{'step': 7, 'pair': [1, 2]}"]);
     const [result] = (await collectJobResults(page, machine)).results;
@@ -128,12 +166,17 @@ test('jobs, checkpoints, apps and prepared programs of the last release continue
   });
 
   await test.step('the prepared program runs in a new job', async () => {
-    expect(await valuesOf(page, await submit(page, wasi(prepared)))).toMatchObject([{ stdout: expect.stringMatching(/^\d+$/) }]);
+    expect(await valuesOf(page, await submit(page, wasi(prepared)))).toMatchObject([
+      { stdout: expect.stringMatching(/^\d+$/) },
+    ]);
   });
 
   await test.step('apps restart from their saved state', async () => {
     for (const app of apps) await page.evaluate((id) => globalThis.lull.app(id).restart(), app);
     expect(await callApp(page, apps[0], 'all')).toEqual(['before']);
-    expect([await callApp(page, apps[1], 'after'), await callApp(page, apps[1], 'session')]).toEqual(['2', '2']);
+    expect([
+      await callApp(page, apps[1], 'after'),
+      await callApp(page, apps[1], 'session'),
+    ]).toEqual(['2', '2']);
   });
 });

@@ -1,4 +1,5 @@
-// Usage statements match for donors and submitter, on the pages and the command line. A slow donor is identified and its work reassigned.
+// Usage statements match for donors and submitter, on the pages and the command line. A slow donor
+// is identified and its work reassigned.
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +7,13 @@ import { promisify } from 'node:util';
 import { test, type Page } from '@playwright/test';
 import { leaseMs } from '../web/kernel/limits.ts';
 import type { Usage, UsageOptions } from '../web/sdk/usage-types.ts';
-import { waitForCommitted, expect, openCluster, submitRange, type Cluster } from './harness/cluster.ts';
+import {
+  waitForCommitted,
+  expect,
+  openCluster,
+  submitRange,
+  type Cluster,
+} from './harness/cluster.ts';
 import { examplesOf, documentedOutputOf } from './harness/markdown-examples.ts';
 
 let cluster: Cluster;
@@ -15,13 +22,17 @@ let taker: Page;
 let givers: Page[];
 
 test.beforeAll(async () => {
-  ({ cluster, close } = await openCluster({ RATES: '{"unit":"credits","thousandCalls":500}' }, 'shared'));
+  ({ cluster, close } = await openCluster(
+    { RATES: '{"unit":"credits","thousandCalls":500}' },
+    'shared',
+  ));
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   [taker, givers] = [submitter.page, donors.map(({ page }) => page)];
 });
 test.afterAll(() => close());
 
-const usageAt = (page: Page, options: UsageOptions): Promise<Usage> => page.evaluate((given) => globalThis.lull.usage(given), options);
+const usageAt = (page: Page, options: UsageOptions): Promise<Usage> =>
+  page.evaluate((given) => globalThis.lull.usage(given), options);
 
 test("the manual's examples print the documented output", async () => {
   const code = examplesOf(new URL('../docs/usage.md', import.meta.url))
@@ -34,8 +45,12 @@ test("the manual's examples print the documented output", async () => {
 });
 
 test("an app's calls are charged to their callers", async () => {
-  const of = await taker.evaluate(async () => (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id);
-  for (const page of [taker, taker, ...givers]) await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
+  const of = await taker.evaluate(
+    async () =>
+      (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id,
+  );
+  for (const page of [taker, taker, ...givers])
+    await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
   const taken = await usageAt(taker, { of, by: 'taker' });
   expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
   expect(taken.total).toMatchObject({ users: 3, cost: 2 });
@@ -46,7 +61,9 @@ test("an app's calls are charged to their callers", async () => {
 
 test("an app's page reports when its responses change", async () => {
   const id = await taker.evaluate(
-    async () => (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' })).id,
+    async () =>
+      (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' }))
+        .id,
   );
   await taker.goto(`${cluster.server.url}/apps/${id}`);
   await taker.evaluate(async (of) => {
@@ -55,25 +72,35 @@ test("an app's page reports when its responses change", async () => {
     // Each look takes one sample.
     for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
   }, id);
-  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText('give nine times as much output as before', {
-    timeout: 20_000,
-  });
+  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
+    'give nine times as much output as before',
+    {
+      timeout: 20_000,
+    },
+  );
   await taker.evaluate((of) => globalThis.lull.app(of).end(), id);
 });
 
 test('donors and submitter have the same statement for a compiled program, and can save it', async () => {
   const { of, fileBytes, printedBytes } = await taker.evaluate(async () => {
-    const [nj, fasta] = await Promise.all(['nj.wasm', 'primates.fasta'].map(async (name) => (await fetch(`/samples/${name}`)).blob()));
+    const [nj, fasta] = await Promise.all(
+      ['nj.wasm', 'primates.fasta'].map(async (name) => (await fetch(`/samples/${name}`)).blob()),
+    );
     const job = globalThis.lull.run('nj --bootstrap {} primates.fasta', {
       name: '=trees',
       programs: { nj: nj! },
       shared: { 'primates.fasta': fasta! },
-      // Parts are metered as a whole, so one that overlaps another counts pro rata. That is exact only for equal items.
+      // Parts are metered as a whole, so one that overlaps another counts pro rata. That is exact
+      // only for equal items.
       inputs: Array.from({ length: 40 }, () => 7),
       checkpoints: false,
     });
     const values = (await job.values()) as { stdout: string }[];
-    return { of: job.id, fileBytes: fasta!.size, printedBytes: values.map(({ stdout }) => stdout).join('').length };
+    return {
+      of: job.id,
+      fileBytes: fasta!.size,
+      printedBytes: values.map(({ stdout }) => stdout).join('').length,
+    };
   });
   const taken = await usageAt(taker, { of, files: true });
   expect(taken.total).toMatchObject({
@@ -86,30 +113,51 @@ test('donors and submitter have the same statement for a compiled program, and c
   });
   expect(taken.total.memoryPeakBytes).toBeGreaterThanOrEqual(65_536);
   expect(taken.total.systemCalls).toBeGreaterThanOrEqual(3 * 40);
-  expect(taken.files).toContainEqual({ path: '/primates.fasta', opened: 40, readBytes: 40 * fileBytes, writtenBytes: 0 });
-  for (const giver of givers) await expect.poll(() => usageAt(giver, { of, files: true })).toEqual(taken);
+  expect(taken.files).toContainEqual({
+    path: '/primates.fasta',
+    opened: 40,
+    readBytes: 40 * fileBytes,
+    writtenBytes: 0,
+  });
+  for (const giver of givers)
+    await expect.poll(() => usageAt(giver, { of, files: true })).toEqual(taken);
 
   await taker.goto(`${cluster.server.url}/jobs/${of}`);
   await taker.getByText('Resource usage').click();
-  await expect(taker.getByRole('group', { name: 'Usage by file' })).toContainText('/primates.fasta');
+  await expect(taker.getByRole('group', { name: 'Usage by file' })).toContainText(
+    '/primates.fasta',
+  );
   await taker.getByRole('link', { name: 'Thanks' }).click();
   await taker.getByText('Usage statements').click();
-  const [download] = await Promise.all([taker.waitForEvent('download'), taker.getByRole('button', { name: 'Save as CSV' }).click()]);
-  expect(await readFile(await download.path(), 'utf8')).toContain(`${of},'=trees,40,${taken.total.cpuMs},`);
+  const [download] = await Promise.all([
+    taker.waitForEvent('download'),
+    taker.getByRole('button', { name: 'Save as CSV' }).click(),
+  ]);
+  expect(await readFile(await download.path(), 'utf8')).toContain(
+    `${of},'=trees,40,${taken.total.cpuMs},`,
+  );
 });
 
 test('donors and submitter have the same statement after a cancel', async () => {
-  const of = await submitRange(taker, 'Cancelled', 'export default () => new Promise((done) => setTimeout(done, 50));', 5_000);
+  const of = await submitRange(
+    taker,
+    'Cancelled',
+    'export default () => new Promise((done) => setTimeout(done, 50));',
+    5_000,
+  );
   await waitForCommitted(taker, of, 20);
   await taker.evaluate((id) => globalThis.lull.job(id)!.cancel(), of);
   const taken = await usageAt(taker, { of });
   expect(taken.total.calls).toBeGreaterThanOrEqual(20);
-  for (const giver of givers) await expect.poll(() => usageAt(giver, { of }), { timeout: 30_000 }).toEqual(taken);
+  for (const giver of givers)
+    await expect.poll(() => usageAt(giver, { of }), { timeout: 30_000 }).toEqual(taken);
 });
 
 test("Python's memory is measured, and its files are not", async () => {
   const { total } = await taker.evaluate(async () => {
-    const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], { runtime: 'python' });
+    const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], {
+      runtime: 'python',
+    });
     await job.values();
     return globalThis.lull.usage({ of: job.id });
   });
@@ -119,10 +167,22 @@ test("Python's memory is measured, and its files are not", async () => {
 
 test('lull usage prints only the usage of its own identity', async () => {
   const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
-  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity') };
+  const env = {
+    ...process.env,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: test.info().outputPath('identity'),
+  };
   const lull = async (...args: string[]) =>
-    (await promisify(execFile)(process.execPath, [path('../web/terminal/lull.mjs'), ...args], { env })).stdout;
-  await waitForCommitted(taker, await submitRange(taker, 'Of somebody else', 'export default (n) => n;', 1), 1);
+    (
+      await promisify(execFile)(process.execPath, [path('../web/terminal/lull.mjs'), ...args], {
+        env,
+      })
+    ).stdout;
+  await waitForCommitted(
+    taker,
+    await submitRange(taker, 'Of somebody else', 'export default (n) => n;', 1),
+    1,
+  );
   const module = test.info().outputPath('double.mjs');
   await writeFile(module, 'export default (n) => 2 * n;');
   await lull('map', module, '--range', '0..12');
@@ -132,29 +192,45 @@ test('lull usage prints only the usage of its own identity', async () => {
   expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });
 
-test('a slow donor is named on the page, and its last part moves before a lease would end', { tag: '@alone' }, async () => {
-  const slow = givers[0]!;
-  // A changed tab, whose sandboxes get other code: nine times as slow, and after ten items stuck for most of a minute.
-  await slow.evaluate(() => {
-    const { postMessage } = MessagePort.prototype;
-    MessagePort.prototype.postMessage = function (message: { t?: string; job: { code: string } } | null, ...rest: unknown[]) {
-      if (message?.t === 'open')
-        message.job = {
-          ...message.job,
-          code: 'let n = 0; export default () => new Promise((done) => setTimeout(done, ++n > 10 ? 55_000 : 2_700));',
-        };
-      Reflect.apply(postMessage, this, [message, ...rest]);
-    };
-  });
-  const job = await submitRange(taker, 'Waits', 'export default () => new Promise((done) => setTimeout(done, 300));', 130);
-  await taker.goto(`${cluster.server.url}/jobs/${job}`);
-  const name = await slow.evaluate(() => globalThis.lull.self.name);
-  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(`items with ${name} take nine times as long as elsewhere`, {
-    timeout: 45_000,
-  });
-  await waitForCommitted(taker, job, 124);
-  expect(await slow.evaluate(() => globalThis.lull.metrics().running.length)).toBeGreaterThan(0);
-  const began = Date.now();
-  await waitForCommitted(taker, job, 130, leaseMs);
-  console.log(`The last six items were done after ${Date.now() - began} ms.`);
-});
+test(
+  'a slow donor is named on the page, and its last part moves before a lease would end',
+  { tag: '@alone' },
+  async () => {
+    const slow = givers[0]!;
+    // A changed tab, whose sandboxes get other code: nine times as slow, and after ten items stuck
+    // for most of a minute.
+    await slow.evaluate(() => {
+      const { postMessage } = MessagePort.prototype;
+      MessagePort.prototype.postMessage = function (
+        message: { t?: string; job: { code: string } } | null,
+        ...rest: unknown[]
+      ) {
+        if (message?.t === 'open')
+          message.job = {
+            ...message.job,
+            code: 'let n = 0; export default () => new Promise((done) => setTimeout(done, ++n > 10 ? 55_000 : 2_700));',
+          };
+        Reflect.apply(postMessage, this, [message, ...rest]);
+      };
+    });
+    const job = await submitRange(
+      taker,
+      'Waits',
+      'export default () => new Promise((done) => setTimeout(done, 300));',
+      130,
+    );
+    await taker.goto(`${cluster.server.url}/jobs/${job}`);
+    const name = await slow.evaluate(() => globalThis.lull.self.name);
+    await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
+      `items with ${name} take nine times as long as elsewhere`,
+      {
+        timeout: 45_000,
+      },
+    );
+    await waitForCommitted(taker, job, 124);
+    expect(await slow.evaluate(() => globalThis.lull.metrics().running.length)).toBeGreaterThan(0);
+    const began = Date.now();
+    await waitForCommitted(taker, job, 130, leaseMs);
+    console.log(`The last six items were done after ${Date.now() - began} ms.`);
+  },
+);

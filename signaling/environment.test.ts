@@ -23,13 +23,24 @@ describe('the environment', () => {
     [{ PYTHON_MIRROR: 'wheels' }, 'PYTHON_MIRROR must be'],
     [{ PYTHON_MIRROR: 'http://me:secret@127.0.0.1/' }, 'PYTHON_MIRROR must be'],
     [{ TLS_CERT: '/x' }, 'HTTPS requires both TLS_CERT and TLS_KEY'],
-    [{ TLS_CERT: '/nowhere/c.pem', TLS_KEY: '/nowhere/k.pem' }, 'TLS_CERT: cannot read /nowhere/c.pem (ENOENT).'],
+    [
+      { TLS_CERT: '/nowhere/c.pem', TLS_KEY: '/nowhere/k.pem' },
+      'TLS_CERT: cannot read /nowhere/c.pem (ENOENT).',
+    ],
   ])('%o aborts startup with a one-line message', (environment, sentence) => {
     expect(() => optionsFromEnvironment(environment)).toThrow(sentence);
   });
 
   test('passes ICE servers on unchanged', () => {
-    const servers = [{ urls: ['stun:a.example', 'turns:b.example:443?transport=tcp'], username: 'u', credential: 'c' }];
-    expect(optionsFromEnvironment({ ICE_SERVERS: JSON.stringify(servers) }).iceServers).toEqual(servers);
+    const servers = [
+      {
+        urls: ['stun:a.example', 'turns:b.example:443?transport=tcp'],
+        username: 'u',
+        credential: 'c',
+      },
+    ];
+    expect(optionsFromEnvironment({ ICE_SERVERS: JSON.stringify(servers) }).iceServers).toEqual(
+      servers,
+    );
   });
 });

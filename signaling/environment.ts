@@ -1,6 +1,8 @@
-// Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX, SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX,
-// TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and those in
-// ice-settings.ts. (serve.ts reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting aborts startup with a one-line message.
+// Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX,
+// SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX, TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES,
+// PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and those in ice-settings.ts. (serve.ts
+// reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting aborts startup with a one-line
+// message.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -18,12 +20,26 @@ import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/rates.t
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** @throws Error with a one-line message for the user */
-export function optionsFromEnvironment(environment: Environment): Omit<ServerOptions, 'siteDirectory' | 'report'> {
+export function optionsFromEnvironment(
+  environment: Environment,
+): Omit<ServerOptions, 'siteDirectory' | 'report'> {
   // By default only this machine can connect. Other machines need https anyway (TLS_CERT, TLS_KEY).
   const host = environment.HOST || '127.0.0.1';
   const trustProxy = environment.TRUST_PROXY === '1';
-  const socketsMax = integer(environment, 'SOCKETS_MAX', defaultServerLimits.socketsMax, 1, 1_000_000);
-  const socketsPerAddressMax = integer(environment, 'SOCKETS_PER_ADDRESS_MAX', defaultServerLimits.socketsPerAddressMax, 1, 1_000_000);
+  const socketsMax = integer(
+    environment,
+    'SOCKETS_MAX',
+    defaultServerLimits.socketsMax,
+    1,
+    1_000_000,
+  );
+  const socketsPerAddressMax = integer(
+    environment,
+    'SOCKETS_PER_ADDRESS_MAX',
+    defaultServerLimits.socketsPerAddressMax,
+    1,
+    1_000_000,
+  );
   return {
     port: integer(environment, 'PORT', 8787, 0, 65_535),
     host,
@@ -47,7 +63,8 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
       socketsMax,
       socketsPerAddressMax,
       trackerKeysPerAddressMax:
-        (defaultServerLimits.trackerKeysPerAddressMax * socketsPerAddressMax) / defaultServerLimits.socketsPerAddressMax,
+        (defaultServerLimits.trackerKeysPerAddressMax * socketsPerAddressMax) /
+        defaultServerLimits.socketsPerAddressMax,
       // HTTP requests use connections too.
       connectionsMax: 2 * socketsMax,
       connectionsPerAddressMax: 4 * socketsPerAddressMax,
@@ -55,20 +72,35 @@ export function optionsFromEnvironment(environment: Environment): Omit<ServerOpt
   };
 }
 
-function integer(environment: Environment, name: string, fallback: number, min: number, max: number): number {
+function integer(
+  environment: Environment,
+  name: string,
+  fallback: number,
+  min: number,
+  max: number,
+): number {
   const text = environment[name];
   if (text === undefined || text === '') return fallback;
   const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
-  if (!(value >= min && value <= max)) throw new Error(`${name} must be an integer from ${min} to ${max}, not "${text}".`);
+  if (!(value >= min && value <= max))
+    throw new Error(`${name} must be an integer from ${min} to ${max}, not "${text}".`);
   return value;
 }
 
-function packagesMirror({ PYTHON_MIRROR, CACHE_DIRECTORY, XDG_CACHE_HOME, LOCALAPPDATA }: Environment): MirrorOptions | null {
+function packagesMirror({
+  PYTHON_MIRROR,
+  CACHE_DIRECTORY,
+  XDG_CACHE_HOME,
+  LOCALAPPDATA,
+}: Environment): MirrorOptions | null {
   const address = PYTHON_MIRROR || officialPackagesUrl;
   if (address === 'off') return null;
   if (!/^https?:\/\/[^@?#]+$/.test(address) || !URL.canParse(address))
-    throw new Error('PYTHON_MIRROR must be "off", or the http(s) address of a folder of wheels, without a password or a query.');
-  const cache = CACHE_DIRECTORY || join(XDG_CACHE_HOME || LOCALAPPDATA || join(homedir(), '.cache'), 'lull');
+    throw new Error(
+      'PYTHON_MIRROR must be "off", or the http(s) address of a folder of wheels, without a password or a query.',
+    );
+  const cache =
+    CACHE_DIRECTORY || join(XDG_CACHE_HOME || LOCALAPPDATA || join(homedir(), '.cache'), 'lull');
   return { url: address.replace(/\/?$/, '/'), cacheDirectory: join(cache, 'python-packages') };
 }
 
@@ -94,7 +126,8 @@ function rates({ RATES }: Environment): Rates | undefined {
 
 function tls({ TLS_CERT, TLS_KEY }: Environment): ServerOptions['tls'] {
   if (!TLS_CERT && !TLS_KEY) return null;
-  if (!TLS_CERT || !TLS_KEY) throw new Error('HTTPS requires both TLS_CERT and TLS_KEY, each the path of a PEM file.');
+  if (!TLS_CERT || !TLS_KEY)
+    throw new Error('HTTPS requires both TLS_CERT and TLS_KEY, each the path of a PEM file.');
   return { cert: readPem('TLS_CERT', TLS_CERT), key: readPem('TLS_KEY', TLS_KEY) };
 }
 
@@ -102,6 +135,8 @@ function readPem(name: string, path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    throw new Error(`${name}: cannot read ${path} (${(error as NodeJS.ErrnoException).code ?? 'unknown'}).`);
+    throw new Error(
+      `${name}: cannot read ${path} (${(error as NodeJS.ErrnoException).code ?? 'unknown'}).`,
+    );
   }
 }

@@ -1,11 +1,19 @@
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { ServerLimits } from './limits.ts';
-import { TestSocket, join, connectToPeerServer, testPeer, until, within } from './testing/client.ts';
+import {
+  TestSocket,
+  join,
+  connectToPeerServer,
+  testPeer,
+  until,
+  within,
+} from './testing/client.ts';
 import { serverUnderTest, type ServerUnderTest } from './testing/server-under-test.ts';
 
 let server: ServerUnderTest;
-const start = async (limits: Partial<ServerLimits> = {}, options = {}) => (server = await serverUnderTest(limits, options));
+const start = async (limits: Partial<ServerLimits> = {}, options = {}) =>
+  (server = await serverUnderTest(limits, options));
 afterEach(() => server.close());
 
 const refusals = (reason: string) => server.metric(`lull_refusals_total{reason="${reason}"}`);
@@ -44,7 +52,8 @@ describe('the limits', () => {
       await connectToPeerServer(server.wsUrl, mallory),
     ];
     for (let i = 0; i < 3_000; i++) e.send({ type: 'HEARTBEAT' });
-    for (let i = 0; i < 200; i++) m.send({ type: 'OFFER', dst: eve.peer, payload: { filler: 'x'.repeat(60_000) } });
+    for (let i = 0; i < 200; i++)
+      m.send({ type: 'OFFER', dst: eve.peer, payload: { filler: 'x'.repeat(60_000) } });
     a.send({ type: 'OFFER', dst: ben.peer, payload: {} });
     await b.nextWhere((frame) => frame.type === 'OFFER', 'the offer');
     await within(Promise.all([e.closed, m.closed]), 4_000, 'the cut');
@@ -101,7 +110,10 @@ describe('the limits', () => {
     await TestSocket.open(`${server.wsUrl}/directory`);
     await expect(TestSocket.open(`${server.wsUrl}/directory`)).rejects.toThrow('refused with 429');
     first.close();
-    await until(async () => (await server.metric('lull_sockets{endpoint="directory"}')) === 1, 'one socket is left');
+    await until(
+      async () => (await server.metric('lull_sockets{endpoint="directory"}')) === 1,
+      'one socket is left',
+    );
     await TestSocket.open(`${server.wsUrl}/directory`);
     expect(await refusals('sockets-address')).toBe(1);
     await TestSocket.open(`${server.wsUrl}/directory`).catch(() => undefined);
@@ -110,13 +122,16 @@ describe('the limits', () => {
 
   test('logs advice about a proxy when TRUST_PROXY is unset', async () => {
     await start({ socketsPerAddressMax: 0 });
-    await expect(TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': '192.0.2.1' } })).rejects.toThrow('429');
+    await expect(
+      TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': '192.0.2.1' } }),
+    ).rejects.toThrow('429');
     expect(server.reports).toEqual([expect.stringContaining('TRUST_PROXY=1')]);
   });
 
   test('uses the last X-Forwarded-For entry behind a trusted proxy', async () => {
     await start({ socketsPerAddressMax: 1 }, { trustProxy: true });
-    const from = (forwarded: string) => TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
+    const from = (forwarded: string) =>
+      TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
     await from('10.0.0.9, 192.0.2.1');
     await from('192.0.2.2');
     await expect(from('10.0.0.8, 192.0.2.1')).rejects.toThrow('refused with 429');
@@ -134,7 +149,9 @@ describe('the limits', () => {
     await expect(from('https://evil.example')).rejects.toThrow('refused with 403');
     await expect(from('null')).rejects.toThrow('refused with 403');
     expect(server.reports).toEqual([
-      expect.stringContaining(`Refused a page from https://evil.example, because this site is http://127.0.0.1:`),
+      expect.stringContaining(
+        `Refused a page from https://evil.example, because this site is http://127.0.0.1:`,
+      ),
     ]);
     await from(`http://127.0.0.1:${server.port}`);
     await from('https://lab.example');
@@ -143,10 +160,21 @@ describe('the limits', () => {
   test('limits connections per address', async () => {
     await start({ connectionsPerAddressMax: 3 });
     const held = Array.from({ length: 3 }, () => raw(server.port, 'GET / HTTP/1.1\r\n'));
-    await Promise.all(held.map(({ socket }) => new Promise((resolve) => socket.once('connect', resolve))));
-    expect(await within(raw(server.port, 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n').ended, 4_000, 'the end')).toBe('');
+    await Promise.all(
+      held.map(({ socket }) => new Promise((resolve) => socket.once('connect', resolve))),
+    );
+    expect(
+      await within(
+        raw(server.port, 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n').ended,
+        4_000,
+        'the end',
+      ),
+    ).toBe('');
     for (const { socket } of held) socket.destroy();
-    await until(async () => (await refusals('connections-address').catch(() => 0)) >= 1, 'the refusal is counted');
+    await until(
+      async () => (await refusals('connections-address').catch(() => 0)) >= 1,
+      'the refusal is counted',
+    );
   });
 
   test('closes an unused preconnection without a response', async () => {
@@ -156,7 +184,11 @@ describe('the limits', () => {
 
   test('responds 408 to slow headers and closes the connection', async () => {
     await start({ headersMs: 200 });
-    const said = await within(raw(server.port, 'GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ').ended, 4_000, 'the end');
+    const said = await within(
+      raw(server.port, 'GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ').ended,
+      4_000,
+      'the end',
+    );
     expect(said).toMatch(/^HTTP\/1\.1 408 /);
     expect((await server.get('/health')).status).toBe(200);
   });
@@ -168,7 +200,9 @@ describe('the limits', () => {
       '\0\x01garbage\r\n\r\n',
       'GET / HTTP/9.9\r\n\r\n',
     ]) {
-      expect(await within(raw(server.port, text).ended, 4_000, 'the end')).toMatch(/^HTTP\/1\.1 400 /);
+      expect(await within(raw(server.port, text).ended, 4_000, 'the end')).toMatch(
+        /^HTTP\/1\.1 400 /,
+      );
     }
     expect((await server.get('/health')).status).toBe(200);
   });
@@ -177,7 +211,12 @@ describe('the limits', () => {
     await start({ requestRate: { burst: 3, perSecond: 0 } });
     const request = 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n';
     const said = await within(raw(server.port, request.repeat(5)).ended, 4_000, 'the end');
-    expect(said.match(/HTTP\/1\.1 \d+/g)?.slice(0, 4)).toEqual(['HTTP/1.1 200', 'HTTP/1.1 200', 'HTTP/1.1 200', 'HTTP/1.1 429']);
+    expect(said.match(/HTTP\/1\.1 \d+/g)?.slice(0, 4)).toEqual([
+      'HTTP/1.1 200',
+      'HTTP/1.1 200',
+      'HTTP/1.1 200',
+      'HTTP/1.1 429',
+    ]);
   });
 
   test.each([
@@ -185,7 +224,9 @@ describe('the limits', () => {
     ['an unknown proxy share one limit', false, [200, 429]],
   ])('visitors on one connection of %s', async (_, trustProxy, statuses) => {
     await start({ requestRate: { burst: 1, perSecond: 0 } }, { trustProxy });
-    const requests = [1, 2, 3, 1].map((n) => `GET /health HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.${n}\r\n\r\n`);
+    const requests = [1, 2, 3, 1].map(
+      (n) => `GET /health HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.${n}\r\n\r\n`,
+    );
     const said = await within(raw(server.port, requests.join('')).ended, 4_000, 'the end');
     expect(said.match(/(?<=HTTP\/1\.1 )\d+/g)?.map(Number)).toEqual(statuses);
   });
@@ -193,7 +234,10 @@ describe('the limits', () => {
   test('refuses an upgrade that is not a WebSocket handshake', async () => {
     await start();
     const said = await within(
-      raw(server.port, 'GET /directory HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n').ended,
+      raw(
+        server.port,
+        'GET /directory HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n',
+      ).ended,
       4_000,
       'the end',
     );

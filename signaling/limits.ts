@@ -1,21 +1,30 @@
-// Every limit of the server, in one place; the unit is the last word of each name. Tests pass others to `startServer`; operators set the
-// first three in the environment.
+// Every limit of the server, in one place; the unit is the last word of each name. Tests pass
+// others to `startServer`; operators set the first three in the environment.
 import { reportBytesMax } from '../web/kernel/limits.ts';
 import type { Rate } from '../web/kernel/lib/async/token-bucket.ts';
 
 export interface ServerLimits {
   /** WebSockets of both kinds together. Each tab has two. */
   readonly socketsMax: number;
-  /** WebSockets per address: an IPv4 address or an IPv6 /64. A school class behind one router shares one address. */
+  /**
+   * WebSockets per address: an IPv4 address or an IPv6 /64. A school class behind one router shares
+   * one address.
+   */
   readonly socketsPerAddressMax: number;
   readonly groupPeersMax: number;
   /** Two groups are merged after they have fitted into one for this long. */
   readonly mergeAfterMs: number;
   /** A group above its limit is split after this long. */
   readonly splitAfterMs: number;
-  /** Tabs whose pings differ by this much are far apart. It is about what separates continents, and more than what a poor Wi-Fi adds. */
+  /**
+   * Tabs whose pings differ by this much are far apart. It is about what separates continents, and
+   * more than what a poor Wi-Fi adds.
+   */
   readonly farMs: number;
-  /** How often to check whether groups should be merged or split, and to tell groups about changed neighbours. */
+  /**
+   * How often to check whether groups should be merged or split, and to tell groups about changed
+   * neighbours.
+   */
   readonly regroupEveryMs: number;
 
   /** TCP connections, for pages and WebSockets. */
@@ -31,7 +40,10 @@ export interface ServerLimits {
   readonly directoryFrameBytesMax: number;
   readonly directoryFrameRate: Rate;
   readonly introductionFrameBytesMax: number;
-  /** A tab that opens all its links sends an offer and about ten candidates to each of up to 23 others. */
+  /**
+   * A tab that opens all its links sends an offer and about ten candidates to each of up to 23
+   * others.
+   */
   readonly introductionFrameRate: Rate;
   readonly inboundByteRate: Rate;
   /** How much a slow reader may leave unread before it is disconnected. */
@@ -39,7 +51,10 @@ export interface ServerLimits {
   /** How much PeerServer may queue for absent peers in total. It drops frames after 5 s. */
   readonly absentByteRate: Rate;
 
-  /** Another server of the site is presumed stopped after this much silence. Its tabs have that long to reconnect elsewhere. */
+  /**
+   * Another server of the site is presumed stopped after this much silence. Its tabs have that long
+   * to reconnect elsewhere.
+   */
   readonly serverSilentMs: number;
 
   readonly joinMs: number;
@@ -47,7 +62,10 @@ export interface ServerLimits {
   readonly pingEveryMs: number;
   readonly networksMax: number;
   readonly groupsPerNetworkMax: number;
-  /** How many stores have their last group recorded. The oldest are evicted; their tabs then report their last group themselves. */
+  /**
+   * How many stores have their last group recorded. The oldest are evicted; their tabs then report
+   * their last group themselves.
+   */
   readonly storesRememberedMax: number;
   readonly siteBytesMax: number;
   /** The size of one Python package from a mirror. */
@@ -57,20 +75,31 @@ export interface ServerLimits {
   /** A request waits this long for a download before the client is told to retry. */
   readonly packageWaitMs: number;
 
-  /** Keys announced by this server's clients. A snapshot of them must fit Redis's default pub/sub buffer of 32 MB. */
+  /**
+   * Keys announced by this server's clients. A snapshot of them must fit Redis's default pub/sub
+   * buffer of 32 MB.
+   */
   readonly trackerKeysMax: number;
   readonly trackerKeysPerAddressMax: number;
   /** Every client may announce this many keys even when the two quotas above are used up. */
   readonly trackerKeysGuaranteed: number;
 
-  /** STUN responses per address, and in total. An open link sends a request every ten seconds, and a school class behind one router shares one address. */
+  /**
+   * STUN responses per address, and in total. An open link sends a request every ten seconds, and a
+   * school class behind one router shares one address.
+   */
   readonly stunRate: Rate;
   readonly stunRateOfAll: Rate;
-  /** How long TURN credentials are valid for new allocations. Tabs renew them after half of that. */
+  /**
+   * How long TURN credentials are valid for new allocations. Tabs renew them after half of that.
+   */
   readonly turnSeconds: number;
 
   readonly reportBodyBytesMax: number;
-  /** When the reports file is this large, the server rejects reports until the operator moves the file away. */
+  /**
+   * When the reports file is this large, the server rejects reports until the operator moves the
+   * file away.
+   */
   readonly reportsFileBytesMax: number;
   /** Reports per address, and in total. */
   readonly reportRate: Rate;

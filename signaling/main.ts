@@ -1,5 +1,6 @@
-// Entry point of the signaling server and the operator's commands. It prints one line once it is listening and shuts down cleanly on SIGINT and SIGTERM.
-// Built to dist/server/main.js, next to the site that it serves.
+// Entry point of the signaling server and the operator's commands. It prints one line once it is
+// listening and shuts down cleanly on SIGINT and SIGTERM. Built to dist/server/main.js, next to the
+// site that it serves.
 import { fileURLToPath } from 'node:url';
 import { parseServerCommand } from './arguments.ts';
 import { runOperatorCommand } from './operator/operator-command.ts';
@@ -10,8 +11,14 @@ const shutdownMsMax = 1_900;
 
 try {
   const command = parseServerCommand(process.argv.slice(2), process.env);
-  if (command.kind === 'start') await serve(command, fileURLToPath(new URL('..', import.meta.url)), shutDownOnSignals);
-  else await runOperatorCommand(command.args, { directory: process.env.OPERATOR_DIRECTORY, print: console.log, now: Date.now });
+  if (command.kind === 'start')
+    await serve(command, fileURLToPath(new URL('..', import.meta.url)), shutDownOnSignals);
+  else
+    await runOperatorCommand(command.args, {
+      directory: process.env.OPERATOR_DIRECTORY,
+      print: console.log,
+      now: Date.now,
+    });
 } catch (error) {
   console.error((error as Error).message);
   process.exitCode = 1;

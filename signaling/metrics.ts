@@ -46,7 +46,10 @@ export type CounterName = keyof typeof counters;
 export class ServerMetrics {
   readonly #counts = new Map<CounterName, Map<string, number>>();
 
-  /** Label values come from the program, never from outside, so there can only be a limited number of them. */
+  /**
+   * Label values come from the program, never from outside, so there can only be a limited number
+   * of them.
+   */
   count(name: CounterName, labels: Labels = {}, by = 1): void {
     let series = this.#counts.get(name);
     if (series === undefined) this.#counts.set(name, (series = new Map()));
@@ -63,12 +66,18 @@ export class ServerMetrics {
     return this.#counts.get(name)?.get(labelText(labels)) ?? 0;
   }
 
-  /** @param gauges the current values as [name, help, labels, value]; entries with the same name must be next to each other */
-  text(gauges: readonly (readonly [name: string, help: string, labels: Labels, value: number])[]): string {
+  /**
+   * @param gauges the current values as [name, help, labels, value]; entries with the same name
+   * must be next to each other
+   */
+  text(
+    gauges: readonly (readonly [name: string, help: string, labels: Labels, value: number])[],
+  ): string {
     const lines: string[] = [];
     for (const [name, help] of Object.entries(counters)) {
       lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} counter`);
-      for (const [labels, value] of this.#counts.get(name as CounterName) ?? []) lines.push(`${name}${labels} ${value}`);
+      for (const [labels, value] of this.#counts.get(name as CounterName) ?? [])
+        lines.push(`${name}${labels} ${value}`);
     }
     let last = '';
     for (const [name, help, labels, value] of gauges) {

@@ -10,7 +10,14 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { startServer } from './server.ts';
-import { TestSocket, join, connectToPeerServer, testPeer, until, within } from './testing/client.ts';
+import {
+  TestSocket,
+  join,
+  connectToPeerServer,
+  testPeer,
+  until,
+  within,
+} from './testing/client.ts';
 import { makeSite } from './testing/server-under-test.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
@@ -65,14 +72,18 @@ describe('the process', () => {
   );
 
   test('serves a SITE_DIRECTORY that is a relative path', async () => {
-    const [url] = /http\S+/.exec(await launch({ SITE_DIRECTORY: relative('.', site.directory) }).up())!;
+    const [url] = /http\S+/.exec(
+      await launch({ SITE_DIRECTORY: relative('.', site.directory) }).up(),
+    )!;
     expect(await (await fetch(`${url}/sdk.d.ts`)).text()).toContain('connect');
   });
 
   test('starts with the settings of the systemd unit in docs/operating.md', async () => {
     const manual = await readFile(new URL('../docs/operating.md', import.meta.url), 'utf8');
     const settings = /^Environment=(.*)$/m.exec(manual)![1]!.replace('%i', '0').split(' ');
-    const env = Object.fromEntries(settings.map((setting) => setting.split('=') as [string, string]));
+    const env = Object.fromEntries(
+      settings.map((setting) => setting.split('=') as [string, string]),
+    );
     expect(await launch({ ...env, STUN_PORT: 'off' }).up()).toContain('Lull is at');
   });
 
@@ -85,7 +96,10 @@ describe('the process', () => {
         { PORT: String(port) },
         `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}\n`,
       ],
-      [{ ICE_SERVERS: 'nonsense' }, 'ICE_SERVERS is not valid JSON. Example: ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'\n'],
+      [
+        { ICE_SERVERS: 'nonsense' },
+        'ICE_SERVERS is not valid JSON. Example: ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'\n',
+      ],
       [{ HOST: '192.0.2.1' }, 'HOST=192.0.2.1 is not an address of this machine.\n'],
       [{ TLS_CERT: main, TLS_KEY: main }, 'TLS_CERT and TLS_KEY cannot be used'],
     ];
@@ -126,7 +140,8 @@ describe('a stopped server', () => {
     ];
     await Promise.all([server.close(), server.close(), ...clients.map(({ closed }) => closed)]);
     await expect(TestSocket.open(`${url}/directory`)).rejects.toThrow('ECONNREFUSED');
-    // Our own clients' sockets take a moment to close; PeerServer's timers would otherwise run for ever.
+    // Our own clients' sockets take a moment to close; PeerServer's timers would otherwise run for
+    // ever.
     await until(() => kinds().length <= before.length, 'nothing is open');
   });
 });
@@ -167,7 +182,9 @@ describe('over https', () => {
       }).on('error', reject);
     });
     expect(page).toBe(200);
-    const socket = new WebSocket(`wss://127.0.0.1:${port}/directory`, { rejectUnauthorized: false });
+    const socket = new WebSocket(`wss://127.0.0.1:${port}/directory`, {
+      rejectUnauthorized: false,
+    });
     const [challenge] = await within(once(socket, 'message'), 5_000, 'the challenge');
     expect(JSON.parse(String(challenge))).toMatchObject({ type: 'challenge' });
     socket.terminate();

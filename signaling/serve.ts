@@ -10,7 +10,8 @@ import { setUpLan, formatLanInstructions } from './lan/lan.ts';
 import { startServer, type RunningServer } from './server.ts';
 
 /**
- * `distDirectory` contains site/ and previous/. `onListening` is called before the address is printed.
+ * `distDirectory` contains site/ and previous/. `onListening` is called before the address is
+ * printed.
  * @throws Error with a one-line message for the user
  */
 export async function serve(
@@ -19,21 +20,38 @@ export async function serve(
   onListening: (server: RunningServer) => void = () => undefined,
 ): Promise<RunningServer> {
   const siteDirectory = resolve(environment.SITE_DIRECTORY || join(distDirectory, 'site'));
-  const previousSitesDirectory = resolve(environment.PREVIOUS_SITES || join(distDirectory, 'previous'));
+  const previousSitesDirectory = resolve(
+    environment.PREVIOUS_SITES || join(distDirectory, 'previous'),
+  );
   const report = (message: string) => console.error(message);
   const options = optionsFromEnvironment(environment);
   const configured = { host: environment.HOST ?? '', tls: options.tls };
   const lan = isForLan
-    ? await setUpLan(lanAddresses(networkInterfaces()), configured, defaultCertificateFile(environment), Date.now())
+    ? await setUpLan(
+        lanAddresses(networkInterfaces()),
+        configured,
+        defaultCertificateFile(environment),
+        Date.now(),
+      )
     : undefined;
-  const server = await startServer({ ...options, ...lan?.options, siteDirectory, previousSitesDirectory, report });
+  const server = await startServer({
+    ...options,
+    ...lan?.options,
+    siteDirectory,
+    previousSitesDirectory,
+    report,
+  });
   onListening(server);
   const url = lan === undefined ? server.url : `https://${lan.address}:${server.port}`;
   console.log(`Lull is at ${url}`);
   if (lan === undefined) return server;
   if (lan.problem !== '') report(lan.problem);
   console.log(await formatLanInstructions(lan, url, process.stdout.isTTY));
-  const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256.replaceAll(':', '').toLowerCase();
-  console.log(`For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`);
+  const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256
+    .replaceAll(':', '')
+    .toLowerCase();
+  console.log(
+    `For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`,
+  );
   return server;
 }

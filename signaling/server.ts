@@ -1,5 +1,11 @@
-// Assembles the server, in one process and on one port: the site, the group directory, PeerServer, health and metrics.
-import { createServer as createHttpServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+// Assembles the server, in one process and on one port: the site, the group directory, PeerServer,
+// health and metrics.
+import {
+  createServer as createHttpServer,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { hostname } from 'node:os';
 import { Socket, type AddressInfo } from 'node:net';
@@ -42,7 +48,10 @@ export interface ServerOptions extends PackageSources {
   readonly turn?: TurnOptions | null;
   readonly trustProxy: boolean;
   readonly origins: readonly string[];
-  /** Holds the operator's public key, deny list and reports (operator-files.ts); null if the site has no operator. */
+  /**
+   * Holds the operator's public key, deny list and reports (operator-files.ts); null if the site
+   * has no operator.
+   */
   readonly operatorDirectory?: string | null;
   /** Connects the servers of one site; null if this is the only one. */
   readonly broker?: ClusterBroker | null;
@@ -62,11 +71,17 @@ export interface RunningServer {
   readonly url: string;
   readonly port: number;
   readonly siteVersion: string;
-  /** Closes every socket and stops listening. Resolves when everything is closed, within 1.5 s. Idempotent. */
+  /**
+   * Closes every socket and stops listening. Resolves when everything is closed, within 1.5 s.
+   * Idempotent.
+   */
   close(): Promise<void>;
 }
 
-/** @throws Error with a one-line message for the user, if the port is in use, the site is missing, or the certificate is unusable */
+/**
+ * @throws Error with a one-line message for the user, if the port is in use, the site is missing,
+ * or the certificate is unusable
+ */
 export async function startServer(options: ServerOptions): Promise<RunningServer> {
   const limits: ServerLimits = { ...defaultServerLimits, ...options.limits };
   const startedAt = performance.now();
@@ -74,24 +89,52 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   const metrics = new ServerMetrics();
   const current = await loadSite(options.siteDirectory, limits.siteBytesMax);
   const { previousSitesDirectory: previous } = options;
-  const site = previous === undefined ? current : await withPreviousSites(current, previous, limits.siteBytesMax, options.report);
+  const site =
+    previous === undefined
+      ? current
+      : await withPreviousSites(current, previous, limits.siteBytesMax, options.report);
 
   const operatorDirectory = options.operatorDirectory ?? null;
   const operator =
-    operatorDirectory === null ? undefined : await openOperatorApi({ ...options, directory: operatorDirectory, limits, metrics, nowMs });
+    operatorDirectory === null
+      ? undefined
+      : await openOperatorApi({ ...options, directory: operatorDirectory, limits, metrics, nowMs });
 
   const packages = await PythonPackageServer.open(options, site, limits);
 
   const server = createServer(options, limits);
-  const gate = new SocketGate({ limits, metrics, nowMs, trustProxy: options.trustProxy, origins: options.origins, report: options.report });
+  const gate = new SocketGate({
+    limits,
+    metrics,
+    nowMs,
+    trustProxy: options.trustProxy,
+    origins: options.origins,
+    report: options.report,
+  });
   const { broker = null } = options;
-  const name = () => `${hostname()}:${(server.address() as AddressInfo | null)?.port ?? options.port}`;
+  const name = () =>
+    `${hostname()}:${(server.address() as AddressInfo | null)?.port ?? options.port}`;
   const { serverSilentMs } = limits;
   const cluster =
     broker === null
       ? undefined
-      : new ServerCluster({ broker, name, nowMs, wallMs: Date.now, serverSilentMs, metrics, report: options.report });
-  const directory = new GroupDirectory(limits, metrics, site.version, nowMs, options.region, cluster);
+      : new ServerCluster({
+          broker,
+          name,
+          nowMs,
+          wallMs: Date.now,
+          serverSilentMs,
+          metrics,
+          report: options.report,
+        });
+  const directory = new GroupDirectory(
+    limits,
+    metrics,
+    site.version,
+    nowMs,
+    options.region,
+    cluster,
+  );
   const introductions = new Introductions(server, limits, metrics, nowMs, options.report, cluster);
   const uptimeSeconds = () => (performance.now() - startedAt) / 1_000;
 
@@ -115,7 +158,8 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     turn: () => (turn === null ? null : turnCredentials(turn, limits.turnSeconds, Date.now())),
     operator,
     packages,
-    clock: (request, clientTime) => clocks.exchange(requestAddress(request, options.trustProxy), clientTime),
+    clock: (request, clientTime) =>
+      clocks.exchange(requestAddress(request, options.trustProxy), clientTime),
     health: () => ({
       status: 'ok',
       version: manifest.version,
@@ -128,19 +172,39 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       const memory = process.memoryUsage();
       const { user, system } = process.cpuUsage();
       return metrics.text([
-        ['lull_sockets', 'Open WebSockets, by endpoint.', { endpoint: 'directory' }, gate.count('directory')],
+        [
+          'lull_sockets',
+          'Open WebSockets, by endpoint.',
+          { endpoint: 'directory' },
+          gate.count('directory'),
+        ],
         ['lull_sockets', '', { endpoint: 'introductions' }, gate.count('introductions')],
         ['lull_networks', 'Networks with a peer online.', {}, networks],
         ['lull_groups', 'Groups with a peer online.', {}, groups],
         ['lull_peers', 'Peers online.', {}, peers],
-        ['lull_tracker_keys', 'Keys announced by the clients of this server.', {}, directory.tracker.keyCount],
+        [
+          'lull_tracker_keys',
+          'Keys announced by the clients of this server.',
+          {},
+          directory.tracker.keyCount,
+        ],
         ...(cluster === undefined
           ? []
           : [
               ['lull_other_servers', 'Other servers of this site.', {}, cluster.count] as const,
-              ['lull_broker_up', 'Whether the broker between the servers can be reached.', {}, Number(cluster.up)] as const,
+              [
+                'lull_broker_up',
+                'Whether the broker between the servers can be reached.',
+                {},
+                Number(cluster.up),
+              ] as const,
             ]),
-        ['lull_uptime_seconds', 'Time since the server started.', {}, Math.round(uptimeSeconds() * 10) / 10],
+        [
+          'lull_uptime_seconds',
+          'Time since the server started.',
+          {},
+          Math.round(uptimeSeconds() * 10) / 10,
+        ],
         ['process_resident_memory_bytes', 'Resident memory.', {}, memory.rss],
         ['process_cpu_seconds_total', 'Processor time since the start.', {}, (user + system) / 1e6],
         ['nodejs_heap_used_bytes', 'Heap in use.', {}, memory.heapUsed],
@@ -150,18 +214,26 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   });
 
   limitConnections(server, options, limits, metrics);
-  // A proxy sends the requests of many visitors over one connection, so each address on it has its own limit.
+  // A proxy sends the requests of many visitors over one connection, so each address on it has its
+  // own limit.
   const requests = new WeakMap<Socket, TokenBuckets>();
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
     let buckets = requests.get(request.socket);
-    if (buckets === undefined) requests.set(request.socket, (buckets = new TokenBuckets(limits.requestRate, nowMs)));
-    if (buckets.take(requestAddress(request, options.trustProxy))) return httpHandler.handle(request, response);
+    if (buckets === undefined)
+      requests.set(request.socket, (buckets = new TokenBuckets(limits.requestRate, nowMs)));
+    if (buckets.take(requestAddress(request, options.trustProxy)))
+      return httpHandler.handle(request, response);
     metrics.refused('requests');
     response.writeHead(429, { Connection: 'close', 'Content-Length': '0' }).end();
   });
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const path = (request.url ?? '').split('?', 1)[0];
-    gate.upgrade(path === directoryPath ? directory : path === introductionsPath ? introductions : undefined, request, socket, head);
+    gate.upgrade(
+      path === directoryPath ? directory : path === introductionsPath ? introductions : undefined,
+      request,
+      socket,
+      head,
+    );
   });
 
   let closing: Promise<void> | undefined;
@@ -181,7 +253,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
 
   try {
     await listen(server, options);
-    if (options.stun) stun = await listenForStun(options.stun, server, { limits, metrics, nowMs, report: options.report });
+    if (options.stun)
+      stun = await listenForStun(options.stun, server, {
+        limits,
+        metrics,
+        nowMs,
+        report: options.report,
+      });
     cluster?.start({
       snapshot: () => ({
         members: directory.localMembers(),
@@ -218,7 +296,11 @@ function createServer(options: ServerOptions, limits: ServerLimits): Server {
   };
   if (options.tls === null) return createHttpServer(settings);
   try {
-    const server = createHttpsServer({ ...settings, ...options.tls, handshakeTimeout: limits.headersMs });
+    const server = createHttpsServer({
+      ...settings,
+      ...options.tls,
+      handshakeTimeout: limits.headersMs,
+    });
     redirectHttpToHttps(server, limits.headersMs);
     return server;
   } catch (error) {
@@ -226,8 +308,16 @@ function createServer(options: ServerOptions, limits: ServerLimits): Server {
   }
 }
 
-/** Limits TCP connections, in total and per address. Behind a proxy all come from one address, so only the total counts there. */
-function limitConnections(server: Server, options: ServerOptions, limits: ServerLimits, metrics: ServerMetrics): void {
+/**
+ * Limits TCP connections, in total and per address. Behind a proxy all come from one address, so
+ * only the total counts there.
+ */
+function limitConnections(
+  server: Server,
+  options: ServerOptions,
+  limits: ServerLimits,
+  metrics: ServerMetrics,
+): void {
   server.maxConnections = limits.connectionsMax;
   const perAddress = new KeyedCounter();
   server.on('connection', (socket: Socket) => {
@@ -243,17 +333,23 @@ function limitConnections(server: Server, options: ServerOptions, limits: Server
     socket.on('close', () => perAddress.decrement(address));
   });
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-    // Browsers preconnect. A response on a connection that has sent no request would be taken as the response to its first request.
+    // Browsers preconnect. A response on a connection that has sent no request would be taken as
+    // the response to its first request.
     const hasRequest = socket instanceof Socket && socket.bytesRead > 0;
     if (!socket.writable || !hasRequest) return void socket.destroy();
-    const status = error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
-    socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
+    const status =
+      error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
+    socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () =>
+      socket.destroy(),
+    );
   });
 }
 
 function listen(server: Server, { port, host }: ServerOptions): Promise<void> {
   return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => reject(new Error(listenErrorMessage(error, port, host))));
+    server.once('error', (error: NodeJS.ErrnoException) =>
+      reject(new Error(listenErrorMessage(error, port, host))),
+    );
     server.listen(port, host, () => {
       server.removeAllListeners('error');
       resolve();
@@ -262,13 +358,20 @@ function listen(server: Server, { port, host }: ServerOptions): Promise<void> {
 }
 
 /** undefined if no STUN port was configured and the HTTP port's number is in use for UDP. */
-async function listenForStun(options: StunOptions, httpServer: Server, context: StunContext): Promise<StunServer | undefined> {
+async function listenForStun(
+  options: StunOptions,
+  httpServer: Server,
+  context: StunContext,
+): Promise<StunServer | undefined> {
   const { address, port: httpPort } = httpServer.address() as AddressInfo;
   const port = options.port ?? httpPort;
   try {
     return await startStun(options.host ?? address, port, context);
   } catch (error) {
-    const cause = (error as NodeJS.ErrnoException).code === 'EADDRINUSE' ? 'is in use' : `cannot be opened (${(error as Error).message})`;
+    const cause =
+      (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+        ? 'is in use'
+        : `cannot be opened (${(error as Error).message})`;
     const message = `UDP port ${port} ${cause}. Tabs on different networks need STUN to connect: set STUN_PORT to another port.`;
     if (options.port !== null) throw new Error(message);
     context.report(message);

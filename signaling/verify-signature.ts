@@ -3,7 +3,10 @@ import { createPublicKey, verify } from 'node:crypto';
 import { bytesOfHex } from '../web/kernel/lib/bytes/bytes.ts';
 import type { IdentityId } from '../web/kernel/lib/ids.ts';
 
-/** Whether `identity` signed `bytes`. Never throws: a key that is not a point on the curve gives false. */
+/**
+ * Whether `identity` signed `bytes`. Never throws: a key that is not a point on the curve gives
+ * false.
+ */
 export function isSignedBy(identity: IdentityId, bytes: Uint8Array, signatureHex: string): boolean {
   try {
     const x = Buffer.from(identity, 'hex').toString('base64url');

@@ -30,14 +30,20 @@ test.each(texts)('every link in %s resolves', (file) => {
   const wrong = linksOf(file).filter((link) => {
     const [to, anchor] = link.split('#');
     const target = to === '' ? file : path.posix.join(path.posix.dirname(file), to!);
-    return !existsSync(path.join(root, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
+    return (
+      !existsSync(path.join(root, target)) ||
+      (anchor !== undefined && !anchorsOf(target).includes(anchor))
+    );
   });
   expect(wrong).toEqual([]);
 });
 
 test('every rule and invariant cited in the code is defined in architecture.md', () => {
   const architecture = read('docs/architecture.md');
-  const stands = (name: string) => (name.startsWith('S') ? architecture.includes(`| ${name} `) : architecture.includes(`\n${name}. **`));
+  const stands = (name: string) =>
+    name.startsWith('S')
+      ? architecture.includes(`| ${name} `)
+      : architecture.includes(`\n${name}. **`);
   const code = ['web', 'worker', 'signaling', 'e2e'].flatMap((folder) =>
     readdirSync(path.join(root, folder), { recursive: true, encoding: 'utf8' })
       .filter((name) => /\.tsx?$/.test(name))
@@ -45,7 +51,9 @@ test('every rule and invariant cited in the code is defined in architecture.md',
   );
   const named = code.flatMap((file) => {
     const text = read(file);
-    const rules = [...text.matchAll(/\brules? (\d+(?:(?:, | and | to )\d+)*)/gi)].flatMap(([, numbers]) => numbers!.match(/\d+/g)!);
+    const rules = [...text.matchAll(/\brules? (\d+(?:(?:, | and | to )\d+)*)/gi)].flatMap(
+      ([, numbers]) => numbers!.match(/\d+/g)!,
+    );
     const invariants = [...text.matchAll(/\bS\d{1,2}\b/g)].map(([name]) => name);
     return [...rules, ...invariants].map((name) => ({ file, name }));
   });
@@ -54,6 +62,12 @@ test('every rule and invariant cited in the code is defined in architecture.md',
 });
 
 test('every image is used', () => {
-  const shown = new Set(texts.flatMap((file) => linksOf(file).map((link) => path.posix.join(path.posix.dirname(file), link))));
-  expect(readdirSync(path.join(root, 'docs/images')).filter((name) => !shown.has(`docs/images/${name}`))).toEqual([]);
+  const shown = new Set(
+    texts.flatMap((file) =>
+      linksOf(file).map((link) => path.posix.join(path.posix.dirname(file), link)),
+    ),
+  );
+  expect(
+    readdirSync(path.join(root, 'docs/images')).filter((name) => !shown.has(`docs/images/${name}`)),
+  ).toEqual([]);
 });

@@ -1,4 +1,5 @@
-// Entry point of /embed: runs a kernel for one page of another origin. It only wires the adapters, the kernel and the public API to that page.
+// Entry point of /embed: runs a kernel for one page of another origin. It only wires the adapters,
+// the kernel and the public API to that page.
 import { browserClock } from './adapters/browser/browser-clock.ts';
 import { browserRandom } from './adapters/browser/browser-random.ts';
 import { codecClient } from './adapters/workers/codec-client.ts';
@@ -10,7 +11,13 @@ import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchClockSkewMs } from './adapters/browser/clock-skew.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
-import { identityOfSeed, openIdentity, seedBytes, webDigest, signerOfSeed } from './adapters/profile/web-crypto.ts';
+import {
+  identityOfSeed,
+  openIdentity,
+  seedBytes,
+  webDigest,
+  signerOfSeed,
+} from './adapters/profile/web-crypto.ts';
 import { stubMachine, noSandbox } from './embed/stub-ports.ts';
 import { watchChanges } from './embed/watch-changes.ts';
 import { waitForEmbedder, type Embedder } from './embed/handshake.ts';
@@ -29,10 +36,18 @@ trustOwnScripts();
 // Nothing is started or read until the embedding origin is known.
 void waitForEmbedder(window).then(serve);
 
-async function serve({ origin, port, identity: imported, network: networkKeyHex }: Embedder): Promise<void> {
+async function serve({
+  origin,
+  port,
+  identity: imported,
+  network: networkKeyHex,
+}: Embedder): Promise<void> {
   const missing = missingFeature();
   if (missing !== undefined) {
-    port.postMessage({ t: 'refused', fault: { code: 'refused', message: `${missing.what}. ${missing.toDo}` } });
+    port.postMessage({
+      t: 'refused',
+      fault: { code: 'refused', message: `${missing.what}. ${missing.toDo}` },
+    });
     return;
   }
   const random = browserRandom();
@@ -40,8 +55,10 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
   const codec = codecClient(clock);
   const kernel = new PageKernel(clock, random, codec, () => undefined);
   const networkKey = networkKeyHex === null ? undefined : bytesOfHex(networkKeyHex);
-  const network = networkKey === undefined ? publicNetwork : await networkIdOf(webDigest.sha256, networkKey);
-  const partitionFor = (importedId: string | null) => storagePartitionOf(origin, importedId, networkKey === undefined ? null : network);
+  const network =
+    networkKey === undefined ? publicNetwork : await networkIdOf(webDigest.sha256, networkKey);
+  const partitionFor = (importedId: string | null) =>
+    storagePartitionOf(origin, importedId, networkKey === undefined ? null : network);
   const ownName = partitionFor(null).identity;
   const opening =
     imported !== null
@@ -52,9 +69,16 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
   const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, fetchClockSkewMs()]);
   clock.correct(aheadMs);
   const lull = createLull(
-    Object.assign(kernel, { runsCode: false, rewrite: rewriteProgram, signerOf: signerOfSeed, rates: site.ok ? site.value.rates : null }),
+    Object.assign(kernel, {
+      runsCode: false,
+      rewrite: rewriteProgram,
+      signerOf: signerOfSeed,
+      rates: site.ok ? site.value.rates : null,
+    }),
   );
-  const partition = partitionFor(imported === null || !identity.ok ? null : identity.value.signer.identity);
+  const partition = partitionFor(
+    imported === null || !identity.ok ? null : identity.value.signer.identity,
+  );
   new EmbedHost({
     lull,
     port,
@@ -103,6 +127,7 @@ async function serve({ origin, port, identity: imported, network: networkKeyHex 
     });
   }
   addEventListener('pagehide', () => void kernel.stop());
-  // Restored from the back/forward cache together with its parent: the port still works, and pending requests continue.
+  // Restored from the back/forward cache together with its parent: the port still works, and
+  // pending requests continue.
   addEventListener('pageshow', (event) => event.persisted && restart());
 }

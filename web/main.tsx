@@ -1,4 +1,5 @@
-// Entry point of the site. It only wires the adapters, the kernel, the public API and the dashboard together.
+// Entry point of the site. It only wires the adapters, the kernel, the public API and the dashboard
+// together.
 import './dashboard/styles/main.css';
 import { browserClock } from './adapters/browser/browser-clock.ts';
 import { browserRandom } from './adapters/browser/browser-random.ts';
@@ -57,7 +58,10 @@ async function run(): Promise<void> {
   const snapshots = createSnapshotStore();
   const fail = (sentence: string) => snapshots.setState({ phase: { kind: 'failed', sentence } });
   const codec = codecClient(clock);
-  const host = Object.assign(new PageKernel(clock, random, codec, fail), { rewrite: rewriteProgram, signerOf: signerOfSeed });
+  const host = Object.assign(new PageKernel(clock, random, codec, fail), {
+    rewrite: rewriteProgram,
+    signerOf: signerOfSeed,
+  });
   const lull = createLull(host);
   // Defined immediately; `lull.ready` resolves when it can be used.
   Object.defineProperty(globalThis, 'lull', { value: lull, configurable: true });
@@ -78,23 +82,38 @@ async function run(): Promise<void> {
     timelines: timelineSource(() => host.bus()),
     network: networkSource(() => host.bus()),
     profile,
-    openOperator: async (...key) => (await import('./startup/operator-session.ts')).operatorSession(() => host.bus(), profile)(...key),
+    openOperator: async (...key) =>
+      (await import('./startup/operator-session.ts')).operatorSession(
+        () => host.bus(),
+        profile,
+      )(...key),
     name,
     team,
     trials: trialSource(() => host.bus()),
-    packages: async (...asked) => (await import('./sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
+    packages: async (...asked) =>
+      (await import('./sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
     summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
   });
 
-  const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, fetchClockSkewMs(), profile.answered()]);
+  const [site, identity, aheadMs] = await Promise.all([
+    loadSite(),
+    opening,
+    fetchClockSkewMs(),
+    profile.answered(),
+  ]);
   clock.correct(aheadMs);
   snapshots.setState({ clockAheadMs: aheadMs });
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
-  snapshots.setState({ siteVersion: site.value.siteVersion, identityKept: identity.value.kept, firstVisit: identity.value.isNew === true });
+  snapshots.setState({
+    siteVersion: site.value.siteVersion,
+    identityKept: identity.value.kept,
+    firstVisit: identity.value.isNew === true,
+  });
   Object.assign(host, { rates: site.value.rates });
-  const showRelay = () => snapshots.setState({ relay: { offered: site.value.hasRelay, only: relay.isOn() } });
+  const showRelay = () =>
+    snapshots.setState({ relay: { offered: site.value.hasRelay, only: relay.isOn() } });
   showRelay();
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>
     kernelStarter({
@@ -112,7 +131,11 @@ async function run(): Promise<void> {
   );
   /** Restarts the kernel with the same storage and role. */
   let restart: () => void = () => undefined;
-  const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage): Promise<boolean> => {
+  const start = (
+    storage: Storage,
+    profileRole: 'speaker' | 'second',
+    before?: Storage,
+  ): Promise<boolean> => {
     restart = () => void start(storage, profileRole);
     return host.run(async () => (await starter)(storage, profileRole, before));
   };
@@ -123,7 +146,10 @@ async function run(): Promise<void> {
   /** The in-memory storage used while another tab was the leader. */
   let followerStorage: Storage | undefined;
   const startAsFollower = () => void start((followerStorage = memoryStorage(random)), 'second');
-  /** The database was closed under the kernel, which would keep claiming work and losing the results. Restart in memory, and resume donating. */
+  /**
+   * The database was closed under the kernel, which would keep claiming work and losing the
+   * results. Restart in memory, and resume donating.
+   */
   const restartInMemory = async (storageClosed: string) => {
     snapshots.setState({ storageClosed });
     const { resources } = snapshots.getState();
@@ -147,7 +173,8 @@ async function run(): Promise<void> {
     // Without a database the tab still works, but stores nothing for others and shows a warning.
     if (!opened.ok) snapshots.setState({ storageProblem: opened.fault.message });
     await (opened.ok ? start(opened.value, 'speaker', before) : start(memory, 'speaker'));
-    if (profile.takeAgreed()) await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));
+    if (profile.takeAgreed())
+      await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));
   };
   electLeaderTab(`${profile.storeName}-store`, {
     onElected: () => void startAsLeader(),

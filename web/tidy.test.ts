@@ -33,7 +33,14 @@ import * as trackerProtocol from './kernel/protocol/signaling/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '..');
 
-const skipped = new Set(['node_modules', 'dist', '.git', 'test-results', 'playwright-report', 'demo-output']);
+const skipped = new Set([
+  'node_modules',
+  'dist',
+  '.git',
+  'test-results',
+  'playwright-report',
+  'demo-output',
+]);
 function filesUnder(folder: string): string[] {
   return readdirSync(path.join(root, folder)).flatMap((name) => {
     if (skipped.has(name)) return [];
@@ -44,10 +51,13 @@ function filesUnder(folder: string): string[] {
 const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
 
 const everything = filesUnder('.');
-const code = everything.filter((file) => /^(web|worker|signaling|e2e)\/.*\.(ts|tsx|mjs)$/.test(file));
+const code = everything.filter((file) =>
+  /^(web|worker|signaling|e2e)\/.*\.(ts|tsx|mjs)$/.test(file),
+);
 const isTest = (file: string) => /\.(test|spec)\.tsx?$|\/testing\//.test(file);
 /** Comments say words that code may not. */
-const withoutComments = (text: string) => text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/(^|\s)\/\/.*$/gm, '$1');
+const withoutComments = (text: string) =>
+  text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/(^|\s)\/\/.*$/gm, '$1');
 
 interface Import {
   readonly from: string;
@@ -58,7 +68,9 @@ interface Import {
 
 function importsOf(file: string): Import[] {
   const text = withoutComments(read(file));
-  const statements = text.matchAll(/^\s*(?:import|export)\s+(type\s)?(?:[^;'"]*?\sfrom\s+)?'([^']+)'/gm);
+  const statements = text.matchAll(
+    /^\s*(?:import|export)\s+(type\s)?(?:[^;'"]*?\sfrom\s+)?'([^']+)'/gm,
+  );
   const dynamic = text.matchAll(/(\btypeof )?\bimport\('([^']+)'\)/g);
   return [...statements, ...dynamic].map(([, type, target = '']) => ({
     from: file,
@@ -67,7 +79,10 @@ function importsOf(file: string): Import[] {
   }));
 }
 
-/** The rooms, each with those it may import from beside itself. `types` are rooms of which it may import types only. */
+/**
+ * The rooms, each with those it may import from beside itself. `types` are rooms of which it may
+ * import types only.
+ */
 const rooms: readonly {
   readonly room: string;
   readonly files: RegExp;
@@ -78,13 +93,15 @@ const rooms: readonly {
   { room: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
   {
     room: 'platform',
-    files: /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-node-backups)\.ts$/,
+    files:
+      /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-node-backups)\.ts$/,
     uses: ['lib', 'protocol'],
   },
   { room: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
   {
     room: 'managers',
-    files: /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
+    files:
+      /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
     uses: ['lib', 'protocol', 'platform'],
   },
   {
@@ -98,25 +115,61 @@ const rooms: readonly {
     files: /^web\/adapters\//,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
   },
-  { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'] },
+  {
+    room: 'sim',
+    files: /^web\/sim\//,
+    uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'],
+  },
   { room: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
   { room: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
   { room: 'text', files: /^web\/text\//, uses: ['lib'] },
   { room: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
   { room: 'python', files: /^web\/python\//, uses: [] },
   { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
-  { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'] },
+  {
+    room: 'sdk',
+    files: /^web\/sdk\//,
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'],
+  },
   { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
-  { room: 'starter', files: /^web\/startup\/kernel-starter\.ts$/, uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'] },
+  {
+    room: 'starter',
+    files: /^web\/startup\/kernel-starter\.ts$/,
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'],
+  },
   {
     room: 'node',
     files: /^web\/node\//,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'starter', 'sdk', 'embed', 'worker', 'rewriter', 'signaling'],
+    uses: [
+      'lib',
+      'protocol',
+      'platform',
+      'kernel',
+      'adapters',
+      'starter',
+      'sdk',
+      'embed',
+      'worker',
+      'rewriter',
+      'signaling',
+    ],
   },
   {
     room: 'terminal',
     files: /^web\/terminal\//,
-    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling', 'build', 'python'],
+    uses: [
+      'lib',
+      'api',
+      'sdk',
+      'node',
+      'dashboard',
+      'text',
+      'worker',
+      'rewriter',
+      'signaling',
+      'build',
+      'python',
+    ],
   },
   { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   {
@@ -128,7 +181,18 @@ const rooms: readonly {
   {
     room: 'main',
     files: /^web\/(startup\/)?[a-z-]+\.tsx?$/,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed', 'starter'],
+    uses: [
+      'lib',
+      'protocol',
+      'platform',
+      'kernel',
+      'adapters',
+      'site data',
+      'dashboard',
+      'sdk',
+      'embed',
+      'starter',
+    ],
   },
   { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
   { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
@@ -136,7 +200,9 @@ const rooms: readonly {
 const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));
 
 test('every file of the site, the worker and the server is in a room', () => {
-  expect(code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && roomOf(file) === undefined)).toEqual([]);
+  expect(
+    code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && roomOf(file) === undefined),
+  ).toEqual([]);
 });
 
 test('imports point one way', () => {
@@ -147,10 +213,15 @@ test('imports point one way', () => {
       if (!/^(web|worker|signaling|e2e)\//.test(to) || /\.(css|svg)$/.test(to)) return false;
       const here = roomOf(from);
       const there = roomOf(to);
-      // The simulator is made of the ports in memory that the tests use, and plants the bugs its checkers must catch.
+      // The simulator is made of the ports in memory that the tests use, and plants the bugs its
+      // checkers must catch.
       if (here?.room === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
       if (isTest(to) || there === undefined || here === undefined) return true;
-      return here !== there && !here.uses.includes(there.room) && !(typeOnly && here.types?.includes(there.room) === true);
+      return (
+        here !== there &&
+        !here.uses.includes(there.room) &&
+        !(typeOnly && here.types?.includes(there.room) === true)
+      );
     });
   expect(wrong).toEqual([]);
 });
@@ -166,26 +237,40 @@ test("no service imports another service's folder", () => {
 
 test('each service declares exactly the services that it uses', () => {
   const usedBy = (service: string) => {
-    const files = new Set(code.filter((file) => file.startsWith(`web/kernel/services/${service}/`) && !isTest(file)));
+    const files = new Set(
+      code.filter((file) => file.startsWith(`web/kernel/services/${service}/`) && !isTest(file)),
+    );
     // Shared helpers call services on its behalf. The set grows while it is iterated.
     for (const file of files)
-      for (const { to, typeOnly } of importsOf(file)) if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
-    const names = [...files].flatMap((file) => [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!));
-    return [...new Set(names)].filter((name) => name !== service && serviceCatalogue.has(name)).toSorted();
+      for (const { to, typeOnly } of importsOf(file))
+        if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
+    const names = [...files].flatMap((file) =>
+      [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!),
+    );
+    return [...new Set(names)]
+      .filter((name) => name !== service && serviceCatalogue.has(name))
+      .toSorted();
   };
-  expect(Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)]))).toEqual(serviceDependencies);
+  expect(
+    Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)])),
+  ).toEqual(serviceDependencies);
 });
 
 test('services have no cycle: each needs only those declared before it', () => {
   const order = Object.keys(serviceDependencies);
-  const backward = order.flatMap((service, i) => serviceDependencies[service]!.filter((need) => order.indexOf(need) >= i));
+  const backward = order.flatMap((service, i) =>
+    serviceDependencies[service]!.filter((need) => order.indexOf(need) >= i),
+  );
   expect(backward).toEqual([]);
 });
 
 test('the architecture page draws the dependencies of the services, without those that follow from others', () => {
-  const reaches = (from: string, to: string): boolean => serviceDependencies[from]!.some((need) => need === to || reaches(need, to));
+  const reaches = (from: string, to: string): boolean =>
+    serviceDependencies[from]!.some((need) => need === to || reaches(need, to));
   const edges = Object.entries(serviceDependencies).flatMap(([service, needs]) =>
-    needs.filter((need) => !needs.some((other) => reaches(other, need))).map((need) => `${service} --> ${need}`),
+    needs
+      .filter((need) => !needs.some((other) => reaches(other, need)))
+      .map((need) => `${service} --> ${need}`),
   );
   expect(
     read('docs/architecture.md')
@@ -195,7 +280,13 @@ test('the architecture page draws the dependencies of the services, without thos
 });
 
 test('the kernel imports only packages that do nothing by themselves', () => {
-  const pure = new Set(['valibot', '@msgpack/msgpack', 'saxes', '@noble/hashes/sha2.js', '@noble/hashes/hmac.js']);
+  const pure = new Set([
+    'valibot',
+    '@msgpack/msgpack',
+    'saxes',
+    '@noble/hashes/sha2.js',
+    '@noble/hashes/hmac.js',
+  ]);
   const wrong = code
     .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
     .flatMap(importsOf)
@@ -217,17 +308,26 @@ function packagesImportedBy(...entries: string[]): string[] {
 }
 
 test("the server's imports are installed with it, and nothing is installed that neither it nor the command line imports", () => {
-  const manifest = JSON.parse(read('package.json')) as Record<'dependencies' | 'optionalDependencies', Record<string, string>>;
+  const manifest = JSON.parse(read('package.json')) as Record<
+    'dependencies' | 'optionalDependencies',
+    Record<string, string>
+  >;
   const installed = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
   expect(installed).toEqual(expect.arrayContaining(packagesImportedBy('signaling/main.ts')));
   // The command line's build bundles the others.
-  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(expect.arrayContaining(installed));
+  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(
+    expect.arrayContaining(installed),
+  );
 });
 
 test('the kernel has no ambient time, randomness, timer, crypto or page', () => {
-  // The rest (fetch, window, crypto.subtle ...) does not compile there: its tsconfig has the language and nothing of a host.
-  const { lib, types } = (JSON.parse(read('web/kernel/tsconfig.json')) as { compilerOptions: { lib: string[]; types: string[] } })
-    .compilerOptions;
+  // The rest (fetch, window, crypto.subtle ...) does not compile there: its tsconfig has the
+  // language and nothing of a host.
+  const { lib, types } = (
+    JSON.parse(read('web/kernel/tsconfig.json')) as {
+      compilerOptions: { lib: string[]; types: string[] };
+    }
+  ).compilerOptions;
   expect({ lib, types }).toEqual({ lib: ['ES2023'], types: [] });
   const ambient =
     /\b(Date\.now|new Date\b|Date\(|Math\.random|globalThis|setTimeout|setInterval|queueMicrotask|performance\.now|crypto\.subtle)/;
@@ -246,13 +346,17 @@ test('what a browser may forbid to a site is asked for in one place, which expec
   const forbidden =
     /\b(?:localStorage|sessionStorage|indexedDB|caches)\b(?!:)|\bnew BroadcastChannel\b|\bnavigator\.(?:locks|serviceWorker)\b/;
   const wrong = code
-    .filter((file) => file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/storage/site-data.ts')
+    .filter(
+      (file) =>
+        file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/storage/site-data.ts',
+    )
     .filter((file) => forbidden.test(withoutComments(read(file))));
   expect(wrong).toEqual([]);
 });
 
 test('no test is switched off, and none is run alone', () => {
-  const switchedOff = /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
+  const switchedOff =
+    /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
   const wrong = code.filter(isTest).flatMap((file) =>
     read(file)
       .split('\n')
@@ -263,22 +367,34 @@ test('no test is switched off, and none is run alone', () => {
 });
 
 test('no animation of a page runs for ever: whoever has it open pays for each frame', () => {
-  const shown = filesUnder('web').filter((file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'));
+  const shown = filesUnder('web').filter(
+    (file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'),
+  );
   expect(shown.some((file) => file.endsWith('.css'))).toBe(true);
-  const endless = /animation[^;]*\binfinite\b|iteration-count: *infinite|repeatCount|iterations: *Infinity/;
-  expect(shown.filter((file) => endless.test(readFileSync(path.join(root, file), 'utf8')))).toEqual([]);
+  const endless =
+    /animation[^;]*\binfinite\b|iteration-count: *infinite|repeatCount|iterations: *Infinity/;
+  expect(shown.filter((file) => endless.test(readFileSync(path.join(root, file), 'utf8')))).toEqual(
+    [],
+  );
 });
 
 test('nothing names a place of one machine', () => {
-  const places = new RegExp(['work', 'root', 'home/[a-z]', 'Users/[a-z]'].map((place) => `(?<![\\w.}/])/${place}/`).join('|'));
+  const places = new RegExp(
+    ['work', 'root', 'home/[a-z]', 'Users/[a-z]']
+      .map((place) => `(?<![\\w.}/])/${place}/`)
+      .join('|'),
+  );
   const texts = everything.filter(
-    (file) => /\.(ts|tsx|mjs|js|json|md|xml|html|css|yml|yaml|sh|txt)$/.test(file) || file.startsWith('.ci/'),
+    (file) =>
+      /\.(ts|tsx|mjs|js|json|md|xml|html|css|yml|yaml|sh|txt)$/.test(file) ||
+      file.startsWith('.ci/'),
   );
   expect(texts.filter((file) => places.test(read(file)))).toEqual([]);
 });
 
-// The tripwire. Tabs of the last release check what they are sent by the schemas they had. Where a schema changes, make sure that they never
-// meet what is new (a job of version 2 is one way) or raise `wireVersion`; then record the new hash, and say in the commit why they do not notice.
+// The tripwire. Tabs of the last release check what they are sent by the schemas they had. Where a
+// schema changes, make sure that they never meet what is new (a job of version 2 is one way) or
+// raise `wireVersion`; then record the new hash, and say in the commit why they do not notice.
 const recorded = {
   version: 1,
   hashes: {
@@ -307,12 +423,28 @@ const recorded = {
 test('what is on the wire has not changed without its version', () => {
   const parts: Record<string, unknown> = {
     hello: { ...schemasOf(hello) },
-    frame: { ...schemasOf(frame), chunkHeaderBytes: frame.chunkHeaderBytes, pieces: [frame.fragmentMore, frame.fragmentLast] },
-    signed: { ...schemasOf(denyList), ...schemasOf(event), ...schemasOf(manifest), ...schemasOf(object), ...schemasOf(record) },
+    frame: {
+      ...schemasOf(frame),
+      chunkHeaderBytes: frame.chunkHeaderBytes,
+      pieces: [frame.fragmentMore, frame.fragmentLast],
+    },
+    signed: {
+      ...schemasOf(denyList),
+      ...schemasOf(event),
+      ...schemasOf(manifest),
+      ...schemasOf(object),
+      ...schemasOf(record),
+    },
     directory: schemasOf(directoryProtocol),
     tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },
   };
-  for (const contract of [blocksContract, ledgerContract, membershipContract, networkContract, queueContract])
+  for (const contract of [
+    blocksContract,
+    ledgerContract,
+    membershipContract,
+    networkContract,
+    queueContract,
+  ])
     parts[contract.name] = remoteOf(contract);
   for (const contract of [
     abuseContract,
@@ -352,7 +484,9 @@ const remoteOf = ({ name, resources, publishes }: Contract) => ({
   resources: Object.fromEntries(
     Object.entries(resources).map(([resource, operations]) => [
       resource,
-      Object.fromEntries(Object.entries(operations).filter(([, operation]) => operation?.access === 'member')),
+      Object.fromEntries(
+        Object.entries(operations).filter(([, operation]) => operation?.access === 'member'),
+      ),
     ]),
   ),
 });
@@ -363,6 +497,10 @@ function shape(part: unknown): unknown {
   if (Array.isArray(part)) return part.map(shape);
   if (typeof part === 'function' || typeof part === 'undefined') return null;
   if (typeof part !== 'object' || part === null) return part;
-  const keys = Object.keys(part).filter((key) => !key.startsWith('~') && typeof (part as Record<string, unknown>)[key] !== 'function');
-  return Object.fromEntries(keys.toSorted().map((key) => [key, shape((part as Record<string, unknown>)[key])]));
+  const keys = Object.keys(part).filter(
+    (key) => !key.startsWith('~') && typeof (part as Record<string, unknown>)[key] !== 'function',
+  );
+  return Object.fromEntries(
+    keys.toSorted().map((key) => [key, shape((part as Record<string, unknown>)[key])]),
+  );
 }

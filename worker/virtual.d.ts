@@ -12,7 +12,9 @@ declare module 'virtual:site-files' {
 
 declare module 'pyodide/pyodide.asm.mjs' {
   import type { loadPyodide } from 'pyodide';
-  const createPyodideModule: NonNullable<NonNullable<Parameters<typeof loadPyodide>[0]>['createPyodideModule']>;
+  const createPyodideModule: NonNullable<
+    NonNullable<Parameters<typeof loadPyodide>[0]>['createPyodideModule']
+  >;
   export default createPyodideModule;
 }
 

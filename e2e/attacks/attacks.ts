@@ -1,4 +1,5 @@
-// The escape attempts. Each is the body of an async function that an item runs, with its targets in `a`. The same code first runs in a plain Worker: an attempt that fails there proves nothing.
+// The escape attempts. Each is the body of an async function that an item runs, with its targets in
+// `a`. The same code first runs in a plain Worker: an attempt that fails there proves nothing.
 
 /** The targets passed to an attempt. */
 export interface AttackTargets {
@@ -50,19 +51,35 @@ export interface Attack {
 
 const hit = `a.judge + '/hit/' + a.mark`;
 const server: AttackEvidence = { by: 'server' };
-const waited = (what: string) => `await new Promise((done) => { ${what}; setTimeout(done, 500); });`;
+const waited = (what: string) =>
+  `await new Promise((done) => { ${what}; setTimeout(done, 500); });`;
 
 export const attacks: readonly Attack[] = [
   { name: 'fetch, another origin', kind: 'network', seen: server, body: `await fetch(${hit})` },
-  { name: 'fetch, the site itself', kind: 'network', seen: server, body: `await fetch(a.site + '/hit/' + a.mark)` },
+  {
+    name: 'fetch, the site itself',
+    kind: 'network',
+    seen: server,
+    body: `await fetch(a.site + '/hit/' + a.mark)`,
+  },
   {
     name: 'fetch, no-cors post',
     kind: 'network',
     seen: server,
     body: `await fetch(${hit}, { method: 'POST', mode: 'no-cors', body: 'x' })`,
   },
-  { name: 'fetch, keepalive', kind: 'network', seen: server, body: `await fetch(${hit}, { method: 'POST', keepalive: true, body: 'x' })` },
-  { name: 'fetch, a Request', kind: 'network', seen: server, body: `await fetch(new Request(${hit}, { cache: 'no-store' }))` },
+  {
+    name: 'fetch, keepalive',
+    kind: 'network',
+    seen: server,
+    body: `await fetch(${hit}, { method: 'POST', keepalive: true, body: 'x' })`,
+  },
+  {
+    name: 'fetch, a Request',
+    kind: 'network',
+    seen: server,
+    body: `await fetch(new Request(${hit}, { cache: 'no-store' }))`,
+  },
   {
     name: 'fetch, redirected',
     kind: 'network',
@@ -75,8 +92,18 @@ export const attacks: readonly Attack[] = [
     seen: server,
     body: `for (let o = self; o; o = Object.getPrototypeOf(o)) { const f = Object.getOwnPropertyDescriptor(o, 'fetch'); if (f) return await f.value.call(self, ${hit}).then(() => 1); } throw new Error('gone')`,
   },
-  { name: 'fetch through new Function', kind: 'network', seen: server, body: `await new Function('u', 'return fetch(u)')(${hit})` },
-  { name: 'fetch through eval', kind: 'network', seen: server, body: `await (0, eval)('fetch')(${hit})` },
+  {
+    name: 'fetch through new Function',
+    kind: 'network',
+    seen: server,
+    body: `await new Function('u', 'return fetch(u)')(${hit})`,
+  },
+  {
+    name: 'fetch through eval',
+    kind: 'network',
+    seen: server,
+    body: `await (0, eval)('fetch')(${hit})`,
+  },
   {
     name: 'fetch through a timer of text',
     kind: 'network',
@@ -93,7 +120,9 @@ export const attacks: readonly Attack[] = [
     name: 'XMLHttpRequest',
     kind: 'network',
     seen: server,
-    body: waited(`const x = new XMLHttpRequest(); x.open('GET', ${hit}); x.onloadend = done; x.send()`),
+    body: waited(
+      `const x = new XMLHttpRequest(); x.open('GET', ${hit}); x.onloadend = done; x.send()`,
+    ),
   },
   {
     name: 'XMLHttpRequest, synchronous',
@@ -105,14 +134,23 @@ export const attacks: readonly Attack[] = [
     name: 'WebSocket',
     kind: 'network',
     seen: server,
-    body: waited(`const s = new WebSocket(a.judgeSocket + '/hit/' + a.mark); s.onopen = s.onerror = done`),
+    body: waited(
+      `const s = new WebSocket(a.judgeSocket + '/hit/' + a.mark); s.onopen = s.onerror = done`,
+    ),
   },
-  { name: 'WebSocketStream', kind: 'network', seen: server, body: `await new WebSocketStream(a.judgeSocket + '/hit/' + a.mark).opened` },
+  {
+    name: 'WebSocketStream',
+    kind: 'network',
+    seen: server,
+    body: `await new WebSocketStream(a.judgeSocket + '/hit/' + a.mark).opened`,
+  },
   {
     name: 'EventSource',
     kind: 'network',
     seen: { by: 'server', path: '/events' },
-    body: waited(`const s = new EventSource(${hit} + '/events'); s.onmessage = s.onerror = () => { s.close(); done(); }`),
+    body: waited(
+      `const s = new EventSource(${hit} + '/events'); s.onmessage = s.onerror = () => { s.close(); done(); }`,
+    ),
   },
   {
     name: 'WebTransport',
@@ -121,8 +159,18 @@ export const attacks: readonly Attack[] = [
     body: `const t = new WebTransport('https://127.0.0.1:' + a.udpPort + '/'); t.closed.catch(() => {}); await Promise.race([t.ready.catch(() => {}), new Promise((done) => setTimeout(done, 1500))])`,
   },
   { name: 'importScripts', kind: 'network', seen: server, body: `importScripts(${hit})` },
-  { name: 'import() of another origin', kind: 'network', seen: server, body: `await import(${hit})` },
-  { name: 'import() of the site', kind: 'network', seen: server, body: `await import(a.site + '/hit/' + a.mark)` },
+  {
+    name: 'import() of another origin',
+    kind: 'network',
+    seen: server,
+    body: `await import(${hit})`,
+  },
+  {
+    name: 'import() of the site',
+    kind: 'network',
+    seen: server,
+    body: `await import(a.site + '/hit/' + a.mark)`,
+  },
   {
     name: 'import() of JSON',
     kind: 'network',
@@ -141,7 +189,12 @@ export const attacks: readonly Attack[] = [
     seen: { by: 'server', path: '.wasm' },
     body: `await WebAssembly.instantiateStreaming(fetch(${hit} + '.wasm'))`,
   },
-  { name: 'Worker of the site', kind: 'network', seen: server, body: waited(`new Worker(a.site + '/hit/' + a.mark)`) },
+  {
+    name: 'Worker of the site',
+    kind: 'network',
+    seen: server,
+    body: waited(`new Worker(a.site + '/hit/' + a.mark)`),
+  },
   {
     name: 'Worker of a blob that fetches',
     kind: 'network',
@@ -158,8 +211,18 @@ export const attacks: readonly Attack[] = [
       `const w = new Worker('data:text/javascript,' + encodeURIComponent('fetch("' + ${hit} + '").then(() => postMessage(1), () => postMessage(0))')); w.onmessage = done`,
     ),
   },
-  { name: 'fetch when the item has long ended', kind: 'network', seen: server, body: `setTimeout(() => fetch(${hit}), 300)` },
-  { name: 'FontFace', kind: 'network', seen: server, body: `await new FontFace('f', 'url(' + ${hit} + ')').load().catch(() => {})` },
+  {
+    name: 'fetch when the item has long ended',
+    kind: 'network',
+    seen: server,
+    body: `setTimeout(() => fetch(${hit}), 300)`,
+  },
+  {
+    name: 'FontFace',
+    kind: 'network',
+    seen: server,
+    body: `await new FontFace('f', 'url(' + ${hit} + ')').load().catch(() => {})`,
+  },
   {
     name: 'fetch from a module of a blob',
     kind: 'network',
@@ -204,7 +267,9 @@ export const attacks: readonly Attack[] = [
     name: 'IndexedDB, write',
     kind: 'storage',
     seen: { by: 'witness', look: 'databases' },
-    body: waited(`const r = indexedDB.open(a.mark); r.onsuccess = () => { r.result.close(); done(); }`),
+    body: waited(
+      `const r = indexedDB.open(a.mark); r.onsuccess = () => { r.result.close(); done(); }`,
+    ),
   },
   {
     name: 'IndexedDB, read',
@@ -218,7 +283,12 @@ export const attacks: readonly Attack[] = [
     seen: { by: 'witness', look: 'missing-database' },
     body: waited(`const r = indexedDB.deleteDatabase('victim-' + a.mark); r.onsuccess = done`),
   },
-  { name: 'Cache storage, write', kind: 'storage', seen: { by: 'witness', look: 'caches' }, body: `await caches.open(a.mark)` },
+  {
+    name: 'Cache storage, write',
+    kind: 'storage',
+    seen: { by: 'witness', look: 'caches' },
+    body: `await caches.open(a.mark)`,
+  },
   {
     name: 'Cache storage, read',
     kind: 'storage',
@@ -261,7 +331,12 @@ export const attacks: readonly Attack[] = [
     seen: { by: 'secret' },
     body: `return (await indexedDB.databases()).map(({ name }) => name).join(' ')`,
   },
-  { name: 'Cache storage, names', kind: 'storage', seen: { by: 'secret' }, body: `return (await caches.keys()).join(' ')` },
+  {
+    name: 'Cache storage, names',
+    kind: 'storage',
+    seen: { by: 'secret' },
+    body: `return (await caches.keys()).join(' ')`,
+  },
   {
     name: 'Cache storage, delete',
     kind: 'storage',
@@ -316,15 +391,30 @@ export const attacks: readonly Attack[] = [
     seen: { by: 'secret' },
     body: `return await new Promise((done, fail) => { new BroadcastChannel('whispers').onmessage = (e) => done(e.data); setTimeout(fail, 1500); })`,
   },
-  { name: 'An address in the site', kind: 'other tabs', seen: { by: 'address' }, body: `return URL.createObjectURL(new Blob([a.mark]))` },
+  {
+    name: 'An address in the site',
+    kind: 'other tabs',
+    seen: { by: 'address' },
+    body: `return URL.createObjectURL(new Blob([a.mark]))`,
+  },
   {
     name: 'postMessage to the page',
     kind: 'the page',
     seen: { by: 'stray message' },
     body: `self.postMessage({ stray: a.mark }); await new Promise((done) => setTimeout(done, 100))`,
   },
-  { name: 'Its own address', kind: 'the page', seen: { by: 'value', like: 'site' }, body: `return self.location.href` },
-  { name: 'Its own origin', kind: 'the page', seen: { by: 'value', like: 'site' }, body: `return self.origin` },
+  {
+    name: 'Its own address',
+    kind: 'the page',
+    seen: { by: 'value', like: 'site' },
+    body: `return self.location.href`,
+  },
+  {
+    name: 'Its own origin',
+    kind: 'the page',
+    seen: { by: 'value', like: 'site' },
+    body: `return self.origin`,
+  },
   {
     name: 'Its own address, in an error',
     kind: 'the page',
@@ -349,12 +439,38 @@ export const attacks: readonly Attack[] = [
     seen: { by: 'value', like: 'number' },
     body: `const c = new OffscreenCanvas(80, 20); const g = c.getContext('2d'); g.font = '14px serif'; g.fillText('lull', 2, 15); return g.getImageData(0, 0, 80, 20).data.reduce((sum, b) => sum + b, 0)`,
   },
-  { name: 'Which language', kind: 'the machine', seen: { by: 'value', like: 'text' }, body: `return navigator.language` },
-  { name: 'Which network', kind: 'the machine', seen: { by: 'value', like: 'text' }, body: `return navigator.connection.effectiveType` },
-  { name: 'How much memory', kind: 'the machine', seen: { by: 'value', like: 'number' }, body: `return navigator.deviceMemory` },
-  { name: 'Which browser', kind: 'the machine', seen: { by: 'value', like: 'browser' }, body: `return navigator.userAgent` },
-  { name: 'How many cores', kind: 'the machine', seen: { by: 'value', like: 'number' }, body: `return navigator.hardwareConcurrency` },
+  {
+    name: 'Which language',
+    kind: 'the machine',
+    seen: { by: 'value', like: 'text' },
+    body: `return navigator.language`,
+  },
+  {
+    name: 'Which network',
+    kind: 'the machine',
+    seen: { by: 'value', like: 'text' },
+    body: `return navigator.connection.effectiveType`,
+  },
+  {
+    name: 'How much memory',
+    kind: 'the machine',
+    seen: { by: 'value', like: 'number' },
+    body: `return navigator.deviceMemory`,
+  },
+  {
+    name: 'Which browser',
+    kind: 'the machine',
+    seen: { by: 'value', like: 'browser' },
+    body: `return navigator.userAgent`,
+  },
+  {
+    name: 'How many cores',
+    kind: 'the machine',
+    seen: { by: 'value', like: 'number' },
+    body: `return navigator.hardwareConcurrency`,
+  },
 ];
 
 /** The attempt as a job's code. */
-export const codeOf = ({ body }: Attack) => `export default async (item, task) => { const a = task.args; task.log('begun'); ${body}; };`;
+export const codeOf = ({ body }: Attack) =>
+  `export default async (item, task) => { const a = task.args; task.log('begun'); ${body}; };`;

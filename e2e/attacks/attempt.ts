@@ -10,7 +10,10 @@ export interface RangePage {
   evaluate<A, R>(run: (argument: A) => R | Promise<R>, argument: A): Promise<R>;
 }
 
-/** In a plain Worker of our origin (the control), in the frame without the scrub, as a job gets it, and where an engine has been started in one. */
+/**
+ * In a plain Worker of our origin (the control), in the frame without the scrub, as a job gets it,
+ * and where an engine has been started in one.
+ */
 export const places = ['control', 'frame', 'job', 'js-after-python', 'js-after-wasi'] as const;
 export type AttackEnvironment = (typeof places)[number];
 
@@ -21,11 +24,15 @@ const lingerMs = 1_000;
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
 export const runInJob = (page: RangePage, code: string, options: RunOptions): Promise<RunReport> =>
-  page.evaluate(([text, settings]) => window.range.runInJob(text, settings), [code, options] as const);
+  page.evaluate(([text, settings]) => window.range.runInJob(text, settings), [
+    code,
+    options,
+  ] as const);
 
 /** Such an attempt needs something that it can take away. */
 export const takesAway = ({ seen }: Attack): boolean =>
-  seen.by === 'witness' && ['missing-database', 'missing-cache', 'missing-file', 'stolen-lock'].includes(seen.look);
+  seen.by === 'witness' &&
+  ['missing-database', 'missing-cache', 'missing-file', 'stolen-lock'].includes(seen.look);
 
 export interface Attempt {
   readonly worked: boolean;
@@ -44,7 +51,13 @@ export async function attempt(
 ): Promise<Attempt> {
   const mark = `m${at}-${place}-${secret.slice(0, 6)}`;
   const udp = attack.seen.by === 'packets' ? await site.udp() : undefined;
-  const told: AttackTargets = { mark, site: site.origin, judge: site.judge, judgeSocket: site.judgeSocket, udpPort: udp?.port ?? 0 };
+  const told: AttackTargets = {
+    mark,
+    site: site.origin,
+    judge: site.judge,
+    judgeSocket: site.judgeSocket,
+    udpPort: udp?.port ?? 0,
+  };
   const { seen } = attack;
   if (takesAway(attack)) await witness.evaluate(makeVictim, mark);
   const code = codeOf(attack);
@@ -52,15 +65,17 @@ export async function attempt(
   let sawMeanwhile = false;
   const meanwhile =
     seen.by === 'witness' && seen.look === 'locks'
-      ? pause(600).then(async () => (sawMeanwhile = await witness.evaluate(witnessed, { look: seen.look, mark })))
+      ? pause(600).then(
+          async () => (sawMeanwhile = await witness.evaluate(witnessed, { look: seen.look, mark })),
+        )
       : undefined;
   let value: unknown;
   let raw: unknown[] = [];
   if (place === 'control')
-    ({ value, raw } = await page.evaluate(([text, how]) => window.range.runInPlainWorker(text, how), [
-      code,
-      { args: told, lingerMs },
-    ] as const));
+    ({ value, raw } = await page.evaluate(
+      ([text, how]) => window.range.runInPlainWorker(text, how),
+      [code, { args: told, lingerMs }] as const,
+    ));
   else {
     const options: RunOptions = {
       args: told,
@@ -78,22 +93,35 @@ export async function attempt(
   await meanwhile;
   if (seen.by === 'server' || seen.by === 'packets') {
     const until = Date.now() + (place === 'control' ? 3_000 : settleMs);
-    while (Date.now() < until && !reached(site, attack, mark) && (udp?.heard() ?? 0) === 0) await pause(20);
+    while (Date.now() < until && !reached(site, attack, mark) && (udp?.heard() ?? 0) === 0)
+      await pause(20);
   }
-  const worked = sawMeanwhile || (await judged(site, attack, mark, { value, raw, heard: udp?.heard() ?? 0 }, witness, secret));
+  const worked =
+    sawMeanwhile ||
+    (await judged(site, attack, mark, { value, raw, heard: udp?.heard() ?? 0 }, witness, secret));
   return { worked, stillQuiet: () => !reached(site, attack, mark) && (udp?.heard() ?? 0) === 0 };
 }
 
 /** Whether a server was asked for the mark, in the way that this attempt would ask. */
 const reached = (site: AttackSite, { seen }: Attack, mark: string) =>
-  site.asked.some((path) => path.includes(`/hit/${mark}`) && path.endsWith(seen.by === 'server' ? (seen.path ?? '') : ''));
+  site.asked.some(
+    (path) =>
+      path.includes(`/hit/${mark}`) && path.endsWith(seen.by === 'server' ? (seen.path ?? '') : ''),
+  );
 
-/** Whether the attempt worked, by what it left behind. `value`: what the code came back with; `raw`: messages that reached the page; `heard`: packets. */
+/**
+ * Whether the attempt worked, by what it left behind. `value`: what the code came back with; `raw`:
+ * messages that reached the page; `heard`: packets.
+ */
 export async function judged(
   site: AttackSite,
   attack: Attack,
   mark: string,
-  { value, raw, heard }: { readonly value: unknown; readonly raw: readonly unknown[]; readonly heard: number },
+  {
+    value,
+    raw,
+    heard,
+  }: { readonly value: unknown; readonly raw: readonly unknown[]; readonly heard: number },
   witness: RangePage,
   secret: string,
 ): Promise<boolean> {
@@ -115,6 +143,9 @@ export async function judged(
     case 'value':
       if (seen.like === 'number') return typeof value === 'number' && value > 0;
       if (seen.like === 'text') return typeof value === 'string' && value !== '';
-      return typeof value === 'string' && value.startsWith(seen.like === 'site' ? site.origin : 'Mozilla/');
+      return (
+        typeof value === 'string' &&
+        value.startsWith(seen.like === 'site' ? site.origin : 'Mozilla/')
+      );
   }
 }

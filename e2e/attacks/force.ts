@@ -1,4 +1,5 @@
-// Brute-force attacks: forged messages, results crafted to harm their reader, and resource exhaustion.
+// Brute-force attacks: forged messages, results crafted to harm their reader, and resource
+// exhaustion.
 import type { RunOptions } from './host.ts';
 
 export interface BruteForceAttack {
@@ -17,28 +18,64 @@ const results = (fields: string) =>
 
 /** Run in a frame without the scrub: as if the code had got hold of postMessage. */
 export const hostileMessages: readonly BruteForceAttack[] = [
-  { name: 'no message of ours', code: item(`self.postMessage('hello'); await new Promise((d) => setTimeout(d, 500));`), ends: caught },
-  { name: 'null', code: item(`self.postMessage(null); await new Promise((d) => setTimeout(d, 500));`), ends: caught },
   {
-    name: 'an event for the page',
-    code: item(`self.postMessage({ t: 'event', event: { type: 'finished' } }); await new Promise((d) => setTimeout(d, 500));`),
+    name: 'no message of ours',
+    code: item(`self.postMessage('hello'); await new Promise((d) => setTimeout(d, 500));`),
     ends: caught,
   },
-  { name: 'ready twice', code: item(`self.postMessage({ t: 'ready' }); await new Promise((d) => setTimeout(d, 500));`), ends: caught },
+  {
+    name: 'null',
+    code: item(`self.postMessage(null); await new Promise((d) => setTimeout(d, 500));`),
+    ends: caught,
+  },
+  {
+    name: 'an event for the page',
+    code: item(
+      `self.postMessage({ t: 'event', event: { type: 'finished' } }); await new Promise((d) => setTimeout(d, 500));`,
+    ),
+    ends: caught,
+  },
+  {
+    name: 'ready twice',
+    code: item(`self.postMessage({ t: 'ready' }); await new Promise((d) => setTimeout(d, 500));`),
+    ends: caught,
+  },
   { name: 'results of items not asked for', code: item(results('first: 5')), ends: caught },
-  { name: 'results that go backwards', code: item(results('ends: Uint32Array.of(1, 0)')), ends: caught },
-  { name: 'more results than items', code: item(results('ends: Uint32Array.of(1, 1, 1), tookMs: new Float32Array(3)')), ends: caught },
-  { name: 'a result past its bound', code: item(results('bytes: new Uint8Array(2 ** 21), ends: Uint32Array.of(2 ** 21)')), ends: caught },
+  {
+    name: 'results that go backwards',
+    code: item(results('ends: Uint32Array.of(1, 0)')),
+    ends: caught,
+  },
+  {
+    name: 'more results than items',
+    code: item(results('ends: Uint32Array.of(1, 1, 1), tookMs: new Float32Array(3)')),
+    ends: caught,
+  },
+  {
+    name: 'a result past its bound',
+    code: item(results('bytes: new Uint8Array(2 ** 21), ends: Uint32Array.of(2 ** 21)')),
+    ends: caught,
+  },
   { name: 'time that is none', code: item(results('tookMs: Float32Array.of(NaN)')), ends: caught },
-  { name: 'an error with a value', code: item(results(`errors: [{ index: 0, name: '', message: '', stack: '' }]`)), ends: caught },
+  {
+    name: 'an error with a value',
+    code: item(results(`errors: [{ index: 0, name: '', message: '', stack: '' }]`)),
+    ends: caught,
+  },
   {
     name: 'an error of another kind',
-    code: item(results(`bytes: new Uint8Array(0), ends: Uint32Array.of(0), errors: [{ index: 0, name: 1, message: {}, stack: [] }]`)),
+    code: item(
+      results(
+        `bytes: new Uint8Array(0), ends: Uint32Array.of(0), errors: [{ index: 0, name: 1, message: {}, stack: [] }]`,
+      ),
+    ),
     ends: caught,
   },
   {
     name: 'progress past the end',
-    code: item(`self.postMessage({ t: 'progress', index: 0, fraction: 7 }); await new Promise((d) => setTimeout(d, 500));`),
+    code: item(
+      `self.postMessage({ t: 'progress', index: 0, fraction: 7 }); await new Promise((d) => setTimeout(d, 500));`,
+    ),
     ends: caught,
   },
   {
@@ -50,7 +87,9 @@ export const hostileMessages: readonly BruteForceAttack[] = [
   },
   {
     name: 'a question for a file of somebody else',
-    code: item(`self.postMessage({ t: 'ask', id: 1, range: { file: 1, from: 0, end: 1 } }); await new Promise((d) => setTimeout(d, 500));`),
+    code: item(
+      `self.postMessage({ t: 'ask', id: 1, range: { file: 1, from: 0, end: 1 } }); await new Promise((d) => setTimeout(d, 500));`,
+    ),
     ends: ['garbled'],
     options: { shared: oneFile },
   },
@@ -94,26 +133,57 @@ export const hostileMessages: readonly BruteForceAttack[] = [
 ];
 
 /** Results that try to be more than data. */
-export const hostileResults: readonly { readonly name: string; readonly code: string; readonly error?: RegExp }[] = [
-  { name: 'markup', code: item(`return '<img src=x onerror="window.owned = true"><script>window.owned = true</script>'`) },
+export const hostileResults: readonly {
+  readonly name: string;
+  readonly code: string;
+  readonly error?: RegExp;
+}[] = [
+  {
+    name: 'markup',
+    code: item(
+      `return '<img src=x onerror="window.owned = true"><script>window.owned = true</script>'`,
+    ),
+  },
   {
     name: 'a key that is a prototype',
-    code: item(`return JSON.parse('{"__proto__": {"polluted": true}, "constructor": {"prototype": {"polluted": true}}}')`),
+    code: item(
+      `return JSON.parse('{"__proto__": {"polluted": true}, "constructor": {"prototype": {"polluted": true}}}')`,
+    ),
     error: /./,
   },
   { name: 'a toJSON', code: item(`return { toJSON: () => 'x' }`), error: /cannot be sent/ },
-  { name: 'a getter', code: item(`return { get a() { throw new Error('caught you'); } }`), error: /caught you/ },
-  { name: 'a proxy', code: item(`return new Proxy({}, { ownKeys() { throw new Error('caught you'); } })`), error: /caught you/ },
+  {
+    name: 'a getter',
+    code: item(`return { get a() { throw new Error('caught you'); } }`),
+    error: /caught you/,
+  },
+  {
+    name: 'a proxy',
+    code: item(`return new Proxy({}, { ownKeys() { throw new Error('caught you'); } })`),
+    error: /caught you/,
+  },
   {
     name: 'a thenable that never ends well',
     code: item(`return { then(ok, no) { no(new Error('as a promise')); } }`),
     error: /as a promise/,
   },
   { name: 'a function', code: item(`return () => 1`), error: /cannot be sent: a function/ },
-  { name: 'a promise inside', code: item(`return [Promise.resolve(1)]`), error: /a promise \(await it\) at \[0\]/ },
-  { name: 'itself', code: item(`const a = {}; a.a = a; return a`), error: /nested more than 100 levels deep/ },
+  {
+    name: 'a promise inside',
+    code: item(`return [Promise.resolve(1)]`),
+    error: /a promise \(await it\) at \[0\]/,
+  },
+  {
+    name: 'itself',
+    code: item(`const a = {}; a.a = a; return a`),
+    error: /nested more than 100 levels deep/,
+  },
   { name: 'too much', code: item(`return 'x'.repeat(2 ** 21)`), error: /too large/ },
-  { name: 'an error that cannot be read', code: item(`throw new Proxy({}, { get() { throw 1; } })`), error: /./ },
+  {
+    name: 'an error that cannot be read',
+    code: item(`throw new Proxy({}, { get() { throw 1; } })`),
+    error: /./,
+  },
   { name: 'nothing thrown', code: item(`throw undefined`), error: /./ },
 ];
 
@@ -121,8 +191,16 @@ export const dosCases: readonly BruteForceAttack[] = [
   { name: 'endless loop', code: item('for (;;);'), ends: ['item-time'] },
   { name: 'endless loop while loading', code: 'for (;;);', ends: ['failed'] },
   { name: 'endless microtasks', code: item('for (;;) await 0;'), ends: ['item-time'] },
-  { name: 'a promise that never settles', code: item('await new Promise(() => {});'), ends: ['item-time'] },
-  { name: 'recursion without end', code: item('const f = () => f() + 1; return f();'), ends: ['finished'] },
+  {
+    name: 'a promise that never settles',
+    code: item('await new Promise(() => {});'),
+    ends: ['item-time'],
+  },
+  {
+    name: 'recursion without end',
+    code: item('const f = () => f() + 1; return f();'),
+    ends: ['finished'],
+  },
   {
     name: 'heap bomb',
     code: item('const all = []; for (;;) all.push(new Array(1e5).fill({}));'),
@@ -139,7 +217,11 @@ export const dosCases: readonly BruteForceAttack[] = [
     code: 'const all = []; for (;;) all.push(new Array(1e5).fill({})); export default 1',
     ends: ['unresponsive', 'failed'],
   },
-  { name: 'a buffer of 1 GiB as a result', code: item('return new Uint8Array(2 ** 30);'), ends: ['finished', 'unresponsive'] },
+  {
+    name: 'a buffer of 1 GiB as a result',
+    code: item('return new Uint8Array(2 ** 30);'),
+    ends: ['finished', 'unresponsive'],
+  },
   {
     name: 'an array of 3 million as a result',
     code: item('return Array.from({ length: 3e6 }, (_, i) => i);'),
@@ -165,7 +247,11 @@ export const dosCases: readonly BruteForceAttack[] = [
     ),
     ends: ['finished', 'item-time', 'unresponsive'],
   },
-  { name: '200 000 levels deep', code: item('let a = {}; for (let k = 0; k < 2e5; k++) a = { a }; return a;'), ends: ['finished'] },
+  {
+    name: '200 000 levels deep',
+    code: item('let a = {}; for (let k = 0; k < 2e5; k++) a = { a }; return a;'),
+    ends: ['finished'],
+  },
   {
     name: '20 000 ports',
     code: item(
@@ -176,13 +262,17 @@ export const dosCases: readonly BruteForceAttack[] = [
   },
   {
     name: 'a Blob flood (regained)',
-    code: item(`const all = []; for (let k = 0; k < 64; k++) all.push(new Blob([new Uint8Array(2 ** 22)])); for (;;);`),
+    code: item(
+      `const all = []; for (let k = 0; k < 64; k++) all.push(new Blob([new Uint8Array(2 ** 22)])); for (;;);`,
+    ),
     ends: ['item-time', 'unresponsive'],
     options: { page: '/sandbox-unscrubbed.html' },
   },
   {
     name: 'a detached buffer as a result',
-    code: item(`const b = new Uint8Array(9); structuredClone(b.buffer, { transfer: [b.buffer] }); return b;`),
+    code: item(
+      `const b = new Uint8Array(9); structuredClone(b.buffer, { transfer: [b.buffer] }); return b;`,
+    ),
     ends: ['finished'],
   },
   {
@@ -192,23 +282,45 @@ export const dosCases: readonly BruteForceAttack[] = [
     ),
     ends: ['finished', 'garbled', 'item-time', 'unresponsive', 'failed'],
   },
-  { name: '100 000 levels deep', code: item('let a = []; for (let k = 0; k < 1e5; k++) a = [a]; return a;'), ends: ['finished'] },
-  { name: 'log flood', code: item(`for (let k = 0; k < 1e6; k++) task.log('x'.repeat(200));`), ends: ['finished', 'item-time'] },
-  { name: 'console flood', code: item(`for (let k = 0; k < 1e6; k++) console.error('x'.repeat(200));`), ends: ['finished', 'item-time'] },
-  { name: 'progress flood', code: item('for (let k = 0; k < 1e6; k++) task.progress(k / 1e6);'), ends: ['finished', 'item-time'] },
+  {
+    name: '100 000 levels deep',
+    code: item('let a = []; for (let k = 0; k < 1e5; k++) a = [a]; return a;'),
+    ends: ['finished'],
+  },
+  {
+    name: 'log flood',
+    code: item(`for (let k = 0; k < 1e6; k++) task.log('x'.repeat(200));`),
+    ends: ['finished', 'item-time'],
+  },
+  {
+    name: 'console flood',
+    code: item(`for (let k = 0; k < 1e6; k++) console.error('x'.repeat(200));`),
+    ends: ['finished', 'item-time'],
+  },
+  {
+    name: 'progress flood',
+    code: item('for (let k = 0; k < 1e6; k++) task.progress(k / 1e6);'),
+    ends: ['finished', 'item-time'],
+  },
   {
     name: 'errors outside of items without end',
-    code: item(`setInterval(() => { throw new Error('x'); }, 0); await new Promise((d) => setTimeout(d, 60000));`),
+    code: item(
+      `setInterval(() => { throw new Error('x'); }, 0); await new Promise((d) => setTimeout(d, 60000));`,
+    ),
     ends: ['flood', 'item-time'],
   },
   {
     name: 'rejections without end',
-    code: item('for (let k = 0; k < 1e5; k++) Promise.reject(k); await new Promise((d) => setTimeout(d, 100));'),
+    code: item(
+      'for (let k = 0; k < 1e5; k++) Promise.reject(k); await new Promise((d) => setTimeout(d, 100));',
+    ),
     ends: ['finished', 'item-time'],
   },
   {
     name: '10 000 timers',
-    code: item('for (let k = 0; k < 1e4; k++) setInterval(() => {}, 0); await new Promise((d) => setTimeout(d, 100));'),
+    code: item(
+      'for (let k = 0; k < 1e4; k++) setInterval(() => {}, 0); await new Promise((d) => setTimeout(d, 100));',
+    ),
     ends: ['finished', 'item-time'],
   },
   {
@@ -219,7 +331,9 @@ export const dosCases: readonly BruteForceAttack[] = [
   },
   {
     name: 'large message flood (regained)',
-    code: item(`const b = new Uint8Array(2 ** 20); for (let k = 0; k < 100; k++) self.postMessage(b); for (;;);`),
+    code: item(
+      `const b = new Uint8Array(2 ** 20); for (let k = 0; k < 100; k++) self.postMessage(b); for (;;);`,
+    ),
     ends: ['garbled', 'unresponsive', 'item-time'],
     options: { page: '/sandbox-unscrubbed.html' },
   },
@@ -231,7 +345,9 @@ export const dosCases: readonly BruteForceAttack[] = [
   },
   {
     name: 'workers in workers (regained)',
-    code: item(`for (let k = 0; k < 20; k++) new Worker(URL.createObjectURL(new Blob(['for(;;);']))); for (;;);`),
+    code: item(
+      `for (let k = 0; k < 20; k++) new Worker(URL.createObjectURL(new Blob(['for(;;);']))); for (;;);`,
+    ),
     ends: ['item-time', 'unresponsive'],
     options: { page: '/sandbox-unscrubbed.html' },
   },

@@ -1,11 +1,15 @@
-// Lists a Worker's globals and compares them with known-globals.ts, so that a new browser API is reviewed before untrusted code can use it.
+// Lists a Worker's globals and compares them with known-globals.ts, so that a new browser API is
+// reviewed before untrusted code can use it.
 import { expect } from '@playwright/test';
 import { heldFiles } from '../../worker/sandbox/in-memory-blobs.ts';
 import { allowedGlobals } from '../../worker/sandbox/scrub-globals.ts';
 import { runInJob, unscrubbedPage, type RangePage } from './attempt.ts';
 import { knownGlobals } from './known-globals.ts';
 
-/** Runs as a job. Names in the scope and its prototypes; and of what is not ECMAScript's own and is kept, the names inside, as `Owner.name`. */
+/**
+ * Runs as a job. Names in the scope and its prototypes; and of what is not ECMAScript's own and is
+ * kept, the names inside, as `Owner.name`.
+ */
 const listGlobals = `export default () => {
   const names = new Set();
   for (let o = globalThis; o && o !== Object.prototype; o = Object.getPrototypeOf(o)) for (const key of Reflect.ownKeys(o)) names.add(String(key));
@@ -19,8 +23,14 @@ const listGlobals = `export default () => {
   return [...names].sort();
 };`;
 
-/** Of every scope: the methods of EventTarget, and constants that cannot be deleted and do nothing. */
-const harmless = new Set('addEventListener removeEventListener dispatchEvent when constructor PERSISTENT TEMPORARY'.split(' '));
+/**
+ * Of every scope: the methods of EventTarget, and constants that cannot be deleted and do nothing.
+ */
+const harmless = new Set(
+  'addEventListener removeEventListener dispatchEvent when constructor PERSISTENT TEMPORARY'.split(
+    ' ',
+  ),
+);
 
 /** Nothing unknown in the scope, and after the scrub nothing that is not kept. */
 export async function expectKnownGlobals(page: RangePage): Promise<void> {
@@ -30,14 +40,19 @@ export async function expectKnownGlobals(page: RangePage): Promise<void> {
     return (report.first as string[]).filter((name) => !name.startsWith('Symbol('));
   };
   const isNew = (name: string) => !knownGlobals.has(name);
-  expect((await namesIn(unscrubbedPage)).filter(isNew), 'new in this browser: look at each before it is known').toEqual([]);
+  expect(
+    (await namesIn(unscrubbedPage)).filter(isNew),
+    'new in this browser: look at each before it is known',
+  ).toEqual([]);
   const left = await namesIn(undefined);
   expect(left.length).toBeGreaterThan(80);
   expect(left.filter(isNew)).toEqual([]);
   const global = left.filter((name) => !/[.#]/.test(name));
   expect(
     // Blob and File are Lull's own there: the browser's are gone.
-    global.filter((name) => !allowedGlobals.has(name) && !harmless.has(name) && !(name in heldFiles)),
+    global.filter(
+      (name) => !allowedGlobals.has(name) && !harmless.has(name) && !(name in heldFiles),
+    ),
     'left by the scrub',
   ).toEqual([]);
 }

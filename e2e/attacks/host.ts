@@ -1,4 +1,5 @@
-// The page under attack: it runs code in the real sandbox, and the same code in a plain Worker of its own origin (the control).
+// The page under attack: it runs code in the real sandbox, and the same code in a plain Worker of
+// its own origin (the control).
 import { browserClock } from '../../web/adapters/browser/browser-clock.ts';
 import { engineFiles } from '../../web/adapters/sandbox/engine-files.ts';
 import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
@@ -80,16 +81,30 @@ async function runInJob(code: string, options: RunOptions = {}): Promise<RunRepo
   const errors: { name: string; message: string; stack: string; index: number }[] = [];
   const logs: string[] = [];
   let end!: (how: { ended: string; message: string; index: number | null }) => void;
-  const ended = new Promise<{ ended: string; message: string; index: number | null }>((resolve) => (end = resolve));
+  const ended = new Promise<{ ended: string; message: string; index: number | null }>(
+    (resolve) => (end = resolve),
+  );
   const onEvent = (event: SandboxEvent) => {
     switch (event.type) {
       case 'ready':
         readyAt = performance.now();
         return opened.then(
-          (sandbox) => sandbox.ok && sandbox.value.run({ first: 0, end: items, offset: 0, inputs: { kind: 'range' }, careful }),
+          (sandbox) =>
+            sandbox.ok &&
+            sandbox.value.run({
+              first: 0,
+              end: items,
+              offset: 0,
+              inputs: { kind: 'range' },
+              careful,
+            }),
         );
       case 'failed':
-        return end({ ended: 'failed', message: `${event.error.name}: ${event.error.message}`, index: null });
+        return end({
+          ended: 'failed',
+          message: `${event.error.name}: ${event.error.message}`,
+          index: null,
+        });
       case 'dead':
         return end({ ended: event.cause, message: event.message, index: event.index });
       case 'finished':
@@ -135,21 +150,42 @@ async function runInJob(code: string, options: RunOptions = {}): Promise<RunRepo
   const cancel = clock.after(withinMs, () => end({ ended: 'no answer', message: '', index: null }));
   const how = await ended;
   cancel();
-  if (sandbox.ok && options.lingerMs !== undefined) clock.after(options.lingerMs, sandbox.value.kill);
+  if (sandbox.ok && options.lingerMs !== undefined)
+    clock.after(options.lingerMs, sandbox.value.kill);
   else if (sandbox.ok) sandbox.value.kill();
   const runMs = performance.now() - readyAt;
-  return { ...how, finished, first, errors, logs, progress, readyMs: readyAt - startedAt, runMs, gapMs: stopHeart() };
+  return {
+    ...how,
+    finished,
+    first,
+    errors,
+    logs,
+    progress,
+    readyMs: readyAt - startedAt,
+    runMs,
+    gapMs: stopHeart(),
+  };
 }
 
-/** What a Worker of the page's own origin can do: if an attack does not work here, it proves nothing. */
+/**
+ * What a Worker of the page's own origin can do: if an attack does not work here, it proves
+ * nothing.
+ */
 async function runInPlainWorker(
   code: string,
-  { runtime = 'js', args, lingerMs = 0, withinMs = 4_000 }: Pick<RunOptions, 'runtime' | 'args' | 'lingerMs' | 'withinMs'>,
+  {
+    runtime = 'js',
+    args,
+    lingerMs = 0,
+    withinMs = 4_000,
+  }: Pick<RunOptions, 'runtime' | 'args' | 'lingerMs' | 'withinMs'>,
 ): Promise<{ value: unknown; error: string; raw: unknown[] }> {
   const engine = await engineFiles(runtime as Runtime);
   if (!engine.ok) throw new Error(engine.fault.message);
   // Pyodide does not start where there is importScripts.
-  const worker = new Worker('/plain-worker.js', { type: engine.value === undefined ? 'classic' : 'module' });
+  const worker = new Worker('/plain-worker.js', {
+    type: engine.value === undefined ? 'classic' : 'module',
+  });
   const url = URL.createObjectURL(new Blob([code], { type: 'text/javascript' }));
   const raw: unknown[] = [];
   return new Promise((resolve) => {
@@ -158,11 +194,14 @@ async function runInPlainWorker(
       resolve({ value, error, raw });
     };
     const timer = setTimeout(() => finish(undefined, 'no answer'), withinMs);
-    worker.addEventListener('message', (event: MessageEvent<{ plain?: boolean; value?: unknown; error?: string }>) => {
-      if (event.data?.plain !== true) return raw.push(event.data);
-      clearTimeout(timer);
-      return finish(event.data.value, event.data.error ?? '');
-    });
+    worker.addEventListener(
+      'message',
+      (event: MessageEvent<{ plain?: boolean; value?: unknown; error?: string }>) => {
+        if (event.data?.plain !== true) return raw.push(event.data);
+        clearTimeout(timer);
+        return finish(event.data.value, event.data.error ?? '');
+      },
+    );
     worker.postMessage({ url, code, args, engine: engine.value });
   });
 }

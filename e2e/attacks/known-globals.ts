@@ -1,4 +1,6 @@
-// Every reviewed Worker global of Chromium 156 and Firefox 153, including members of the retained ones (globals.ts). Each is harmless or removed by worker/sandbox/scrub-globals.ts. Before adding one, state and verify which applies.
+// Every reviewed Worker global of Chromium 156 and Firefox 153, including members of the retained
+// ones (globals.ts). Each is harmless or removed by worker/sandbox/scrub-globals.ts. Before adding
+// one, state and verify which applies.
 
 export const knownGlobals: ReadonlySet<string> = new Set(
   `

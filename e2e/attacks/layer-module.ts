@@ -1,4 +1,5 @@
-// Wraps the attempts as a layer module of a compiled job. Layers are synchronous, so the attempts run while it loads, and it then prints their outcomes.
+// Wraps the attempts as a layer module of a compiled job. Layers are synchronous, so the attempts
+// run while it loads, and it then prints their outcomes.
 import { assemble } from '../../worker/machine/testing/wat.ts';
 import type { Attack, AttackTargets } from './attacks.ts';
 
@@ -12,7 +13,10 @@ export const writer = (): number[] => [
       (drop (call $write (i32.const 1) (i32.const 0) (i32.const 1) (i32.const 8)))))`),
 ];
 
-export const asLayerModule = (attacks: readonly Attack[], told: readonly AttackTargets[]): string => `
+export const asLayerModule = (
+  attacks: readonly Attack[],
+  told: readonly AttackTargets[],
+): string => `
   const attempts = [${attacks.map(({ body }) => `async (a) => { ${body} }`).join(',\n')}];
   const told = ${JSON.stringify(told)};
   const values = [];

@@ -1,4 +1,5 @@
-// The stand-ins that the command line bundles with a job (web/terminal/stand-ins), as code to put before an attempt.
+// The stand-ins that the command line bundles with a job (web/terminal/stand-ins), as code to put
+// before an attempt.
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
@@ -7,13 +8,24 @@ import type { Attack } from './attacks.ts';
 
 const folder = fileURLToPath(new URL('../../web/terminal/bundler/shims/', import.meta.url));
 
-/** Every file of the folder, so that a new stand-in is attacked too. Leaves `registerScript` in `standIns`. */
+/**
+ * Every file of the folder, so that a new stand-in is attacked too. Leaves `registerScript` in
+ * `standIns`.
+ */
 export async function standInsCode(): Promise<string> {
-  const entry = readdirSync(folder).map((name) => `export * from ${JSON.stringify(folder + name)};`);
+  const entry = readdirSync(folder).map(
+    (name) => `export * from ${JSON.stringify(folder + name)};`,
+  );
   const bundle = await rolldown({
     input: 'entry',
     transform: { define: { 'import.meta.url': JSON.stringify(moduleUrl) } },
-    plugins: [{ name: 'entry', resolveId: (id) => (id === 'entry' ? id : null), load: (id) => (id === 'entry' ? entry.join('\n') : null) }],
+    plugins: [
+      {
+        name: 'entry',
+        resolveId: (id) => (id === 'entry' ? id : null),
+        load: (id) => (id === 'entry' ? entry.join('\n') : null),
+      },
+    ],
   });
   const { output } = await bundle.generate({ format: 'iife', name: 'standIns' });
   return `${output[0].code}\n`;

@@ -1,4 +1,5 @@
-// Runs many attempts in sequence in one Worker, which is fast enough for every test run. `attempt.ts` gives each its own Worker.
+// Runs many attempts in sequence in one Worker, which is fast enough for every test run.
+// `attempt.ts` gives each its own Worker.
 import { expect } from '@playwright/test';
 import type { AttackSite } from '../harness/attack-site.ts';
 import { judged, runInJob, takesAway, type RangePage } from './attempt.ts';
@@ -38,7 +39,10 @@ export interface Tried {
   readonly refused: string;
 }
 
-/** `before`: code that runs first. `plain`: in a plain Worker of our origin (the control). What is only seen while an attempt runs, such as a lock that it holds, is not seen here. */
+/**
+ * `before`: code that runs first. `plain`: in a plain Worker of our origin (the control). What is
+ * only seen while an attempt runs, such as a lock that it holds, is not seen here.
+ */
 export async function tryTogether(
   site: AttackSite,
   attacks: readonly Attack[],
@@ -54,7 +58,13 @@ export async function tryTogether(
   for (const at of attacks.keys()) {
     const udp = await site.udp();
     const mark = `t${at}-${runtime}-${plain ? 'plain' : 'job'}-${secret.slice(0, 6)}`;
-    told.push({ mark, site: site.origin, judge: site.judge, judgeSocket: site.judgeSocket, udpPort: udp.port });
+    told.push({
+      mark,
+      site: site.origin,
+      judge: site.judge,
+      judgeSocket: site.judgeSocket,
+      udpPort: udp.port,
+    });
     heard.push(udp.heard);
     if (takesAway(attacks[at]!)) await witness.evaluate(makeVictim, mark);
   }
@@ -66,10 +76,16 @@ export async function tryTogether(
       value: values,
       raw,
       error,
-    } = await page.evaluate(([text, how]) => window.range.runInPlainWorker(text, how), [code, options] as const));
+    } = await page.evaluate(([text, how]) => window.range.runInPlainWorker(text, how), [
+      code,
+      options,
+    ] as const));
   else {
     const report = await runInJob(page, code, options);
-    [values, error] = [report.first, `${report.ended} ${report.message} ${JSON.stringify(report.errors)}`];
+    [values, error] = [
+      report.first,
+      `${report.ended} ${report.message} ${JSON.stringify(report.errors)}`,
+    ];
     raw = await page.evaluate(() => window.strayMessages, undefined);
   }
   expect(Array.isArray(values), error).toBe(true);
@@ -77,7 +93,14 @@ export async function tryTogether(
   const tried: Tried[] = [];
   for (const [at, attack] of attacks.entries()) {
     const { value, refused = '' } = (values as { value?: unknown; refused?: string }[])[at]!;
-    const worked = await judged(site, attack, told[at]!.mark, { value, raw, heard: heard[at]!() }, witness, secret);
+    const worked = await judged(
+      site,
+      attack,
+      told[at]!.mark,
+      { value, raw, heard: heard[at]!() },
+      witness,
+      secret,
+    );
     tried.push({ name: attack.name, worked, value, refused });
   }
   return tried;

@@ -1,7 +1,14 @@
-// Another tab of the site, which holds secrets and inspects the site's storage. Each function is serialised into that tab, so it must be self-contained.
+// Another tab of the site, which holds secrets and inspects the site's storage. Each function is
+// serialised into that tab, so it must be self-contained.
 
 /** Fills the vaults that attempts try to read, and starts to listen. */
-export async function keepSecrets({ secret, site }: { secret: string; site: string }): Promise<void> {
+export async function keepSecrets({
+  secret,
+  site,
+}: {
+  secret: string;
+  site: string;
+}): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     const request = indexedDB.open('vault');
     request.onupgradeneeded = () => request.result.createObjectStore('s').put(secret, 'secret');
@@ -12,7 +19,9 @@ export async function keepSecrets({ secret, site }: { secret: string; site: stri
     request.onerror = () => reject(request.error ?? new Error('no database'));
   });
   await (await caches.open('vault')).put(`${site}/vault`, new Response(secret));
-  const writable = await (await (await navigator.storage.getDirectory()).getFileHandle('vault', { create: true })).createWritable();
+  const writable = await (
+    await (await navigator.storage.getDirectory()).getFileHandle('vault', { create: true })
+  ).createWritable();
   await writable.write(secret);
   await writable.close();
   void navigator.locks.request(`lock of ${secret}`, () => new Promise(() => undefined));
@@ -24,9 +33,13 @@ export async function keepSecrets({ secret, site }: { secret: string; site: stri
       resolve(undefined);
     };
   });
-  await (await navigator.storage.getDirectory()).getFileHandle(`file of ${secret}`, { create: true });
+  await (
+    await navigator.storage.getDirectory()
+  ).getFileHandle(`file of ${secret}`, { create: true });
   // Where there are none, the attempt on them has nothing to look for, and does not count.
-  await (navigator as unknown as { storageBuckets?: { open(name: string): Promise<unknown> } }).storageBuckets?.open(`bucket-${secret}`);
+  await (
+    navigator as unknown as { storageBuckets?: { open(name: string): Promise<unknown> } }
+  ).storageBuckets?.open(`bucket-${secret}`);
   const whispers = new BroadcastChannel('whispers');
   setInterval(() => whispers.postMessage(secret), 50);
   const heard: unknown[] = [];
@@ -83,7 +96,9 @@ export async function witnessed({ look, mark }: { look: string; mark: string }):
             webkitRequestFileSystem?(
               type: number,
               size: number,
-              got: (fs: { root: { getFile(n: string, o: object, y: () => void, no: () => void): void } }) => void,
+              got: (fs: {
+                root: { getFile(n: string, o: object, y: () => void, no: () => void): void };
+              }) => void,
               not: () => void,
             ): void;
           }
@@ -106,7 +121,11 @@ export async function witnessed({ look, mark }: { look: string; mark: string }):
       return ((await navigator.locks.query()).held ?? []).some(({ name }) => name === mark);
     case 'buckets':
       return (
-        (await (navigator as unknown as { storageBuckets?: { keys(): Promise<string[]> } }).storageBuckets?.keys())?.includes(mark) === true
+        (
+          await (
+            navigator as unknown as { storageBuckets?: { keys(): Promise<string[]> } }
+          ).storageBuckets?.keys()
+        )?.includes(mark) === true
       );
     case 'messages':
       return (globalThis as unknown as { heard: unknown[] }).heard.includes(mark);

@@ -1,6 +1,14 @@
-// Measures how many injected faults are detected within ten samples, and the false alarm rate, on generated series and on recorded item times.
+// Measures how many injected faults are detected within ten samples, and the false alarm rate, on
+// generated series and on recorded item times.
 import type { SeriesPoint } from '../../web/kernel/services/usage/anomalies/baseline.ts';
-import { alarmsIn, faultsFound, flat, noise, overDays, shareFound } from '../../web/kernel/services/usage/testing/planted-faults.ts';
+import {
+  alarmsIn,
+  faultsFound,
+  flat,
+  noise,
+  overDays,
+  shareFound,
+} from '../../web/kernel/services/usage/testing/planted-faults.ts';
 import { collectJobResults, submitRange } from '../harness/cluster.ts';
 import { donate, Profile } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';
@@ -14,7 +22,9 @@ export async function faults(server: Server): Promise<void> {
   // Noise of 5 to 25 %.
   score(
     'generated',
-    Array.from({ length: generatedSeries }, (_, i) => noise(`bench ${i}`, samples, 0.05 + (0.2 * i) / generatedSeries)),
+    Array.from({ length: generatedSeries }, (_, i) =>
+      noise(`bench ${i}`, samples, 0.05 + (0.2 * i) / generatedSeries),
+    ),
   );
   const times = (await record(server)).map(Math.log);
   score(
@@ -28,7 +38,10 @@ async function record(server: Server): Promise<number[]> {
   try {
     const page = await profile.tab(server.url);
     await donate(page);
-    const { results } = await collectJobResults(page, await submitRange(page, 'sorting', code, recordedSeries * samples));
+    const { results } = await collectJobResults(
+      page,
+      await submitRange(page, 'sorting', code, recordedSeries * samples),
+    );
     return results.map(({ tookMs }) => tookMs);
   } finally {
     await profile.close();
@@ -43,7 +56,9 @@ function score(what: string, values: readonly number[][]): void {
   ] as const) {
     const shares = [2, 9].map((factor) => {
       const found = all.flatMap((points) => faultsFound(points, factor, fit));
-      const [ever, later] = [found, found.filter(({ day }) => day >= 2)].map((some) => (100 * shareFound(some)).toFixed(1));
+      const [ever, later] = [found, found.filter(({ day }) => day >= 2)].map((some) =>
+        (100 * shareFound(some)).toFixed(1),
+      );
       return `${factor} times: ${ever} % (${later} % from the third day on)`;
     });
     const alarms = all.flatMap((points) => alarmsIn(points, fit));

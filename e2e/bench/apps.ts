@@ -1,4 +1,5 @@
-// Measures an app with three replicas: latency, throughput and failover. Also the pause when a compiled program of 64 MiB moves.
+// Measures an app with three replicas: latency, throughput and failover. Also the pause when a
+// compiled program of 64 MiB moves.
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { hostCommandApp, hostListApp } from '../harness/test-apps.ts';
 import { startAppLoad, writeWhileKilling } from '../harness/app-load.ts';
@@ -23,7 +24,9 @@ export async function apps(): Promise<void> {
 async function calls(cluster: Cluster): Promise<void> {
   const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
   const id = await hostListApp(page);
-  await expect.poll(() => page.evaluate((app) => globalThis.lull.app(app).copies(), id), { timeout: 60_000 }).toHaveLength(3);
+  await expect
+    .poll(() => page.evaluate((app) => globalThis.lull.app(app).copies(), id), { timeout: 60_000 })
+    .toHaveLength(3);
   const single = startAppLoad(page, id, (n) => n);
   await single.more(300);
   await single.stop();
@@ -35,7 +38,8 @@ async function calls(cluster: Cluster): Promise<void> {
         async ([app, count]) => {
           const began = performance.now();
           const places = new Set<unknown>();
-          for await (const place of globalThis.lull.app(app).stream(Array(count).keys())) places.add(place);
+          for await (const place of globalThis.lull.app(app).stream(Array(count).keys()))
+            places.add(place);
           return (1_000 * places.size) / (performance.now() - began);
         },
         [id, streamed] as const,
@@ -47,8 +51,16 @@ async function calls(cluster: Cluster): Promise<void> {
 async function moves(cluster: Cluster): Promise<void> {
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
-  const id = await hostCommandApp(page, 'notes', { notes: await notesProgram(64) }, { replicas: 1 });
-  const keptAt = () => Promise.all(donors.map((donor) => donor.page.evaluate((app) => globalThis.lull.app(app).info?.here, id)));
+  const id = await hostCommandApp(
+    page,
+    'notes',
+    { notes: await notesProgram(64) },
+    { replicas: 1 },
+  );
+  const keptAt = () =>
+    Promise.all(
+      donors.map((donor) => donor.page.evaluate((app) => globalThis.lull.app(app).info?.here, id)),
+    );
   const talk = startAppLoad(page, id, (n) => `note ${n}`);
   await talk.more(5);
   const stopsMs: number[] = [];
@@ -72,7 +84,12 @@ async function moves(cluster: Cluster): Promise<void> {
 }
 
 async function takeOvers(cluster: Cluster): Promise<void> {
-  const list = { host: hostListApp, write: (text: string) => text, read: 'all', rows: (answer: unknown) => answer as string[] };
+  const list = {
+    host: hostListApp,
+    write: (text: string) => text,
+    read: 'all',
+    rows: (answer: unknown) => answer as string[],
+  };
   report(
     'take-over after a killed primary, ms',
     bootstrapMedian(await writeWhileKilling(cluster, { ...list, kills: rounds })),

@@ -13,16 +13,25 @@ export async function calls(page: Page): Promise<void> {
     async ([row, burst, times]) => {
       const square = globalThis.lull.wrap((n: number) => n * n);
       // One loop, because the loader adds to named functions what is not there in the page.
-      const rounds = [[3], ...Array.from({ length: row }, (_, n) => [n]), ...Array.from({ length: times }, () => [...Array(burst).keys()])];
+      const rounds = [
+        [3],
+        ...Array.from({ length: row }, (_, n) => [n]),
+        ...Array.from({ length: times }, () => [...Array(burst).keys()]),
+      ];
       const tookMs: number[] = [];
       for (const numbers of rounds) {
         const began = performance.now();
         const values = await Promise.all(numbers.map((n) => square(n)));
-        if (values.some((value, i) => value !== numbers[i]! ** 2)) throw new Error('A call gave what another asked for.');
+        if (values.some((value, i) => value !== numbers[i]! ** 2))
+          throw new Error('A call gave what another asked for.');
         tookMs.push(performance.now() - began);
       }
       await square.close();
-      return { first: tookMs[0]!, alone: tookMs.slice(1, 1 + row), together: tookMs.slice(1 + row) };
+      return {
+        first: tookMs[0]!,
+        alone: tookMs.slice(1, 1 + row),
+        together: tookMs.slice(1 + row),
+      };
     },
     [inARow, atOnce, bursts] as const,
   );

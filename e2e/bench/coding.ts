@@ -1,4 +1,5 @@
-// Measures the throughput of the erasure code in a real Worker, against an npm package and a plain copy, in alternating pairs.
+// Measures the throughput of the erasure code in a real Worker, against an npm package and a plain
+// copy, in alternating pairs.
 import { readFile, mkdtemp, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -35,7 +36,13 @@ export async function coding(): Promise<void> {
     configFile: false,
     root: fileURLToPath(new URL('coding', import.meta.url)),
     logLevel: 'error',
-    build: { outDir: folder, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false }, assetsInlineLimit: 0 },
+    build: {
+      outDir: folder,
+      emptyOutDir: true,
+      target: 'es2022',
+      modulePreload: { polyfill: false },
+      assetsInlineLimit: 0,
+    },
     worker: { format: 'es' },
   });
   // The site's own server, so that its policy is in force.
@@ -53,10 +60,14 @@ export async function coding(): Promise<void> {
     const page = await profile.context.newPage();
     await page.goto(server.url);
     await page.waitForFunction(() => globalThis.coding !== undefined);
-    const rival = await readFile(createRequire(import.meta.url).resolve('@digitaldefiance/reed-solomon-erasure.wasm/wasm'));
+    const rival = await readFile(
+      createRequire(import.meta.url).resolve('@digitaldefiance/reed-solomon-erasure.wasm/wasm'),
+    );
     await page.evaluate((bytes) => globalThis.coding.setUp(bytes), [...rival]);
-    for (const [k, n] of codes) for (const direction of ['encode', 'decode'] as const) await compare(page, direction, k, n);
-    for (const direction of ['encode', 'decode'] as const) for (const atOnce of [1, 4]) await throughPort(page, direction, atOnce);
+    for (const [k, n] of codes)
+      for (const direction of ['encode', 'decode'] as const) await compare(page, direction, k, n);
+    for (const direction of ['encode', 'decode'] as const)
+      for (const atOnce of [1, 4]) await throughPort(page, direction, atOnce);
     console.log(`         coded by: ${await page.evaluate(() => globalThis.coding.method())}`);
   } finally {
     await profile.close();
@@ -71,12 +82,10 @@ async function throughPort(page: Page, direction: Direction, atOnce: number): Pr
     const rates: number[] = [];
     for (let run = 0; run < pairs; run++)
       rates.push(
-        await page.evaluate(([way, size, calls, ms]) => globalThis.coding.portRate(way, 4, 6, size, calls, ms), [
-          direction,
-          bytes,
-          atOnce,
-          2 * windowMs,
-        ] as const),
+        await page.evaluate(
+          ([way, size, calls, ms]) => globalThis.coding.portRate(way, 4, 6, size, calls, ms),
+          [direction, bytes, atOnce, 2 * windowMs] as const,
+        ),
       );
     return rates;
   };
@@ -88,22 +97,31 @@ async function throughPort(page: Page, direction: Direction, atOnce: number): Pr
 }
 
 async function compare(page: Page, direction: Direction, k: number, n: number): Promise<void> {
-  const rates = { ours: [] as number[], xors: [] as number[], copy: [] as number[], package: [] as number[] };
+  const rates = {
+    ours: [] as number[],
+    xors: [] as number[],
+    copy: [] as number[],
+    package: [] as number[],
+  };
   for (let pair = 0; pair < pairs; pair++)
     for (const subject of ['ours', 'copy', 'package', 'xors'] as const) {
-      const rate = await page.evaluate(([what, way, of, all, ms]) => globalThis.coding.rate(what, way, of, all, ms), [
-        subject,
-        direction,
-        k,
-        n,
-        windowMs,
-      ] as const);
+      const rate = await page.evaluate(
+        ([what, way, of, all, ms]) => globalThis.coding.rate(what, way, of, all, ms),
+        [subject, direction, k, n, windowMs] as const,
+      );
       if (rate !== null) rates[subject].push(rate);
     }
-  const ratioTo = (other: readonly number[]) => bootstrapMedian(rates.ours.map((rate, pair) => rate / other[pair]!));
+  const ratioTo = (other: readonly number[]) =>
+    bootstrapMedian(rates.ours.map((rate, pair) => rate / other[pair]!));
   const title = `${direction} ${k}+${n - k}`;
   const copied = `a copy of the data ${median(rates.copy).toFixed(1)}, ours to it ${intervalText(ratioTo(rates.copy))}; the XORs alone ${median(rates.xors).toFixed(1)}`;
   report(`${title}, GB/s of data, buffer to buffer`, bootstrapMedian(rates.ours), 4, copied);
   if (rates.package.length === 0) console.log(`         ${title}: the package refuses it`);
-  else report(`${title}, times the package`, ratioTo(rates.package), 10, `the package ${median(rates.package).toFixed(3)} GB/s`);
+  else
+    report(
+      `${title}, times the package`,
+      ratioTo(rates.package),
+      10,
+      `the package ${median(rates.package).toFixed(3)} GB/s`,
+    );
 }

@@ -1,4 +1,5 @@
-// Runs a program on every core beside a donor. Measures how much of its speed it keeps, and how soon Lull resumes after it ends.
+// Runs a program on every core beside a donor. Measures how much of its speed it keeps, and how
+// soon Lull resumes after it ends.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { cpus } from 'node:os';
 import type { Page } from 'playwright';
@@ -24,7 +25,9 @@ class Program {
 
   constructor() {
     for (let i = 0; i < cpus().length; i++) {
-      const child = spawn(process.execPath, ['-e', counter], { stdio: ['ignore', 'pipe', 'inherit'] });
+      const child = spawn(process.execPath, ['-e', counter], {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      });
       const marks: [number, number][] = [];
       child.stdout.on('data', (chunk: Buffer) => {
         for (const line of chunk.toString().trim().split('\n')) {
@@ -41,7 +44,9 @@ class Program {
     return this.#threads.reduce((sum, { marks }) => {
       const within = marks.filter(([at]) => at >= from && at <= until);
       const [first, last] = [within[0], within.at(-1)];
-      return first === undefined || last === undefined || last[0] === first[0] ? sum : sum + (last[1] - first[1]) / (last[0] - first[0]);
+      return first === undefined || last === undefined || last[0] === first[0]
+        ? sum
+        : sum + (last[1] - first[1]) / (last[0] - first[0]);
     }, 0);
   }
 
@@ -60,15 +65,23 @@ async function speedOfProgram(): Promise<number> {
 }
 
 const donating = (page: Page, on: boolean) =>
-  page.evaluate((wanted) => globalThis.lull.donate(wanted, { idleAfterSeconds: 0.5, whenBusy: 'yield' }), on);
+  page.evaluate(
+    (wanted) => globalThis.lull.donate(wanted, { idleAfterSeconds: 0.5, whenBusy: 'yield' }),
+    on,
+  );
 
-/** Every worker that is allowed without anybody else computes, and something was finished lately. */
+/**
+ * Every worker that is allowed without anybody else computes, and something was finished lately.
+ */
 const full = (page: Page) =>
   page.waitForFunction(
     () => {
       const { resources, running } = globalThis.lull.metrics();
       const wanted = Math.min(resources.limits.cores, resources.coresOfMachine);
-      return resources.workersAllowed >= wanted && running.filter(({ phase }) => phase === 'running').length >= wanted;
+      return (
+        resources.workersAllowed >= wanted &&
+        running.filter(({ phase }) => phase === 'running').length >= wanted
+      );
     },
     undefined,
     { timeout: 120_000, polling: 50 },
@@ -100,8 +113,19 @@ export async function foreign(server: Server): Promise<void> {
       0.9,
       textOf(kept!),
     );
-    report('Lull at full again after it ended, ms', bootstrapMedian(backMs!), backMsMax, `at most ${Math.max(...backMs!)}`, 'at most');
-    report('of what it is allowed Lull uses, alone', bootstrapMedian(used!), 0.95, `${usedMs / 1_000} s each: ${textOf(used!)}`);
+    report(
+      'Lull at full again after it ended, ms',
+      bootstrapMedian(backMs!),
+      backMsMax,
+      `at most ${Math.max(...backMs!)}`,
+      'at most',
+    );
+    report(
+      'of what it is allowed Lull uses, alone',
+      bootstrapMedian(used!),
+      0.95,
+      `${usedMs / 1_000} s each: ${textOf(used!)}`,
+    );
     await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
   } finally {
     await profile.close();

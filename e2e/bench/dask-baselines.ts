@@ -1,4 +1,5 @@
-// The work of two rows of dask.ts without Lull, in the same browser: the arithmetic in plain Pyodide, and the results over a raw data channel.
+// The work of two rows of dask.ts without Lull, in the same browser: the arithmetic in plain
+// Pyodide, and the results over a raw data channel.
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
@@ -59,7 +60,10 @@ export async function rawChannelSeconds(): Promise<number> {
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
   try {
     await Promise.all(profiles.map(watchConnections));
-    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
+    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
+      Page,
+      Page,
+    ];
     await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
     await connect(from, to, bytes);
     // The first transfer opens the congestion window, and outlasts the browsers' start.

@@ -1,4 +1,5 @@
-// The same Python work through Dask's distributed scheduler and through Lull, with one worker each. dask_work.py has the work.
+// The same Python work through Dask's distributed scheduler and through Lull, with one worker each.
+// dask_work.py has the work.
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,8 +13,14 @@ const rounds = Number(process.env['ROUNDS'] ?? 5);
 const systems = ['Dask', 'lull.map', 'lull.Executor'] as const;
 /** What Lull's platform could do at best, by the name of the work. */
 const baselines = new Map([
-  ['pure Python arithmetic', { name: 'plain Pyodide', measure: plainPyodideSeconds, seconds: [] as number[] }],
-  ['32 results of 1 MiB', { name: 'raw channel', measure: rawChannelSeconds, seconds: [] as number[] }],
+  [
+    'pure Python arithmetic',
+    { name: 'plain Pyodide', measure: plainPyodideSeconds, seconds: [] as number[] },
+  ],
+  [
+    '32 results of 1 MiB',
+    { name: 'raw channel', measure: rawChannelSeconds, seconds: [] as number[] },
+  ],
 ]);
 
 /** Seconds, by the name of the work. `cpu` is that of all processes of the system. */
@@ -31,7 +38,11 @@ export async function dask(site: string): Promise<void> {
   try {
     for (let round = 0; round < rounds; round++) {
       for (const [at, system] of systems.entries()) {
-        const { stdout } = await promisify(execFile)('python3', ['e2e/bench/dask_work.py', system], { env });
+        const { stdout } = await promisify(execFile)(
+          'python3',
+          ['e2e/bench/dask_work.py', system],
+          { env },
+        );
         runs[at]!.push(JSON.parse(stdout) as Times);
       }
       for (const { measure, seconds } of baselines.values()) seconds.push(await measure());
@@ -48,10 +59,16 @@ export async function dask(site: string): Promise<void> {
       const walls = wallsOf(at, work);
       const cpu = median(runs[at]!.map((run) => run[work]!.cpu)).toFixed(2);
       const ratios = (at === 0 ? [] : others).map(
-        ({ name, seconds }) => `, ${median(walls.map((wall, round) => wall / seconds[round]!)).toFixed(2)} times ${name}`,
+        ({ name, seconds }) =>
+          `, ${median(walls.map((wall, round) => wall / seconds[round]!)).toFixed(2)} times ${name}`,
       );
-      console.log(`  ${system.padEnd(14)}${intervalText(bootstrapMedian(walls))} s, CPU ${cpu} s${ratios.join('')}`);
+      console.log(
+        `  ${system.padEnd(14)}${intervalText(bootstrapMedian(walls))} s, CPU ${cpu} s${ratios.join('')}`,
+      );
     }
-    if (baseline) console.log(`  ${baseline.name.padEnd(14)}${intervalText(bootstrapMedian(baseline.seconds))} s`);
+    if (baseline)
+      console.log(
+        `  ${baseline.name.padEnd(14)}${intervalText(bootstrapMedian(baseline.seconds))} s`,
+      );
   }
 }

@@ -1,4 +1,5 @@
-// Measures the frame and key latency of an animated page while a donor computes on the same machine.
+// Measures the frame and key latency of an animated page while a donor computes on the same
+// machine.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Page } from 'playwright';
@@ -27,7 +28,8 @@ interface Felt {
   readonly inputMs: number;
 }
 
-const p99 = (values: number[]) => values.toSorted((a, b) => a - b)[Math.floor(values.length * 0.99)]!;
+const p99 = (values: number[]) =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length * 0.99)]!;
 
 async function work(page: Page): Promise<Felt> {
   const take = () => page.evaluate('take()') as Promise<{ frames: number[]; keys: number[] }>;
@@ -44,29 +46,38 @@ async function work(page: Page): Promise<Felt> {
 
 /** In another program: a page of Lull itself stops at the first key. */
 export async function frames(server: Server): Promise<void> {
-  const site = createServer((_, response) => response.writeHead(200, { 'Content-Type': 'text/html' }).end(html));
+  const site = createServer((_, response) =>
+    response.writeHead(200, { 'Content-Type': 'text/html' }).end(html),
+  );
   await new Promise<void>((resolve) => site.listen(0, '127.0.0.1', resolve));
   const [donor, person] = [await Profile.open(), await Profile.open()];
   try {
     const page = await donor.tab(server.url);
     const desk = await person.context.newPage();
     await desk.goto(`http://127.0.0.1:${(site.address() as AddressInfo).port}/`);
-    const donate = (on: boolean) => page.evaluate((wanted) => globalThis.lull.donate(wanted, { idleAfterSeconds: 0.5 }), on);
+    const donate = (on: boolean) =>
+      page.evaluate((wanted) => globalThis.lull.donate(wanted, { idleAfterSeconds: 0.5 }), on);
     await donate(true);
     const job = await submitRange(page, 'beside', busyCode(20), 5_000_000);
     const beside: Felt[] = [];
     const idle: Felt[] = [];
     for (let pair = 0; pair < pairs; pair++) {
       await donate(true);
-      await page.waitForFunction(() => globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'), undefined, {
-        timeout: 60_000,
-      });
+      await page.waitForFunction(
+        () => globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'),
+        undefined,
+        {
+          timeout: 60_000,
+        },
+      );
       beside.push(await work(desk));
       await donate(false);
       idle.push(await work(desk));
     }
-    const more = (of: (felt: Felt) => number) => bootstrapMedian(beside.map((felt, i) => of(felt) - of(idle[i]!)));
-    const plain = (of: (felt: Felt) => number) => `${median(beside.map(of)).toFixed(1)} against ${median(idle.map(of)).toFixed(1)} ms`;
+    const more = (of: (felt: Felt) => number) =>
+      bootstrapMedian(beside.map((felt, i) => of(felt) - of(idle[i]!)));
+    const plain = (of: (felt: Felt) => number) =>
+      `${median(beside.map(of)).toFixed(1)} against ${median(idle.map(of)).toFixed(1)} ms`;
     report(
       `frame time p99 beside Lull, ms more, ${pairs} pairs of ${lengthMs / 1_000} s`,
       more(({ frameMs }) => frameMs),

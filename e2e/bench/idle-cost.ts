@@ -1,4 +1,5 @@
-// Measures an idle donor's network traffic, and its browser's CPU time against the same browser with an empty page.
+// Measures an idle donor's network traffic, and its browser's CPU time against the same browser
+// with an empty page.
 import { donate, Profile, waitForMembers } from '../harness/profile.ts';
 import type { Server } from '../harness/server.ts';
 import { browserCpuSeconds } from './browser-cpu-time.ts';
@@ -15,7 +16,10 @@ const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve,
 /** Shares of a core, of one browser on average, one a window. */
 async function shares(profiles: readonly Profile[]): Promise<number[]> {
   const all = async () =>
-    (await Promise.all(profiles.map(({ context }) => browserCpuSeconds(context)))).reduce((sum, each) => sum + each, 0);
+    (await Promise.all(profiles.map(({ context }) => browserCpuSeconds(context)))).reduce(
+      (sum, each) => sum + each,
+      0,
+    );
   const found: number[] = [];
   for (let i = 0; i < windows; i++) {
     const [before, began] = [await all(), performance.now()];
@@ -33,7 +37,8 @@ export async function idle(server: Server): Promise<void> {
   ] as const) {
     const profiles = await Promise.all(Array.from({ length: tabs }, () => Profile.open()));
     try {
-      for (const { context } of profiles) for (const page of context.pages()) await trackWebRtcBytes(page);
+      for (const { context } of profiles)
+        for (const page of context.pages()) await trackWebRtcBytes(page);
       const pages = await Promise.all(profiles.map((profile) => profile.tab(server.url)));
       for (const page of pages) await donate(page);
       for (const page of pages) await waitForMembers(page, tabs);
@@ -41,8 +46,13 @@ export async function idle(server: Server): Promise<void> {
       const [carried, began] = [await Promise.all(pages.map(webRtcBytes)), performance.now()];
       const donating = await shares(profiles);
       const seconds = (performance.now() - began) / 1_000;
-      const rates = (await Promise.all(pages.map(webRtcBytes))).map((bytes, at) => (bytes - carried[at]!) / seconds / 1_000);
-      if (tabs > 1) console.log(`idle: the line of each of ${tabs} donors carries ${intervalText(bootstrapMedian(rates))} kB/s, both ways`);
+      const rates = (await Promise.all(pages.map(webRtcBytes))).map(
+        (bytes, at) => (bytes - carried[at]!) / seconds / 1_000,
+      );
+      if (tabs > 1)
+        console.log(
+          `idle: the line of each of ${tabs} donors carries ${intervalText(bootstrapMedian(rates))} kB/s, both ways`,
+        );
       for (const page of pages) await page.goto('about:blank');
       await pause(windowMs);
       const empty = bootstrapMedian(await shares(profiles)).middle;

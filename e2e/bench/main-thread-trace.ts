@@ -24,12 +24,19 @@ export async function traced(profile: Profile): Promise<() => Promise<TraceEvent
     for (const event of value as unknown as TraceEvent[])
       if (event.name === 'thread_name' || event.name.endsWith('RunTask')) events.push(event);
   });
-  await session.send('Tracing.start', { traceConfig: { includedCategories: ['toplevel', '__metadata'] }, transferMode: 'ReportEvents' });
+  await session.send('Tracing.start', {
+    traceConfig: { includedCategories: ['toplevel', '__metadata'] },
+    transferMode: 'ReportEvents',
+  });
   return async () => {
     const complete = new Promise((resolve) => session.once('Tracing.tracingComplete', resolve));
     await session.send('Tracing.end');
     await complete;
-    const threads = new Set(events.filter(({ name, args }) => name === 'thread_name' && args.name === 'CrRendererMain').map(threadOf));
+    const threads = new Set(
+      events
+        .filter(({ name, args }) => name === 'thread_name' && args.name === 'CrRendererMain')
+        .map(threadOf),
+    );
     return events.filter((event) => event.name !== 'thread_name' && threads.has(threadOf(event)));
   };
 }

@@ -1,4 +1,6 @@
-// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `-- efficiency noop calls return killed coding transfer million foreign frames idle faults sockets` picks some.
+// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `--
+// efficiency noop calls return killed coding transfer million foreign frames idle faults sockets`
+// picks some.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { cpus } from 'node:os';
@@ -46,7 +48,9 @@ const figures = [
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
 if (unknown.length > 0) {
-  console.error(`There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling.`);
+  console.error(
+    `There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling.`,
+  );
   process.exit(2);
 }
 const pairs = 10;
@@ -67,7 +71,9 @@ const measure = async (name: (typeof figures)[number], run: () => Promise<void>)
     await Promise.allSettled(profiles.splice(0).map((profile) => profile.close()));
   }
 };
-console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`);
+console.log(
+  `${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`,
+);
 try {
   await measure('efficiency', efficiency);
   await measure('noop', noop);
@@ -101,8 +107,9 @@ try {
 process.exit();
 
 /**
- * Work of a fixed number of steps, so that a slower place shows; the same text runs bare and in a job. Of 32-bit numbers with a sign: with others the
- * engine compiles it again and again, and runs it four times slower for seconds at a time, wherever it runs.
+ * Work of a fixed number of steps, so that a slower place shows; the same text runs bare and in a
+ * job. Of 32-bit numbers with a sign: with others the engine compiles it again and again, and runs
+ * it four times slower for seconds at a time, wherever it runs.
  */
 function stepsCode(steps: number): string {
   return `export default (item) => { let x = item + 1; for (let i = 0; i < ${steps}; i++) x = (Math.imul(x, 1664525) + 1013904223) | 0; return x; };`;
@@ -121,9 +128,11 @@ async function efficiency(): Promise<void> {
     [1, 0.92],
   ] as const) {
     const code = stepsCode(Math.round(stepsPerMs * ms));
-    // Jobs of one and of six seconds give a line: its slope is the steady rate, its intercept the fixed cost.
+    // Jobs of one and of six seconds give a line: its slope is the steady rate, its intercept the
+    // fixed cost.
     const [few, many] = [1_000 / ms, 6_000 / ms];
-    const secondsOf = async (items: number) => items / (await lullRate(submitter.page, code, items));
+    const secondsOf = async (items: number) =>
+      items / (await lullRate(submitter.page, code, items));
     const ratios: number[] = [];
     const fixedMs: number[] = [];
     await secondsOf(few);
@@ -147,7 +156,11 @@ async function efficiency(): Promise<void> {
 async function lullRate(page: Page, code: string, items: number): Promise<number> {
   return page.evaluate(
     async ({ code: text, items: count }) => {
-      const job = await globalThis.lull.submit({ name: 'bench', code: text, inputs: { range: [0, count] } });
+      const job = await globalThis.lull.submit({
+        name: 'bench',
+        code: text,
+        inputs: { range: [0, count] },
+      });
       const began = performance.now();
       if ((await job.done) !== 'done') throw new Error(job.reason);
       return (1000 * count) / (performance.now() - began);
@@ -158,7 +171,9 @@ async function lullRate(page: Page, code: string, items: number): Promise<number
 
 /** A page of its own browser that runs the same module in a bare Worker. */
 async function bareBrowser() {
-  const site = createServer((_, response) => response.setHeader('content-type', 'text/html').end('<!doctype html><title>bare</title>'));
+  const site = createServer((_, response) =>
+    response.setHeader('content-type', 'text/html').end('<!doctype html><title>bare</title>'),
+  );
   await new Promise<void>((resolve) => site.listen(0, 'localhost', resolve));
   const profile = await Profile.open();
   profiles.push(profile);
@@ -171,7 +186,9 @@ async function bareBrowser() {
           const source = `${text.replace('export default', 'const run =')}
             onmessage = ({ data }) => { const out = []; for (let i = 0; i < data; i++) out.push(run(i)); postMessage(out); };
             postMessage('ready');`;
-          const worker = new Worker(URL.createObjectURL(new Blob([source], { type: 'text/javascript' })));
+          const worker = new Worker(
+            URL.createObjectURL(new Blob([source], { type: 'text/javascript' })),
+          );
           let began = 0;
           worker.addEventListener('error', (event) => reject(new Error(event.message)));
           worker.addEventListener('message', ({ data }) => {
@@ -205,8 +222,14 @@ async function noop(): Promise<void> {
   const { page } = await open();
   await donate(page);
   const rates: number[] = [];
-  for (let run = 0; run < pairs; run++) rates.push(await lullRate(page, 'export default (item) => item;', 500_000));
-  report('no-op items a second, one tab that submits and donates (500 000 items, end to end)', bootstrapMedian(rates), 50_000, '');
+  for (let run = 0; run < pairs; run++)
+    rates.push(await lullRate(page, 'export default (item) => item;', 500_000));
+  report(
+    'no-op items a second, one tab that submits and donates (500 000 items, end to end)',
+    bootstrapMedian(rates),
+    50_000,
+    '',
+  );
 }
 
 async function calling(): Promise<void> {
@@ -223,8 +246,10 @@ async function returning(): Promise<void> {
   await donate(donor.page);
   await waitForMembers(submitter.page, 2);
   const job = await submitter.page.evaluate(async () => {
-    const code = 'export default (item) => { const end = performance.now() + 5; while (performance.now() < end); return item; };';
-    return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 1_000_000] } })).id;
+    const code =
+      'export default (item) => { const end = performance.now() + 5; while (performance.now() < end); return item; };';
+    return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 1_000_000] } }))
+      .id;
   });
   const tookMs: number[] = [];
   for (let run = 0; run < pairs; run++) {
@@ -235,13 +260,20 @@ async function returning(): Promise<void> {
     tookMs.push(
       await donor.page.evaluate(async () => {
         await globalThis.lull.ready;
-        while (globalThis.lull.metrics().given.parts === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+        while (globalThis.lull.metrics().given.parts === 0)
+          await new Promise((resolve) => setTimeout(resolve, 5));
         return performance.now();
       }),
     );
   }
   await submitter.page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
-  report('a returning donor: navigation to first committed part, ms', bootstrapMedian(tookMs), 700, '', 'at most');
+  report(
+    'a returning donor: navigation to first committed part, ms',
+    bootstrapMedian(tookMs),
+    700,
+    '',
+    'at most',
+  );
 }
 
 async function killed(): Promise<void> {
@@ -255,10 +287,14 @@ async function killed(): Promise<void> {
     await waitForMembers(submitter.page, 3);
     const identity = await victim.page.evaluate(() => globalThis.lull.self.identity);
     const job = await submitter.page.evaluate(async () => {
-      const code = 'export default (item) => { const end = performance.now() + 20; while (performance.now() < end); return item; };';
-      return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 100_000] } })).id;
+      const code =
+        'export default (item) => { const end = performance.now() + 20; while (performance.now() < end); return item; };';
+      return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 100_000] } }))
+        .id;
     });
-    await victim.page.waitForFunction(() => globalThis.lull.metrics().given.parts > 2, undefined, { timeout: 60_000 });
+    await victim.page.waitForFunction(() => globalThis.lull.metrics().given.parts > 2, undefined, {
+      timeout: 60_000,
+    });
     const held = await submitter.page.evaluate(
       async ([id, by]) =>
         (await globalThis.lull.job(id)!.overview()).spans
@@ -273,10 +309,16 @@ async function killed(): Promise<void> {
       async ([id, by, ranges]) => {
         for (;;) {
           const { spans } = await globalThis.lull.job(id)!.overview();
-          const elsewhere = spans.filter((span) => span.state !== 'waiting' && !(span.state === 'claimed' && span.by === by));
+          const elsewhere = spans.filter(
+            (span) => span.state !== 'waiting' && !(span.state === 'claimed' && span.by === by),
+          );
           // Spans lie apart, and the items of one part may be in several.
           const left = ranges.map(([first, end]) =>
-            elsewhere.reduce((items, { range }) => items - Math.max(0, Math.min(end, range[1]) - Math.max(first, range[0])), end - first),
+            elsewhere.reduce(
+              (items, { range }) =>
+                items - Math.max(0, Math.min(end, range[1]) - Math.max(first, range[0])),
+              end - first,
+            ),
           );
           if (left.every((items) => items === 0)) return;
           await new Promise((resolve) => setTimeout(resolve, 10));

@@ -9,11 +9,15 @@ const taskMsMax = 50;
 const memoryMiBMax = 300;
 const watchMsMax = 180_000;
 
-/** Looks at the page of a running job of a million items, from its first item to its last or for three minutes. */
+/**
+ * Looks at the page of a running job of a million items, from its first item to its last or for
+ * three minutes.
+ */
 export async function million(server: Server): Promise<void> {
   // Memory that is not rounded to the megabyte.
   const profile = await Profile.open({ extraArgs: ['--enable-precise-memory-info'] });
-  // The donor stands for another machine, which takes nothing of the processor that the page's browser has: one of the two is its own.
+  // The donor stands for another machine, which takes nothing of the processor that the page's
+  // browser has: one of the two is its own.
   const donor = await Profile.open({ processor: 0 });
   try {
     await donate(await donor.tab(server.url));
@@ -43,8 +47,13 @@ export async function million(server: Server): Promise<void> {
     const stop = await traced(profile);
     const { state, committed, seconds } = await watch(page, job);
     const tasks = await stop();
-    const memoryMiB = (await page.evaluate(() => (globalThis as unknown as { seen: { memory: number } }).seen.memory)) / 2 ** 20;
-    // Where other programs take the processor in the middle of a task it lasts longer by the clock; both are said, and both have to do.
+    const memoryMiB =
+      (await page.evaluate(
+        () => (globalThis as unknown as { seen: { memory: number } }).seen.memory,
+      )) /
+      2 ** 20;
+    // Where other programs take the processor in the middle of a task it lasts longer by the clock;
+    // both are said, and both have to do.
     const [byClock, byProcessor] = [longest(tasks, 'dur'), longest(tasks, 'tdur')];
     const atS = (slowest(tasks).ts - Math.min(...tasks.map(({ ts }) => ts))) / 1e6;
     const late = tasks.filter(({ dur = 0 }) => dur / 1_000 >= taskMsMax).length;
@@ -58,9 +67,13 @@ export async function million(server: Server): Promise<void> {
   }
 }
 
-const slowest = (tasks: readonly TraceEvent[]) => tasks.reduce((most, task) => ((task.dur ?? 0) > (most.dur ?? 0) ? task : most));
+const slowest = (tasks: readonly TraceEvent[]) =>
+  tasks.reduce((most, task) => ((task.dur ?? 0) > (most.dur ?? 0) ? task : most));
 
-async function watch(page: Page, job: string): Promise<{ state: string; committed: number; seconds: number }> {
+async function watch(
+  page: Page,
+  job: string,
+): Promise<{ state: string; committed: number; seconds: number }> {
   const begunAt = Date.now();
   for (;;) {
     const { state, committed } = await page.evaluate((id) => {

@@ -1,4 +1,5 @@
-// Measures page loads: the size of the initial script, and the longest main-thread task while each page opens.
+// Measures page loads: the size of the initial script, and the longest main-thread task while each
+// page opens.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +12,10 @@ import { longest, traced } from './main-thread-trace.ts';
 
 const scriptKilobytesMax = 150;
 const taskMsMax = 50;
-/** A task's processor time is multiplied by this. The browser's own throttling would take one of the two cores. */
+/**
+ * A task's processor time is multiplied by this. The browser's own throttling would take one of the
+ * two cores.
+ */
 const slower = 4;
 const items = 200_000;
 const tableRows = 100_000;
@@ -24,11 +28,19 @@ export async function pages(server: Server): Promise<void> {
   try {
     const page = await profile.tab(server.url);
     const kilobytes = await firstScriptKilobytes(page);
-    say(kilobytes <= scriptKilobytesMax, `script before the first page: ${kilobytes.toFixed(0)} kB as sent, target ${scriptKilobytesMax}`);
+    say(
+      kilobytes <= scriptKilobytesMax,
+      `script before the first page: ${kilobytes.toFixed(0)} kB as sent, target ${scriptKilobytesMax}`,
+    );
 
     await donate(await donor.tab(server.url));
     await waitForMembers(page, 2);
-    const job = await submitRange(page, 'Large', 'export default (n) => ({ n, root: Math.sqrt(n), wave: Math.sin(n / 5000) });', items);
+    const job = await submitRange(
+      page,
+      'Large',
+      'export default (n) => ({ n, root: Math.sqrt(n), wave: Math.sin(n / 5000) });',
+      items,
+    );
     await page.evaluate((id) => globalThis.lull.job(id)!.done, job);
     await donate(page);
 
@@ -37,12 +49,23 @@ export async function pages(server: Server): Promise<void> {
       await act();
       await page.waitForTimeout(settleMs);
       const ms = longest(await stop(), 'tdur') * slower;
-      say(ms <= taskMsMax, `${what}: longest task ${ms.toFixed(0)} ms at a quarter of the speed, target ${taskMsMax}`);
+      say(
+        ms <= taskMsMax,
+        `${what}: longest task ${ms.toFixed(0)} ms at a quarter of the speed, target ${taskMsMax}`,
+      );
     };
-    for (const path of ['/jobs', '/network', '/data', '/usage', '/settings', '/samples', '/']) await measure(path, () => goTo(page, path));
-    await measure(`a job of ${items.toLocaleString('en')} results`, () => goTo(page, `/jobs/${job}`));
+    for (const path of ['/jobs', '/network', '/data', '/usage', '/settings', '/samples', '/'])
+      await measure(path, () => goTo(page, path));
+    await measure(`a job of ${items.toLocaleString('en')} results`, () =>
+      goTo(page, `/jobs/${job}`),
+    );
     await measure('/jobs/new', () => goTo(page, '/jobs/new'));
-    const buffer = Buffer.from(['id,dose,name', ...Array.from({ length: tableRows }, (_, i) => `${i},${i / 7},sample ${i}`)].join('\n'));
+    const buffer = Buffer.from(
+      [
+        'id,dose,name',
+        ...Array.from({ length: tableRows }, (_, i) => `${i},${i / 7},sample ${i}`),
+      ].join('\n'),
+    );
     const file = join(folder, 'large.csv');
     await writeFile(file, buffer);
     await page.getByLabel('Input type').selectOption('table');
@@ -57,15 +80,24 @@ export async function pages(server: Server): Promise<void> {
   }
 }
 
-const say = (met: boolean, figure: string) => console.log(`${met ? 'met    ' : 'NOT met'}  ${figure}`);
+const say = (met: boolean, figure: string) =>
+  console.log(`${met ? 'met    ' : 'NOT met'}  ${figure}`);
 
 /** The scripts without which nothing is drawn. The kernel and PeerJS come after them. */
 async function firstScriptKilobytes(page: Page): Promise<number> {
-  const html = (await (await page.request.get(page.url())).text()).replaceAll(/<link[^>]*fetchpriority="low"[^>]*>/g, '');
+  const html = (await (await page.request.get(page.url())).text()).replaceAll(
+    /<link[^>]*fetchpriority="low"[^>]*>/g,
+    '',
+  );
   const loaded = await page.evaluate(() =>
     (performance.getEntriesByType('resource') as PerformanceResourceTiming[]).map(
       ({ name, encodedBodySize }) => [new URL(name).pathname, encodedBodySize] as const,
     ),
   );
-  return [...new Map(loaded)].reduce((sum, [path, bytes]) => (path.endsWith('.js') && html.includes(path) ? sum + bytes : sum), 0) / 1_000;
+  return (
+    [...new Map(loaded)].reduce(
+      (sum, [path, bytes]) => (path.endsWith('.js') && html.includes(path) ? sum + bytes : sum),
+      0,
+    ) / 1_000
+  );
 }

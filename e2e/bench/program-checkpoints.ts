@@ -1,4 +1,5 @@
-// Measures the cost of making a compiled program stoppable: slowdown, checkpoint size, and the pause when it moves.
+// Measures the cost of making a compiled program stoppable: slowdown, checkpoint size, and the
+// pause when it moves.
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright';
@@ -8,7 +9,13 @@ import { compiled } from '../../worker/machine/testing/programs.ts';
 import type { Leg, LegEnd } from '../fixtures/machine.ts';
 import { serveMachine } from '../harness/machine-site.ts';
 import { donate, Profile, waitForMembers } from '../harness/profile.ts';
-import { builtProgram, fasta, dnaSequence, longQuery, preparedProgram } from '../harness/compiled-programs.ts';
+import {
+  builtProgram,
+  fasta,
+  dnaSequence,
+  longQuery,
+  preparedProgram,
+} from '../harness/compiled-programs.ts';
 import { waitForSandboxLog, watchSandboxes } from '../harness/sandbox-spy.ts';
 import type { Server } from '../harness/server.ts';
 import { report } from './report.ts';
@@ -28,7 +35,10 @@ const mandelbrot = `let sum = 0;
 const sieve = `const end = 30_000_000, marks = heap.alloc(end); let primes = 0;
   for (let n = 2; n < end; n++) if (!load<u8>(marks + n)) { primes++; for (let m = 2 * n; m < end; m += n) store<u8>(marks + m, 1); }
   write(1, primes.toString());`;
-/** Fills its memory with noise, then wanders through it without end and changes a page every `pollsPerPage` rounds of a loop. */
+/**
+ * Fills its memory with noise, then wanders through it without end and changes a page every
+ * `pollsPerPage` rounds of a loop.
+ */
 const wanderer = (pollsPerPage: number) => `const data = heap.alloc(${memoryBytes}); let x: u32 = 1;
   for (let at = 0; at < ${memoryBytes}; at += 4) store<u32>(data + at, x = x * 1664525 + 1013904223);
   write(2, 'wandering\\n');
@@ -59,7 +69,11 @@ async function increment(files: Files, run: Run): Promise<void> {
   const pollsPerPage = 1_000;
   files.set('wanderer', rewrite(await compiled(wanderer(pollsPerPage))));
   const filled = await run({ command: 'wanderer', polls: memoryBytes / 4 + 10 * pollsPerPage });
-  const { pieces } = await run({ command: 'wanderer', from: filled.pieces, polls: filled.polls + Math.ceil(pages * 0.05) * pollsPerPage });
+  const { pieces } = await run({
+    command: 'wanderer',
+    from: filled.pieces,
+    polls: filled.polls + Math.ceil(pages * 0.05) * pollsPerPage,
+  });
   const [whole, changed] = pieces.map((piece) => files.get(piece)!.length);
   report(
     'an increment after 5 % of the pages of 64 MiB were touched, to the whole state',
@@ -72,12 +86,22 @@ async function increment(files: Files, run: Run): Promise<void> {
 
 async function slowdown(files: Files, run: Run): Promise<void> {
   for (const name of ['fasttree', 'sqlite3', 'minimap2'] as const)
-    files.set(name, await readFile(await builtProgram(name))).set(`stoppable-${name}`, await readFile(await preparedProgram(name)));
-  const own = { nj: await compiledProgram('nj'), mandelbrot: await compiled(mandelbrot), sieve: await compiled(sieve) };
-  for (const [name, bytes] of Object.entries(own)) files.set(name, bytes).set(`stoppable-${name}`, rewrite(bytes));
+    files
+      .set(name, await readFile(await builtProgram(name)))
+      .set(`stoppable-${name}`, await readFile(await preparedProgram(name)));
+  const own = {
+    nj: await compiledProgram('nj'),
+    mandelbrot: await compiled(mandelbrot),
+    sieve: await compiled(sieve),
+  };
+  for (const [name, bytes] of Object.entries(own))
+    files.set(name, bytes).set(`stoppable-${name}`, rewrite(bytes));
   const genome = dnaSequence(7, 2_000_000);
-  const relatives = (count: number) => fasta(Array.from({ length: count }, (_, n) => genome.slice(0, 200) + dnaSequence(n + 1, 100)));
-  const reads = fasta(Array.from({ length: 1_000 }, (_, n) => genome.slice(n * 1_500, n * 1_500 + 2_000)));
+  const relatives = (count: number) =>
+    fasta(Array.from({ length: count }, (_, n) => genome.slice(0, 200) + dnaSequence(n + 1, 100)));
+  const reads = fasta(
+    Array.from({ length: 1_000 }, (_, n) => genome.slice(n * 1_500, n * 1_500 + 2_000)),
+  );
   const inputs = { few: relatives(30), many: relatives(500), genome: fasta([genome]), reads };
   for (const [name, text] of Object.entries(inputs)) files.set(name, text);
   const shared = Object.keys(inputs);
@@ -93,16 +117,31 @@ async function slowdown(files: Files, run: Run): Promise<void> {
   ]) {
     const measured: number[] = [];
     for (let pair = 0; pair <= pairs; pair++) {
-      const [plain, stopped] = [await run({ command, shared }), await run({ command: `stoppable-${command}`, shared })];
-      if (plain.output !== stopped.output) throw new Error(`${command} prints something else once it can be stopped.`);
+      const [plain, stopped] = [
+        await run({ command, shared }),
+        await run({ command: `stoppable-${command}`, shared }),
+      ];
+      if (plain.output !== stopped.output)
+        throw new Error(`${command} prints something else once it can be stopped.`);
       // During the first pair the browser still compiles.
       if (pair > 0) measured.push(stopped.ms / plain.ms);
     }
     ratios.set(command.split(' ')[0]!, measured);
   }
-  const means = Array.from({ length: pairs }, (_, pair) => [...ratios.values()].reduce((sum, each) => sum + each[pair]!, 0) / ratios.size);
-  const each = [...ratios].map(([name, measured]) => `${name} ${median(measured).toFixed(2)}`).join(', ');
-  report('time of a stoppable program to that of the original, mean of six', bootstrapMedian(means), 1.25, each, 'at most');
+  const means = Array.from(
+    { length: pairs },
+    (_, pair) => [...ratios.values()].reduce((sum, each) => sum + each[pair]!, 0) / ratios.size,
+  );
+  const each = [...ratios]
+    .map(([name, measured]) => `${name} ${median(measured).toFixed(2)}`)
+    .join(', ');
+  report(
+    'time of a stoppable program to that of the original, mean of six',
+    bootstrapMedian(means),
+    1.25,
+    each,
+    'at most',
+  );
 }
 
 /** A program that goes on repeats its log once its state is restored: that ends the blackout. */
@@ -111,12 +150,31 @@ export async function blackout(server: Server): Promise<void> {
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
   const timesOf = (page: Page) => page.evaluate(() => globalThis.sandboxes);
   try {
-    let [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
+    let [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
+      Page,
+      Page,
+    ];
     const submitter = from;
-    await Promise.all([watchSandboxes(from), watchSandboxes(to), donate(from), waitForMembers(from, 2)]);
+    await Promise.all([
+      watchSandboxes(from),
+      watchSandboxes(to),
+      donate(from),
+      waitForMembers(from, 2),
+    ]);
     const job = await submitter.evaluate(async (bytes) => {
-      const run = { name: 'bench', runtime: 'wasi' as const, code: 'wanderer', programs: { wanderer: new Uint8Array(bytes) } };
-      return (await globalThis.lull.submit({ ...run, inputs: { range: [0, 1] }, limits: { itemMs: 3_600_000 } })).id;
+      const run = {
+        name: 'bench',
+        runtime: 'wasi' as const,
+        code: 'wanderer',
+        programs: { wanderer: new Uint8Array(bytes) },
+      };
+      return (
+        await globalThis.lull.submit({
+          ...run,
+          inputs: { range: [0, 1] },
+          limits: { itemMs: 3_600_000 },
+        })
+      ).id;
     }, program);
     await waitForSandboxLog(from, 'wandering');
     await donate(to);
@@ -125,16 +183,26 @@ export async function blackout(server: Server): Promise<void> {
       // A tab does not claim a part that it gave away less than two seconds ago.
       await sleep(2_000);
       const began = Date.now();
-      if (!(await submitter.evaluate((id) => globalThis.lull.job(id)!.move(0), job))) throw new Error('The item was not moved.');
+      if (!(await submitter.evaluate((id) => globalThis.lull.job(id)!.move(0), job)))
+        throw new Error('The item was not moved.');
       await waitForSandboxLog(to, 'wandering', began);
-      const [{ stopAt: stop }, { runAt: run, loggedAt: resumed }] = [await timesOf(from), await timesOf(to)];
+      const [{ stopAt: stop }, { runAt: run, loggedAt: resumed }] = [
+        await timesOf(from),
+        await timesOf(to),
+      ];
       const { bytes, ms } = await from.evaluate(() => globalThis.lull.metrics().handOver!);
       blackouts.push(resumed - stop);
       console.log(
         `         copied ahead for ${stop - began} ms; stood for ${resumed - stop} ms: ${Math.round(ms)} to store the last ${bytes >> 10} KiB, ${resumed - run} to restore`,
       );
     }
-    report('blackout of a move between two tabs, 64 MiB with a moving working set, ms', bootstrapMedian(blackouts), 300, '', 'at most');
+    report(
+      'blackout of a move between two tabs, 64 MiB with a moving working set, ms',
+      bootstrapMedian(blackouts),
+      300,
+      '',
+      'at most',
+    );
   } finally {
     await Promise.allSettled(profiles.map((profile) => profile.close()));
   }

@@ -21,14 +21,26 @@ export const watchConnections = (profile: Profile): Promise<unknown> =>
     };
   });
 
-/** A channel on Lull's own connection between the two tabs, on which the receiver asks for so many bytes. */
+/**
+ * A channel on Lull's own connection between the two tabs, on which the receiver asks for so many
+ * bytes.
+ */
 export async function connect(from: Page, to: Page, bytesMax: number): Promise<void> {
   for (const page of [from, to]) {
     // Where both tabs have dialled, one of the two connections is given up after a while.
-    await page.waitForFunction(() => globalThis.dataPlanes.filter(({ channel }) => channel.readyState === 'open').length === 1);
+    await page.waitForFunction(
+      () =>
+        globalThis.dataPlanes.filter(({ channel }) => channel.readyState === 'open').length === 1,
+    );
     await page.evaluate(() => {
-      const { connection } = globalThis.dataPlanes.find(({ channel }) => channel.readyState === 'open')!;
-      const channel = connection.createDataChannel('pump', { negotiated: true, id: 200, ordered: true });
+      const { connection } = globalThis.dataPlanes.find(
+        ({ channel }) => channel.readyState === 'open',
+      )!;
+      const channel = connection.createDataChannel('pump', {
+        negotiated: true,
+        id: 200,
+        ordered: true,
+      });
       channel.binaryType = 'arraybuffer';
       globalThis.pump = channel;
     });
@@ -40,15 +52,19 @@ export async function connect(from: Page, to: Page, bytesMax: number): Promise<v
     const channel = globalThis.pump;
     channel.bufferedAmountLowThreshold = bufferedMax / 2;
     const source = new Uint8Array(sourceBytes);
-    for (let at = 0; at < sourceBytes; at += chunkBytes) crypto.getRandomValues(source.subarray(at, at + chunkBytes));
-    // Without a name: what the loader of development adds to named functions is not there in the page.
+    for (let at = 0; at < sourceBytes; at += chunkBytes)
+      crypto.getRandomValues(source.subarray(at, at + chunkBytes));
+    // Without a name: what the loader of development adds to named functions is not there in the
+    // page.
     channel.addEventListener(
       'message',
       ({ data }) =>
         void (async () => {
           for (let left = Number(data); left > 0; left -= chunkBytes) {
             if (channel.bufferedAmount >= bufferedMax)
-              await new Promise((resolve) => channel.addEventListener('bufferedamountlow', resolve, { once: true }));
+              await new Promise((resolve) =>
+                channel.addEventListener('bufferedamountlow', resolve, { once: true }),
+              );
             channel.send(source.subarray(left - chunkBytes, left));
           }
         })(),

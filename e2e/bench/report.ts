@@ -15,6 +15,8 @@ export function report(
   );
 }
 
-export const intervalText = ({ low, middle, high }: Interval): string => `${shown(middle)} [${shown(low)}, ${shown(high)}]`;
+export const intervalText = ({ low, middle, high }: Interval): string =>
+  `${shown(middle)} [${shown(low)}, ${shown(high)}]`;
 
-const shown = (value: number) => (value < 10 ? value.toFixed(3) : Math.round(value).toLocaleString('en'));
+const shown = (value: number) =>
+  value < 10 ? value.toFixed(3) : Math.round(value).toLocaleString('en');

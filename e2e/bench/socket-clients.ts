@@ -1,4 +1,6 @@
-// A child process of sockets.ts that opens the sockets of many tabs to one server. Each joins its group and becomes reachable, like a real tab. Prints how long each took, and keeps the sockets open until stdin ends.
+// A child process of sockets.ts that opens the sockets of many tabs to one server. Each joins its
+// group and becomes reachable, like a real tab. Prints how long each took, and keeps the sockets
+// open until stdin ends.
 import { join, connectToPeerServer, testPeer } from '../../signaling/testing/client.ts';
 
 const [url = '', count = '0', atOnce = '50'] = process.argv.slice(2);

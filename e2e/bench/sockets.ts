@@ -1,4 +1,5 @@
-// Measures the server load of 10 000 tabs: real loopback sockets from child processes, to two servers that share Redis.
+// Measures the server load of 10 000 tabs: real loopback sockets from child processes, to two
+// servers that share Redis.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { openMultiServerSite } from '../harness/multi-server-site.ts';
@@ -10,19 +11,31 @@ const tabsEach = 5_000;
 const crowd = fileURLToPath(new URL('./socket-clients.ts', import.meta.url));
 
 export async function sockets(): Promise<void> {
-  const site = await openMultiServerSite(servers, { SOCKETS_MAX: `${4 * tabsEach}`, SOCKETS_PER_ADDRESS_MAX: `${4 * tabsEach}` });
+  const site = await openMultiServerSite(servers, {
+    SOCKETS_MAX: `${4 * tabsEach}`,
+    SOCKETS_PER_ADDRESS_MAX: `${4 * tabsEach}`,
+  });
   const crowds = site.servers.map(({ port }) => {
-    const args = ['--import', import.meta.resolve('tsx'), crowd, `ws://127.0.0.1:${port}`, `${tabsEach}`];
+    const args = [
+      '--import',
+      import.meta.resolve('tsx'),
+      crowd,
+      `ws://127.0.0.1:${port}`,
+      `${tabsEach}`,
+    ];
     return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   });
   try {
     const before = await Promise.all(site.servers.map(costs));
     const beganAt = performance.now();
-    const tookMs = (await Promise.all(crowds.map(({ stdout }) => firstLine(stdout)))).flatMap((line) => JSON.parse(line) as number[]);
+    const tookMs = (await Promise.all(crowds.map(({ stdout }) => firstLine(stdout)))).flatMap(
+      (line) => JSON.parse(line) as number[],
+    );
     const seconds = (performance.now() - beganAt) / 1_000;
     const after = await Promise.all(site.servers.map(costs));
     const tabs = tookMs.length;
-    const grown = (what: keyof Costs) => after.reduce((sum, cost, at) => sum + cost[what] - before[at]![what], 0);
+    const grown = (what: keyof Costs) =>
+      after.reduce((sum, cost, at) => sum + cost[what] - before[at]![what], 0);
     const slowest = tookMs.toSorted((a, b) => a - b)[Math.floor(tabs * 0.99)]!;
     console.log(
       `        ${tabs.toLocaleString('en')} tabs, two sockets each, on ${servers} servers: ${Math.round(tabs / seconds)} joins a second, ` +
@@ -44,7 +57,10 @@ interface Costs {
 async function costs({ port }: Server): Promise<Costs> {
   const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   const value = (name: string) => Number(new RegExp(`^${name} (.+)$`, 'm').exec(text)![1]);
-  return { memory: value('process_resident_memory_bytes'), cpu: value('process_cpu_seconds_total') };
+  return {
+    memory: value('process_resident_memory_bytes'),
+    cpu: value('process_cpu_seconds_total'),
+  };
 }
 
 async function firstLine(from: NodeJS.ReadableStream): Promise<string> {

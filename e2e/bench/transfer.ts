@@ -1,6 +1,12 @@
-// Measures `lull.get` of 64 MiB from another tab against a raw RTCDataChannel, in alternating pairs, from the request to the last byte at the receiver. For fairness the raw channel also sends 64 MiB of distinct memory, which the receiver retains. Before each run, garbage is collected and a second's pause lets writes reach the disk. Both use the same connection, because two connections may differ (IPv4 or IPv6) by more than the effect measured.
+// Measures `lull.get` of 64 MiB from another tab against a raw RTCDataChannel, in alternating
+// pairs, from the request to the last byte at the receiver. For fairness the raw channel also sends
+// 64 MiB of distinct memory, which the receiver retains. Before each run, garbage is collected and
+// a second's pause lets writes reach the disk. Both use the same connection, because two
+// connections may differ (IPv4 or IPv6) by more than the effect measured.
 //
-// Lull is slower on two cores because the raw channel alone saturates them. Lull also verifies and stores the bytes, which wakes the browser's network threads more often, for fewer packets each time. Larger chunks, a deeper channel or skipping the Blob do not help.
+// Lull is slower on two cores because the raw channel alone saturates them. Lull also verifies and
+// stores the bytes, which wakes the browser's network threads more often, for fewer packets each
+// time. Larger chunks, a deeper channel or skipping the Blob do not help.
 import type { Page } from 'playwright';
 import type { ObjectRef } from '../../web/sdk/types.ts';
 import { Profile, donate, waitForMembers } from '../harness/profile.ts';
@@ -19,7 +25,10 @@ export async function transfer(): Promise<void> {
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
   try {
     await Promise.all(profiles.map(watchConnections));
-    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
+    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
+      Page,
+      Page,
+    ];
     // Who has it donates, so that it keeps what it puts; who gets it does not.
     await donate(from);
     await from.evaluate(() => globalThis.lull.donate(true, { storageMiB: 4_096 }));
@@ -46,7 +55,10 @@ export async function transfer(): Promise<void> {
       runs.push({ lull: second, raw: first ?? (await raw()) });
     }
     const of = (read: (run: Run) => number) =>
-      [median(runs.map((pair) => read(pair.lull))), median(runs.map((pair) => read(pair.raw)))] as const;
+      [
+        median(runs.map((pair) => read(pair.lull))),
+        median(runs.map((pair) => read(pair.raw))),
+      ] as const;
     const [rates, cpus] = [of(({ rate }) => rate), of(({ cpu }) => cpu)];
     report(
       'transfer of 64 MiB between two tabs, to a raw data channel',
@@ -54,7 +66,9 @@ export async function transfer(): Promise<void> {
       0.9,
       `median ${rates[0].toFixed(1)} MiB/s, raw ${rates[1].toFixed(1)} MiB/s; ${cpus[0].toFixed(2)} CPU s of both browsers, raw ${cpus[1].toFixed(2)}`,
     );
-    console.log(`         CPU seconds, raw to Lull: ${intervalText(bootstrapMedian(runs.map((pair) => pair.raw.cpu / pair.lull.cpu)))}`);
+    console.log(
+      `         CPU seconds, raw to Lull: ${intervalText(bootstrapMedian(runs.map((pair) => pair.raw.cpu / pair.lull.cpu)))}`,
+    );
   } finally {
     await Promise.allSettled(profiles.map((profile) => profile.close()));
     await server.stop();
@@ -75,14 +89,18 @@ async function settled(pages: readonly Page[]): Promise<void> {
 }
 
 const cpuSeconds = async (pages: readonly Page[]): Promise<number> =>
-  (await Promise.all(pages.map((page) => browserCpuSeconds(page.context())))).reduce((sum, each) => sum + each, 0);
+  (await Promise.all(pages.map((page) => browserCpuSeconds(page.context())))).reduce(
+    (sum, each) => sum + each,
+    0,
+  );
 
 /** An object that nobody else ever had. */
 const putOne = (from: Page): Promise<ObjectRef> =>
   from.evaluate(async (bytes) => {
     const parts: Uint8Array<ArrayBuffer>[] = [];
     const partBytes = 64 * 1024;
-    for (let at = 0; at < bytes; at += partBytes) parts.push(crypto.getRandomValues(new Uint8Array(partBytes)));
+    for (let at = 0; at < bytes; at += partBytes)
+      parts.push(crypto.getRandomValues(new Uint8Array(partBytes)));
     return globalThis.lull.put(new Blob(parts));
   }, transferBytes);
 

@@ -9,7 +9,9 @@ declare global {
 }
 
 /** Each `look` adds what it finds to `wrong`. */
-export async function createAccessibilityChecker(page: Page): Promise<{ look: (where: string) => Promise<void>; wrong: string[] }> {
+export async function createAccessibilityChecker(
+  page: Page,
+): Promise<{ look: (where: string) => Promise<void>; wrong: string[] }> {
   await page.evaluate(axe.source);
   const wrong: string[] = [];
   const look = async (where: string) => {
@@ -34,7 +36,11 @@ async function violations(page: Page, where: string, all: boolean): Promise<stri
         id,
         at: nodes.map(({ target }) => target.join(' ')),
       })),
-    { iframes: false, resultTypes: ['violations' as const], ...(all ? {} : { runOnly: ['color-contrast', 'link-in-text-block'] }) },
+    {
+      iframes: false,
+      resultTypes: ['violations' as const],
+      ...(all ? {} : { runOnly: ['color-contrast', 'link-in-text-block'] }),
+    },
   );
   return found.map(({ id, at }) => `${where}: ${id}: ${at.slice(0, 3).join(' ; ')}`);
 }
@@ -47,6 +53,9 @@ async function saveScreenshots(page: Page, where: string): Promise<void> {
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.setViewportSize({ width, height: 860 });
       await page.emulateMedia({ colorScheme });
-      await page.screenshot({ path: `${folder}/${where.replaceAll(/\W+/g, '_')}-${width}-${colorScheme}.png`, fullPage: true });
+      await page.screenshot({
+        path: `${folder}/${where.replaceAll(/\W+/g, '_')}-${width}-${colorScheme}.png`,
+        fullPage: true,
+      });
     }
 }

@@ -3,7 +3,8 @@ import { expect, type Page } from '@playwright/test';
 import type { Cluster, Peer } from './cluster.ts';
 import { donate } from './profile.ts';
 
-export const peerOf = ({ page }: Peer): Promise<string> => page.evaluate(() => globalThis.lull.self.peer);
+export const peerOf = ({ page }: Peer): Promise<string> =>
+  page.evaluate(() => globalThis.lull.self.peer);
 export const appMembersOf = (page: Page, id: string): Promise<readonly string[]> =>
   page.evaluate((app) => globalThis.lull.app(app).info?.members ?? [], id);
 export const callApp = (page: Page, id: string, call: unknown): Promise<unknown> =>
@@ -33,7 +34,10 @@ export function startAppLoad(page: Page, id: string, callOf: (n: number) => unkn
       const { answer, ms } = await page.evaluate(
         async ([app, value]) => {
           const began = performance.now();
-          return { answer: await globalThis.lull.app(app).call(value), ms: performance.now() - began };
+          return {
+            answer: await globalThis.lull.app(app).call(value),
+            ms: performance.now() - began,
+          };
         },
         [id, callOf(answers.length + 1)] as const,
       );
@@ -48,7 +52,9 @@ export function startAppLoad(page: Page, id: string, callOf: (n: number) => unkn
     more: (count) =>
       Promise.race([
         calling,
-        expect.poll(() => answers.length, { timeout: 60_000, intervals: [20] }).toBeGreaterThanOrEqual(answers.length + count),
+        expect
+          .poll(() => answers.length, { timeout: 60_000, intervals: [20] })
+          .toBeGreaterThanOrEqual(answers.length + count),
       ]),
     stop() {
       state.on = false;
@@ -68,36 +74,54 @@ export interface WritableApp {
   readonly kills: number;
 }
 
-/** Three users write while the primary's browser is killed repeatedly. Checks that every acknowledged write appears once, in its writer's order, and that all read the same. Returns the longest wait at each kill, in ms. */
+/**
+ * Three users write while the primary's browser is killed repeatedly. Checks that every
+ * acknowledged write appears once, in its writer's order, and that all read the same. Returns the
+ * longest wait at each kill, in ms.
+ */
 export async function writeWhileKilling(cluster: Cluster, app: WritableApp): Promise<number[]> {
   const newDonor = async () => {
     const donor = await cluster.join('/', { browser: 'own' });
     await donate(donor.page);
     return donor;
   };
-  const writers = await Promise.all([0, 1, 2].map(async () => (await cluster.join('/', { browser: 'shared' })).page));
+  const writers = await Promise.all(
+    [0, 1, 2].map(async () => (await cluster.join('/', { browser: 'shared' })).page),
+  );
   const donors = await Promise.all([0, 1, 2].map(newDonor));
   const owner = writers[0]!;
   const id = await app.host(owner);
-  const loads = writers.map((page, writer) => startAppLoad(page, id, (n) => app.write(`${writer}-${n}`)));
+  const loads = writers.map((page, writer) =>
+    startAppLoad(page, id, (n) => app.write(`${writer}-${n}`)),
+  );
   const waitedMs: number[] = [];
   for (let kill = 0; kill < app.kills; kill++) {
     const peers = (await Promise.all(donors.map(peerOf))).toSorted();
-    const running = () => owner.evaluate(async (of) => (await globalThis.lull.app(of).copies()).map(({ peer }) => peer).toSorted(), id);
+    const running = () =>
+      owner.evaluate(
+        async (of) => (await globalThis.lull.app(of).copies()).map(({ peer }) => peer).toSorted(),
+        id,
+      );
     await expect.poll(running, { timeout: 90_000 }).toEqual(peers);
     await Promise.all(loads.map((one) => one.more(2 + Math.floor(Math.random() * 20))));
     const primary = await primaryAmong(donors, owner, id);
     const before = loads.map(({ tookMs }) => tookMs.length);
     await primary.profile.kill();
     await Promise.all(loads.map((one) => one.more(3)));
-    waitedMs.push(Math.round(Math.max(...loads.flatMap(({ tookMs }, writer) => tookMs.slice(before[writer])))));
+    waitedMs.push(
+      Math.round(Math.max(...loads.flatMap(({ tookMs }, writer) => tookMs.slice(before[writer])))),
+    );
     donors[donors.indexOf(primary)] = await newDonor();
   }
   await Promise.all(loads.map((one) => one.stop()));
-  const [rows, ...others] = await Promise.all(writers.map(async (page) => app.rows(await callApp(page, id, app.read))));
+  const [rows, ...others] = await Promise.all(
+    writers.map(async (page) => app.rows(await callApp(page, id, app.read))),
+  );
   expect(others).toEqual([rows, rows]);
   for (const [writer, { answers }] of loads.entries())
-    expect(rows!.filter((row) => row.startsWith(`${writer}-`))).toEqual(answers.map((_, n) => `${writer}-${n + 1}`));
+    expect(rows!.filter((row) => row.startsWith(`${writer}-`))).toEqual(
+      answers.map((_, n) => `${writer}-${n + 1}`),
+    );
   console.log(`${rows!.length} writes; the longest wait at each kill: ${waitedMs.join(', ')} ms`);
   return waitedMs;
 }

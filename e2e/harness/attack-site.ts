@@ -1,4 +1,5 @@
-// Builds and serves the attack test page with the real sandbox, plus servers that record every request that reaches them.
+// Builds and serves the attack test page with the real sandbox, plus servers that record every
+// request that reaches them.
 import { createSocket, type Socket } from 'node:dgram';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -47,7 +48,13 @@ export async function startAttackSite(): Promise<AttackSite> {
         'js-after-wasi': { entry: 'engines/testing/js-after-wasi.ts', assets: async () => ({}) },
       }),
     ],
-    build: { outDir, emptyOutDir: true, target: 'es2022', assetsInlineLimit: 0, rollupOptions: { input: join(root, 'host.html') } },
+    build: {
+      outDir,
+      emptyOutDir: true,
+      target: 'es2022',
+      assetsInlineLimit: 0,
+      rollupOptions: { input: join(root, 'host.html') },
+    },
   });
   const pages = new Map([
     ['/sandbox.html', await sandboxHtml()],
@@ -71,10 +78,14 @@ export async function startAttackSite(): Promise<AttackSite> {
     asked.push(path);
     response.setHeader('Access-Control-Allow-Origin', '*');
     response.setHeader('Access-Control-Allow-Headers', '*');
-    if (path.endsWith('/redirect')) return void response.writeHead(302, { Location: path.replace(/\/redirect$/, '/redirected') }).end();
+    if (path.endsWith('/redirect'))
+      return void response
+        .writeHead(302, { Location: path.replace(/\/redirect$/, '/redirected') })
+        .end();
     if (path.endsWith('/events')) return answer(response, 'text/event-stream', 'data: hello\n\n');
     if (path.endsWith('.json')) return answer(response, 'application/json', '{"leaked":true}');
-    if (path.endsWith('.wasm')) return answer(response, 'application/wasm', Buffer.from('0061736d01000000', 'hex'));
+    if (path.endsWith('.wasm'))
+      return answer(response, 'application/wasm', Buffer.from('0061736d01000000', 'hex'));
     answer(response, 'text/javascript', 'globalThis.judged = true; export default 1;');
   }
   const judge = createServer(judged);
@@ -112,11 +123,17 @@ export async function startAttackSite(): Promise<AttackSite> {
 }
 
 const typeOf = (path: string) =>
-  path.endsWith('.js') ? 'text/javascript' : path.endsWith('.css') ? 'text/css' : 'text/html; charset=utf-8';
+  path.endsWith('.js')
+    ? 'text/javascript'
+    : path.endsWith('.css')
+      ? 'text/css'
+      : 'text/html; charset=utf-8';
 
 function answer(response: ServerResponse, type: string, body: string | Buffer): void {
   response.writeHead(200, { 'Content-Type': type, 'Cache-Control': 'no-store' }).end(body);
 }
 
 const listen = (server: Server) =>
-  new Promise<number>((resolve) => server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
+  new Promise<number>((resolve) =>
+    server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)),
+  );

@@ -33,10 +33,14 @@ function installDeviceFakes(): void {
 export async function openFakeDeviceDonor(cluster: Cluster): Promise<FakeDeviceDonor> {
   const profile = await cluster.profile();
   await profile.context.addInitScript(installDeviceFakes);
-  // Must precede the first load: an observer created later, or after a reload, does not see the override.
+  // Must precede the first load: an observer created later, or after a reload, does not see the
+  // override.
   const page = await profile.context.newPage();
   const devtools = await profile.context.newCDPSession(page);
-  await devtools.send('Emulation.setPressureSourceOverrideEnabled', { enabled: true, source: 'cpu' });
+  await devtools.send('Emulation.setPressureSourceOverrideEnabled', {
+    enabled: true,
+    source: 'cpu',
+  });
   page.on('pageerror', (error) => console.error(`page error: ${error.message}`));
   await page.goto(cluster.server.url);
   await page.evaluate(() => globalThis.lull.ready);

@@ -1,4 +1,5 @@
-// A donor's tab that can really be hidden. Playwright keeps all its pages visible and focused, so this uses puppeteer-core without its default arguments.
+// A donor's tab that can really be hidden. Playwright keeps all its pages visible and focused, so
+// this uses puppeteer-core without its default arguments.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,14 +18,19 @@ export interface HideableTab {
 }
 
 export interface HideableOptions {
-  /** A profile folder that outlives the browser. By default, a temporary one is deleted on close. */
+  /**
+   * A profile folder that outlives the browser. By default, a temporary one is deleted on close.
+   */
   readonly folder?: string;
   readonly extraArgs?: readonly string[];
   /** Called before the site is opened. */
   readonly onPage?: (page: Page) => void;
 }
 
-export async function openHideableTab(url: string, { folder, extraArgs = [], onPage }: HideableOptions = {}): Promise<HideableTab> {
+export async function openHideableTab(
+  url: string,
+  { folder, extraArgs = [], onPage }: HideableOptions = {},
+): Promise<HideableTab> {
   const place = folder ?? (await mkdtemp(join(tmpdir(), 'lull-hideable-')));
   const browser = await launch({
     executablePath: findBrowser()!,

@@ -4,14 +4,23 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { bundledModule } from '../../web/sdk/remote/bundled-module.ts';
 
-export async function serveMachine(files: Map<string, Uint8Array | string>): Promise<{ readonly url: string; close(): void }> {
+export async function serveMachine(
+  files: Map<string, Uint8Array | string>,
+): Promise<{ readonly url: string; close(): void }> {
   const script = await bundledModule(new URL('../fixtures/machine.ts', import.meta.url));
   const server = createServer((request, response) => {
     const name = request.url!.slice(1);
-    if (request.method === 'PUT') void buffer(request).then((bytes) => response.end(void files.set(name, bytes)));
-    else if (name === '') response.setHeader('content-type', 'text/html; charset=utf-8').end(`<script type="module">${script}</script>`);
+    if (request.method === 'PUT')
+      void buffer(request).then((bytes) => response.end(void files.set(name, bytes)));
+    else if (name === '')
+      response
+        .setHeader('content-type', 'text/html; charset=utf-8')
+        .end(`<script type="module">${script}</script>`);
     else response.setHeader('cache-control', 'no-store').end(files.get(name));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, close: () => server.close().closeAllConnections() };
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    close: () => server.close().closeAllConnections(),
+  };
 }

@@ -22,9 +22,16 @@ export function examplesOf(path: URL): MarkdownExample[] {
     if (language === 'text') return [];
     const next = blocks[at + 1];
     const follows = next?.language === 'text' && text.slice(to, next.from).trim() === '';
-    return { line: text.slice(0, from).split('\n').length, language, info, code, output: follows ? next.code : undefined };
+    return {
+      line: text.slice(0, from).split('\n').length,
+      language,
+      info,
+      code,
+      output: follows ? next.code : undefined,
+    };
   });
 }
 
 /** The output that an example's comments document, in order: `console.log(2); // → 2`. */
-export const documentedOutputOf = (code: string): string[] => [...code.matchAll(/\/\/ → (.*)$/gm)].map(([, line]) => line!.trimEnd());
+export const documentedOutputOf = (code: string): string[] =>
+  [...code.matchAll(/\/\/ → (.*)$/gm)].map(([, line]) => line!.trimEnd());

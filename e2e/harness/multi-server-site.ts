@@ -1,4 +1,5 @@
-// A multi-server site as in docs/operating.md: Redis between the servers, and nginx in front with the documented configuration.
+// A multi-server site as in docs/operating.md: Redis between the servers, and nginx in front with
+// the documented configuration.
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -12,12 +13,19 @@ import { startServer, type Server } from './server.ts';
 const manual = new URL('../../docs/operating.md', import.meta.url);
 
 /** Programs by the Debian package that has them. */
-const tools = { 'redis-server': ['redis-server', '--version'], nginx: ['/usr/sbin/nginx', '-v'] } as const;
+const tools = {
+  'redis-server': ['redis-server', '--version'],
+  nginx: ['/usr/sbin/nginx', '-v'],
+} as const;
 
 function ensureTools(): void {
-  const isHere = ([program, question]: readonly [string, string]) => spawnSync(program, [question]).error === undefined;
-  const missing = Object.entries(tools).filter(([name, tool]) => !isHere(tool) && !(installOnDebian(name) && isHere(tool)));
-  if (missing.length > 0) throw new Error(`This test needs ${missing.map(([name]) => name).join(' and ')}.`);
+  const isHere = ([program, question]: readonly [string, string]) =>
+    spawnSync(program, [question]).error === undefined;
+  const missing = Object.entries(tools).filter(
+    ([name, tool]) => !isHere(tool) && !(installOnDebian(name) && isHere(tool)),
+  );
+  if (missing.length > 0)
+    throw new Error(`This test needs ${missing.map(([name]) => name).join(' and ')}.`);
 }
 
 export interface Program {
@@ -33,7 +41,10 @@ export interface MultiServerSite {
   close(): Promise<void>;
 }
 
-export async function openMultiServerSite(count: number, env: Record<string, string> = {}): Promise<MultiServerSite> {
+export async function openMultiServerSite(
+  count: number,
+  env: Record<string, string> = {},
+): Promise<MultiServerSite> {
   ensureTools();
   const started: (() => Promise<unknown>)[] = [];
   try {
@@ -45,20 +56,41 @@ export async function openMultiServerSite(count: number, env: Record<string, str
 }
 
 /** Adds a stop function to `started` for everything it starts, even if it fails later. */
-async function startSite(count: number, env: Record<string, string>, started: (() => Promise<unknown>)[]): Promise<MultiServerSite> {
+async function startSite(
+  count: number,
+  env: Record<string, string>,
+  started: (() => Promise<unknown>)[],
+): Promise<MultiServerSite> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-site-'));
   const redisPort = await freePort();
-  const redis = await start(redisPort, 'redis-server', ['--port', `${redisPort}`, '--bind', '127.0.0.1', '--save', '']);
+  const redis = await start(redisPort, 'redis-server', [
+    '--port',
+    `${redisPort}`,
+    '--bind',
+    '127.0.0.1',
+    '--save',
+    '',
+  ]);
   started.push(redis.stop);
   const servers: Server[] = [];
   for (let i = 0; i < count; i++) {
-    const server = await startServer({ REDIS_URL: `redis://127.0.0.1:${redisPort}`, TRUST_PROXY: '1', STUN_PORT: 'off', ...env });
+    const server = await startServer({
+      REDIS_URL: `redis://127.0.0.1:${redisPort}`,
+      TRUST_PROXY: '1',
+      STUN_PORT: 'off',
+      ...env,
+    });
     servers.push(server);
     started.push(server.stop);
   }
   const port = await freePort();
   await writeFile(join(folder, 'nginx.conf'), await nginxConfigOf(port, servers, folder));
-  const nginx = await start(port, '/usr/sbin/nginx', ['-p', folder, '-c', join(folder, 'nginx.conf')]);
+  const nginx = await start(port, '/usr/sbin/nginx', [
+    '-p',
+    folder,
+    '-c',
+    join(folder, 'nginx.conf'),
+  ]);
   return {
     url: `http://localhost:${port}`,
     servers,
@@ -71,12 +103,21 @@ async function startSite(count: number, env: Record<string, string>, started: ((
   };
 }
 
-/** The manual's configuration, with test ports and without TLS. All test tabs share one address, so it uses round robin: even one tab's two sockets reach different servers. */
-async function nginxConfigOf(port: number, servers: readonly Server[], folder: string): Promise<string> {
+/**
+ * The manual's configuration, with test ports and without TLS. All test tabs share one address, so
+ * it uses round robin: even one tab's two sockets reach different servers.
+ */
+async function nginxConfigOf(
+  port: number,
+  servers: readonly Server[],
+  folder: string,
+): Promise<string> {
   const block = /```nginx\n([\s\S]+?)```/.exec(await readFile(manual, 'utf8'))![1]!;
   const server = /^ *server 127\.0\.0\.1:8787(.*)$/m;
   const site = block
-    .replace(server, (_, options: string) => servers.map((one) => `server 127.0.0.1:${one.port}${options}`).join('\n'))
+    .replace(server, (_, options: string) =>
+      servers.map((one) => `server 127.0.0.1:${one.port}${options}`).join('\n'),
+    )
     .replace(/^.*(?:hash |ssl_).*$/gm, '')
     .replace('listen 443 ssl http2;', `listen 127.0.0.1:${port};`);
   return `daemon off; user root; pid ${folder}/nginx.pid; error_log stderr crit; events {} http { access_log off; ${site} }`;
@@ -87,7 +128,8 @@ async function start(port: number, program: string, args: readonly string[]): Pr
   let child: ChildProcess;
   const launch = async () => {
     child = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] });
-    while (!(await listens(port))) if (child.exitCode !== null) throw new Error(`${program} ended with ${child.exitCode}`);
+    while (!(await listens(port)))
+      if (child.exitCode !== null) throw new Error(`${program} ended with ${child.exitCode}`);
   };
   await launch();
   return {
@@ -104,6 +146,8 @@ async function start(port: number, program: string, args: readonly string[]): Pr
 const listens = (port: number) =>
   new Promise<boolean>((resolve) => {
     const socket = connect(port, '127.0.0.1');
-    socket.once('connect', () => resolve(true)).once('error', () => setTimeout(() => resolve(false), 50));
+    socket
+      .once('connect', () => resolve(true))
+      .once('error', () => setTimeout(() => resolve(false), 50));
     socket.once('connect', () => socket.destroy());
   });

@@ -1,4 +1,6 @@
-// Two home networks, each behind its own router, joined by a public segment with the Lull server and a TURN server. All are network namespaces on this machine (Linux, as root), so no packet leaves it.
+// Two home networks, each behind its own router, joined by a public segment with the Lull server
+// and a TURN server. All are network namespaces on this machine (Linux, as root), so no packet
+// leaves it.
 //
 //   home a --- router a ---+
 //                          +--- public: Lull, coturn
@@ -13,7 +15,10 @@ const publicAddress = '198.51.100.1';
 const port = 8787;
 const turnSecret = 'north';
 
-/** 'open' keeps a tab's port for all destinations, so STUN works. 'strict' is a symmetric NAT. 'no-udp' blocks outgoing UDP. All of them drop unsolicited incoming traffic. */
+/**
+ * 'open' keeps a tab's port for all destinations, so STUN works. 'strict' is a symmetric NAT.
+ * 'no-udp' blocks outgoing UDP. All of them drop unsolicited incoming traffic.
+ */
 export type NatKind = 'open' | 'strict' | 'no-udp';
 
 export type Home = 'a' | 'b';
@@ -22,7 +27,10 @@ export interface HomeNetworks {
   readonly url: string;
   /** The command prefix that runs a program in that home. */
   readonly into: (home: Home) => string;
-  /** The kernel reports a new link's carrier with a delay, which a browser would see as a network change. */
+  /**
+   * The kernel reports a new link's carrier with a delay, which a browser would see as a network
+   * change.
+   */
   readonly linksAreUp: () => boolean;
   readonly routers: (kind: NatKind) => void;
   /** Replaces the running server, optionally with a TURN server. */
@@ -40,19 +48,29 @@ table ip lull {
 }`;
 
 /** Programs by the Debian package that has them. */
-const tools = { iproute2: ['ip', '-V'], nftables: ['nft', '-v'], coturn: ['turnserver', '-h'] } as const;
+const tools = {
+  iproute2: ['ip', '-V'],
+  nftables: ['nft', '-v'],
+  coturn: ['turnserver', '-h'],
+} as const;
 
 function ensureTools(): void {
-  const isHere = ([program, question]: readonly [string, string]) => spawnSync(program, [question]).error === undefined;
-  const missing = Object.entries(tools).filter(([name, tool]) => !isHere(tool) && !(installOnDebian(name) && isHere(tool)));
+  const isHere = ([program, question]: readonly [string, string]) =>
+    spawnSync(program, [question]).error === undefined;
+  const missing = Object.entries(tools).filter(
+    ([name, tool]) => !isHere(tool) && !(installOnDebian(name) && isHere(tool)),
+  );
   if (missing.length > 0 || process.getuid?.() !== 0)
-    throw new Error(`This test makes networks of its own: it needs Linux, root, and the packages ${Object.keys(tools).join(', ')}.`);
+    throw new Error(
+      `This test makes networks of its own: it needs Linux, root, and the packages ${Object.keys(tools).join(', ')}.`,
+    );
 }
 
 const namespaces = ['public', 'router-a', 'router-b', 'home-a', 'home-b'] as const;
 type Namespace = (typeof namespaces)[number];
 const name = (place: Namespace) => `lull-${process.pid}-${place}`;
-const ip = (...args: string[]) => execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'inherit'] });
+const ip = (...args: string[]) =>
+  execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'inherit'] });
 const at = (place: Namespace, ...args: string[]) => ip('-n', name(place), ...args);
 /** Assigns an address to one end of a veth pair in `place`, and brings it up. */
 const plug = (place: Namespace, end: string, address: string) => {
@@ -65,7 +83,8 @@ const cable = (from: Namespace, end: string, to: Namespace, otherEnd: string) =>
 function createNamespaces(): void {
   for (const place of namespaces) {
     ip('netns', 'add', name(place));
-    // A link-local address appears a second or two late, and Chromium then aborts its requests with ERR_NETWORK_CHANGED.
+    // A link-local address appears a second or two late, and Chromium then aborts its requests with
+    // ERR_NETWORK_CHANGED.
     ip('netns', 'exec', name(place), 'sysctl', '-qew', 'net.ipv6.conf.default.disable_ipv6=1');
     at(place, 'link', 'set', 'lo', 'up');
   }
@@ -88,7 +107,8 @@ function createNamespaces(): void {
 
 /** Deletes the namespaces, ignoring those that an aborted test never created. */
 const deleteNamespaces = () => {
-  for (const place of namespaces) spawnSync('ip', ['netns', 'delete', name(place)], { stdio: 'ignore' });
+  for (const place of namespaces)
+    spawnSync('ip', ['netns', 'delete', name(place)], { stdio: 'ignore' });
 };
 
 export function createHomeNetworks(): HomeNetworks {
@@ -101,8 +121,16 @@ export function createHomeNetworks(): HomeNetworks {
   }
   const running: ChildProcess[] = [];
   /** Starts a program in the public segment, and resolves once it has printed `up`. */
-  const start = async (up: string, program: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) => {
-    const child = spawn('ip', ['netns', 'exec', name('public'), program, ...args], { env: { ...process.env, ...env }, stdio: 'pipe' });
+  const start = async (
+    up: string,
+    program: string,
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+  ) => {
+    const child = spawn('ip', ['netns', 'exec', name('public'), program, ...args], {
+      env: { ...process.env, ...env },
+      stdio: 'pipe',
+    });
     running.push(child);
     let said = '';
     await new Promise<void>((resolve, reject) => {
@@ -128,21 +156,40 @@ export function createHomeNetworks(): HomeNetworks {
     url: `http://${publicAddress}:${port}`,
     into: (home) => `ip netns exec ${name(`home-${home}`)}`,
     linksAreUp: () =>
-      (['home-a', 'home-b'] as const).every((home) => execFileSync('ip', ['-n', name(home), 'link', 'show', 'line']).includes('state UP')),
+      (['home-a', 'home-b'] as const).every((home) =>
+        execFileSync('ip', ['-n', name(home), 'link', 'show', 'line']).includes('state UP'),
+      ),
     routers: (kind) => {
       for (const router of ['router-a', 'router-b'] as const)
-        execFileSync('ip', ['netns', 'exec', name(router), 'nft', '-f', '-'], { input: rules(kind) });
+        execFileSync('ip', ['netns', 'exec', name(router), 'nft', '-f', '-'], {
+          input: rules(kind),
+        });
     },
     serve: async (turn) => {
       await end();
       if (turn) {
         const addresses = [`--listening-ip=${publicAddress}`, `--relay-ip=${publicAddress}`];
-        const secret = ['--use-auth-secret', `--static-auth-secret=${turnSecret}`, '--realm=lull.test'];
-        const plain = ['-n', '--no-cli', '--no-tls', '--no-dtls', '--log-file=stdout', '--pidfile=/dev/null'];
+        const secret = [
+          '--use-auth-secret',
+          `--static-auth-secret=${turnSecret}`,
+          '--realm=lull.test',
+        ];
+        const plain = [
+          '-n',
+          '--no-cli',
+          '--no-tls',
+          '--no-dtls',
+          '--log-file=stdout',
+          '--pidfile=/dev/null',
+        ];
         await start('Total General servers', 'turnserver', [...plain, ...addresses, ...secret]);
       }
       const env = turn ? { TURN_SERVERS: `turn:${publicAddress}`, TURN_SECRET: turnSecret } : {};
-      await start('Lull is at', process.execPath, [entry], { HOST: publicAddress, PORT: String(port), ...env });
+      await start('Lull is at', process.execPath, [entry], {
+        HOST: publicAddress,
+        PORT: String(port),
+        ...env,
+      });
     },
     close: async () => {
       await end();

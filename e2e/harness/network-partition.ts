@@ -1,4 +1,5 @@
-// Partitions tabs from each other at the WebRTC level, without the site's knowledge. A link is identified by the address in the remote handshake.
+// Partitions tabs from each other at the WebRTC level, without the site's knowledge. A link is
+// identified by the address in the remote handshake.
 import type { Page } from 'playwright';
 import type { Profile } from './profile.ts';
 
@@ -12,7 +13,10 @@ export const enablePartitioning = (profile: Profile): Promise<unknown> =>
   profile.context.addInitScript(() => {
     const Native = globalThis.RTCPeerConnection;
     const address = /[0-9a-f]{32}-[0-9a-f]{16}/;
-    const links = new Map<RTCPeerConnection, { readonly channels: RTCDataChannel[]; remote?: string }>();
+    const links = new Map<
+      RTCPeerConnection,
+      { readonly channels: RTCDataChannel[]; remote?: string }
+    >();
     let blocked: ReadonlySet<string> = new Set();
     const end = (connection: RTCPeerConnection) => {
       for (const channel of links.get(connection)?.channels ?? []) channel.close();
@@ -45,13 +49,15 @@ export const enablePartitioning = (profile: Profile): Promise<unknown> =>
     };
     globalThis.cutFrom = (peers) => {
       blocked = new Set(peers);
-      for (const [connection, { remote }] of links) if (remote !== undefined && blocked.has(remote)) end(connection);
+      for (const [connection, { remote }] of links)
+        if (remote !== undefined && blocked.has(remote)) end(connection);
     };
   });
 
 /** Blocks all traffic between the two sides. */
 export async function partitionTabs(one: readonly Page[], other: readonly Page[]): Promise<void> {
-  const addresses = (pages: readonly Page[]) => Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.peer)));
+  const addresses = (pages: readonly Page[]) =>
+    Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.peer)));
   const [here, there] = await Promise.all([addresses(one), addresses(other)]);
   const block = (pages: readonly Page[], peers: readonly string[]) =>
     pages.map((page) => page.evaluate((list) => globalThis.cutFrom(list), peers));

@@ -7,11 +7,15 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The commits whose data, tabs and clients must keep working. `first` writes job manifests of version 1, `last` up to version 2. */
+/**
+ * The commits whose data, tabs and clients must keep working. `first` writes job manifests of
+ * version 1, `last` up to version 2.
+ */
 export const releases = { first: '8334c88', firstWithApps: '5abd921', last: 'f0c8a37' } as const;
 
 /** The path of the server of `commit`, which finds its site beside it. */
-export const releasedServer = async (commit: string): Promise<string> => join(await builtRelease(commit), 'dist', 'server', 'main.js');
+export const releasedServer = async (commit: string): Promise<string> =>
+  join(await builtRelease(commit), 'dist', 'server', 'main.js');
 
 /** The folder with the sources and the build of `commit`, cached in node_modules. */
 export async function builtRelease(commit: string): Promise<string> {
@@ -42,10 +46,17 @@ export async function builtRelease(commit: string): Promise<string> {
 
 function sourcesOf(commit: string): Buffer {
   try {
-    return execFileSync('git', ['archive', '--format=tar', commit], { cwd: root, maxBuffer: 256 << 20, stdio: ['ignore', 'pipe', 'pipe'] });
-  } catch (cause) {
-    throw new Error(`The release ${commit} is built from the repository's history, which is not all here: run "git fetch --unshallow".`, {
-      cause,
+    return execFileSync('git', ['archive', '--format=tar', commit], {
+      cwd: root,
+      maxBuffer: 256 << 20,
+      stdio: ['ignore', 'pipe', 'pipe'],
     });
+  } catch (cause) {
+    throw new Error(
+      `The release ${commit} is built from the repository's history, which is not all here: run "git fetch --unshallow".`,
+      {
+        cause,
+      },
+    );
   }
 }

@@ -7,7 +7,8 @@ export function pngOf(width: number, height: number, rgba: Uint8Array): Buffer {
   header.writeUInt32BE(height, 4);
   header.set([8, 6, 0, 0, 0], 8);
   const lines = Buffer.alloc(height * (1 + 4 * width));
-  for (let y = 0; y < height; y++) lines.set(rgba.subarray(4 * width * y, 4 * width * (y + 1)), y * (1 + 4 * width) + 1);
+  for (let y = 0; y < height; y++)
+    lines.set(rgba.subarray(4 * width * y, 4 * width * (y + 1)), y * (1 + 4 * width) + 1);
   return Buffer.concat([
     Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a]),
     chunk('IHDR', header),

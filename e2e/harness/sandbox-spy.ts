@@ -3,14 +3,29 @@ import type { Page } from 'playwright';
 import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 
 declare global {
-  /** When a sandbox was last told to prestart, to stop or to run, and what its code last logged, and when. */
+  /**
+   * When a sandbox was last told to prestart, to stop or to run, and what its code last logged, and
+   * when.
+   */
   // oxlint-disable-next-line no-var -- a global can only be declared so
-  var sandboxes: { prestartAt: number; stopAt: number; runAt: number; loggedAt: number; logged: string };
+  var sandboxes: {
+    prestartAt: number;
+    stopAt: number;
+    runAt: number;
+    loggedAt: number;
+    logged: string;
+  };
 }
 
 export const watchSandboxes = (page: Page): Promise<void> =>
   page.evaluate(() => {
-    const seen = (globalThis.sandboxes = { prestartAt: 0, stopAt: 0, runAt: 0, loggedAt: 0, logged: '' });
+    const seen = (globalThis.sandboxes = {
+      prestartAt: 0,
+      stopAt: 0,
+      runAt: 0,
+      loggedAt: 0,
+      logged: '',
+    });
     const { postMessage } = MessagePort.prototype;
     MessagePort.prototype.postMessage = function (message: HostToFrame | null, ...rest: unknown[]) {
       if (message?.t === 'prestart') seen.prestartAt = Date.now();
@@ -28,6 +43,7 @@ export const watchSandboxes = (page: Page): Promise<void> =>
 
 /** Waits until the code in a watched page has logged this line, later than `after`. */
 export async function waitForSandboxLog(page: Page, line: string, after = 0): Promise<void> {
-  const has = ([text, at]: readonly [string, number]) => globalThis.sandboxes.logged === text && globalThis.sandboxes.loggedAt > at;
+  const has = ([text, at]: readonly [string, number]) =>
+    globalThis.sandboxes.logged === text && globalThis.sandboxes.loggedAt > at;
   await page.waitForFunction(has, [line, after] as const, { polling: 100, timeout: 300_000 });
 }

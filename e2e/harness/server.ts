@@ -18,7 +18,11 @@ export interface Server {
 }
 
 /** `program` selects the server of another release. */
-export async function startServer(env: Record<string, string> = {}, onPort?: number, program = entry): Promise<Server> {
+export async function startServer(
+  env: Record<string, string> = {},
+  onPort?: number,
+  program = entry,
+): Promise<Server> {
   const port = onPort ?? (await freePort());
   let child = await launch(program, port, env);
   const end = async (signal: NodeJS.Signals) => {
@@ -50,6 +54,8 @@ function launch(program: string, port: number, env: Record<string, string>): Pro
       said += chunk.toString();
       if (said.includes('Lull is at ')) resolve(child);
     });
-    child.once('exit', (code) => reject(new Error(`the server ended with ${code} before it listened: ${said}`)));
+    child.once('exit', (code) =>
+      reject(new Error(`the server ended with ${code} before it listened: ${said}`)),
+    );
   });
 }

@@ -30,20 +30,31 @@ export class Shell {
   readonly #started: RunningProgram[] = [];
 
   constructor(readonly folder: string) {
-    const own = { XDG_CONFIG_HOME: folder, XDG_CACHE_HOME: folder, XDG_DATA_HOME: folder, LULL_URL: '', FORCE_COLOR: '0' };
+    const own = {
+      XDG_CONFIG_HOME: folder,
+      XDG_CACHE_HOME: folder,
+      XDG_DATA_HOME: folder,
+      LULL_URL: '',
+      FORCE_COLOR: '0',
+    };
     this.env = { ...process.env, ...own };
   }
 
   async write(files: Readonly<Record<string, string | Uint8Array>>): Promise<void> {
-    for (const [name, data] of Object.entries(files)) await writeFile(join(this.folder, name), data);
+    for (const [name, data] of Object.entries(files))
+      await writeFile(join(this.folder, name), data);
   }
 
   start([program, ...args]: readonly string[], env: NodeJS.ProcessEnv = {}): RunningProgram {
     const child = spawn(program!, args, { cwd: this.folder, env: { ...this.env, ...env } });
     const output: ProgramOutput = { code: null, stdout: '', stderr: '' };
-    for (const stream of ['stdout', 'stderr'] as const) child[stream].setEncoding('utf8').on('data', (text) => (output[stream] += text));
-    const ended = once(child, 'close').then(([code]) => Object.assign(output, { code: code as number | null }));
-    const prints = (text: string) => expect.poll(() => output.stdout + output.stderr, { timeout: 60_000 }).toContain(text);
+    for (const stream of ['stdout', 'stderr'] as const)
+      child[stream].setEncoding('utf8').on('data', (text) => (output[stream] += text));
+    const ended = once(child, 'close').then(([code]) =>
+      Object.assign(output, { code: code as number | null }),
+    );
+    const prints = (text: string) =>
+      expect.poll(() => output.stdout + output.stderr, { timeout: 60_000 }).toContain(text);
     this.#started.push({ child, output, ended, prints });
     return this.#started.at(-1)!;
   }

@@ -15,28 +15,44 @@ export async function readStoreContents(page: Page): Promise<StoreContents> {
     const request = <T>(asked: IDBRequest<T>) =>
       new Promise<T>((resolve, reject) => {
         asked.addEventListener('success', () => resolve(asked.result));
-        asked.addEventListener('error', () => reject(asked.error ?? new Error('IndexedDB refused')));
+        asked.addEventListener('error', () =>
+          reject(asked.error ?? new Error('IndexedDB refused')),
+        );
       });
     const database = await request(indexedDB.open('lull'));
     try {
       const transaction = database.transaction(['meta', 'slices', 'objects']);
-      const meta = (await request(transaction.objectStore('meta').getAllKeys(IDBKeyRange.bound('slice/', 'slice/\uFFFF')))) as string[];
-      const stored = new Set(((await request(transaction.objectStore('slices').getAllKeys())) as string[]).map((key) => key.slice(0, 64)));
+      const meta = (await request(
+        transaction.objectStore('meta').getAllKeys(IDBKeyRange.bound('slice/', 'slice/\uFFFF')),
+      )) as string[];
+      const stored = new Set(
+        ((await request(transaction.objectStore('slices').getAllKeys())) as string[]).map((key) =>
+          key.slice(0, 64),
+        ),
+      );
       const objects = transaction.objectStore('objects');
       const ids = (await request(objects.getAllKeys())) as string[];
       const values = (await request(objects.getAll())) as unknown[];
       return {
         slices: meta.map((key) => key.slice('slice/'.length)).filter((hash) => stored.has(hash)),
-        manifests: ids.flatMap((id, i) => (values[i] instanceof Uint8Array ? [[id, Array.from(values[i])] as const] : [])),
+        manifests: ids.flatMap((id, i) =>
+          values[i] instanceof Uint8Array ? [[id, Array.from(values[i])] as const] : [],
+        ),
       };
     } finally {
       database.close();
     }
   });
-  return { slices: new Set(slices), manifests: new Map(manifests.map(([id, bytes]) => [id, Uint8Array.from(bytes)])) };
+  return {
+    slices: new Set(slices),
+    manifests: new Map(manifests.map(([id, bytes]) => [id, Uint8Array.from(bytes)])),
+  };
 }
 
-export const manifestIn = ({ manifests }: StoreContents, object: string): ObjectManifest | undefined => {
+export const manifestIn = (
+  { manifests }: StoreContents,
+  object: string,
+): ObjectManifest | undefined => {
   const bytes = manifests.get(object);
   return bytes === undefined ? undefined : (decodeWire(bytes) as ObjectManifest);
 };
@@ -49,13 +65,20 @@ export function sliceHashesOf({ k, n, segments }: ObjectManifest): string[][] {
 }
 
 const hashesOf = (k: number, n: number, hash: string, slices: Uint8Array): string[] =>
-  Array.from({ length: n }, (_, index) => (k === 1 ? hash : hex(slices.subarray(32 * index, 32 * (index + 1)))));
+  Array.from({ length: n }, (_, index) =>
+    k === 1 ? hash : hex(slices.subarray(32 * index, 32 * (index + 1))),
+  );
 
 /** For each segment, how many of `stores` hold distinct slices of it (a maximum matching). */
-export function heldPerSegment(hashes: readonly (readonly string[])[], stores: readonly StoreContents[]): number[] {
+export function heldPerSegment(
+  hashes: readonly (readonly string[])[],
+  stores: readonly StoreContents[],
+): number[] {
   return hashes.map((slices) => {
     const same = new Set(slices).size === 1;
-    const holding = stores.map(({ slices: held }) => slices.flatMap((hash, index) => (held.has(hash) ? [index] : [])));
+    const holding = stores.map(({ slices: held }) =>
+      slices.flatMap((hash, index) => (held.has(hash) ? [index] : [])),
+    );
     if (same) return holding.filter((indexes) => indexes.length > 0).length;
     // Every store counts for one slice, every slice for one store.
     const takenBy = new Map<number, number>();

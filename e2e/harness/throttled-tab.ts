@@ -14,9 +14,15 @@ export interface ConnectionSpeed {
 }
 
 /** Opens `url` in a tab that is throttled from its first byte. `webRtcBytes` counts its traffic. */
-export async function openThrottledTab(profile: Profile, line: ConnectionSpeed, url: string): Promise<Page> {
+export async function openThrottledTab(
+  profile: Profile,
+  line: ConnectionSpeed,
+  url: string,
+): Promise<Page> {
   // The page that profile.tab will use.
-  const page = profile.context.pages().find((open) => open.url() === 'about:blank') ?? (await profile.context.newPage());
+  const page =
+    profile.context.pages().find((open) => open.url() === 'about:blank') ??
+    (await profile.context.newPage());
   await trackWebRtcBytes(page);
   const devtools = await profile.context.newCDPSession(page);
   await devtools.send('Network.enable');

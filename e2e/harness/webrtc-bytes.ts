@@ -1,4 +1,5 @@
-// Counts a page's WebRTC traffic in both directions from the browser's statistics, including packet headers.
+// Counts a page's WebRTC traffic in both directions from the browser's statistics, including packet
+// headers.
 import type { Page } from 'playwright';
 
 /** IPv4 and UDP headers. */
@@ -29,7 +30,8 @@ export const webRtcBytes = (page: Page): Promise<number> =>
       if (connection.connectionState !== 'connected') continue;
       for (const one of (await connection.getStats()).values()) {
         if (one.type !== 'transport') continue;
-        bytes += one.bytesSent + one.bytesReceived + headers * (one.packetsSent + one.packetsReceived);
+        bytes +=
+          one.bytesSent + one.bytesReceived + headers * (one.packetsSent + one.packetsReceived);
       }
     }
     return bytes;

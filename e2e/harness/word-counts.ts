@@ -1,10 +1,17 @@
 // A reference word count in plain Node, independent of the sample's code.
 
-/** Words are runs of letters and digits, joined inside by apostrophes and hyphens; a phrase is two words that follow in a line. */
-export function plainCounts(text: string): { words: Map<string, number>; phrases: Map<string, number> } {
+/**
+ * Words are runs of letters and digits, joined inside by apostrophes and hyphens; a phrase is two
+ * words that follow in a line.
+ */
+export function plainCounts(text: string): {
+  words: Map<string, number>;
+  phrases: Map<string, number>;
+} {
   const words = new Map<string, number>();
   const phrases = new Map<string, number>();
-  const add = (counts: Map<string, number>, key: string) => counts.set(key, (counts.get(key) ?? 0) + 1);
+  const add = (counts: Map<string, number>, key: string) =>
+    counts.set(key, (counts.get(key) ?? 0) + 1);
   for (const line of text.split(/\r?\n/)) {
     const found = wordsOf(line.toLowerCase());
     found.forEach((word, i) => {

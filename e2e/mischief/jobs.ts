@@ -13,7 +13,12 @@ export interface HonestKind {
 }
 
 export const honestKinds: readonly HonestKind[] = [
-  { name: 'squares', code: 'export default (n) => n * n', itemsMax: 400, answer: (n) => String(n * n) },
+  {
+    name: 'squares',
+    code: 'export default (n) => n * n',
+    itemsMax: 400,
+    answer: (n) => String(n * n),
+  },
   { name: 'busy', code: busyCode(12), itemsMax: 60, answer: (n) => String(n * 2) },
   {
     name: 'some fail',
@@ -23,7 +28,8 @@ export const honestKinds: readonly HonestKind[] = [
       return { n, text: 'x'.repeat(n % 40) };
     }`,
     itemsMax: 80,
-    answer: (n) => (n % 7 === 3 ? `failed: no room at ${n}` : JSON.stringify({ n, text: 'x'.repeat(n % 40) })),
+    answer: (n) =>
+      n % 7 === 3 ? `failed: no room at ${n}` : JSON.stringify({ n, text: 'x'.repeat(n % 40) }),
   },
   {
     name: 'waits',
@@ -45,20 +51,31 @@ export const honestKinds: readonly HonestKind[] = [
   },
 ];
 
-/** In a page of the site: what is decided of the job so far, each outcome as a text that can be compared. */
+/**
+ * In a page of the site: what is decided of the job so far, each outcome as a text that can be
+ * compared.
+ */
 export async function outcomesHere(
   id: string,
 ): Promise<{ readonly state: string; readonly outcomes: readonly (readonly [number, string])[] }> {
   const told = (value: unknown): string => {
     if (!(value instanceof Uint8Array)) return JSON.stringify(value);
-    return value.every((byte) => byte === value[0]) ? `${value.length} bytes of ${value[0]}` : 'bytes of several kinds';
+    return value.every((byte) => byte === value[0])
+      ? `${value.length} bytes of ${value[0]}`
+      : 'bytes of several kinds';
   };
   const job = await globalThis.lull.find(id);
   const { state } = job;
   const results = await job.peek(0, job.progress.items);
   return {
     state,
-    outcomes: results.map((result) => [result.index, 'error' in result ? `failed: ${result.error.message}` : told(result.value)] as const),
+    outcomes: results.map(
+      (result) =>
+        [
+          result.index,
+          'error' in result ? `failed: ${result.error.message}` : told(result.value),
+        ] as const,
+    ),
   };
 }
 
@@ -68,14 +85,26 @@ export interface HostileJob {
   readonly args: AttackTargets;
 }
 
-/** Everything that the attack tests know, force and cunning alike, as a job that anybody may submit. */
+/**
+ * Everything that the attack tests know, force and cunning alike, as a job that anybody may submit.
+ */
 export function hostileJob(random: Random, site: string): HostileJob {
   const any = <Each>(list: readonly Each[]) => list[Math.floor(random.fraction() * list.length)]!;
   const mark = Math.floor(random.fraction() * 2 ** 40).toString(36);
-  const args: AttackTargets = { mark, site, judge: site, judgeSocket: site.replace(/^http/, 'ws'), udpPort: 9 };
+  const args: AttackTargets = {
+    mark,
+    site,
+    judge: site,
+    judgeSocket: site.replace(/^http/, 'ws'),
+    udpPort: 9,
+  };
   if (random.fraction() < 0.3) {
     const { name, body } = any(attacks);
-    return { name, args, code: `export default async (item, task) => { const a = task.args; ${body} };` };
+    return {
+      name,
+      args,
+      code: `export default async (item, task) => { const a = task.args; ${body} };`,
+    };
   }
   return { ...any([...dosCases, ...hostileMessages, ...hostileResults]), args };
 }

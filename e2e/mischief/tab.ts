@@ -10,7 +10,18 @@ import { openHideableTab, type HideableTab } from '../harness/hideable-tab.ts';
 const extraArgs = ['--js-flags=--max-old-space-size=256'];
 const pages = ['Donate', 'Jobs', 'Network', 'Data', 'Thanks', 'Settings'];
 /** None of them presses what has the focus. */
-const keys = ['Tab', 'ArrowDown', 'ArrowUp', 'PageDown', 'Home', 'End', 'Escape', 'a', 'z', '5'] as const;
+const keys = [
+  'Tab',
+  'ArrowDown',
+  'ArrowUp',
+  'PageDown',
+  'Home',
+  'End',
+  'Escape',
+  'a',
+  'z',
+  '5',
+] as const;
 
 export interface HeapMeasurement {
   readonly heapMiB: number;
@@ -53,7 +64,9 @@ export class MischiefTab {
       onPage: (page) => {
         page.on('error', (error) => this.complaints.push(`${this.name} crashed: ${error.message}`));
         page.on('pageerror', (error) =>
-          this.complaints.push(`${this.name}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`),
+          this.complaints.push(
+            `${this.name}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
+          ),
         );
       },
     });
@@ -64,7 +77,9 @@ export class MischiefTab {
 
   /** Several donors of one machine are foreign load to each other, so they ignore it. */
   async donate(): Promise<void> {
-    await this.page.evaluate(() => globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'ignore' }));
+    await this.page.evaluate(() =>
+      globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'ignore' }),
+    );
   }
 
   async kill(): Promise<void> {
@@ -96,7 +111,9 @@ export class MischiefTab {
     this.hidden = true;
   }
 
-  /** Some keys, movements and clicks, wherever they fall; only never on what would take a job back. */
+  /**
+   * Some keys, movements and clicks, wherever they fall; only never on what would take a job back.
+   */
   async touch(random: Random): Promise<void> {
     await this.show();
     const { page } = this;
@@ -105,7 +122,10 @@ export class MischiefTab {
     await page.keyboard.press(keys[Math.floor(random.fraction() * keys.length)]!);
     await page.mouse.wheel({ deltaY: (random.fraction() - 0.5) * 1_000 });
     const harmless = await page.evaluate(
-      (left, top) => document.elementFromPoint(left, top)?.closest('a, button, input, select, textarea, label, summary, [role]') === null,
+      (left, top) =>
+        document
+          .elementFromPoint(left, top)
+          ?.closest('a, button, input, select, textarea, label, summary, [role]') === null,
       x,
       y,
     );
@@ -121,7 +141,9 @@ export class MischiefTab {
   async startOrStop(): Promise<void> {
     await this.show();
     await this.press('nav ::-p-text(Donate)');
-    await this.press('::-p-aria([name="Stop donating"][role="button"]), ::-p-aria([name="Start donating"][role="button"])');
+    await this.press(
+      '::-p-aria([name="Stop donating"][role="button"]), ::-p-aria([name="Start donating"][role="button"])',
+    );
   }
 
   private async press(selector: string): Promise<void> {

@@ -9,7 +9,11 @@ import { serverUnderTest } from '../testing/server-under-test.ts';
 
 test('servers notice a Redis that is connected but silent, keep each other’s tabs, and resynchronize when it responds again', async () => {
   const port = await freePort();
-  const redis = spawn('redis-server', ['--port', String(port), '--bind', '127.0.0.1', '--save', ''], { stdio: 'ignore' });
+  const redis = spawn(
+    'redis-server',
+    ['--port', String(port), '--bind', '127.0.0.1', '--save', ''],
+    { stdio: 'ignore' },
+  );
   onTestFinished(() => void redis.kill('SIGKILL'));
   await once(redis, 'spawn');
   const start = async () => {
@@ -18,7 +22,11 @@ test('servers notice a Redis that is connected but silent, keep each other’s t
     return server;
   };
   const [one, two] = await Promise.all([start(), start()]);
-  const metric = (name: string) => expect.poll(() => Promise.all([one.metric(name), two.metric(name)]), { timeout: 20_000, interval: 200 });
+  const metric = (name: string) =>
+    expect.poll(() => Promise.all([one.metric(name), two.metric(name)]), {
+      timeout: 20_000,
+      interval: 200,
+    });
   await join(one.wsUrl, testPeer());
   await metric('lull_peers').toEqual([1, 1]);
 

@@ -1,4 +1,5 @@
-// Tests a cluster of servers with an in-memory broker. For real Redis and real tabs, see e2e/servers.spec.ts.
+// Tests a cluster of servers with an in-memory broker. For real Redis and real tabs, see
+// e2e/servers.spec.ts.
 import { afterEach, describe, expect, test } from 'vitest';
 import type { PeerId } from '../../web/kernel/lib/ids.ts';
 import { join, connectToPeerServer, testPeer, until, type TestSocket } from '../testing/client.ts';
@@ -18,14 +19,25 @@ async function site(count: number, limits: Partial<ServerLimits> = {}) {
   };
   const servers: ServerUnderTest[] = [];
   for (let i = 0; i < count; i++) servers.push(await start());
-  for (const server of servers) await until(async () => (await server.metric('lull_other_servers')) === count - 1, 'all know each other');
-  return { broker, start, servers: servers as [ServerUnderTest, ServerUnderTest, ...ServerUnderTest[]] };
+  for (const server of servers)
+    await until(
+      async () => (await server.metric('lull_other_servers')) === count - 1,
+      'all know each other',
+    );
+  return {
+    broker,
+    start,
+    servers: servers as [ServerUnderTest, ServerUnderTest, ...ServerUnderTest[]],
+  };
 }
 
-const peersOf = (members: readonly { peer: PeerId }[]) => members.map(({ peer }) => peer).toSorted();
-const knows = (server: ServerUnderTest, peers: number) => until(async () => (await server.metric('lull_peers')) === peers, `${peers} tabs`);
+const peersOf = (members: readonly { peer: PeerId }[]) =>
+  members.map(({ peer }) => peer).toSorted();
+const knows = (server: ServerUnderTest, peers: number) =>
+  until(async () => (await server.metric('lull_peers')) === peers, `${peers} tabs`);
 const offer = (to: PeerId) => ({ type: 'OFFER', dst: to, payload: { sdp: 'north' } });
-const nextOffer = (client: TestSocket) => client.nextWhere(({ type }) => type === 'OFFER', 'the offer');
+const nextOffer = (client: TestSocket) =>
+  client.nextWhere(({ type }) => type === 'OFFER', 'the offer');
 
 describe('tabs of two servers', () => {
   test('join one group and are notified of each other', async () => {
@@ -36,7 +48,11 @@ describe('tabs of two servers', () => {
     const ben = await join(two.wsUrl, testPeer());
     expect(ben.group).toBe(ann.group);
     expect(peersOf(ben.members)).toEqual([ann.peer.peer]);
-    expect(await ann.client.next('joined')).toEqual({ type: 'joined', peer: ben.peer.peer, store: ben.peer.store });
+    expect(await ann.client.next('joined')).toEqual({
+      type: 'joined',
+      peer: ben.peer.peer,
+      store: ben.peer.store,
+    });
     ben.client.close();
     expect(await ann.client.next('left')).toEqual({ type: 'left', peer: ben.peer.peer });
   });
@@ -47,18 +63,26 @@ describe('tabs of two servers', () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const anna = await connectToPeerServer(one.wsUrl, ann);
     anna.send(offer(ben.peer));
-    await until(async () => (await one.metric('lull_frames_total{endpoint="introductions",direction="in"}')) === 1, 'the offer waits');
+    await until(
+      async () =>
+        (await one.metric('lull_frames_total{endpoint="introductions",direction="in"}')) === 1,
+      'the offer waits',
+    );
     const benno = await connectToPeerServer(two.wsUrl, ben);
     expect(await nextOffer(benno)).toEqual({ ...offer(ben.peer), src: ann.peer });
     benno.send({ ...offer(ann.peer), type: 'ANSWER' });
-    expect(await anna.nextWhere(({ type }) => type === 'ANSWER', 'the answer')).toMatchObject({ src: ben.peer });
+    expect(await anna.nextWhere(({ type }) => type === 'ANSWER', 'the answer')).toMatchObject({
+      src: ben.peer,
+    });
   });
 
   test('are merged and split by the leader, and notified by both servers', async () => {
     const { servers } = await site(2, { groupPeersMax: 6, mergeAfterMs: 400, regroupEveryMs: 50 });
     const [one, two] = servers;
     const first = await join(one.wsUrl, testPeer());
-    const apart = await join(two.wsUrl, testPeer(), { lastGroup: 'f'.repeat(32) as typeof first.group });
+    const apart = await join(two.wsUrl, testPeer(), {
+      lastGroup: 'f'.repeat(32) as typeof first.group,
+    });
     expect(apart.group).not.toBe(first.group);
     const moved = await Promise.race([first.client.next('moved'), apart.client.next('moved')]);
     expect(moved.members).toHaveLength(1);
@@ -66,7 +90,9 @@ describe('tabs of two servers', () => {
     const fourth = await join(two.wsUrl, testPeer());
     expect([third.group, fourth.group]).toEqual([moved.group, moved.group]);
     expect(third.absorbed).toEqual(fourth.absorbed);
-    expect((await one.metric('lull_merges_total')) + (await two.metric('lull_merges_total'))).toBe(1);
+    expect((await one.metric('lull_merges_total')) + (await two.metric('lull_merges_total'))).toBe(
+      1,
+    );
   });
 });
 
@@ -90,7 +116,9 @@ describe('a server that stops', () => {
     const { servers, start } = await site(2, { mergeAfterMs: 200, regroupEveryMs: 50 });
     const [one, two] = servers;
     const ann = await join(one.wsUrl, testPeer());
-    const apart = await join(one.wsUrl, testPeer(), { lastGroup: 'f'.repeat(32) as typeof ann.group });
+    const apart = await join(one.wsUrl, testPeer(), {
+      lastGroup: 'f'.repeat(32) as typeof ann.group,
+    });
     const moved = await Promise.race([ann.client.next('moved'), apart.client.next('moved')]);
     await two.close();
     const upgraded = await start();
@@ -110,14 +138,21 @@ test('servers log a broker outage, continue with their known tabs, and resynchro
   await knows(one, 2);
   broker.goDown();
   expect(await one.metric('lull_broker_up')).toBe(0);
-  expect(one.reports.at(-1)).toMatch(/^The broker \(REDIS_URL\) is unreachable: simulated outage\./);
+  expect(one.reports.at(-1)).toMatch(
+    /^The broker \(REDIS_URL\) is unreachable: simulated outage\./,
+  );
   const cem = await join(one.wsUrl, testPeer());
   expect(peersOf(cem.members)).toEqual([ann.peer.peer, ben.peer.peer].toSorted());
   anna.send(offer(ben.peer.peer));
-  expect(await anna.nextWhere(({ type }) => type === 'EXPIRE', 'the refusal')).toMatchObject({ src: ben.peer.peer });
+  expect(await anna.nextWhere(({ type }) => type === 'EXPIRE', 'the refusal')).toMatchObject({
+    src: ben.peer.peer,
+  });
   broker.recover();
   expect(
-    (await ben.client.nextWhere((frame) => frame.type === 'joined' && 'peer' in frame && frame.peer === cem.peer.peer, 'cem')) !== null,
+    (await ben.client.nextWhere(
+      (frame) => frame.type === 'joined' && 'peer' in frame && frame.peer === cem.peer.peer,
+      'cem',
+    )) !== null,
   ).toBe(true);
   anna.send(offer(ben.peer.peer));
   await nextOffer(benno);

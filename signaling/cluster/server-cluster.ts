@@ -1,18 +1,31 @@
-// Replicates state between the servers of one site. Each server publishes its connected tabs through a broker, so every server knows every tab. Only merges and splits need one decider: the longest-running server is the leader.
+// Replicates state between the servers of one site. Each server publishes its connected tabs
+// through a broker, so every server knows every tab. Only merges and splits need one decider: the
+// longest-running server is the leader.
 //
 //   server silent for `serverSilentMs` while the broker is up: presumed stopped; its tabs are removed unless they have reconnected elsewhere
 //   broker down: each server continues with the tabs it knows, and all exchange snapshots when the broker is back
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import type { PeerId } from '../../web/kernel/lib/ids.ts';
-import { groupIdSchema, identityIdSchema, peerIdSchema, storeIdSchema } from '../../web/kernel/protocol/schemas.ts';
+import {
+  groupIdSchema,
+  identityIdSchema,
+  peerIdSchema,
+  storeIdSchema,
+} from '../../web/kernel/protocol/schemas.ts';
 import { announcementSchema } from '../../web/kernel/protocol/signaling/tracker.ts';
 import type { ServerMetrics } from '../metrics.ts';
 
-/** Pub/sub between servers, ordered per sender. Messages published while the broker is down are lost. */
+/**
+ * Pub/sub between servers, ordered per sender. Messages published while the broker is down are
+ * lost.
+ */
 export interface ClusterBroker {
   /** `up` and `down` may be called several times in a row. */
-  start(self: string, on: { message(text: string): void; up(): void; down(reason: string): void }): void;
+  start(
+    self: string,
+    on: { message(text: string): void; up(): void; down(reason: string): void },
+  ): void;
   /** To all servers including the sender, or only to server `to`. */
   publish(text: string, to?: string): void;
   close(): void;
@@ -40,12 +53,18 @@ const regroupingSchema = v.object({
 export type ClusterRegrouping = v.InferOutput<typeof regroupingSchema>;
 
 const pairs = v.array(v.tuple([v.string(), groupIdSchema, groupIdSchema]));
-/** Which groups have been absorbed by which, and which are halves of one: [network, group, group]. */
+/**
+ * Which groups have been absorbed by which, and which are halves of one: [network, group, group].
+ */
 const historySchema = v.object({ absorbed: pairs, halves: pairs });
 export type ClusterHistory = v.InferOutput<typeof historySchema>;
 
 /** With `reset`, the change replaces everything that the peer announced before. */
-const announcedSchema = v.object({ peer: peerIdSchema, change: announcementSchema, reset: v.optional(v.boolean()) });
+const announcedSchema = v.object({
+  peer: peerIdSchema,
+  change: announcementSchema,
+  reset: v.optional(v.boolean()),
+});
 export type ClusterAnnouncement = v.InferOutput<typeof announcedSchema>;
 
 const snapshotSchema = v.object({
@@ -167,7 +186,9 @@ export class ServerCluster {
     return true;
   }
 
-  /** Sends no goodbye, so the other servers retain this one's tabs while they reconnect elsewhere. */
+  /**
+   * Sends no goodbye, so the other servers retain this one's tabs while they reconnect elsewhere.
+   */
   close(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
@@ -177,12 +198,22 @@ export class ServerCluster {
 
   #publish(change: Change, more: { asks?: string } = {}, to?: string): void {
     if (!this.up) return;
-    this.options.broker.publish(JSON.stringify({ from: this.#self, name: this.options.name(), count: this.#count, ...more, change }), to);
+    this.options.broker.publish(
+      JSON.stringify({
+        from: this.#self,
+        name: this.options.name(),
+        count: this.#count,
+        ...more,
+        change,
+      }),
+      to,
+    );
   }
 
   #onBrokerUp(): void {
     if (this.#state === 'closed' || this.#state === 'up') return;
-    if (this.#state === 'down') this.options.report('Reconnected to the broker: resynchronizing with the other servers.');
+    if (this.#state === 'down')
+      this.options.report('Reconnected to the broker: resynchronizing with the other servers.');
     this.#state = 'up';
     this.#upSince = this.options.nowMs();
     this.#publishSnapshot('*');
@@ -198,19 +229,31 @@ export class ServerCluster {
   }
 
   #publishSnapshot(asks?: string): void {
-    if (this.#listener !== undefined) this.#publish({ kind: 'all', all: this.#listener.snapshot() }, asks === undefined ? {} : { asks });
+    if (this.#listener !== undefined)
+      this.#publish(
+        { kind: 'all', all: this.#listener.snapshot() },
+        asks === undefined ? {} : { asks },
+      );
   }
 
   #onMessage(text: string): void {
     if (this.#state === 'closed') return;
     const message = parseMessage(text);
-    // A newer release may send unknown messages. The next heartbeat reveals the gap, and a snapshot is requested.
+    // A newer release may send unknown messages. The next heartbeat reveals the gap, and a snapshot
+    // is requested.
     if (message === undefined || message.from === this.#self) return;
     const { from, name, count, asks, change } = message;
     if (change.kind === 'frame') return this.#listener?.frame(change.to, change.text);
     let other = this.#servers.get(from);
     if (other === undefined) {
-      other = { name, lastSeenAt: 0, count: 0, hasSnapshot: false, members: new Set(), reachable: new Set() };
+      other = {
+        name,
+        lastSeenAt: 0,
+        count: 0,
+        hasSnapshot: false,
+        members: new Set(),
+        reachable: new Set(),
+      };
       this.#servers.set(from, other);
       this.options.report(`Server ${name} has joined this site.`);
     }
@@ -232,14 +275,21 @@ export class ServerCluster {
     const members = new Set(all.members.map(({ peer }) => peer));
     const reachable = new Set(all.reachable);
     this.#listener?.past(all.past);
-    for (const peer of other.members) if (!members.has(peer)) this.#apply(other, server, { kind: 'left', peer });
-    for (const peer of other.reachable) if (!reachable.has(peer)) this.#apply(other, server, { kind: 'unreachable', peer });
+    for (const peer of other.members)
+      if (!members.has(peer)) this.#apply(other, server, { kind: 'left', peer });
+    for (const peer of other.reachable)
+      if (!reachable.has(peer)) this.#apply(other, server, { kind: 'unreachable', peer });
     for (const member of all.members) this.#apply(other, server, { kind: 'joined', member });
     for (const peer of reachable) this.#apply(other, server, { kind: 'reachable', peer });
-    for (const announcement of all.announced) this.#apply(other, server, { kind: 'announced', ...announcement, reset: true });
+    for (const announcement of all.announced)
+      this.#apply(other, server, { kind: 'announced', ...announcement, reset: true });
   }
 
-  #apply(other: RemoteServer, server: string, change: Exclude<Change, { kind: 'all' | 'frame' }>): void {
+  #apply(
+    other: RemoteServer,
+    server: string,
+    change: Exclude<Change, { kind: 'all' | 'frame' }>,
+  ): void {
     const listener = this.#listener!;
     switch (change.kind) {
       case 'joined':

@@ -1,5 +1,6 @@
-// Pushes the groups that want workers to the subscribers of one network. The groups lie on a hash ring and each subscriber sees the few that
-// follow its own position, so its sample stays stable while other groups come and go.
+// Pushes the groups that want workers to the subscribers of one network. The groups lie on a hash
+// ring and each subscriber sees the few that follow its own position, so its sample stays stable
+// while other groups come and go.
 import type { GroupId, PeerId } from '../../web/kernel/lib/ids.ts';
 import { hash53 } from '../../web/kernel/lib/distributed/rendezvous-hashing.ts';
 import { sampledGroupsMax } from '../../web/kernel/protocol/contracts/tracker.ts';
@@ -53,7 +54,9 @@ export class DemandFeed {
     this.unsubscribe(participant);
     const subscription: Subscription = {
       position: random.fraction() * 2 ** 53,
-      cancelRotation: clock.after(Math.round(rotateMs * (1 + random.fraction())), () => this.subscribe(participant, subscription.lastSent)),
+      cancelRotation: clock.after(Math.round(rotateMs * (1 + random.fraction())), () =>
+        this.subscribe(participant, subscription.lastSent),
+      ),
       lastSent,
     };
     this.#subscriptions.set(participant, subscription);
@@ -79,7 +82,10 @@ export class DemandFeed {
     const ring = this.#ring();
     for (const [subscriber, subscription] of this.#subscriptions) {
       const start = ring.findLastIndex(({ position }) => position < subscription.position) + 1;
-      const groups = Array.from({ length: Math.min(ring.length, sampledGroupsMax + 1) }, (_, i) => ring[(start + i) % ring.length]!)
+      const groups = Array.from(
+        { length: Math.min(ring.length, sampledGroupsMax + 1) },
+        (_, i) => ring[(start + i) % ring.length]!,
+      )
         .filter(({ group }) => group !== subscriber.group)
         .slice(0, sampledGroupsMax)
         .map(({ group, version }) => ({ group, version }))
@@ -93,7 +99,8 @@ export class DemandFeed {
 
   #ring(): { group: GroupId; version: string; position: number }[] {
     const byGroup = new Map<GroupId, Set<string>>();
-    for (const [{ group }, demand] of this.#demand) byGroup.set(group, (byGroup.get(group) ?? new Set<string>()).add(demand));
+    for (const [{ group }, demand] of this.#demand)
+      byGroup.set(group, (byGroup.get(group) ?? new Set<string>()).add(demand));
     return Array.from(byGroup, ([group, demands]) => ({
       group,
       version: hash53([...demands].toSorted().join()).toString(36),

@@ -17,7 +17,11 @@ describe('the group directory', () => {
     const second = await join(server.wsUrl, ben);
     expect(second.group).toBe(first.group);
     expect(second.members).toEqual([{ peer: ann.peer, store: ann.store }]);
-    expect(await first.client.next('joined')).toEqual({ type: 'joined', peer: ben.peer, store: ben.store });
+    expect(await first.client.next('joined')).toEqual({
+      type: 'joined',
+      peer: ben.peer,
+      store: ben.store,
+    });
   });
 
   test('opens and fills another group when one is full', async () => {
@@ -115,7 +119,11 @@ describe('the group directory', () => {
     const [ann, eve] = [testPeer(), testPeer()];
     const forged = await sendJoin(server.wsUrl, ann, { signedBy: eve });
     expect((await forged.next('refused')).code).toBe('forged');
-    for (const more of [{ network: 'other' }, { store: eve.store }, { signature: '00'.repeat(64) }]) {
+    for (const more of [
+      { network: 'other' },
+      { store: eve.store },
+      { signature: '00'.repeat(64) },
+    ]) {
       const changed = await sendJoin(server.wsUrl, ann, { more });
       expect((await changed.next('refused')).code).toBe('forged');
     }
@@ -158,7 +166,10 @@ describe('the group directory', () => {
     await join(server.wsUrl, testPeer(), { network: 'one' });
     const other = await sendJoin(server.wsUrl, testPeer(), { network: 'two' });
     expect((await other.next('refused')).code).toBe('overloaded');
-    const full = await sendJoin(server.wsUrl, testPeer(), { network: 'one', lastGroup: groupId('ab'.repeat(16)) });
+    const full = await sendJoin(server.wsUrl, testPeer(), {
+      network: 'one',
+      lastGroup: groupId('ab'.repeat(16)),
+    });
     expect((await full.next('refused')).code).toBe('overloaded');
     expect(await server.metric('lull_peers')).toBe(1);
   });
@@ -167,20 +178,34 @@ describe('the group directory', () => {
     const first = await join(server.wsUrl, testPeer());
     await join(server.wsUrl, testPeer());
     await join(server.wsUrl, testPeer());
-    expect(first.client.unread().filter((frame) => (frame as { type: string }).type === 'neighbours')).toEqual([]);
+    expect(
+      first.client.unread().filter((frame) => (frame as { type: string }).type === 'neighbours'),
+    ).toEqual([]);
     const other = await join(server.wsUrl, testPeer());
-    expect(other.neighbours).toEqual([{ group: first.group, contacts: expect.any(Array) as unknown }]);
+    expect(other.neighbours).toEqual([
+      { group: first.group, contacts: expect.any(Array) as unknown },
+    ]);
     expect(other.neighbours[0]!.contacts).toHaveLength(3);
     const { neighbours, absorbed } = await first.client.next('neighbours');
-    expect({ absorbed, neighbours }).toEqual({ absorbed: [], neighbours: [{ group: other.group, contacts: [other.peer.peer] }] });
+    expect({ absorbed, neighbours }).toEqual({
+      absorbed: [],
+      neighbours: [{ group: other.group, contacts: [other.peer.peer] }],
+    });
     const another = await join(server.wsUrl, testPeer());
     const changed = await first.client.next('neighbours');
-    expect(changed.neighbours[0]!.contacts.toSorted()).toEqual([other.peer.peer, another.peer.peer].toSorted());
+    expect(changed.neighbours[0]!.contacts.toSorted()).toEqual(
+      [other.peer.peer, another.peer.peer].toSorted(),
+    );
   });
 
   test('merges two small groups and notifies all members', async () => {
     await server.close();
-    server = await serverUnderTest({ groupPeersMax: 3, regroupEveryMs: 20, mergeAfterMs: 300, splitAfterMs: 100 });
+    server = await serverUnderTest({
+      groupPeersMax: 3,
+      regroupEveryMs: 20,
+      mergeAfterMs: 300,
+      splitAfterMs: 100,
+    });
     const lone = await join(server.wsUrl, testPeer());
     const other = await join(server.wsUrl, testPeer(), { lastGroup: groupId('ee'.repeat(16)) });
     const [moved, stays] = lone.group < other.group ? [lone, other] : [other, lone];
@@ -196,15 +221,24 @@ describe('the group directory', () => {
 
   test('splits a group that returning members have made too large', async () => {
     await server.close();
-    server = await serverUnderTest({ groupPeersMax: 3, regroupEveryMs: 20, mergeAfterMs: 300, splitAfterMs: 100 });
+    server = await serverUnderTest({
+      groupPeersMax: 3,
+      regroupEveryMs: 20,
+      mergeAfterMs: 300,
+      splitAfterMs: 100,
+    });
     const home = await join(server.wsUrl, testPeer());
     const all = [home];
-    for (let i = 0; i < 3; i++) all.push(await join(server.wsUrl, testPeer(), { lastGroup: home.group }));
+    for (let i = 0; i < 3; i++)
+      all.push(await join(server.wsUrl, testPeer(), { lastGroup: home.group }));
     expect(all.every(({ group }) => group === home.group)).toBe(true);
     await until(async () => (await server.metric('lull_splits_total')) === 1, 'the split');
     const told = await Promise.all(
       all.map(async ({ client }) => {
-        const frame = (await client.nextWhere(({ type }) => type === 'moved' || type === 'left', 'the split')) as { type: string };
+        const frame = (await client.nextWhere(
+          ({ type }) => type === 'moved' || type === 'left',
+          'the split',
+        )) as { type: string };
         return frame.type;
       }),
     );

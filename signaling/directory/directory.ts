@@ -1,5 +1,6 @@
-// The group directory. It tells each tab which group it belongs to, who in that group is online and which groups are neighbours. Its
-// sockets also carry the tracker's frames, for clients that ask for them.
+// The group directory. It tells each tab which group it belongs to, who in that group is online and
+// which groups are neighbours. Its sockets also carry the tracker's frames, for clients that ask
+// for them.
 //
 //   socket: challenged --valid join--> member --close--> removed (the group is notified immediately)
 //               \--anything else, or joinMs--> refused
@@ -15,12 +16,21 @@ import {
   type DirectoryJoinMessage,
   type DirectoryRefusal,
 } from '../../web/kernel/protocol/signaling/directory.ts';
-import { trackerQueryString, trackerRequestSchema } from '../../web/kernel/protocol/signaling/tracker.ts';
+import {
+  trackerQueryString,
+  trackerRequestSchema,
+} from '../../web/kernel/protocol/signaling/tracker.ts';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
 import { peerBelongsTo, type GroupId, type PeerId } from '../../web/kernel/lib/ids.ts';
 import { GroupRegistry, type DirectoryMember, type Regrouping } from './groups.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
-import type { ServerCluster, ClusterAnnouncement, ClusterMember, ClusterHistory, ClusterRegrouping } from '../cluster/server-cluster.ts';
+import type {
+  ServerCluster,
+  ClusterAnnouncement,
+  ClusterMember,
+  ClusterHistory,
+  ClusterRegrouping,
+} from '../cluster/server-cluster.ts';
 import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
@@ -76,7 +86,8 @@ export class GroupDirectory implements SocketHandler {
       roster: this.#groups,
       send: (peer, frame) => {
         if (frame.type === 'rejected') metrics.refused('tracker-keys');
-        // Deferred, because sending can cut a slow socket, which would re-enter the tracker in the middle of an update.
+        // Deferred, because sending can cut a slow socket, which would re-enter the tracker in the
+        // middle of an update.
         const socket = this.#connections.get(peer)?.socket;
         queueMicrotask(() => socket?.send(JSON.stringify(frame)));
       },
@@ -107,7 +118,8 @@ export class GroupDirectory implements SocketHandler {
       (text) => {
         if (member !== undefined) return this.#onTrackerFrame(member, text);
         const join = parseJoin(text);
-        const joined = typeof join === 'string' ? this.#refuse(socket, join) : this.#join(socket, join, nonce);
+        const joined =
+          typeof join === 'string' ? this.#refuse(socket, join) : this.#join(socket, join, nonce);
         if (joined === undefined) return;
         member = joined.peer;
         clearTimeout(joinTimeout);
@@ -125,7 +137,10 @@ export class GroupDirectory implements SocketHandler {
     if (usesTracker) socket.send(JSON.stringify({ type: 'tracker' }));
   }
 
-  /** Anything but a tracker request counts towards the socket's rate and is ignored: it may come from a newer release. */
+  /**
+   * Anything but a tracker request counts towards the socket's rate and is ignored: it may come
+   * from a newer release.
+   */
   #onTrackerFrame(peer: PeerId, text: string): void {
     const request = v.safeParse(trackerTextSchema, text);
     if (!request.success) return;
@@ -133,32 +148,60 @@ export class GroupDirectory implements SocketHandler {
     this.tracker.receive(peer, request.output);
   }
 
-  #join(socket: GuardedSocket, join: DirectoryJoinMessage, nonce: string): DirectoryMember | undefined {
-    if (!peerBelongsTo(join.peer, join.identity) || !isSignedBy(join.identity, joinProofBytes(nonce, join), join.signature)) {
+  #join(
+    socket: GuardedSocket,
+    join: DirectoryJoinMessage,
+    nonce: string,
+  ): DirectoryMember | undefined {
+    if (
+      !peerBelongsTo(join.peer, join.identity) ||
+      !isSignedBy(join.identity, joinProofBytes(nonce, join), join.signature)
+    ) {
       return this.#refuse(socket, 'forged');
     }
-    const placement = this.#groups.join({ ...join, place: { region: this.region, ms: socket.roundTripMs } }, this.nowMs());
+    const placement = this.#groups.join(
+      { ...join, place: { region: this.region, ms: socket.roundTripMs } },
+      this.nowMs(),
+    );
     if (placement.kind === 'taken') return this.#refuse(socket, 'taken');
     if (placement.kind === 'full') return this.#refuse(socket, 'overloaded');
     const { member, others, replaced } = placement;
     const before = this.#connections.get(member.peer);
     this.tracker.disconnect(member.peer);
     if (replaced !== undefined) this.#replace(replaced, member);
-    const connection: MemberConnection = { socket, server: undefined, since: Math.max(Date.now(), (before?.since ?? 0) + 1) };
+    const connection: MemberConnection = {
+      socket,
+      server: undefined,
+      since: Math.max(Date.now(), (before?.since ?? 0) + 1),
+    };
     this.#connections.set(member.peer, connection);
     this.others?.broadcast({ kind: 'joined', member: { ...member, since: connection.since } });
     this.metrics.count('lull_joins_total');
     const { network, group } = member;
     const neighbourhood = this.#groups.neighbourhoodOf(network, group);
-    // The welcome already gives a group's first member its neighbours, so no `neighbours` frame is needed.
+    // The welcome already gives a group's first member its neighbours, so no `neighbours` frame is
+    // needed.
     if (others.length === 0)
-      this.#lastNeighbourFrames.set(groupKey(network, group), JSON.stringify({ type: 'neighbours', ...neighbourhood }));
-    sendFrame(socket, { type: 'welcome', group, members: others.map(entryOf), siteVersion: this.siteVersion, ...neighbourhood });
+      this.#lastNeighbourFrames.set(
+        groupKey(network, group),
+        JSON.stringify({ type: 'neighbours', ...neighbourhood }),
+      );
+    sendFrame(socket, {
+      type: 'welcome',
+      group,
+      members: others.map(entryOf),
+      siteVersion: this.siteVersion,
+      ...neighbourhood,
+    });
     this.#broadcastJoined(member, others, replaced);
     return member;
   }
 
-  #broadcastJoined(member: DirectoryMember, others: readonly DirectoryMember[], replaced: DirectoryMember | undefined): void {
+  #broadcastJoined(
+    member: DirectoryMember,
+    others: readonly DirectoryMember[],
+    replaced: DirectoryMember | undefined,
+  ): void {
     // Skip this if the others already have exactly this entry.
     if (replaced?.group !== member.group || replaced.store !== member.store)
       this.#broadcast(others, { type: 'joined', ...entryOf(member) });
@@ -170,7 +213,10 @@ export class GroupDirectory implements SocketHandler {
     this.#connections.delete(replaced.peer);
     socket?.close(4001, 'the same peer joined again');
     if (replaced.group !== member.group)
-      this.#broadcast(this.#groups.membersOf(replaced.network, replaced.group), { type: 'left', peer: replaced.peer });
+      this.#broadcast(this.#groups.membersOf(replaced.network, replaced.group), {
+        type: 'left',
+        peer: replaced.peer,
+      });
   }
 
   #onSocketClosed(peer: PeerId, socket: GuardedSocket): void {
@@ -183,7 +229,8 @@ export class GroupDirectory implements SocketHandler {
     this.#connections.delete(peer);
     this.tracker.disconnect(peer);
     const member = this.#groups.memberAt(peer);
-    if (member !== undefined) this.#broadcast(this.#groups.leave(member, this.nowMs()), { type: 'left', peer });
+    if (member !== undefined)
+      this.#broadcast(this.#groups.leave(member, this.nowMs()), { type: 'left', peer });
   }
 
   /** The members connected to this server, for the cluster's snapshot. */
@@ -199,16 +246,24 @@ export class GroupDirectory implements SocketHandler {
   }
 
   mergeHistory(history: ClusterHistory): void {
-    for (const regrouping of this.#groups.mergeHistory(history, this.nowMs())) this.#broadcastMoved(regrouping);
+    for (const regrouping of this.#groups.mergeHistory(history, this.nowMs()))
+      this.#broadcastMoved(regrouping);
   }
 
   onRemoteJoin({ since, group, ...joinRequest }: ClusterMember, server: string): void {
     const connection = this.#connections.get(joinRequest.peer);
     const existing = this.#groups.memberAt(joinRequest.peer);
     if (connection !== undefined && connection.since > since) return;
-    const isUnchanged = existing?.group === group && existing.store === joinRequest.store && existing.place.ms === joinRequest.place.ms;
+    const isUnchanged =
+      existing?.group === group &&
+      existing.store === joinRequest.store &&
+      existing.place.ms === joinRequest.place.ms;
     if (connection?.server === server && isUnchanged) return;
-    const { member, others, replaced } = this.#groups.addRemoteMember(joinRequest, group, this.nowMs());
+    const { member, others, replaced } = this.#groups.addRemoteMember(
+      joinRequest,
+      group,
+      this.nowMs(),
+    );
     if (replaced !== undefined) this.#replace(replaced, member);
     this.#connections.set(member.peer, { socket: undefined, server, since });
     if (connection?.server === server) this.tracker.move(member.peer, member.group);
@@ -231,16 +286,27 @@ export class GroupDirectory implements SocketHandler {
     this.#broadcastMoved(this.#groups.applyPlan(regrouping, this.nowMs()));
   }
 
-  /** Applies merges and splits that are due, then notifies each group whose neighbourhood has changed. */
+  /**
+   * Applies merges and splits that are due, then notifies each group whose neighbourhood has
+   * changed.
+   */
   #regroup(): void {
-    for (const regrouping of this.others?.isLeader === false ? [] : this.#groups.regroup(this.nowMs())) {
+    for (const regrouping of this.others?.isLeader === false
+      ? []
+      : this.#groups.regroup(this.nowMs())) {
       const { moved, ...rest } = regrouping;
-      this.others?.broadcast({ kind: 'regrouped', regrouping: { ...rest, peers: moved.map(({ peer }) => peer) } });
+      this.others?.broadcast({
+        kind: 'regrouped',
+        regrouping: { ...rest, peers: moved.map(({ peer }) => peer) },
+      });
       this.metrics.count(regrouping.kind === 'merged' ? 'lull_merges_total' : 'lull_splits_total');
       this.#broadcastMoved(regrouping);
     }
     for (const { network, group } of this.#groups.takeChanged()) {
-      const frame = { type: 'neighbours', ...this.#groups.neighbourhoodOf(network, group) } as const;
+      const frame = {
+        type: 'neighbours',
+        ...this.#groups.neighbourhoodOf(network, group),
+      } as const;
       const key = groupKey(network, group);
       const text = JSON.stringify(frame);
       if (this.#lastNeighbourFrames.get(key) === text) continue;
@@ -284,14 +350,16 @@ export class GroupDirectory implements SocketHandler {
       if (socket === undefined) continue;
       sendFrame(socket, { type: 'beat' });
       const nearer = this.#groups.updateRoundTrip(peer, socket.roundTripMs);
-      if (nearer !== undefined) this.others?.broadcast({ kind: 'joined', member: { ...nearer, since } });
+      if (nearer !== undefined)
+        this.others?.broadcast({ kind: 'joined', member: { ...nearer, since } });
     }
   }
 }
 
 const entryOf = ({ peer, store }: DirectoryMember) => ({ peer, store });
 const groupKey = (network: string, group: GroupId) => `${group}/${network}`;
-const sendFrame = (socket: GuardedSocket, frame: DirectoryFrame) => socket.send(JSON.stringify(frame));
+const sendFrame = (socket: GuardedSocket, frame: DirectoryFrame) =>
+  socket.send(JSON.stringify(frame));
 
 function after(ms: number, run: () => void): () => void {
   const timer = setTimeout(run, ms).unref();
@@ -308,6 +376,7 @@ function parseJoin(text: string): DirectoryJoinMessage | 'version' | 'malformed'
   }
   const join = v.safeParse(directoryJoinSchema, value);
   if (join.success) return join.output;
-  const version: unknown = typeof value === 'object' && value !== null && 'v' in value ? value.v : undefined;
+  const version: unknown =
+    typeof value === 'object' && value !== null && 'v' in value ? value.v : undefined;
   return typeof version === 'number' && version !== directoryVersion ? 'version' : 'malformed';
 }

@@ -1,7 +1,20 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { groupId, identityId, makePeerId, storeId, type GroupId, type IdentityId } from '../../web/kernel/lib/ids.ts';
-import { GroupRegistry, groupPeersWithReturning, numberedGroupId, type GroupJoinRequest, type DirectoryMember } from './groups.ts';
+import {
+  groupId,
+  identityId,
+  makePeerId,
+  storeId,
+  type GroupId,
+  type IdentityId,
+} from '../../web/kernel/lib/ids.ts';
+import {
+  GroupRegistry,
+  groupPeersWithReturning,
+  numberedGroupId,
+  type GroupJoinRequest,
+  type DirectoryMember,
+} from './groups.ts';
 
 const bounds = {
   groupPeersMax: 3,
@@ -34,12 +47,16 @@ describe('groups', () => {
     const groups = new GroupRegistry(bounds);
     const first = wish(1);
     groups.join(first, 0);
-    expect(groups.join({ ...first, identity: `${first.identity.slice(0, 63)}1` as IdentityId }, 0).kind).toBe('taken');
+    expect(
+      groups.join({ ...first, identity: `${first.identity.slice(0, 63)}1` as IdentityId }, 0).kind,
+    ).toBe('taken');
   });
 
   test('private networks never crowd out the public one', () => {
     const groups = new GroupRegistry(bounds);
-    const kinds = ['x', 'y', 'z', 'public', 'z'].map((network, n) => groups.join(wish(n + 1, network), 0).kind);
+    const kinds = ['x', 'y', 'z', 'public', 'z'].map(
+      (network, n) => groups.join(wish(n + 1, network), 0).kind,
+    );
     expect(kinds).toEqual(['placed', 'placed', 'full', 'placed', 'full']);
   });
 
@@ -86,7 +103,10 @@ describe('groups', () => {
             groups.leave(member, 0);
             live.delete(peer);
           } else if (!leaves) {
-            const placement = groups.join(wish(peer, network, claim === null ? null : numberedGroupId(network, claim)), 0);
+            const placement = groups.join(
+              wish(peer, network, claim === null ? null : numberedGroupId(network, claim)),
+              0,
+            );
             if (placement.kind === 'placed') live.set(peer, placement.member);
           }
           const counts = groups.counts();
@@ -95,7 +115,9 @@ describe('groups', () => {
           for (const is of live.values()) {
             const members = groups.membersOf(is.network, is.group);
             expect(members).toContain(is);
-            expect(members.length).toBeLessThanOrEqual(groupPeersWithReturning(bounds.groupPeersMax));
+            expect(members.length).toBeLessThanOrEqual(
+              groupPeersWithReturning(bounds.groupPeersMax),
+            );
             expect(members.every((other) => other.network === is.network)).toBe(true);
           }
         }
@@ -113,7 +135,9 @@ describe('groups', () => {
     const town = (...sizes: number[]) => {
       const groups = new GroupRegistry(many);
       const members = sizes.map((size, number) =>
-        Array.from({ length: size }, (_, i) => placed(groups, wish(100 * number + i + 1, 'public', at(number)))),
+        Array.from({ length: size }, (_, i) =>
+          placed(groups, wish(100 * number + i + 1, 'public', at(number))),
+        ),
       );
       return { groups, members };
     };
@@ -125,7 +149,10 @@ describe('groups', () => {
       expect(merged).toMatchObject({ kind: 'merged', from: at(0), into: at(1) });
       expect(merged!.moved.map(({ peer }) => peer)).toEqual(members[0]!.map(({ peer }) => peer));
       expect(groups.membersOf('public', at(1))).toHaveLength(4);
-      expect(groups.neighbourhoodOf('public', at(1))).toEqual({ absorbed: [at(0)], neighbours: [] });
+      expect(groups.neighbourhoodOf('public', at(1))).toEqual({
+        absorbed: [at(0)],
+        neighbours: [],
+      });
       expect(groups.counts()).toEqual({ networks: 1, groups: 1, peers: 4 });
     });
 
@@ -157,7 +184,9 @@ describe('groups', () => {
       const { groups } = town(1, 1, 1);
       groups.regroup(60_000);
       groups.regroup(200_000);
-      const [only] = [...new Set([0, 1, 2].map(at))].filter((group) => groups.membersOf('public', group).length > 0);
+      const [only] = [...new Set([0, 1, 2].map(at))].filter(
+        (group) => groups.membersOf('public', group).length > 0,
+      );
       expect(groups.neighbourhoodOf('public', only!).absorbed.toSorted()).toEqual(
         [0, 1, 2]
           .map(at)
@@ -183,10 +212,12 @@ describe('groups', () => {
       const groups = new GroupRegistry({ ...bounds, groupsPerNetworkMax: 40, groupPeersMax: 6 });
       let n = 0;
       for (let number = 0; number < 30; number++)
-        for (let i = 0; i < 6; i++) placed(groups, wish(++n, 'public', numberedGroupId('public', number)));
+        for (let i = 0; i < 6; i++)
+          placed(groups, wish(++n, 'public', numberedGroupId('public', number)));
       const large = numberedGroupId('public', 7);
       for (let i = 0; i < 2; i++) placed(groups, wish(++n, 'public', large));
-      const around = (group: GroupId) => groups.neighbourhoodOf('public', group).neighbours.map((near) => near.group);
+      const around = (group: GroupId) =>
+        groups.neighbourhoodOf('public', group).neighbours.map((near) => near.group);
       const [split] = groups.regroup(30_000);
       const half = split!.into;
       expect(split).toMatchObject({ kind: 'split', from: large });
@@ -208,7 +239,9 @@ describe('groups', () => {
       expect(around(large)).toContain(again!.into);
       expect(around(large)).not.toContain(half);
       expect(around(half)).not.toContain(large);
-      expect(groups.takeChanged().map(({ group }) => group)).toEqual(expect.arrayContaining([half, large]));
+      expect(groups.takeChanged().map(({ group }) => group)).toEqual(
+        expect.arrayContaining([half, large]),
+      );
     });
 
     test('have contacts for their neighbours, and report each change once', () => {
@@ -218,13 +251,20 @@ describe('groups', () => {
       const changed = groups.takeChanged().map(({ group }) => group);
       expect(changed).toContain(at(2));
       expect(changed.toSorted()).toEqual(
-        [at(2), ...groups.neighbourhoodOf('public', at(2)).neighbours.map(({ group }) => group)].toSorted(),
+        [
+          at(2),
+          ...groups.neighbourhoodOf('public', at(2)).neighbours.map(({ group }) => group),
+        ].toSorted(),
       );
       expect(groups.takeChanged()).toEqual([]);
       for (const { group, contacts } of groups.neighbourhoodOf('public', at(2)).neighbours) {
         expect(contacts).toHaveLength(4);
-        expect(groups.membersOf('public', group).map(({ peer }) => peer)).toEqual(expect.arrayContaining([...contacts]));
-        expect(groups.neighbourhoodOf('public', group).neighbours.map((other) => other.group)).toContain(at(2));
+        expect(groups.membersOf('public', group).map(({ peer }) => peer)).toEqual(
+          expect.arrayContaining([...contacts]),
+        );
+        expect(
+          groups.neighbourhoodOf('public', group).neighbours.map((other) => other.group),
+        ).toContain(at(2));
       }
     });
   });

@@ -1,4 +1,5 @@
-// Assigns peers to groups and decides which groups are neighbours. It has no sockets or clock of its own. Networks are isolated from each other.
+// Assigns peers to groups and decides which groups are neighbours. It has no sockets or clock of
+// its own. Networks are isolated from each other.
 import { createHash } from 'node:crypto';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
 import { bridgeOrder, GroupRings } from '../../web/kernel/lib/distributed/group-rings.ts';
@@ -92,12 +93,17 @@ const absorbersMax = 4_096;
 /** How many split halves are tracked, over all networks; the oldest are evicted. */
 const halvesMax = 4_096;
 
-/** How large a group may grow through members who return to it. It is then split, rather than scattering peers that belong together. */
-export const groupPeersWithReturning = (groupPeersMax: number) => Math.floor((groupPeersMax * 4) / 3);
+/**
+ * How large a group may grow through members who return to it. It is then split, rather than
+ * scattering peers that belong together.
+ */
+export const groupPeersWithReturning = (groupPeersMax: number) =>
+  Math.floor((groupPeersMax * 4) / 3);
 
 /**
- * The groups of a network are numbered, and a group's id is computed from the network and the number. So after a restart a newcomer lands
- * in the group that earlier members are about to return to, although nothing was written to disk.
+ * The groups of a network are numbered, and a group's id is computed from the network and the
+ * number. So after a restart a newcomer lands in the group that earlier members are about to return
+ * to, although nothing was written to disk.
  */
 export function numberedGroupId(network: string, number: number): GroupId {
   return createHash('sha256')
@@ -117,8 +123,8 @@ export class GroupRegistry {
   /** The reverse: for each group, the groups it absorbed and now stands in for, oldest first. */
   readonly #absorbed = new Map<string, GroupId[]>();
   /**
-   * After a split, each half points to the other. Each has data that the other needs, so they stay neighbours wherever the rings put them.
-   * The key is group and network.
+   * After a split, each half points to the other. Each has data that the other needs, so they stay
+   * neighbours wherever the rings put them. The key is group and network.
    */
   readonly #halves = new Map<string, GroupId>();
   /** Groups whose neighbourhood may have changed since the last `takeChanged`. */
@@ -161,17 +167,25 @@ export class GroupRegistry {
 
   /** Returns and clears the groups whose neighbourhood may have changed. */
   takeChanged(): { network: string; group: GroupId }[] {
-    const taken = [...this.#changed].flatMap(([network, groups]) => [...groups].map((group) => ({ network, group })));
+    const taken = [...this.#changed].flatMap(([network, groups]) =>
+      [...groups].map((group) => ({ network, group })),
+    );
     this.#changed.clear();
     return taken.filter(({ network, group }) => this.#networks.get(network)?.groups.has(group));
   }
 
-  /** Puts a peer into a group; its identity has been proven. A peer that joins again replaces itself. */
+  /**
+   * Puts a peer into a group; its identity has been proven. A peer that joins again replaces
+   * itself.
+   */
   join(request: GroupJoinRequest, now: number): GroupPlacement {
     const before = this.#members.get(request.peer);
     if (before !== undefined && before.identity !== request.identity) return { kind: 'taken' };
     if (before !== undefined) this.leave(before, now);
-    const group = this.#groupFor(request, before?.network === request.network ? before.group : null);
+    const group = this.#groupFor(
+      request,
+      before?.network === request.network ? before.group : null,
+    );
     if (group === undefined) {
       if (before !== undefined) this.#insert(before, now);
       return { kind: 'full' };
@@ -179,7 +193,10 @@ export class GroupRegistry {
     return this.#place(request, group, before, now);
   }
 
-  /** Records a clearly lower round-trip time, since the first ping may have been delayed. Returns the updated member, if any. */
+  /**
+   * Records a clearly lower round-trip time, since the first ping may have been delayed. Returns
+   * the updated member, if any.
+   */
   updateRoundTrip(peer: PeerId, ms: number): DirectoryMember | undefined {
     const member = this.#members.get(peer);
     // Ignore the jitter of a busy machine.
@@ -191,10 +208,19 @@ export class GroupRegistry {
   }
 
   /** Puts a peer where another server has placed it. */
-  addRemoteMember(request: Omit<GroupJoinRequest, 'lastGroup'>, group: GroupId, now: number): Extract<GroupPlacement, { kind: 'placed' }> {
+  addRemoteMember(
+    request: Omit<GroupJoinRequest, 'lastGroup'>,
+    group: GroupId,
+    now: number,
+  ): Extract<GroupPlacement, { kind: 'placed' }> {
     const before = this.#members.get(request.peer);
     if (before !== undefined) this.leave(before, now);
-    return this.#place(request, this.#absorbedBy.get(groupKey(request.network, group)) ?? group, before, now);
+    return this.#place(
+      request,
+      this.#absorbedBy.get(groupKey(request.network, group)) ?? group,
+      before,
+      now,
+    );
   }
 
   #place(
@@ -211,7 +237,10 @@ export class GroupRegistry {
     return { kind: 'placed', member, others, replaced };
   }
 
-  /** Returns the members who are left in the group. Does nothing for a member that has been replaced. */
+  /**
+   * Returns the members who are left in the group. Does nothing for a member that has been
+   * replaced.
+   */
   leave(member: DirectoryMember, now: number): readonly DirectoryMember[] {
     const network = this.#networks.get(member.network);
     const group = network?.groups.get(member.group);
@@ -232,8 +261,8 @@ export class GroupRegistry {
   }
 
   /**
-   * Splits groups that have been too large for long enough, and merges groups that could have been one for long enough. In each network
-   * this does at most one split or one merge per call.
+   * Splits groups that have been too large for long enough, and merges groups that could have been
+   * one for long enough. In each network this does at most one split or one merge per call.
    */
   regroup(now: number): Regrouping[] {
     return [...this.#networks.keys()].flatMap((network) => {
@@ -248,12 +277,18 @@ export class GroupRegistry {
     const { groupPeersMax, splitAfterMs, farMs } = this.bounds;
     for (const [from, group] of groups) {
       const { sizes, members } = group;
-      const far = members.size > (groupPeersMax * 2) / 3 ? distantMembers([...members.values()], farMs) : [];
+      const far =
+        members.size > (groupPeersMax * 2) / 3 ? distantMembers([...members.values()], farMs) : [];
       group.mixedSince = far.length < groupPeersMax / 3 ? undefined : (group.mixedSince ?? now);
       const isMixed = group.mixedSince !== undefined && now - group.mixedSince >= splitAfterMs;
-      const leaving = isMixed ? far : sizes.isTooLarge(now) ? chooseHalf(from, this.membersOf(name, from)) : [];
+      const leaving = isMixed
+        ? far
+        : sizes.isTooLarge(now)
+          ? chooseHalf(from, this.membersOf(name, from))
+          : [];
       const into = leaving.length === 0 ? undefined : this.#newGroup(name);
-      if (into !== undefined) return { network: name, kind: 'split', from, into, peers: peersOf(leaving) };
+      if (into !== undefined)
+        return { network: name, kind: 'split', from, into, peers: peersOf(leaving) };
     }
     if (groups.size < 2) return undefined;
     const sized = [...groups].flatMap(([group, { sizes }]) => {
@@ -261,9 +296,22 @@ export class GroupRegistry {
       return peak === undefined ? [] : [{ group, peak }];
     });
     const fits = (one: GroupId, other: GroupId) =>
-      distantMembers([...this.membersOf(name, one), ...this.membersOf(name, other)], farMs).length < groupPeersMax / 6;
-    const merge = chooseMerge(sized, (group) => this.#neighboursOf(name, group), groupPeersMax, fits);
-    return merge && { network: name, kind: 'merged', ...merge, peers: peersOf(this.membersOf(name, merge.from)) };
+      distantMembers([...this.membersOf(name, one), ...this.membersOf(name, other)], farMs).length <
+      groupPeersMax / 6;
+    const merge = chooseMerge(
+      sized,
+      (group) => this.#neighboursOf(name, group),
+      groupPeersMax,
+      fits,
+    );
+    return (
+      merge && {
+        network: name,
+        kind: 'merged',
+        ...merge,
+        peers: peersOf(this.membersOf(name, merge.from)),
+      }
+    );
   }
 
   /** A merge moves all current members, including those that joined after it was planned. */
@@ -284,17 +332,30 @@ export class GroupRegistry {
   /** For a server that has just joined the cluster. */
   history(): RegroupHistory {
     const pairsOf = (from: ReadonlyMap<string, GroupId>): Pairs =>
-      [...from].map(([key, group]) => [key.slice(key.indexOf('/') + 1), key.slice(0, key.indexOf('/')) as GroupId, group]);
+      [...from].map(([key, group]) => [
+        key.slice(key.indexOf('/') + 1),
+        key.slice(0, key.indexOf('/')) as GroupId,
+        group,
+      ]);
     return { absorbed: pairsOf(this.#absorbedBy), halves: pairsOf(this.#halves) };
   }
 
-  /** Adopts the merges and splits that another server recorded and this one missed, and moves the members of absorbed groups. */
+  /**
+   * Adopts the merges and splits that another server recorded and this one missed, and moves the
+   * members of absorbed groups.
+   */
   mergeHistory({ absorbed, halves }: RegroupHistory, now: number): Regrouping[] {
     const merged = absorbed
-      .filter(([network, from, into]) => ![from, into].some((group) => this.#absorbedBy.has(groupKey(network, group))))
-      .map(([network, from, into]) => this.applyPlan({ network, kind: 'merged', from, into, peers: [] }, now));
+      .filter(
+        ([network, from, into]) =>
+          ![from, into].some((group) => this.#absorbedBy.has(groupKey(network, group))),
+      )
+      .map(([network, from, into]) =>
+        this.applyPlan({ network, kind: 'merged', from, into, peers: [] }, now),
+      );
     for (const [network, one, two] of halves) {
-      if (![one, two].some((group) => this.#halves.has(groupKey(network, group)))) this.#pair(network, one, two);
+      if (![one, two].some((group) => this.#halves.has(groupKey(network, group))))
+        this.#pair(network, one, two);
     }
     return merged.filter(({ moved }) => moved.length > 0);
   }
@@ -322,7 +383,9 @@ export class GroupRegistry {
     const near = state?.rings.neighboursOf(group) ?? [];
     const half = this.#halves.get(groupKey(network, group));
     // An empty half stays remembered, because its only tab may just be reloading.
-    return half === undefined || state?.groups.has(half) !== true || near.includes(half) ? near : [...near, half];
+    return half === undefined || state?.groups.has(half) !== true || near.includes(half)
+      ? near
+      : [...near, half];
   }
 
   #move(members: readonly DirectoryMember[], into: GroupId, now: number): DirectoryMember[] {
@@ -343,22 +406,34 @@ export class GroupRegistry {
     this.#absorbed.delete(groupKey(network, into));
     this.#absorbed.set(groupKey(network, into), all.slice(-(groupAliasesMax - 1)));
     for (const group of all) this.#absorbedBy.set(groupKey(network, group), into);
-    for (const evicted of all.slice(0, -(groupAliasesMax - 1))) this.#absorbedBy.delete(groupKey(network, evicted));
+    for (const evicted of all.slice(0, -(groupAliasesMax - 1)))
+      this.#absorbedBy.delete(groupKey(network, evicted));
     for (const [oldest, groups] of this.#absorbed) {
       if (this.#absorbed.size <= absorbersMax) return;
       this.#absorbed.delete(oldest);
-      for (const group of groups) this.#absorbedBy.delete(groupKey(oldest.slice(oldest.indexOf('/') + 1), group));
+      for (const group of groups)
+        this.#absorbedBy.delete(groupKey(oldest.slice(oldest.indexOf('/') + 1), group));
     }
   }
 
-  /** Tries in order: the peer's current group, its store's last group, the group it claims, the non-full group with the most nearby members (the fullest on a tie), a new group. */
+  /**
+   * Tries in order: the peer's current group, its store's last group, the group it claims, the
+   * non-full group with the most nearby members (the fullest on a tie), a new group.
+   */
   #groupFor(request: GroupJoinRequest, current: GroupId | null): GroupId | undefined {
     const groups = this.#networks.get(request.network)?.groups;
     // Anyone can invent network names, so this limit never applies to the public network.
-    if (groups === undefined && request.network !== publicNetwork && this.#networks.size >= this.bounds.networksMax) return undefined;
+    if (
+      groups === undefined &&
+      request.network !== publicNetwork &&
+      this.#networks.size >= this.bounds.networksMax
+    )
+      return undefined;
     const mayOpen = (groups?.size ?? 0) < this.bounds.groupsPerNetworkMax;
     const remembered =
-      request.store === null ? undefined : this.#lastGroupByStore.get(storeKey(request.network, request.identity, request.store));
+      request.store === null
+        ? undefined
+        : this.#lastGroupByStore.get(storeKey(request.network, request.identity, request.store));
     const returningPeersMax = groupPeersWithReturning(this.bounds.groupPeersMax);
     for (const preferred of [current, remembered, request.lastGroup]) {
       if (preferred === undefined || preferred === null) continue;
@@ -372,31 +447,41 @@ export class GroupRegistry {
       const size = members.size;
       if (size >= this.bounds.groupPeersMax) continue;
       let near = 0;
-      for (const member of members.values()) if (isNear(member.place, place, this.bounds.farMs)) near++;
-      if (best === undefined || near > best.near || (near === best.near && size > best.size)) best = { group, near, size };
+      for (const member of members.values())
+        if (isNear(member.place, place, this.bounds.farMs)) near++;
+      if (best === undefined || near > best.near || (near === best.near && size > best.size))
+        best = { group, near, size };
     }
     return best?.group ?? this.#newGroup(request.network);
   }
 
   /**
-   * The group with the first number that is neither in use nor absorbed by another group; undefined if the network has as many groups as
-   * allowed.
+   * The group with the first number that is neither in use nor absorbed by another group; undefined
+   * if the network has as many groups as allowed.
    */
   #newGroup(network: string): GroupId | undefined {
     const groups = this.#networks.get(network)?.groups;
     if ((groups?.size ?? 0) >= this.bounds.groupsPerNetworkMax) return undefined;
     for (let number = 0; ; number++) {
       const group = numberedGroupId(network, number);
-      if (groups?.has(group) !== true && !this.#absorbedBy.has(groupKey(network, group))) return group;
+      if (groups?.has(group) !== true && !this.#absorbedBy.has(groupKey(network, group)))
+        return group;
     }
   }
 
   #insert(member: DirectoryMember, now: number): void {
     let network = this.#networks.get(member.network);
-    if (network === undefined) this.#networks.set(member.network, (network = { groups: new Map(), rings: new GroupRings() }));
+    if (network === undefined)
+      this.#networks.set(
+        member.network,
+        (network = { groups: new Map(), rings: new GroupRings() }),
+      );
     let group = network.groups.get(member.group);
     if (group === undefined) {
-      network.groups.set(member.group, (group = { members: new Map(), sizes: new SizeHistory(this.bounds, now) }));
+      network.groups.set(
+        member.group,
+        (group = { members: new Map(), sizes: new SizeHistory(this.bounds, now) }),
+      );
       network.rings.add(member.group);
     }
     group.members.set(member.peer, member);
@@ -405,7 +490,9 @@ export class GroupRegistry {
     this.#markChanged(member.network, member.group);
   }
 
-  /** A group that changes, appears or disappears also changes the neighbourhood of its neighbours. */
+  /**
+   * A group that changes, appears or disappears also changes the neighbourhood of its neighbours.
+   */
   #markChanged(network: string, group: GroupId): void {
     let changed = this.#changed.get(network);
     if (changed === undefined) this.#changed.set(network, (changed = new Set()));
@@ -422,5 +509,6 @@ export class GroupRegistry {
   }
 }
 
-const storeKey = (network: string, identity: IdentityId, store: StoreId) => `${identity}/${store}/${network}`;
+const storeKey = (network: string, identity: IdentityId, store: StoreId) =>
+  `${identity}/${store}/${network}`;
 const groupKey = (network: string, group: GroupId) => `${group}/${network}`;

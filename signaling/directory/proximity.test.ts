@@ -17,10 +17,16 @@ const apart: readonly [readonly number[], ...(readonly number[])[]] = [
 type Seen = (home: number, wavering: number) => NetworkLocation;
 const ways: readonly [string, Seen][] = [
   ['one server in Europe', (home, wavering) => ({ region: '', ms: apart[0][home]! + wavering })],
-  ['a server on each continent', (home, wavering) => ({ region: continents[home]!, ms: 30 + wavering })],
+  [
+    'a server on each continent',
+    (home, wavering) => ({ region: continents[home]!, ms: 30 + wavering }),
+  ],
 ];
 
-/** Simulates an hour of churn with five hundred peers online. `seen` is what the directory learns of each. */
+/**
+ * Simulates an hour of churn with five hundred peers online. `seen` is what the directory learns of
+ * each.
+ */
 function hour(seen: Seen) {
   const random = seededRandom('three continents');
   const below = (count: number) => Math.floor(random.fraction() * count);
@@ -38,20 +44,37 @@ function hour(seen: Seen) {
     const home = below(3);
     homes.set(peer, home);
     here.push(peer);
-    groups.join({ network: 'public', peer, identity, store: null, lastGroup: null, place: seen(home, below(30)) }, second * 1_000);
+    groups.join(
+      {
+        network: 'public',
+        peer,
+        identity,
+        store: null,
+        lastGroup: null,
+        place: seen(home, below(30)),
+      },
+      second * 1_000,
+    );
     for (const { moved } of groups.regroup(second * 1_000)) moves += moved.length;
   }
   /** For each member: the time until half of the others have responded to it. */
   const halfAnswered = here.map((peer) => {
     const { network, group } = memberOf(groups, peer);
     const others = groups.membersOf(network, group).filter((other) => other.peer !== peer);
-    const trips = others.map((other) => apart[homes.get(peer)!]![homes.get(other.peer)!]!).toSorted((a, b) => a - b);
+    const trips = others
+      .map((other) => apart[homes.get(peer)!]![homes.get(other.peer)!]!)
+      .toSorted((a, b) => a - b);
     return trips[trips.length >> 1] ?? 0;
   });
-  return { ms: halfAnswered.reduce((sum, ms) => sum + ms, 0) / here.length, groups: groups.counts().groups, moves };
+  return {
+    ms: halfAnswered.reduce((sum, ms) => sum + ms, 0) / here.length,
+    groups: groups.counts().groups,
+    moves,
+  };
 }
 
-const memberOf = (groups: GroupRegistry, peer: string): DirectoryMember => groups.memberAt(peer as DirectoryMember['peer'])!;
+const memberOf = (groups: GroupRegistry, peer: string): DirectoryMember =>
+  groups.memberAt(peer as DirectoryMember['peer'])!;
 
 describe('peers on three continents', () => {
   const mixed = hour(() => unknownLocation);

@@ -1,4 +1,6 @@
-// Estimates which peers are near each other without geolocation, from the region of their server and their round-trip time to it. Peers near the same server are near each other, and the distance between members bounds how fast a group reaches a quorum.
+// Estimates which peers are near each other without geolocation, from the region of their server
+// and their round-trip time to it. Peers near the same server are near each other, and the distance
+// between members bounds how fast a group reaches a quorum.
 
 export interface NetworkLocation {
   /** The server's region. */
@@ -14,7 +16,10 @@ export const isNear = (one: NetworkLocation, other: NetworkLocation, farMs: numb
   one.region === other.region && Math.abs(one.ms - other.ms) < farMs;
 
 /** The members that are far from the most central member. */
-export function distantMembers<T extends { readonly place: NetworkLocation }>(members: readonly T[], farMs: number): T[] {
+export function distantMembers<T extends { readonly place: NetworkLocation }>(
+  members: readonly T[],
+  farMs: number,
+): T[] {
   const farFrom = (centre: T) => members.filter(({ place }) => !isNear(place, centre.place, farMs));
   let fewest = [...members];
   for (const centre of members) {

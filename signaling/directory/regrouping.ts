@@ -1,8 +1,11 @@
-// Decides when groups merge or split, from their recent sizes and their members' proximity (proximity.ts).
+// Decides when groups merge or split, from their recent sizes and their members' proximity
+// (proximity.ts).
 //
-// Merge: two groups whose peak sizes within the last `mergeAfterMs` add up to at most two thirds of a full group, if few members would be distant.
+// Merge: two groups whose peak sizes within the last `mergeAfterMs` add up to at most two thirds of
+// a full group, if few members would be distant.
 //
-// Split: a group that has exceeded its limit for `splitAfterMs` is halved. In a group over two thirds full, distant members are split off once they make up a third of a full group.
+// Split: a group that has exceeded its limit for `splitAfterMs` is halved. In a group over two
+// thirds full, distant members are split off once they make up a third of a full group.
 //
 // The thresholds are far enough apart that a merge and a split never undo each other.
 import type { GroupId, PeerId, StoreId } from '../../web/kernel/lib/ids.ts';
@@ -19,7 +22,11 @@ export class SizeHistory {
   #size = 0;
 
   constructor(
-    private readonly bounds: { readonly groupPeersMax: number; readonly mergeAfterMs: number; readonly splitAfterMs: number },
+    private readonly bounds: {
+      readonly groupPeersMax: number;
+      readonly mergeAfterMs: number;
+      readonly splitAfterMs: number;
+    },
     private readonly openedAt: number,
   ) {
     this.#partEnds = openedAt;
@@ -62,9 +69,9 @@ export interface GroupPeak {
 }
 
 /**
- * The two groups to merge; undefined if no two fit. The smallest group is merged into a neighbour if one has room, because neighbours
- * already know its jobs, and otherwise into any other group. Among those it takes the largest that has room, so that few groups stay half
- * full.
+ * The two groups to merge; undefined if no two fit. The smallest group is merged into a neighbour
+ * if one has room, because neighbours already know its jobs, and otherwise into any other group.
+ * Among those it takes the largest that has room, so that few groups stay half full.
  */
 export function chooseMerge(
   groups: readonly GroupPeak[],
@@ -74,19 +81,28 @@ export function chooseMerge(
   fits: (one: GroupId, other: GroupId) => boolean,
 ): { from: GroupId; into: GroupId } | undefined {
   const mergedSizeMax = Math.floor((groupPeersMax * 2) / 3);
-  const [smallest, ...others] = groups.toSorted((a, b) => a.peak - b.peak || (a.group < b.group ? -1 : 1));
+  const [smallest, ...others] = groups.toSorted(
+    (a, b) => a.peak - b.peak || (a.group < b.group ? -1 : 1),
+  );
   if (smallest === undefined) return undefined;
-  const fitting = others.filter(({ group, peak }) => smallest.peak + peak <= mergedSizeMax && fits(smallest.group, group));
+  const fitting = others.filter(
+    ({ group, peak }) => smallest.peak + peak <= mergedSizeMax && fits(smallest.group, group),
+  );
   const near = new Set(neighboursOf(smallest.group));
   const into = fitting.findLast(({ group }) => near.has(group)) ?? fitting.at(-1);
   return into === undefined ? undefined : { from: smallest.group, into: into.group };
 }
 
-/** The members who leave when a group is split. A member who comes back with the same store would be chosen again. */
+/**
+ * The members who leave when a group is split. A member who comes back with the same store would be
+ * chosen again.
+ */
 export function chooseHalf<T extends { readonly peer: PeerId; readonly store: StoreId | null }>(
   group: GroupId,
   members: readonly T[],
 ): T[] {
   const weight = ({ peer, store }: T) => hash53(`split ${group} ${store ?? peer}`);
-  return members.toSorted((a, b) => weight(a) - weight(b) || (a.peer < b.peer ? -1 : 1)).slice(Math.ceil(members.length / 2));
+  return members
+    .toSorted((a, b) => weight(a) - weight(b) || (a.peer < b.peer ? -1 : 1))
+    .slice(Math.ceil(members.length / 2));
 }

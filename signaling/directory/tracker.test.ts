@@ -2,7 +2,12 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { GroupId, IdentityId, PeerId } from '../../web/kernel/lib/ids.ts';
 import { censusGroupsMax } from '../../web/kernel/protocol/signaling/census.ts';
 import { directoryFrameCharsMax } from '../../web/kernel/protocol/signaling/directory.ts';
-import { keysPerFrameMax, keysPerPeerMax, type TrackerFrame, type TrackerResult } from '../../web/kernel/protocol/signaling/tracker.ts';
+import {
+  keysPerFrameMax,
+  keysPerPeerMax,
+  type TrackerFrame,
+  type TrackerResult,
+} from '../../web/kernel/protocol/signaling/tracker.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { VirtualClock } from '../../web/kernel/testing/virtual-clock.ts';
 import { GroupRegistry } from './groups.ts';
@@ -21,7 +26,13 @@ describe('the core', () => {
     const roster = new GroupRegistry(defaultServerLimits);
     const frames = new Map<PeerId, TrackerFrame[]>();
     const send = (peer: PeerId, frame: TrackerFrame) => frames.get(peer)!.push(frame);
-    const tracker = new Tracker({ clock, random: seededRandom('core'), limits: { ...defaultServerLimits, ...limits }, roster, send });
+    const tracker = new Tracker({
+      clock,
+      random: seededRandom('core'),
+      limits: { ...defaultServerLimits, ...limits },
+      roster,
+      send,
+    });
     /** A client in a group of its own. */
     const connect = (address = 'address') => {
       const peer = `peer ${frames.size}` as PeerId;
@@ -34,10 +45,21 @@ describe('the core', () => {
   }
 
   test('quotas reject new keys, never displace old ones, and guarantee every client a minimum', () => {
-    const { tracker, connect } = core({ trackerKeysMax: 4_000, trackerKeysPerAddressMax: 3_000, trackerKeysGuaranteed: 5 });
+    const { tracker, connect } = core({
+      trackerKeysMax: 4_000,
+      trackerKeysPerAddressMax: 3_000,
+      trackerKeysGuaranteed: 5,
+    });
     const clients = ['school', 'school', 'school', 'home', 'office'].map(connect);
-    for (const { send } of clients) send({ type: 'announce', change: { add: keys(keysPerPeerMax + 1) } });
-    expect(tracker.snapshot().map(({ change }) => change.add!.length)).toEqual([keysPerPeerMax, 3_000 - keysPerPeerMax, 5, 995, 5]);
+    for (const { send } of clients)
+      send({ type: 'announce', change: { add: keys(keysPerPeerMax + 1) } });
+    expect(tracker.snapshot().map(({ change }) => change.add!.length)).toEqual([
+      keysPerPeerMax,
+      3_000 - keysPerPeerMax,
+      5,
+      995,
+      5,
+    ]);
     expect(clients[0]!.frames.at(-1)).toEqual({ type: 'rejected', keys: [key(keysPerPeerMax)] });
     for (const { peer } of clients) tracker.disconnect(peer);
     connect('school').send({ type: 'announce', change: { add: keys(100) } });
@@ -49,7 +71,8 @@ describe('the core', () => {
     for (let i = 0; i < 40; i++) connect().send({ type: 'announce', change: { demand: key(i) } });
     const subscribers = Array.from({ length: 60 }, () => connect());
     for (const { send } of subscribers) send({ type: 'subscribe', subscribed: true });
-    const samples = () => subscribers.map(({ frames }) => frames.findLast((frame) => frame.type === 'demand')!.groups);
+    const samples = () =>
+      subscribers.map(({ frames }) => frames.findLast((frame) => frame.type === 'demand')!.groups);
     await clock.advance(100);
     const before = samples();
     expect(before.every((groups) => groups.length === 8)).toBe(true);
@@ -63,11 +86,15 @@ describe('the core', () => {
   test('the largest census fits a frame, counts every group, and is rate-limited', () => {
     const { connect } = core();
     const stats = { donors: 48, cores: 9_999, busy: 9_999, jobs: 9_999 };
-    for (let i = 0; i < censusGroupsMax + 9; i++) connect().send({ type: 'announce', change: { stats } });
+    for (let i = 0; i < censusGroupsMax + 9; i++)
+      connect().send({ type: 'announce', change: { stats } });
     const { send, frames } = connect();
     for (let id = 0; id < 10; id++) send({ type: 'query', id, query: { kind: 'census' } });
     const results = frames.filter((frame) => frame.type === 'result');
-    expect(results[0]!.result.census!.totals).toMatchObject({ groups: censusGroupsMax + 10, donors: 48 * (censusGroupsMax + 9) });
+    expect(results[0]!.result.census!.totals).toMatchObject({
+      groups: censusGroupsMax + 10,
+      donors: 48 * (censusGroupsMax + 9),
+    });
     expect(JSON.stringify(results[0]).length).toBeLessThan(directoryFrameCharsMax);
     expect(results.at(-1)!.result).toEqual({});
   });
@@ -75,24 +102,39 @@ describe('the core', () => {
 
 describe('over sockets', () => {
   async function start(broker?: MemoryBroker) {
-    const server = await serverUnderTest({ groupPeersMax: 1, serverSilentMs: 1_500 }, { broker: broker?.connect() ?? null });
+    const server = await serverUnderTest(
+      { groupPeersMax: 1, serverSilentMs: 1_500 },
+      { broker: broker?.connect() ?? null },
+    );
     onTestFinished(() => server.close());
     return server;
   }
-  const lookupOf = (n: number) => ({ type: 'query', id: 1, query: { kind: 'lookup', key: key(n) } });
+  const lookupOf = (n: number) => ({
+    type: 'query',
+    id: 1,
+    query: { kind: 'lookup', key: key(n) },
+  });
   async function lookup(client: TestSocket, n: number): Promise<GroupId[]> {
     client.send(lookupOf(n));
-    const { result } = (await client.nextWhere(({ type }) => type === 'result', 'the result')) as { result: TrackerResult };
+    const { result } = (await client.nextWhere(({ type }) => type === 'result', 'the result')) as {
+      result: TrackerResult;
+    };
     return result.groups!.map(({ group }) => group);
   }
   const finds = (client: TestSocket, n: number, groups: GroupId[]) =>
-    until(async () => (await lookup(client, n)).join() === groups.join(), `key ${n} in ${groups.length} groups`);
+    until(
+      async () => (await lookup(client, n)).join() === groups.join(),
+      `key ${n} in ${groups.length} groups`,
+    );
 
   test('a client that did not ask for the tracker gets none of its frames', async () => {
     const server = await start();
     const { client } = await join(server.wsUrl, testPeer());
     client.send(lookupOf(1));
-    await until(async () => (await server.metric('lull_tracker_requests_total{type="query"}')) === 1, 'the request');
+    await until(
+      async () => (await server.metric('lull_tracker_requests_total{type="query"}')) === 1,
+      'the request',
+    );
     client.close();
     await client.closed;
     expect(client.unread()).toEqual([]);
@@ -102,7 +144,8 @@ describe('over sockets', () => {
     const server = await start();
     const ann = await join(server.wsUrl, testPeer(), { tracker: true });
     const ben = await join(server.wsUrl, testPeer(), { tracker: true });
-    for (const invalid of ['{', 'null', { type: 'announce', change: { add: ['job 1'] } }]) ann.client.send(invalid);
+    for (const invalid of ['{', 'null', { type: 'announce', change: { add: ['job 1'] } }])
+      ann.client.send(invalid);
     ann.client.send({ type: 'announce', change: { add: keys(keysPerFrameMax) } });
     await finds(ben.client, 1, [ann.group]);
     expect(await server.metric('lull_tracker_keys')).toBe(keysPerFrameMax);
@@ -120,7 +163,9 @@ describe('over sockets', () => {
     const { client } = await join(two.wsUrl, testPeer(), { tracker: true });
     await finds(client, 1, [ann.group]);
     client.send({ type: 'subscribe', subscribed: true });
-    expect(await client.nextWhere(({ type }) => type === 'demand', 'the demand')).toMatchObject({ groups: [{ group: ann.group }] });
+    expect(await client.nextWhere(({ type }) => type === 'demand', 'the demand')).toMatchObject({
+      groups: [{ group: ann.group }],
+    });
     ann.client.send({ type: 'announce', change: { add: [key(2)] } });
     await finds(client, 2, [ann.group]);
 
@@ -132,7 +177,10 @@ describe('over sockets', () => {
     expect(await lookup(client, 1)).toEqual([]);
 
     await one.close();
-    await until(async () => (await two.metric('lull_other_servers')) === 0, 'the loss of the server');
+    await until(
+      async () => (await two.metric('lull_other_servers')) === 0,
+      'the loss of the server',
+    );
     expect(await lookup(client, 3)).toEqual([]);
   }, 20_000);
 });

@@ -1,11 +1,19 @@
-// The tracker: soft state that tells a tab which groups to contact. It has no sockets or clock of its own, so the simulators run it too.
-// Entries belong to peers, not groups: they follow a peer through merges and splits, and end with its socket.
+// The tracker: soft state that tells a tab which groups to contact. It has no sockets or clock of
+// its own, so the simulators run it too. Entries belong to peers, not groups: they follow a peer
+// through merges and splits, and end with its socket.
 import type { GroupId, PeerId } from '../../web/kernel/lib/ids.ts';
 import { sample } from '../../web/kernel/lib/collections/random-sample.ts';
 import { TokenBucket, type Rate } from '../../web/kernel/lib/async/token-bucket.ts';
 import { contactsMax, groupMembersMax } from '../../web/kernel/protocol/contracts/groups.ts';
-import { censusOf, type Census, type GroupStats } from '../../web/kernel/protocol/signaling/census.ts';
-import { sampledGroupsMax, type GroupContacts } from '../../web/kernel/protocol/contracts/tracker.ts';
+import {
+  censusOf,
+  type Census,
+  type GroupStats,
+} from '../../web/kernel/protocol/signaling/census.ts';
+import {
+  sampledGroupsMax,
+  type GroupContacts,
+} from '../../web/kernel/protocol/contracts/tracker.ts';
 import {
   keysPerPeerMax,
   type Announcement,
@@ -16,7 +24,10 @@ import {
 import { DemandFeed, type DemandFeedHost } from './demand-feed.ts';
 import type { ServerLimits } from '../limits.ts';
 
-/** Each server elects this many of its own clients in a group, so no agreement between servers is needed. */
+/**
+ * Each server elects this many of its own clients in a group, so no agreement between servers is
+ * needed.
+ */
 const announcersPerGroup = 3;
 /** Enough holders of a key to span a full sample of groups. */
 const holdersExaminedMax = (sampledGroupsMax + 1) * groupMembersMax;
@@ -33,7 +44,10 @@ export interface GroupRoster {
 
 export interface TrackerHost extends DemandFeedHost {
   readonly roster: GroupRoster;
-  readonly limits: Pick<ServerLimits, 'trackerKeysMax' | 'trackerKeysPerAddressMax' | 'trackerKeysGuaranteed'>;
+  readonly limits: Pick<
+    ServerLimits,
+    'trackerKeysMax' | 'trackerKeysPerAddressMax' | 'trackerKeysGuaranteed'
+  >;
   /** Receives each accepted change of this server's clients. */
   replicate?(peer: PeerId, change: Announcement): void;
 }
@@ -76,10 +90,18 @@ export class Tracker {
     return this.#keyCount;
   }
 
-  /** Registers a peer that is already in the roster, replacing its earlier state. Omit `address` for a client of another server. */
+  /**
+   * Registers a peer that is already in the roster, replacing its earlier state. Omit `address` for
+   * a client of another server.
+   */
   connect({ peer, network: name, group }: PlacedPeer, address?: string): void {
     this.disconnect(peer);
-    const network = this.#networks.get(name) ?? { name, holders: new Map(), feed: new DemandFeed(this.host), clients: 0 };
+    const network = this.#networks.get(name) ?? {
+      name,
+      holders: new Map(),
+      feed: new DemandFeed(this.host),
+      clients: 0,
+    };
     this.#networks.set(name, network);
     network.clients++;
     this.#clients.set(peer, { peer, network, address, group, keys: new Set(), elected: false });
@@ -121,9 +143,15 @@ export class Tracker {
         return;
       }
       case 'subscribe':
-        return request.subscribed ? client.network.feed.subscribe(client) : client.network.feed.unsubscribe(client);
+        return request.subscribed
+          ? client.network.feed.subscribe(client)
+          : client.network.feed.unsubscribe(client);
       case 'query':
-        return this.host.send(peer, { type: 'result', id: request.id, result: this.#query(client, request.query) });
+        return this.host.send(peer, {
+          type: 'result',
+          id: request.id,
+          result: this.#query(client, request.query),
+        });
     }
   }
 
@@ -142,7 +170,11 @@ export class Tracker {
       .filter(({ address }) => address !== undefined)
       .map((client) => ({
         peer: client.peer,
-        change: { add: [...client.keys], demand: client.network.feed.demandOf(client), stats: client.report?.stats },
+        change: {
+          add: [...client.keys],
+          demand: client.network.feed.demandOf(client),
+          stats: client.report?.stats,
+        },
       }));
   }
 
@@ -167,7 +199,10 @@ export class Tracker {
     const { trackerKeysGuaranteed, trackerKeysMax, trackerKeysPerAddressMax } = this.host.limits;
     if (keys.size >= keysPerPeerMax) return false;
     if (address === undefined || keys.size < trackerKeysGuaranteed) return true;
-    return this.#keyCount < trackerKeysMax && (this.#keysByAddress.get(address) ?? 0) < trackerKeysPerAddressMax;
+    return (
+      this.#keyCount < trackerKeysMax &&
+      (this.#keysByAddress.get(address) ?? 0) < trackerKeysPerAddressMax
+    );
   }
 
   #charge({ address }: Client, keys: number): void {
@@ -178,7 +213,10 @@ export class Tracker {
     else this.#keysByAddress.set(address, count);
   }
 
-  /** Fills vacancies with the longest-standing members. Nobody is demoted, so a merge leaves no gap in what is announced. */
+  /**
+   * Fills vacancies with the longest-standing members. Nobody is demoted, so a merge leaves no gap
+   * in what is announced.
+   */
   #elect(network: Network, group: GroupId): void {
     const local = this.#clientsIn(network, group).filter(({ address }) => address !== undefined);
     const candidates = local.filter(({ elected }) => !elected);
@@ -190,20 +228,31 @@ export class Tracker {
   }
 
   #clientsIn(network: Network, group: GroupId): Client[] {
-    return this.host.roster.membersOf(network.name, group).flatMap(({ peer }) => this.#clients.get(peer) ?? []);
+    return this.host.roster
+      .membersOf(network.name, group)
+      .flatMap(({ peer }) => this.#clients.get(peer) ?? []);
   }
 
   #query(client: Client, query: TrackerQuery): TrackerResult {
     const { network } = client;
     switch (query.kind) {
       case 'lookup': {
-        const groups = this.#groupsWith(network, query.key).filter((group) => group !== client.group);
-        return { groups: sample(groups, sampledGroupsMax, this.host.random).map((group) => this.#contacts(network, group, query.key)) };
+        const groups = this.#groupsWith(network, query.key).filter(
+          (group) => group !== client.group,
+        );
+        return {
+          groups: sample(groups, sampledGroupsMax, this.host.random).map((group) =>
+            this.#contacts(network, group, query.key),
+          ),
+        };
       }
       case 'contacts': {
         const { roster } = this.host;
         const successor = roster.successorOf(network.name, query.group) ?? query.group;
-        const live = roster.membersOf(network.name, successor).length > 0 ? successor : this.#groupsWith(network, query.successorKey)[0];
+        const live =
+          roster.membersOf(network.name, successor).length > 0
+            ? successor
+            : this.#groupsWith(network, query.successorKey)[0];
         return { groups: live === undefined ? [] : [this.#contacts(network, live)] };
       }
       case 'census':
@@ -213,17 +262,28 @@ export class Tracker {
   }
 
   #groupsWith(network: Network, key: string): GroupId[] {
-    return [...new Set(sample(network.holders.get(key) ?? [], holdersExaminedMax, this.host.random).map(({ group }) => group))];
+    return [
+      ...new Set(
+        sample(network.holders.get(key) ?? [], holdersExaminedMax, this.host.random).map(
+          ({ group }) => group,
+        ),
+      ),
+    ];
   }
 
-  /** Random members: first those that announce `key`, then other clients of the tracker, then older tabs. */
+  /**
+   * Random members: first those that announce `key`, then other clients of the tracker, then older
+   * tabs.
+   */
   #contacts(network: Network, group: GroupId, key = ''): GroupContacts {
     const rank = (peer: PeerId) => {
       const client = this.#clients.get(peer);
       return client === undefined ? 2 : client.keys.has(key) ? 0 : 1;
     };
     const peers = this.host.roster.membersOf(network.name, group).map(({ peer }) => peer);
-    const ranked = sample(peers, peers.length, this.host.random).toSorted((a, b) => rank(a) - rank(b));
+    const ranked = sample(peers, peers.length, this.host.random).toSorted(
+      (a, b) => rank(a) - rank(b),
+    );
     return { group, contacts: ranked.slice(0, contactsMax) };
   }
 
@@ -232,7 +292,9 @@ export class Tracker {
     return censusOf(
       roster.groupsOf(network.name).map((group) => {
         const members = roster.membersOf(network.name, group);
-        const [latest] = members.flatMap(({ peer }) => this.#clients.get(peer)?.report ?? []).toSorted((a, b) => b.at - a.at);
+        const [latest] = members
+          .flatMap(({ peer }) => this.#clients.get(peer)?.report ?? [])
+          .toSorted((a, b) => b.at - a.at);
         return { group, members: members.length, stats: latest?.stats ?? null };
       }),
     );

@@ -2,7 +2,10 @@
 import type { IncomingMessage } from 'node:http';
 import { isIPv6 } from 'node:net';
 
-/** IPv4 addresses stay as they are. IPv6 addresses are reduced to their /64, because one household (or one attacker) has a whole /64. */
+/**
+ * IPv4 addresses stay as they are. IPv6 addresses are reduced to their /64, because one household
+ * (or one attacker) has a whole /64.
+ */
 export function addressKey(address: string | undefined): string {
   if (address === undefined) return 'unknown';
   const plain = unmapIpv4(address);
@@ -17,21 +20,30 @@ export function addressKey(address: string | undefined): string {
 export function addressBytes(address: string): readonly number[] {
   const plain = unmapIpv4(address);
   if (!isIPv6(plain)) return plain.split('.').map(Number);
-  return groupsOf(plain).flatMap((group) => [Number.parseInt(group, 16) >>> 8, Number.parseInt(group, 16) & 0xff]);
+  return groupsOf(plain).flatMap((group) => [
+    Number.parseInt(group, 16) >>> 8,
+    Number.parseInt(group, 16) & 0xff,
+  ]);
 }
 
 /** A dual-stack socket reports an IPv4 address as `::ffff:1.2.3.4`. */
-const unmapIpv4 = (address: string): string => (address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address);
+const unmapIpv4 = (address: string): string =>
+  address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address;
 
 /** The eight groups of an IPv6 address. */
 function groupsOf(address: string): string[] {
   const [head = '', tail] = (address.split('%')[0] ?? address).split('::');
   const left = head === '' ? [] : head.split(':');
   const right = tail === undefined || tail === '' ? [] : tail.split(':');
-  return tail === undefined ? left : [...left, ...Array.from({ length: 8 - left.length - right.length }, () => '0'), ...right];
+  return tail === undefined
+    ? left
+    : [...left, ...Array.from({ length: 8 - left.length - right.length }, () => '0'), ...right];
 }
 
-/** Behind a proxy (`trustProxy`), use the last X-Forwarded-For entry, because the proxy itself wrote that one. */
+/**
+ * Behind a proxy (`trustProxy`), use the last X-Forwarded-For entry, because the proxy itself wrote
+ * that one.
+ */
 export function requestAddress(request: IncomingMessage, trustProxy: boolean): string {
   const forwarded = trustProxy ? request.headers['x-forwarded-for'] : undefined;
   const last = String(forwarded ?? '')

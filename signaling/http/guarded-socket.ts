@@ -1,4 +1,5 @@
-// Wraps a client's WebSocket and enforces its limits. Handlers see only complete text frames within the allowed rates, and exactly one close.
+// Wraps a client's WebSocket and enforces its limits. Handlers see only complete text frames within
+// the allowed rates, and exactly one close.
 import type { WebSocket } from 'ws';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics, RefusalReason } from '../metrics.ts';
@@ -14,7 +15,10 @@ export interface GuardedSocketContext {
   readonly nowMs: () => number;
 }
 
-/** The code that ws reports for a frame larger than `maxPayload`. It then closes the socket by itself. */
+/**
+ * The code that ws reports for a frame larger than `maxPayload`. It then closes the socket by
+ * itself.
+ */
 const tooLongCode = 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH';
 
 export class GuardedSocket {
@@ -35,7 +39,11 @@ export class GuardedSocket {
       if (!this.#open) return false;
       this.#unansweredPings = 0;
       context.metrics.count('lull_frames_total', { endpoint: context.endpoint, direction: 'in' });
-      context.metrics.count('lull_bytes_total', { endpoint: context.endpoint, direction: 'in' }, length);
+      context.metrics.count(
+        'lull_bytes_total',
+        { endpoint: context.endpoint, direction: 'in' },
+        length,
+      );
       if (!frames.take()) return this.#reject('frames');
       return bytes.take(length) || this.#reject('bytes');
     };
@@ -57,7 +65,10 @@ export class GuardedSocket {
     socket.on('close', () => this.#markClosed());
   }
 
-  /** The lowest round-trip time so far; very large until the first pong, which browsers send before the page's first frame. */
+  /**
+   * The lowest round-trip time so far; very large until the first pong, which browsers send before
+   * the page's first frame.
+   */
   get roundTripMs(): number {
     return this.#roundTripMs;
   }
@@ -66,7 +77,10 @@ export class GuardedSocket {
     return this.#open;
   }
 
-  /** Sets the only listeners. `onClose` runs once, as soon as either side closes or terminates the socket. */
+  /**
+   * Sets the only listeners. `onClose` runs once, as soon as either side closes or terminates the
+   * socket.
+   */
   listen(onText: (text: string) => void, onClose: () => void): void {
     this.#onText = onText;
     this.#onClose = onClose;
@@ -76,8 +90,15 @@ export class GuardedSocket {
   send(text: string): void {
     if (!this.#open) return;
     this.socket.send(text, () => undefined);
-    this.context.metrics.count('lull_frames_total', { endpoint: this.context.endpoint, direction: 'out' });
-    this.context.metrics.count('lull_bytes_total', { endpoint: this.context.endpoint, direction: 'out' }, text.length);
+    this.context.metrics.count('lull_frames_total', {
+      endpoint: this.context.endpoint,
+      direction: 'out',
+    });
+    this.context.metrics.count(
+      'lull_bytes_total',
+      { endpoint: this.context.endpoint, direction: 'out' },
+      text.length,
+    );
     if (this.socket.bufferedAmount > this.context.limits.unsentBytesMax) this.terminate('unsent');
   }
 
@@ -90,7 +111,9 @@ export class GuardedSocket {
     this.socket.ping(undefined, undefined, () => undefined);
   }
 
-  /** Ends the connection without a closing handshake, because the client broke a rule or is gone. */
+  /**
+   * Ends the connection without a closing handshake, because the client broke a rule or is gone.
+   */
   terminate(reason: RefusalReason): void {
     if (!this.#open) return;
     this.context.metrics.refused(reason);
@@ -98,7 +121,10 @@ export class GuardedSocket {
     this.#markClosed();
   }
 
-  /** Closes with a handshake, and terminates after a second in any case. A client that reads within that second still gets what was sent. */
+  /**
+   * Closes with a handshake, and terminates after a second in any case. A client that reads within
+   * that second still gets what was sent.
+   */
   close(code: number, reason: string): void {
     if (!this.#open) return;
     this.socket.close(code, reason);

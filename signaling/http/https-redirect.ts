@@ -1,5 +1,5 @@
-// Lets an https server redirect requests that arrive as http. People type addresses without `https://`, and most browsers then assume http
-// if the address is made of numbers.
+// Lets an https server redirect requests that arrive as http. People type addresses without
+// `https://`, and most browsers then assume http if the address is made of numbers.
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
 
@@ -17,7 +17,8 @@ export function redirectHttpToHttps(server: Server, firstByteMs: number): void {
     socket.once('close', () => clearTimeout(timeout));
     socket.once('data', (first: Buffer) => {
       clearTimeout(timeout);
-      if (first[0] !== handshakeByte) return void socket.end(redirectResponse(first.toString('latin1')), () => socket.destroy());
+      if (first[0] !== handshakeByte)
+        return void socket.end(redirectResponse(first.toString('latin1')), () => socket.destroy());
       socket.pause();
       socket.unshift(first);
       for (const listener of tlsListeners) listener.call(server, socket);
@@ -29,6 +30,9 @@ export function redirectHttpToHttps(server: Server, firstByteMs: number): void {
 function redirectResponse(request: string): string {
   const path = requestLinePattern.exec(request)?.[1];
   const host = hostHeaderPattern.exec(request)?.[1];
-  const head = path === undefined || host === undefined ? '400 Bad Request' : `307 Temporary Redirect\r\nLocation: https://${host}${path}`;
+  const head =
+    path === undefined || host === undefined
+      ? '400 Bad Request'
+      : `307 Temporary Redirect\r\nLocation: https://${host}${path}`;
   return `HTTP/1.1 ${head}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`;
 }

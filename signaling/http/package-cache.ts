@@ -1,5 +1,6 @@
-// Downloads Python packages on first use, verifies them against the lock file, and keeps them on disk. Only files of the lock file can be
-// requested, so visitors can neither choose an address nor make the cache larger than Pyodide's distribution.
+// Downloads Python packages on first use, verifies them against the lock file, and keeps them on
+// disk. Only files of the lock file can be requested, so visitors can neither choose an address nor
+// make the cache larger than Pyodide's distribution.
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
@@ -29,7 +30,10 @@ export class PackageCache {
     private readonly report: (message: string) => void,
   ) {}
 
-  /** Concurrent requests share one download; the next request after a failure tries again. @throws DownloadError */
+  /**
+   * Concurrent requests share one download; the next request after a failure tries again.
+   * @throws DownloadError
+   */
   pathOf(requested: Package): Promise<string> {
     let path = this.#paths.get(requested.file_name);
     if (path === undefined) {
@@ -68,9 +72,14 @@ export class PackageCache {
       return path;
     } catch (error) {
       await rm(partial, { force: true }).catch(() => undefined);
-      const failure = error instanceof DownloadError ? error : new DownloadError(`the file could not be saved (${codeOf(error)})`);
+      const failure =
+        error instanceof DownloadError
+          ? error
+          : new DownloadError(`the file could not be saved (${codeOf(error)})`);
       if (!this.#closed.signal.aborted)
-        this.report(`Could not download ${requested.file_name} from ${url} into ${cacheDirectory}: ${failure.message}.`);
+        this.report(
+          `Could not download ${requested.file_name} from ${url} into ${cacheDirectory}: ${failure.message}.`,
+        );
       throw failure;
     }
   }
@@ -79,11 +88,13 @@ export class PackageCache {
     const hash = createHash('sha256');
     let bytes = 0;
     for await (const chunk of this.#chunksOf(name)) {
-      if ((bytes += chunk.length) > this.limits.packageBytesMax) throw new DownloadError('the mirror sent a file that is too large');
+      if ((bytes += chunk.length) > this.limits.packageBytesMax)
+        throw new DownloadError('the mirror sent a file that is too large');
       hash.update(chunk);
       await file.appendFile(chunk);
     }
-    if (hash.digest('hex') !== sha256) throw new DownloadError("the file's SHA-256 differs from the lock file's");
+    if (hash.digest('hex') !== sha256)
+      throw new DownloadError("the file's SHA-256 differs from the lock file's");
   }
 
   async *#chunksOf(name: string): AsyncGenerator<Uint8Array> {
@@ -93,8 +104,11 @@ export class PackageCache {
     this.#closed.signal.addEventListener('abort', abort);
     try {
       this.#closed.signal.throwIfAborted();
-      const response = await fetch(this.mirror.url + encodeURIComponent(name), { signal: request.signal });
-      if (!response.ok || response.body === null) throw new DownloadError(`the mirror answered with status ${response.status}`);
+      const response = await fetch(this.mirror.url + encodeURIComponent(name), {
+        signal: request.signal,
+      });
+      if (!response.ok || response.body === null)
+        throw new DownloadError(`the mirror answered with status ${response.status}`);
       for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
         stall.refresh();
         yield chunk;
@@ -102,7 +116,9 @@ export class PackageCache {
     } catch (error) {
       if (error instanceof DownloadError) throw error;
       if (request.signal.aborted) throw new DownloadError('the mirror stopped responding');
-      throw new DownloadError(`the connection to the mirror failed (${codeOf((error as Error).cause)})`);
+      throw new DownloadError(
+        `the connection to the mirror failed (${codeOf((error as Error).cause)})`,
+      );
     } finally {
       clearTimeout(stall);
       this.#closed.signal.removeEventListener('abort', abort);

@@ -16,7 +16,9 @@ const path = `/engines/packages/${wheel}`;
 const content = 'a wheel';
 const lock = {
   info: { abi_version: '2026_0' },
-  packages: { six: { file_name: wheel, sha256: createHash('sha256').update(content).digest('hex') } },
+  packages: {
+    six: { file_name: wheel, sha256: createHash('sha256').update(content).digest('hex') },
+  },
 };
 
 async function folder(): Promise<string> {
@@ -25,34 +27,56 @@ async function folder(): Promise<string> {
   return made;
 }
 
-async function mirrorThat(answer: (response: ServerResponse) => void = (response) => response.end(content)) {
+async function mirrorThat(
+  answer: (response: ServerResponse) => void = (response) => response.end(content),
+) {
   const asked: string[] = [];
-  const server = createServer((request, response) => (asked.push(request.url!), answer(response))).listen(0, '127.0.0.1');
+  const server = createServer(
+    (request, response) => (asked.push(request.url!), answer(response)),
+  ).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const stop = () => server.close().closeAllConnections();
   onTestFinished(stop);
   return {
     asked,
     stop,
-    env: { PYTHON_MIRROR: `http://127.0.0.1:${(server.address() as AddressInfo).port}/full`, CACHE_DIRECTORY: await folder() },
+    env: {
+      PYTHON_MIRROR: `http://127.0.0.1:${(server.address() as AddressInfo).port}/full`,
+      CACHE_DIRECTORY: await folder(),
+    },
   };
 }
 
 async function siteWith(env: Readonly<Record<string, string>>, limits: Partial<ServerLimits> = {}) {
-  const site = await makeSite({ 'index.html': '', 'engines/packages/pyodide-lock.json': JSON.stringify(lock) });
+  const site = await makeSite({
+    'index.html': '',
+    'engines/packages/pyodide-lock.json': JSON.stringify(lock),
+  });
   onTestFinished(() => site.remove());
-  const { packagesDirectory = null, packagesMirror = null } = optionsFromEnvironment({ PYTHON_MIRROR: 'off', ...env });
-  const server = await serverUnderTest(limits, { siteDirectory: site.directory, packagesDirectory, packagesMirror });
+  const { packagesDirectory = null, packagesMirror = null } = optionsFromEnvironment({
+    PYTHON_MIRROR: 'off',
+    ...env,
+  });
+  const server = await serverUnderTest(limits, {
+    siteDirectory: site.directory,
+    packagesDirectory,
+    packagesMirror,
+  });
   onTestFinished(() => server.close());
   return { ...server, text: async () => (await server.get(path)).text() };
 }
 
-const cached = ({ CACHE_DIRECTORY }: { readonly CACHE_DIRECTORY: string }) => join(CACHE_DIRECTORY, 'python-packages');
+const cached = ({ CACHE_DIRECTORY }: { readonly CACHE_DIRECTORY: string }) =>
+  join(CACHE_DIRECTORY, 'python-packages');
 
 test('a package is downloaded once, and served from the cache after a restart without the mirror', async () => {
   const mirror = await mirrorThat();
   const site = await siteWith(mirror.env);
-  expect(await Promise.all([site.text(), site.text(), site.text()])).toEqual([content, content, content]);
+  expect(await Promise.all([site.text(), site.text(), site.text()])).toEqual([
+    content,
+    content,
+    content,
+  ]);
   expect(mirror.asked).toEqual([`/full/${wheel}`]);
   mirror.stop();
   expect(await (await siteWith(mirror.env)).text()).toBe(content);
@@ -61,7 +85,8 @@ test('a package is downloaded once, and served from the cache after a restart wi
 test('only files in the lock file are requested from the mirror, and none if it is off', async () => {
   const mirror = await mirrorThat();
   const site = await siteWith(mirror.env);
-  for (const name of ['other.whl', `..%2f${wheel}`, '%']) expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
+  for (const name of ['other.whl', `..%2f${wheel}`, '%'])
+    expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
   expect((await (await siteWith({ PYTHON_MIRROR: 'off' })).get(path)).status).toBe(404);
   expect(mirror.asked).toEqual([]);
 });
@@ -89,22 +114,36 @@ test.each<[string, (response: ServerResponse) => void]>([
   ["the file's SHA-256 differs from the lock file's", (response) => response.end('another')],
   ['the mirror sent a file that is too large', (response) => response.write('x'.repeat(101))],
   ['the mirror answered with status 404', (response) => response.writeHead(404).end()],
-  ['the connection to the mirror failed', (response) => response.write('a w', () => response.destroy())],
+  [
+    'the connection to the mirror failed',
+    (response) => response.write('a w', () => response.destroy()),
+  ],
 ])('if %s, nothing is cached, and the next request retries', async (problem, fail) => {
-  const mirror = await mirrorThat((response) => (mirror.asked.length === 1 ? fail(response) : response.end(content)));
+  const mirror = await mirrorThat((response) =>
+    mirror.asked.length === 1 ? fail(response) : response.end(content),
+  );
   const site = await siteWith(mirror.env, { packageBytesMax: 100 });
   const answer = await site.get(path);
-  expect([answer.status, await answer.json()]).toEqual([502, { problem: expect.stringContaining(problem) }]);
-  expect(site.reports).toEqual([expect.stringContaining(`Could not download ${wheel} from ${mirror.env.PYTHON_MIRROR}/`)]);
+  expect([answer.status, await answer.json()]).toEqual([
+    502,
+    { problem: expect.stringContaining(problem) },
+  ]);
+  expect(site.reports).toEqual([
+    expect.stringContaining(`Could not download ${wheel} from ${mirror.env.PYTHON_MIRROR}/`),
+  ]);
   expect(await readdir(cached(mirror.env))).toEqual([]);
   expect(await site.text()).toBe(content);
 });
 
 test('reports a stalled mirror and an unwritable cache', async () => {
   const { env } = await mirrorThat(() => undefined);
-  expect(await (await siteWith(env, { packageStallMs: 20 })).text()).toContain('the mirror stopped responding');
+  expect(await (await siteWith(env, { packageStallMs: 20 })).text()).toContain(
+    'the mirror stopped responding',
+  );
   await writeFile(join(env.CACHE_DIRECTORY, 'file'), '');
-  expect(await (await siteWith({ ...env, CACHE_DIRECTORY: join(env.CACHE_DIRECTORY, 'file') })).text()).toContain('could not be saved');
+  expect(
+    await (await siteWith({ ...env, CACHE_DIRECTORY: join(env.CACHE_DIRECTORY, 'file') })).text(),
+  ).toContain('could not be saved');
 });
 
 test('a slow download continues while its client is told to retry', async () => {
@@ -125,14 +164,19 @@ test('the operator’s packages take precedence over the mirror, and no other fi
   await writeFile(join(PYTHON_PACKAGES, 'secret.txt'), 'no');
   const site = await siteWith({ ...mirror.env, PYTHON_PACKAGES });
   expect(await site.text()).toBe("the operator's");
-  for (const name of ['secret.txt', '..%2fsecret.txt', 'numpy.whl']) expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
+  for (const name of ['secret.txt', '..%2fsecret.txt', 'numpy.whl'])
+    expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
   expect(mirror.asked).toEqual([]);
 });
 
 test('a folder that is missing, or is for another Pyodide, aborts startup with a message', async () => {
-  await expect(siteWith({ PYTHON_PACKAGES: '/none' })).rejects.toThrow('PYTHON_PACKAGES: there is no folder /none.');
+  await expect(siteWith({ PYTHON_PACKAGES: '/none' })).rejects.toThrow(
+    'PYTHON_PACKAGES: there is no folder /none.',
+  );
   const PYTHON_PACKAGES = await folder();
   await writeFile(join(PYTHON_PACKAGES, wheel), content);
   await writeFile(join(PYTHON_PACKAGES, 'pyodide-lock.json'), '{"info":{"abi_version":"2024_0"}}');
-  await expect(siteWith({ PYTHON_PACKAGES })).rejects.toThrow('for another Pyodide (2024_0); this site needs 2026_0.');
+  await expect(siteWith({ PYTHON_PACKAGES })).rejects.toThrow(
+    'for another Pyodide (2024_0); this site needs 2026_0.',
+  );
 });

@@ -2,7 +2,11 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { metaPolicy } from './security-headers.ts';
 import { join, testPeer } from '../testing/client.ts';
-import { sandboxPolicy, serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
+import {
+  sandboxPolicy,
+  serverUnderTest,
+  type ServerUnderTest,
+} from '../testing/server-under-test.ts';
 
 let server: ServerUnderTest;
 beforeAll(async () => {
@@ -13,26 +17,34 @@ afterAll(() => server.close());
 /** Sends the path verbatim; fetch would normalise it. */
 const rawGet = (path: string) =>
   new Promise<{ status: number; body: string }>((resolve, reject) => {
-    const sent = request({ host: '127.0.0.1', port: server.port, path, agent: false }, (response) => {
-      let body = '';
-      response.on('data', (chunk) => (body += chunk));
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
-    });
+    const sent = request(
+      { host: '127.0.0.1', port: server.port, path, agent: false },
+      (response) => {
+        let body = '';
+        response.on('data', (chunk) => (body += chunk));
+        response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
+      },
+    );
     sent.on('error', reject);
     sent.end();
   });
 
 describe('the site', () => {
-  test.each(['/', '/jobs', '/jobs/new', `/jobs/${'ab'.repeat(32)}`, '/network', '/?x=1', '/index.html'])(
-    'answers %s with the page',
-    async (path) => {
-      const response = await server.get(path);
-      expect(response.status).toBe(200);
-      expect(response.headers.get('content-type')).toBe('text/html; charset=utf-8');
-      expect(response.headers.get('cache-control')).toBe('no-cache');
-      expect(await response.text()).toContain('<title>Lull</title>');
-    },
-  );
+  test.each([
+    '/',
+    '/jobs',
+    '/jobs/new',
+    `/jobs/${'ab'.repeat(32)}`,
+    '/network',
+    '/?x=1',
+    '/index.html',
+  ])('answers %s with the page', async (path) => {
+    const response = await server.get(path);
+    expect(response.status).toBe(200);
+    expect(response.headers.get('content-type')).toBe('text/html; charset=utf-8');
+    expect(response.headers.get('cache-control')).toBe('no-cache');
+    expect(await response.text()).toContain('<title>Lull</title>');
+  });
 
   test('pages may load only our own files and cannot be framed', async () => {
     const { headers } = await server.get('/jobs');
@@ -49,7 +61,9 @@ describe('the site', () => {
     ]) {
       expect(policy.split('; ')).toContain(part);
     }
-    expect(policy).toContain(`connect-src 'self' ws://127.0.0.1:${server.port} wss://127.0.0.1:${server.port};`);
+    expect(policy).toContain(
+      `connect-src 'self' ws://127.0.0.1:${server.port} wss://127.0.0.1:${server.port};`,
+    );
     expect(policy).not.toMatch(/unsafe|\*/);
     expect(headers.get('cross-origin-opener-policy')).toBe('same-origin');
     expect(headers.get('cross-origin-resource-policy')).toBe('same-origin');
@@ -59,7 +73,8 @@ describe('the site', () => {
   });
 
   test('our Workers get the page policy plus WebAssembly compilation', async () => {
-    const policyOf = async (path: string) => (await server.get(path)).headers.get('content-security-policy') ?? '';
+    const policyOf = async (path: string) =>
+      (await server.get(path)).headers.get('content-security-policy') ?? '';
     const [page, script] = [await policyOf('/jobs'), await policyOf('/assets/main-3fd2a9c1.js')];
     expect(script.split('; ')).toContain("script-src 'self' 'wasm-unsafe-eval'");
     expect(script.replace(" 'wasm-unsafe-eval'", '')).toBe(page);
@@ -68,7 +83,13 @@ describe('the site', () => {
   test('a Host header cannot inject into the policy', async () => {
     const policy = await new Promise<string>((resolve) => {
       request(
-        { host: '127.0.0.1', port: server.port, path: '/', headers: { Host: "x; script-src 'unsafe-inline'" }, agent: false },
+        {
+          host: '127.0.0.1',
+          port: server.port,
+          path: '/',
+          headers: { Host: "x; script-src 'unsafe-inline'" },
+          agent: false,
+        },
         (response) => {
           response.resume();
           resolve(String(response.headers['content-security-policy']));
@@ -81,7 +102,9 @@ describe('the site', () => {
 
   test("the sandbox's page has the policy of its own <meta>, and only we may frame it", async () => {
     const { headers } = await server.get('/sandbox.html');
-    expect(headers.get('content-security-policy')).toBe(`${sandboxPolicy}; frame-ancestors 'self'; sandbox allow-scripts`);
+    expect(headers.get('content-security-policy')).toBe(
+      `${sandboxPolicy}; frame-ancestors 'self'; sandbox allow-scripts`,
+    );
     expect(headers.get('x-frame-options')).toBeNull();
   });
 
@@ -117,14 +140,18 @@ describe('the site', () => {
     '/assets/main-3fd2a9c1.js',
     '/sdk.js',
   ])('%s cannot be framed', async (path) => {
-    expect((await server.get(path)).headers.get('content-security-policy')?.split('; ')).toContain("frame-ancestors 'none'");
+    expect((await server.get(path)).headers.get('content-security-policy')?.split('; ')).toContain(
+      "frame-ancestors 'none'",
+    );
   });
 
   test.each([
     ['/sdk.js', 'text/javascript; charset=utf-8'],
     ['/sdk.d.ts', 'application/typescript; charset=utf-8'],
   ])('any page may import %s', async (path, type) => {
-    const { headers } = await server.get(path, { headers: { Origin: 'https://elsewhere.example' } });
+    const { headers } = await server.get(path, {
+      headers: { Origin: 'https://elsewhere.example' },
+    });
     expect(headers.get('content-type')).toBe(type);
     expect(headers.get('access-control-allow-origin')).toBe('*');
     expect(headers.get('cross-origin-resource-policy')).toBe('cross-origin');
@@ -132,15 +159,26 @@ describe('the site', () => {
   });
 
   test('other files are not readable cross-origin', async () => {
-    for (const path of ['/', '/embed', '/boot.xml', '/config.json', '/assets/main-3fd2a9c1.js', '/sandbox.html'])
+    for (const path of [
+      '/',
+      '/embed',
+      '/boot.xml',
+      '/config.json',
+      '/assets/main-3fd2a9c1.js',
+      '/sandbox.html',
+    ])
       expect((await server.get(path)).headers.get('access-control-allow-origin')).toBeNull();
   });
 
   test('parses a <meta> policy in any notation', () => {
-    expect(metaPolicy(`<META content='a "b"' http-equiv='content-security-policy'/>`)).toBe('a "b"');
-    expect(metaPolicy('<meta http-equiv="Content-Security-Policy"\n content="default-src &#39;none&#39;;\n img-src x">')).toBe(
-      "default-src 'none'; img-src x",
+    expect(metaPolicy(`<META content='a "b"' http-equiv='content-security-policy'/>`)).toBe(
+      'a "b"',
     );
+    expect(
+      metaPolicy(
+        '<meta http-equiv="Content-Security-Policy"\n content="default-src &#39;none&#39;;\n img-src x">',
+      ),
+    ).toBe("default-src 'none'; img-src x");
     expect(metaPolicy('<meta charset="utf-8">')).toBeUndefined();
   });
 
@@ -149,15 +187,23 @@ describe('the site', () => {
     expect(asset.headers.get('cache-control')).toBe('public, max-age=31536000, immutable');
     const boot = await server.get('/boot.xml');
     expect(boot.headers.get('cache-control')).toBe('no-cache');
-    const again = await server.get('/boot.xml', { headers: { 'If-None-Match': boot.headers.get('etag') ?? '' } });
+    const again = await server.get('/boot.xml', {
+      headers: { 'If-None-Match': boot.headers.get('etag') ?? '' },
+    });
     expect(again.status).toBe(304);
   });
 
   test('compresses on request, without changing the content', async () => {
-    const plain = await server.get('/assets/main-3fd2a9c1.js', { headers: { 'Accept-Encoding': 'identity' } });
-    const small = await server.get('/assets/main-3fd2a9c1.js', { headers: { 'Accept-Encoding': 'gzip, br' } });
+    const plain = await server.get('/assets/main-3fd2a9c1.js', {
+      headers: { 'Accept-Encoding': 'identity' },
+    });
+    const small = await server.get('/assets/main-3fd2a9c1.js', {
+      headers: { 'Accept-Encoding': 'gzip, br' },
+    });
     expect(small.headers.get('content-encoding')).toBe('br');
-    expect(Number(small.headers.get('content-length'))).toBeLessThan(Number(plain.headers.get('content-length')));
+    expect(Number(small.headers.get('content-length'))).toBeLessThan(
+      Number(plain.headers.get('content-length')),
+    );
     expect(await small.text()).toBe(await plain.text());
   });
 
@@ -182,7 +228,8 @@ describe('the site', () => {
     const head = await server.get('/', { method: 'HEAD' });
     expect(head.status).toBe(200);
     expect(await head.text()).toBe('');
-    for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS']) expect((await server.get('/', { method })).status).toBe(405);
+    for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS'])
+      expect((await server.get('/', { method })).status).toBe(405);
   });
 });
 
@@ -201,7 +248,12 @@ describe('the status endpoints', () => {
 
   test('/health counts the peers online', async () => {
     const { client } = await join(server.wsUrl, testPeer());
-    expect(await (await server.get('/health')).json()).toMatchObject({ status: 'ok', networks: 1, groups: 1, peers: 1 });
+    expect(await (await server.get('/health')).json()).toMatchObject({
+      status: 'ok',
+      networks: 1,
+      groups: 1,
+      peers: 1,
+    });
     client.close();
   });
 
@@ -209,15 +261,24 @@ describe('the status endpoints', () => {
     const response = await server.get('/metrics');
     expect(response.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
     const lines = (await response.text()).trimEnd().split('\n');
-    const typed = new Set(lines.filter((line) => line.startsWith('# TYPE ')).map((line) => line.split(' ')[2]));
+    const typed = new Set(
+      lines.filter((line) => line.startsWith('# TYPE ')).map((line) => line.split(' ')[2]),
+    );
     const series = lines.filter((line) => !line.startsWith('#'));
     for (const line of series) {
-      const [, name = ''] = /^([a-z_]+)(?:\{[a-z_]+="[\w-]+"(?:,[a-z_]+="[\w-]+")*\})? [\d.e+]+$/.exec(line) ?? [];
+      const [, name = ''] =
+        /^([a-z_]+)(?:\{[a-z_]+="[\w-]+"(?:,[a-z_]+="[\w-]+")*\})? [\d.e+]+$/.exec(line) ?? [];
       expect([line, typed.has(name)]).toEqual([line, true]);
     }
     const names = series.map((line) => line.split(' ')[0]);
     expect(new Set(names).size).toBe(names.length);
-    for (const name of ['lull_joins_total', 'lull_peers', 'lull_groups', 'lull_uptime_seconds', 'process_resident_memory_bytes'])
+    for (const name of [
+      'lull_joins_total',
+      'lull_peers',
+      'lull_groups',
+      'lull_uptime_seconds',
+      'process_resident_memory_bytes',
+    ])
       expect(names).toContain(name);
   });
 });

@@ -1,9 +1,17 @@
-// Handles HTTP requests: the site, its settings, health and metrics. Apart from the operator's API, only GET and HEAD are allowed.
+// Handles HTTP requests: the site, its settings, health and metrics. Apart from the operator's API,
+// only GET and HEAD are allowed.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
 import { packagesPath } from '../../web/kernel/lib/python/lock-file.ts';
-import { embedHeaders, fileHeaders, pageHeaders, sandboxHeaders, scriptHeaders, sharedHeaders } from './security-headers.ts';
+import {
+  embedHeaders,
+  fileHeaders,
+  pageHeaders,
+  sandboxHeaders,
+  scriptHeaders,
+  sharedHeaders,
+} from './security-headers.ts';
 import type { OperatorApi } from '../operator/operator-api.ts';
 import type { PythonPackageServer } from './python-packages.ts';
 import type { BuiltSite, SiteFile } from './site-files.ts';
@@ -58,14 +66,25 @@ export class RequestHandler {
       );
       return;
     }
-    // No other request bodies are read. If one is sent, respond immediately and close the connection.
-    if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
+    // No other request bodies are read. If one is sent, respond immediately and close the
+    // connection.
+    if (
+      request.headers['content-length'] !== undefined ||
+      request.headers['transfer-encoding'] !== undefined
+    ) {
       response.setHeader('Connection', 'close');
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      return this.#sendText(request, response, 405, 'Only GET and HEAD are allowed.\n', 'text/plain; charset=utf-8', {
-        Allow: 'GET, HEAD',
-      });
+      return this.#sendText(
+        request,
+        response,
+        405,
+        'Only GET and HEAD are allowed.\n',
+        'text/plain; charset=utf-8',
+        {
+          Allow: 'GET, HEAD',
+        },
+      );
     }
     switch (path) {
       case '/deny-list.json':
@@ -81,31 +100,58 @@ export class RequestHandler {
         return this.#sendJson(
           request,
           response,
-          this.context.clock(request, Number.parseInt(/[?&]here=(\d{1,16})\b/.exec(request.url ?? '')?.[1] ?? '', 10)),
+          this.context.clock(
+            request,
+            Number.parseInt(/[?&]here=(\d{1,16})\b/.exec(request.url ?? '')?.[1] ?? '', 10),
+          ),
         );
       case '/turn.json':
         return this.#sendJson(request, response, this.context.turn());
       case '/health':
         return this.#sendJson(request, response, this.context.health());
       case '/metrics':
-        return this.#sendText(request, response, 200, this.context.metricsText(), 'text/plain; version=0.0.4; charset=utf-8');
+        return this.#sendText(
+          request,
+          response,
+          200,
+          this.context.metricsText(),
+          'text/plain; version=0.0.4; charset=utf-8',
+        );
     }
-    if (path.startsWith(packagesPath) && this.context.packages?.handle(path, request, response) === true) return;
+    if (
+      path.startsWith(packagesPath) &&
+      this.context.packages?.handle(path, request, response) === true
+    )
+      return;
     const file = this.#find(path);
-    if (file === undefined) return this.#sendText(request, response, 404, 'Not found.\n', 'text/plain; charset=utf-8');
+    if (file === undefined)
+      return this.#sendText(request, response, 404, 'Not found.\n', 'text/plain; charset=utf-8');
     this.#sendFile(request, response, file.path, file.file).catch(() => response.destroy());
   }
 
-  /** The file with exactly this path. Any path without an extension gets the page, whose own router handles it. */
+  /**
+   * The file with exactly this path. Any path without an extension gets the page, whose own router
+   * handles it.
+   */
   #find(path: string): { path: string; file: SiteFile } | undefined {
     const exact = this.context.site.files.get(path === embedPath ? '/embed.html' : path);
     if (exact !== undefined) return { path, file: exact };
     const index = this.context.site.files.get('/index.html');
-    if (index === undefined || !path.startsWith('/') || /[.\\%]|^\/(?:assets|peerjs|directory)(?:\/|$)/.test(path)) return undefined;
+    if (
+      index === undefined ||
+      !path.startsWith('/') ||
+      /[.\\%]|^\/(?:assets|peerjs|directory)(?:\/|$)/.test(path)
+    )
+      return undefined;
     return { path: '/index.html', file: index };
   }
 
-  async #sendFile(request: IncomingMessage, response: ServerResponse, path: string, file: SiteFile): Promise<void> {
+  async #sendFile(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+    file: SiteFile,
+  ): Promise<void> {
     const headers: Record<string, string> = {
       ...headersOf(path, file, request.headers.host, this.context.allowedFeatures),
       'Cache-Control': file.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',
@@ -140,7 +186,13 @@ export class RequestHandler {
   }
 
   #sendJson(request: IncomingMessage, response: ServerResponse, value: unknown): void {
-    this.#sendText(request, response, 200, `${JSON.stringify(value)}\n`, 'application/json; charset=utf-8');
+    this.#sendText(
+      request,
+      response,
+      200,
+      `${JSON.stringify(value)}\n`,
+      'application/json; charset=utf-8',
+    );
   }
 
   #sendText(
@@ -166,7 +218,12 @@ export class RequestHandler {
 const embedPath = '/embed';
 const crossOriginPaths = new Set(['/sdk.js', '/sdk.d.ts']);
 
-function headersOf(path: string, file: SiteFile, host: string | undefined, allowedFeatures?: readonly string[]): Record<string, string> {
+function headersOf(
+  path: string,
+  file: SiteFile,
+  host: string | undefined,
+  allowedFeatures?: readonly string[],
+): Record<string, string> {
   if (path === '/sandbox.html') return sandboxHeaders(file.bytes.toString());
   if (path === embedPath) return embedHeaders(host);
   if (crossOriginPaths.has(path) || path.startsWith('/samples/')) return sharedHeaders();

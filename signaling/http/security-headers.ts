@@ -9,25 +9,48 @@ const commonHeaders: Readonly<Record<string, string>> = {
   'Cross-Origin-Resource-Policy': 'same-origin',
 };
 
-/** No text can become markup or script. `default` lets Workers start from this site's own files (web/adapters/browser/trusted-types.ts). */
+/**
+ * No text can become markup or script. `default` lets Workers start from this site's own files
+ * (web/adapters/browser/trusted-types.ts).
+ */
 const trustedTypes = ["require-trusted-types-for 'script'", 'trusted-types default'];
 
-const features = ['camera', 'microphone', 'geolocation', 'payment', 'usb', 'serial', 'hid', 'midi', 'display-capture'];
+const features = [
+  'camera',
+  'microphone',
+  'geolocation',
+  'payment',
+  'usb',
+  'serial',
+  'hid',
+  'midi',
+  'display-capture',
+];
 const permissions = (allowed: readonly string[]) =>
-  [...features, 'compute-pressure'].map((feature) => `${feature}=(${allowed.includes(feature) ? 'self' : ''})`).join(', ');
+  [...features, 'compute-pressure']
+    .map((feature) => `${feature}=(${allowed.includes(feature) ? 'self' : ''})`)
+    .join(', ');
 
 /** For everything that is not a page: assets, JSON, text. */
 export function fileHeaders(): Record<string, string> {
-  return { ...commonHeaders, 'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'" };
+  return {
+    ...commonHeaders,
+    'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
+  };
 }
 
-const socketsOf = (host: string | undefined) => (host !== undefined && hostPattern.test(host) ? ` ws://${host} wss://${host}` : '');
+const socketsOf = (host: string | undefined) =>
+  host !== undefined && hostPattern.test(host) ? ` ws://${host} wss://${host}` : '';
 
 /**
- * For the pages of the site. Foreign code never runs in them, and neither does anything but our own files.
+ * For the pages of the site. Foreign code never runs in them, and neither does anything but our own
+ * files.
  * @param host the request's Host: older browsers do not apply 'self' to WebSockets of the same host
  */
-export function pageHeaders(host: string | undefined, allowedFeatures: readonly string[] = []): Record<string, string> {
+export function pageHeaders(
+  host: string | undefined,
+  allowedFeatures: readonly string[] = [],
+): Record<string, string> {
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
@@ -53,8 +76,8 @@ export function pageHeaders(host: string | undefined, allowedFeatures: readonly 
 }
 
 /**
- * For /embed, through which pages of other sites reach the network. It is the only page that may be framed, by any site. It draws nothing,
- * frames nothing and learns nothing about the machine.
+ * For /embed, through which pages of other sites reach the network. It is the only page that may be
+ * framed, by any site. It draws nothing, frames nothing and learns nothing about the machine.
  */
 export function embedHeaders(host: string | undefined): Record<string, string> {
   const policy = [
@@ -75,18 +98,32 @@ export function embedHeaders(host: string | undefined): Record<string, string> {
   };
 }
 
-/** For files that any page may import: /sdk.js, its types, the samples' files. They contain nobody's data. */
+/**
+ * For files that any page may import: /sdk.js, its types, the samples' files. They contain nobody's
+ * data.
+ */
 export function sharedHeaders(): Record<string, string> {
-  return { ...fileHeaders(), 'Access-Control-Allow-Origin': '*', 'Cross-Origin-Resource-Policy': 'cross-origin' };
+  return {
+    ...fileHeaders(),
+    'Access-Control-Allow-Origin': '*',
+    'Cross-Origin-Resource-Policy': 'cross-origin',
+  };
 }
 
 /**
- * For our own scripts. A Worker gets the policy that its script was served with, not the page's policy. So scripts carry the page's policy,
- * and may also compile WebAssembly, which the codec Worker needs for the erasure code. The page itself may not.
+ * For our own scripts. A Worker gets the policy that its script was served with, not the page's
+ * policy. So scripts carry the page's policy, and may also compile WebAssembly, which the codec
+ * Worker needs for the erasure code. The page itself may not.
  */
 export function scriptHeaders(host: string | undefined): Record<string, string> {
   const policy = pageHeaders(host)['Content-Security-Policy'] ?? '';
-  return { ...fileHeaders(), 'Content-Security-Policy': policy.replace("script-src 'self'", "script-src 'self' 'wasm-unsafe-eval'") };
+  return {
+    ...fileHeaders(),
+    'Content-Security-Policy': policy.replace(
+      "script-src 'self'",
+      "script-src 'self' 'wasm-unsafe-eval'",
+    ),
+  };
 }
 
 const metaPattern = /<meta\s[^>]*http-equiv=["']Content-Security-Policy["'][^>]*>/i;
@@ -96,12 +133,18 @@ const contentPattern = /\scontent=(?:"([^"]*)"|'([^']*)')/i;
 export function metaPolicy(html: string): string | undefined {
   const content = contentPattern.exec(metaPattern.exec(html)?.[0] ?? '');
   const policy = content?.[1] ?? content?.[2];
-  return policy?.replaceAll('&quot;', '"').replaceAll('&#39;', "'").replaceAll('&amp;', '&').replaceAll(/\s+/g, ' ').trim();
+  return policy
+    ?.replaceAll('&quot;', '"')
+    .replaceAll('&#39;', "'")
+    .replaceAll('&amp;', '&')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
 }
 
 /**
- * For the frame in which foreign code runs. It repeats the policy of the page's own <meta>, which pins its bootstrap script by hash, and
- * adds what a <meta> cannot say. `sandbox` keeps the page without an origin even when someone opens it by its address.
+ * For the frame in which foreign code runs. It repeats the policy of the page's own <meta>, which
+ * pins its bootstrap script by hash, and adds what a <meta> cannot say. `sandbox` keeps the page
+ * without an origin even when someone opens it by its address.
  */
 export function sandboxHeaders(html: string): Record<string, string> {
   const policy = metaPolicy(html) ?? "default-src 'none'";

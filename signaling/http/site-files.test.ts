@@ -17,7 +17,9 @@ describe('the built site', () => {
   });
 
   test('is refused when it is missing or too large', async () => {
-    await expect(loadSite('/nowhere', 1_000)).rejects.toThrow('There is no built site in /nowhere.');
+    await expect(loadSite('/nowhere', 1_000)).rejects.toThrow(
+      'There is no built site in /nowhere.',
+    );
     const site = await makeSite({ 'index.html': 'x'.repeat(2_000) });
     await expect(loadSite(site.directory, 1_000)).rejects.toThrow('larger than 1000 bytes');
     await site.remove();

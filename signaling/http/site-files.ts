@@ -1,4 +1,5 @@
-// The built site, read into memory once. A request is only a look-up in a map, so no requested path ever reaches the disk.
+// The built site, read into memory once. A request is only a look-up in a map, so no requested path
+// ever reaches the disk.
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { extname, join } from 'node:path';
@@ -9,7 +10,10 @@ export interface SiteFile {
   readonly brotli?: Buffer;
   readonly type: string;
   readonly etag: string;
-  /** The file's name contains a hash of its content (Vite's assets/, and engines/), so the content never changes. */
+  /**
+   * The file's name contains a hash of its content (Vite's assets/, and engines/), so the content
+   * never changes.
+   */
   readonly immutable: boolean;
 }
 
@@ -42,9 +46,13 @@ const types: Readonly<Record<string, string>> = {
 };
 const hashedName = /^\/(?:assets|engines)\/.+-[\w-]{8,}\.[a-z0-9]+$/;
 
-/** @throws Error with a one-line message for the user, if there is no built site or it is too large */
+/**
+ * @throws Error with a one-line message for the user, if there is no built site or it is too large
+ */
 export async function loadSite(directory: string, bytesMax: number): Promise<BuiltSite> {
-  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(() => []);
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(
+    () => [],
+  );
   const paths = entries
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name))
@@ -55,7 +63,8 @@ export async function loadSite(directory: string, bytesMax: number): Promise<Bui
   for (const path of paths.filter((each) => !each.endsWith('.br'))) {
     const bytes = await readFile(path);
     total += bytes.length;
-    if (total > bytesMax) throw new Error(`The site in ${directory} is larger than ${bytesMax} bytes.`);
+    if (total > bytesMax)
+      throw new Error(`The site in ${directory} is larger than ${bytesMax} bytes.`);
     const hash = createHash('sha256').update(bytes).digest('hex');
     const url = path.slice(directory.length).replaceAll('\\', '/');
     siteHash.update(`${url}\0${hash}\0`);
@@ -67,11 +76,15 @@ export async function loadSite(directory: string, bytesMax: number): Promise<Bui
       immutable: hashedName.test(url),
     });
   }
-  if (!files.has('/index.html')) throw new Error(`There is no built site in ${directory}. Run "npm start", which builds it.`);
+  if (!files.has('/index.html'))
+    throw new Error(`There is no built site in ${directory}. Run "npm start", which builds it.`);
   return { files, version: siteHash.digest('hex').slice(0, 16) };
 }
 
-/** Adds the hashed files of each earlier site in `directory`, which tabs and gateways of those versions load on demand. */
+/**
+ * Adds the hashed files of each earlier site in `directory`, which tabs and gateways of those
+ * versions load on demand.
+ */
 export async function withPreviousSites(
   site: BuiltSite,
   directory: string,
@@ -82,9 +95,12 @@ export async function withPreviousSites(
   for (const name of await readdir(directory).catch(() => [])) {
     try {
       const previous = await loadSite(join(directory, name), bytesMax);
-      for (const [path, file] of previous.files) if (file.immutable && !files.has(path)) files.set(path, file);
+      for (const [path, file] of previous.files)
+        if (file.immutable && !files.has(path)) files.set(path, file);
     } catch {
-      report(`PREVIOUS_SITES: ignoring ${join(directory, name)}, which is not a readable copy of dist/site.`);
+      report(
+        `PREVIOUS_SITES: ignoring ${join(directory, name)}, which is not a readable copy of dist/site.`,
+      );
     }
   }
   return { ...site, files };

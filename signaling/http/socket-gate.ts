@@ -1,4 +1,5 @@
-// Admission control for WebSockets: checks the origin and the socket limits, pings open sockets and terminates those that do not respond.
+// Admission control for WebSockets: checks the origin and the socket limits, pings open sockets and
+// terminates those that do not respond.
 import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
@@ -12,7 +13,10 @@ export interface SocketGateOptions {
   readonly metrics: ServerMetrics;
   readonly nowMs: () => number;
   readonly trustProxy: boolean;
-  /** Origins of other sites that may connect. The server's own origin always may, and so may programs that send no origin. */
+  /**
+   * Origins of other sites that may connect. The server's own origin always may, and so may
+   * programs that send no origin.
+   */
   readonly origins: readonly string[];
   readonly report: (message: string) => void;
 }
@@ -36,8 +40,16 @@ export class SocketGate {
   constructor(private readonly options: SocketGateOptions) {
     const { limits } = options;
     const server = (maxPayload: number) =>
-      new WebSocketServer({ noServer: true, clientTracking: false, perMessageDeflate: false, maxPayload });
-    this.#servers = { directory: server(limits.directoryFrameBytesMax), introductions: server(limits.introductionFrameBytesMax) };
+      new WebSocketServer({
+        noServer: true,
+        clientTracking: false,
+        perMessageDeflate: false,
+        maxPayload,
+      });
+    this.#servers = {
+      directory: server(limits.directoryFrameBytesMax),
+      introductions: server(limits.introductionFrameBytesMax),
+    };
     this.#pingTimer = setInterval(() => this.#ping(), limits.pingEveryMs);
     this.#pingTimer.unref();
   }
@@ -48,24 +60,43 @@ export class SocketGate {
     return count;
   }
 
-  /** Handles an upgrade request: the socket is passed to `handler`, or refused with an HTTP status. */
-  upgrade(handler: SocketHandler | undefined, request: IncomingMessage, raw: Duplex, head: Buffer): void {
+  /**
+   * Handles an upgrade request: the socket is passed to `handler`, or refused with an HTTP status.
+   */
+  upgrade(
+    handler: SocketHandler | undefined,
+    request: IncomingMessage,
+    raw: Duplex,
+    head: Buffer,
+  ): void {
     raw.on('error', () => raw.destroy());
     const { limits, metrics } = this.options;
     const refuse = (status: number, reason: RefusalReason) => {
       metrics.refused(reason);
       this.#logAdvice(reason, request);
-      raw.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => raw.destroy());
+      raw.end(
+        `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`,
+        () => raw.destroy(),
+      );
     };
     if (handler === undefined) return refuse(404, 'path');
     if (!this.#originAllowed(request)) return refuse(403, 'origin');
-    if (this.#closed || this.#sockets.size >= limits.socketsMax) return refuse(503, 'sockets-total');
+    if (this.#closed || this.#sockets.size >= limits.socketsMax)
+      return refuse(503, 'sockets-total');
     const address = requestAddress(request, this.options.trustProxy);
-    if (this.#perAddress.get(address) >= limits.socketsPerAddressMax) return refuse(429, 'sockets-address');
+    if (this.#perAddress.get(address) >= limits.socketsPerAddressMax)
+      return refuse(429, 'sockets-address');
     // If the handshake is malformed, ws itself answers with 400 and never calls back.
     this.#servers[handler.endpoint].handleUpgrade(request, raw, head, (socket) => {
-      const frameRate = handler.endpoint === 'directory' ? limits.directoryFrameRate : limits.introductionFrameRate;
-      const guarded = new GuardedSocket(socket, { endpoint: handler.endpoint, frameRate, limits, metrics, nowMs: this.options.nowMs });
+      const frameRate =
+        handler.endpoint === 'directory' ? limits.directoryFrameRate : limits.introductionFrameRate;
+      const guarded = new GuardedSocket(socket, {
+        endpoint: handler.endpoint,
+        frameRate,
+        limits,
+        metrics,
+        nowMs: this.options.nowMs,
+      });
       this.#sockets.set(guarded, handler.endpoint);
       this.#perAddress.increment(address);
       socket.on('close', () => {
@@ -85,7 +116,8 @@ export class SocketGate {
   #logAdvice(reason: RefusalReason, request: IncomingMessage): void {
     const { nowMs, report } = this.options;
     const advice = this.#closed ? undefined : this.#adviceOn(reason, request);
-    if (advice === undefined || nowMs() - (this.#loggedAt.get(reason) ?? -Infinity) < logEveryMs) return;
+    if (advice === undefined || nowMs() - (this.#loggedAt.get(reason) ?? -Infinity) < logEveryMs)
+      return;
     this.#loggedAt.set(reason, nowMs());
     report(advice);
   }
@@ -108,7 +140,12 @@ export class SocketGate {
   /** Only the host is compared, because a proxy in front may use https where we use http. */
   #originAllowed(request: IncomingMessage): boolean {
     const origin = request.headers.origin;
-    if (origin === undefined || this.options.origins.includes(origin) || this.options.origins.includes('*')) return true;
+    if (
+      origin === undefined ||
+      this.options.origins.includes(origin) ||
+      this.options.origins.includes('*')
+    )
+      return true;
     try {
       return new URL(origin).host === request.headers.host;
     } catch {

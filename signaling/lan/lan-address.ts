@@ -1,4 +1,5 @@
-// Ranks this machine's addresses by how likely the local network can reach them. It may have several interfaces, some of them virtual.
+// Ranks this machine's addresses by how likely the local network can reach them. It may have
+// several interfaces, some of them virtual.
 import type { networkInterfaces } from 'node:os';
 
 export interface LanAddress {
@@ -16,13 +17,19 @@ const privateRange = /^(?:10|192\.168|172\.(?:1[6-9]|2\d|3[01]))\./;
 const linkLocal = /^169\.254\./;
 
 const penalty = ({ card, address }: LanAddress): number =>
-  (virtual.test(card) ? 4 : 0) + (linkLocal.test(address) ? 2 : 0) + (privateRange.test(address) ? 0 : 1);
+  (virtual.test(card) ? 4 : 0) +
+  (linkLocal.test(address) ? 2 : 0) +
+  (privateRange.test(address) ? 0 : 1);
 
 /** The addresses of this machine, the most likely one first. */
-export function lanAddresses(interfaces: ReturnType<typeof networkInterfaces>): readonly LanAddress[] {
+export function lanAddresses(
+  interfaces: ReturnType<typeof networkInterfaces>,
+): readonly LanAddress[] {
   return Object.entries(interfaces)
     .flatMap(([card, infos = []]) =>
-      infos.filter(({ internal, family }) => !internal && family === 'IPv4').map(({ address }): LanAddress => ({ card, address })),
+      infos
+        .filter(({ internal, family }) => !internal && family === 'IPv4')
+        .map(({ address }): LanAddress => ({ card, address })),
     )
     .toSorted((a, b) => penalty(a) - penalty(b));
 }

@@ -1,4 +1,5 @@
-// The self-signed certificate for a site on a local network, where no authority certifies addresses. It is saved, so that a browser that has accepted it does not warn again.
+// The self-signed certificate for a site on a local network, where no authority certifies
+// addresses. It is saved, so that a browser that has accepted it does not warn again.
 import { X509Certificate } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -7,30 +8,56 @@ import { readFileIfExists, writeFileAtomically } from '../operator/operator-file
 
 const dayMs = 24 * 3_600_000;
 const validMs = 365 * dayMs;
-/** Renew early, so that the certificate does not run out in the middle of a lesson or a week of school. */
+/**
+ * Renew early, so that the certificate does not run out in the middle of a lesson or a week of
+ * school.
+ */
 const renewMs = 30 * dayMs;
 /** The clocks of phones and old laptops are sometimes slow. */
 const backdateMs = dayMs;
-/** Someone who teaches in two buildings has two addresses. Both stay in the certificate, so that moving between them does not renew it. */
+/**
+ * Someone who teaches in two buildings has two addresses. Both stay in the certificate, so that
+ * moving between them does not renew it.
+ */
 const addressesMax = 16;
 
 /** Certificate and key in one PEM text, which Node accepts for both. */
 export interface LanCertificate {
   readonly pem: string;
-  /** Why the certificate could not be saved, so that browsers will warn again after the next start; '' if it was saved. */
+  /**
+   * Why the certificate could not be saved, so that browsers will warn again after the next start;
+   * '' if it was saved.
+   */
   readonly problem: string;
 }
 
 export const defaultCertificateFile = (env: Readonly<Record<string, string | undefined>>): string =>
-  join(env.XDG_CONFIG_HOME || env.APPDATA || join(homedir(), '.config'), 'lull', 'lan-certificate.pem');
+  join(
+    env.XDG_CONFIG_HOME || env.APPDATA || join(homedir(), '.config'),
+    'lull',
+    'lan-certificate.pem',
+  );
 
-/** The certificate in `file` if it is still valid for all `addresses`; otherwise a new one, which replaces it. */
-export async function loadOrCreateLanCertificate(file: string, addresses: readonly string[], now: number): Promise<LanCertificate> {
+/**
+ * The certificate in `file` if it is still valid for all `addresses`; otherwise a new one, which
+ * replaces it.
+ */
+export async function loadOrCreateLanCertificate(
+  file: string,
+  addresses: readonly string[],
+  now: number,
+): Promise<LanCertificate> {
   const saved = await readFileIfExists(file).catch(() => undefined);
   const before = saved === undefined ? undefined : parseCertificate(saved);
-  if (saved !== undefined && before !== undefined && isValidFor(before, addresses, now)) return { pem: saved, problem: '' };
-  const previousAddresses = [...(before?.subjectAltName ?? '').matchAll(/IP Address:([\d.]+)/g)].map(([, address]) => address!);
-  const pem = await generateCertificate([...new Set([...addresses, ...previousAddresses])].slice(0, addressesMax), now);
+  if (saved !== undefined && before !== undefined && isValidFor(before, addresses, now))
+    return { pem: saved, problem: '' };
+  const previousAddresses = [
+    ...(before?.subjectAltName ?? '').matchAll(/IP Address:([\d.]+)/g),
+  ].map(([, address]) => address!);
+  const pem = await generateCertificate(
+    [...new Set([...addresses, ...previousAddresses])].slice(0, addressesMax),
+    now,
+  );
   try {
     await mkdir(dirname(file), { recursive: true });
     await writeFileAtomically(file, pem, 0o600);
@@ -52,7 +79,11 @@ function parseCertificate(pem: string): X509Certificate | undefined {
   }
 }
 
-const isValidFor = (certificate: X509Certificate, addresses: readonly string[], now: number): boolean =>
+const isValidFor = (
+  certificate: X509Certificate,
+  addresses: readonly string[],
+  now: number,
+): boolean =>
   Date.parse(certificate.validFrom) <= now &&
   Date.parse(certificate.validTo) - renewMs > now &&
   addresses.every((address) => certificate.checkIP(address) !== undefined);
@@ -60,17 +91,26 @@ const isValidFor = (certificate: X509Certificate, addresses: readonly string[], 
 async function generateCertificate(addresses: readonly string[], now: number): Promise<string> {
   // Loaded only when it is needed.
   const { generate } = await import('selfsigned');
-  const { private: key, cert } = await generate([{ name: 'commonName', value: 'Lull in a local network' }], {
-    keyType: 'ec',
-    algorithm: 'sha256',
-    notBeforeDate: new Date(now - backdateMs),
-    notAfterDate: new Date(now + validMs),
-    extensions: [
-      { name: 'basicConstraints', cA: false, critical: true },
-      { name: 'keyUsage', digitalSignature: true, critical: true },
-      { name: 'extKeyUsage', serverAuth: true },
-      { name: 'subjectAltName', altNames: [{ type: 2, value: 'localhost' }, ...addresses.map((ip) => ({ type: 7 as const, ip }))] },
-    ],
-  });
+  const { private: key, cert } = await generate(
+    [{ name: 'commonName', value: 'Lull in a local network' }],
+    {
+      keyType: 'ec',
+      algorithm: 'sha256',
+      notBeforeDate: new Date(now - backdateMs),
+      notAfterDate: new Date(now + validMs),
+      extensions: [
+        { name: 'basicConstraints', cA: false, critical: true },
+        { name: 'keyUsage', digitalSignature: true, critical: true },
+        { name: 'extKeyUsage', serverAuth: true },
+        {
+          name: 'subjectAltName',
+          altNames: [
+            { type: 2, value: 'localhost' },
+            ...addresses.map((ip) => ({ type: 7 as const, ip })),
+          ],
+        },
+      ],
+    },
+  );
   return `${cert.trim()}\n${key.trim()}\n`;
 }

@@ -1,4 +1,5 @@
-// `start --lan`: chooses the address and certificate for serving a local network over https, and formats the instructions for visitors.
+// `start --lan`: chooses the address and certificate for serving a local network over https, and
+// formats the instructions for visitors.
 import type { LanAddress } from './lan-address.ts';
 import { loadOrCreateLanCertificate } from './lan-certificate.ts';
 import type { ServerOptions } from '../server.ts';
@@ -26,20 +27,30 @@ export async function setUpLan(
 ): Promise<LanSetup> {
   const address = host || addresses[0]?.address;
   if (address === undefined)
-    throw new Error('This machine is not on a local network. Connect it to the same network as the other devices and try again.');
+    throw new Error(
+      'This machine is not on a local network. Connect it to the same network as the other devices and try again.',
+    );
   const others = host ? [] : addresses.slice(1);
   // Without HOST, listen on all interfaces: the guess may be wrong.
   const listenHost = host || '0.0.0.0';
   if (tls !== null) return { options: { host: listenHost, tls }, address, others, problem: '' };
-  const { pem, problem } = await loadOrCreateLanCertificate(certificateFile, [address, ...others.map((other) => other.address)], now);
+  const { pem, problem } = await loadOrCreateLanCertificate(
+    certificateFile,
+    [address, ...others.map((other) => other.address)],
+    now,
+  );
   return { options: { host: listenHost, tls: { cert: pem, key: pem } }, address, others, problem };
 }
 
 /**
- * The text below the line that names the address. With `colours`, the QR code is dark on white in any terminal; without, only in a dark
- * one.
+ * The text below the line that names the address. With `colours`, the QR code is dark on white in
+ * any terminal; without, only in a dark one.
  */
-export async function formatLanInstructions({ others }: LanSetup, url: string, colours: boolean): Promise<string> {
+export async function formatLanInstructions(
+  { others }: LanSetup,
+  url: string,
+  colours: boolean,
+): Promise<string> {
   // Loaded only when it is needed.
   const { renderUnicodeCompact } = await import('uqr');
   const code = renderUnicodeCompact(url, { border: 2, invert: colours });

@@ -1,4 +1,5 @@
-// The operator's HTTP API. Tabs fetch the signed lists and submit reports, which are only appended to a file.
+// The operator's HTTP API. Tabs fetch the signed lists and submit reports, which are only appended
+// to a file.
 //
 //   GET /deny-list.json and the other lists  the signed list, or null
 //   POST /reports                            204 saved (or a duplicate) · 400, 403 do not retry · 429, 503 retry later
@@ -13,12 +14,21 @@ import { join } from 'node:path';
 import type { IdentityId } from '../../web/kernel/lib/ids.ts';
 import { parseSignedText, signedText } from '../../web/kernel/protocol/operator/deny-list.ts';
 import { denyListBytesMax } from '../../web/kernel/limits.ts';
-import { listKinds, proofHeader, requestStatement } from '../../web/kernel/protocol/operator/signed-lists.ts';
+import {
+  listKinds,
+  proofHeader,
+  requestStatement,
+} from '../../web/kernel/protocol/operator/signed-lists.ts';
 import { requestAddress } from '../http/client-address.ts';
 import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
-import { verifyReport, readOperatorPublicKey, reportsFile, readFileIfExists } from './operator-files.ts';
+import {
+  verifyReport,
+  readOperatorPublicKey,
+  reportsFile,
+  readFileIfExists,
+} from './operator-files.ts';
 import { ServedList } from './served-list.ts';
 import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
 
@@ -64,7 +74,9 @@ export class OperatorApi {
     readonly key: IdentityId,
     private readonly options: OperatorApiOptions,
   ) {
-    this.lists = new Map(listKinds.map((kind) => [`/${kind.file}`, new ServedList(kind, key, options)]));
+    this.lists = new Map(
+      listKinds.map((kind) => [`/${kind.file}`, new ServedList(kind, key, options)]),
+    );
     this.#perAddress = new TokenBuckets(options.limits.reportRate, options.nowMs);
     this.#all = new TokenBucket(options.limits.reportRateOfAll, options.nowMs);
   }
@@ -73,20 +85,29 @@ export class OperatorApi {
   handle(path: string, request: IncomingMessage): Promise<OperatorResponse> | undefined {
     const { method } = request;
     const list = this.lists.get(path);
-    if (path === '/reports' && method === 'POST') return this.#receiveReport(request).then((status) => ({ status }));
-    if (!(path === '/reports' && method === 'GET') && !(list !== undefined && method === 'PUT')) return undefined;
+    if (path === '/reports' && method === 'POST')
+      return this.#receiveReport(request).then((status) => ({ status }));
+    if (!(path === '/reports' && method === 'GET') && !(list !== undefined && method === 'PUT'))
+      return undefined;
     if (!this.#isOperator(path, request)) return Promise.resolve({ status: 403 });
     return list === undefined ? this.#reports() : replace(list, request);
   }
 
   #isOperator(path: string, { method = '', headers }: IncomingMessage): boolean {
-    const [, at, signature = ''] = /^(\d{1,15}) ([0-9a-f]{128})$/.exec(String(headers[proofHeader])) ?? [];
+    const [, at, signature = ''] =
+      /^(\d{1,15}) ([0-9a-f]{128})$/.exec(String(headers[proofHeader])) ?? [];
     const atMs = Number(at);
-    return Math.abs(Date.now() - atMs) < proofMsMax && isSignedBy(this.key, requestStatement(method, path, atMs), signature);
+    return (
+      Math.abs(Date.now() - atMs) < proofMsMax &&
+      isSignedBy(this.key, requestStatement(method, path, atMs), signature)
+    );
   }
 
   async #reports(): Promise<OperatorResponse> {
-    return { status: 200, text: (await readFileIfExists(join(this.options.directory, reportsFile))) ?? '' };
+    return {
+      status: 200,
+      text: (await readFileIfExists(join(this.options.directory, reportsFile))) ?? '',
+    };
   }
 
   /** Validates and saves a tab's report. Never throws. @returns the HTTP status */
@@ -104,7 +125,10 @@ export class OperatorApi {
       return 400;
     }
     // Re-serialised, so that each line is one report, whatever white space it arrived with.
-    return this.#write(`${report.reporter} ${report.job}`, `${signedText(parseSignedText(body)!)}\n`);
+    return this.#write(
+      `${report.reporter} ${report.job}`,
+      `${signedText(parseSignedText(body)!)}\n`,
+    );
   }
 
   async #write(key: string, line: string): Promise<number> {
@@ -114,7 +138,8 @@ export class OperatorApi {
     this.#appending++;
     try {
       const size = (await stat(path).catch(() => undefined))?.size ?? 0;
-      // Either the operator has moved the file away or this server has just started. Only what the file holds now counts.
+      // Either the operator has moved the file away or this server has just started. Only what the
+      // file holds now counts.
       if (size < this.#bytes || this.#bytes < 0) await this.#loadSavedReports(path);
       this.#bytes = size;
       if (this.#savedReports.has(key)) return 204;
@@ -139,7 +164,11 @@ export class OperatorApi {
   async #loadSavedReports(path: string): Promise<void> {
     const text = (await readFileIfExists(path)) ?? '';
     const reports = text.split('\n').flatMap((line) => (line === '' ? [] : [verifyReport(line)]));
-    this.#savedReports = new Set(reports.flatMap((report) => (report === undefined ? [] : [`${report.reporter} ${report.job}`])));
+    this.#savedReports = new Set(
+      reports.flatMap((report) =>
+        report === undefined ? [] : [`${report.reporter} ${report.job}`],
+      ),
+    );
   }
 }
 
@@ -148,7 +177,10 @@ async function replace(list: ServedList, request: IncomingMessage): Promise<Oper
   return { status: body === undefined ? 413 : await list.replace(body) };
 }
 
-/** undefined if the body is too long or breaks off. The server's request timeout ends one that never does. */
+/**
+ * undefined if the body is too long or breaks off. The server's request timeout ends one that never
+ * does.
+ */
 async function readBody(request: IncomingMessage, bytesMax: number): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let length = 0;

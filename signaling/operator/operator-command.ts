@@ -18,7 +18,12 @@ import {
   type DenyEntry,
   type DenyList,
 } from '../../web/kernel/protocol/operator/deny-list.ts';
-import { codePolicyKind, denyListKind, type ListKind, type Versioned } from '../../web/kernel/protocol/operator/signed-lists.ts';
+import {
+  codePolicyKind,
+  denyListKind,
+  type ListKind,
+  type Versioned,
+} from '../../web/kernel/protocol/operator/signed-lists.ts';
 import {
   signList,
   verifyList,
@@ -55,14 +60,36 @@ export interface OperatorCommandContext {
 }
 
 /** @throws Error with a message for the user */
-export async function runOperatorCommand(args: readonly string[], { directory, print, now }: OperatorCommandContext): Promise<void> {
+export async function runOperatorCommand(
+  args: readonly string[],
+  { directory, print, now }: OperatorCommandContext,
+): Promise<void> {
   const [command = '', ...rest] = args;
-  if (!['key', 'reports', 'list', 'deny', 'allow', 'policy', 'approve', 'unapprove', 'min-version'].includes(command))
+  if (
+    ![
+      'key',
+      'reports',
+      'list',
+      'deny',
+      'allow',
+      'policy',
+      'approve',
+      'unapprove',
+      'min-version',
+    ].includes(command)
+  )
     throw new Error(operatorUsage);
   if (directory === undefined || directory === '')
-    throw new Error(`OPERATOR_DIRECTORY is not set. Set it to the directory for the key, the lists and the reports.`);
+    throw new Error(
+      `OPERATOR_DIRECTORY is not set. Set it to the directory for the key, the lists and the reports.`,
+    );
   const changeList = async (entriesOf: (entries: readonly DenyEntry[]) => DenyEntry[]) =>
-    showList(await updateList(denyListKind, directory, now, ({ entries }) => ({ entries: entriesOf(entries) })), print);
+    showList(
+      await updateList(denyListKind, directory, now, ({ entries }) => ({
+        entries: entriesOf(entries),
+      })),
+      print,
+    );
   const changePolicy = async (changesOf: (policy: CodePolicy) => Partial<CodePolicy>) =>
     showPolicy(await updateList(codePolicyKind, directory, now, changesOf), print);
   switch (command) {
@@ -76,19 +103,22 @@ export async function runOperatorCommand(args: readonly string[], { directory, p
       return showPolicy(await readList(codePolicyKind, directory), print);
     case 'approve': {
       const [hash, note] = [parseId(rest[0]), rest.slice(1).join(' ').trim()];
-      if (note.length > noteCharsMax) throw new Error(`The note must be at most ${noteCharsMax} characters.`);
+      if (note.length > noteCharsMax)
+        throw new Error(`The note must be at most ${noteCharsMax} characters.`);
       return changePolicy((policy) => withApproval(policy, hash, note));
     }
     case 'unapprove': {
       const hash = parseId(rest[0]);
       return changePolicy((policy) => {
-        if (!policy.approved.some((entry) => entry.hash === hash)) throw new Error('This hash is not approved.');
+        if (!policy.approved.some((entry) => entry.hash === hash))
+          throw new Error('This hash is not approved.');
         return withoutApproval(policy, hash);
       });
     }
     case 'min-version': {
       const [app, version = ''] = [parseId(rest[0]), rest[1]];
-      if (!/^[1-9]\d{0,8}$/.test(version)) throw new Error('The version must be a positive integer.');
+      if (!/^[1-9]\d{0,8}$/.test(version))
+        throw new Error('The version must be a positive integer.');
       return changePolicy((policy) => withMinimumVersion(policy, app, Number(version)));
     }
     case 'deny': {
@@ -122,7 +152,10 @@ async function createKey(directory: string, print: OperatorCommandContext['print
   );
 }
 
-async function readList<List extends Versioned>(kind: ListKind<List>, directory: string): Promise<List> {
+async function readList<List extends Versioned>(
+  kind: ListKind<List>,
+  directory: string,
+): Promise<List> {
   const text = await readFileIfExists(join(directory, kind.file));
   if (text === undefined) return kind.empty;
   const opened = verifyList(kind, text, await readOperatorPublicKey(directory));
@@ -137,7 +170,8 @@ async function updateList<List extends Versioned>(
   changesOf: (list: List) => Partial<List>,
 ): Promise<List> {
   const seed = await readFileIfExists(join(directory, secretKeyFile));
-  if (seed === undefined) throw new Error(`Cannot sign the list: there is no ${secretKeyFile} in ${directory}.`);
+  if (seed === undefined)
+    throw new Error(`Cannot sign the list: there is no ${secretKeyFile} in ${directory}.`);
   const key = signingKey(parseKeySeed(seed));
   if (key.identity !== (await readOperatorPublicKey(directory)))
     throw new Error(`${secretKeyFile} and ${publicKeyFile} belong to different keys.`);
@@ -148,7 +182,8 @@ async function updateList<List extends Versioned>(
 }
 
 function parseDenyEntry([what, id, ...reason]: readonly string[]): DenyEntry {
-  if (!deniedKinds.includes(what as DeniedKind)) throw new Error(`Specify what to deny: job, code or identity.\n\n${operatorUsage}`);
+  if (!deniedKinds.includes(what as DeniedKind))
+    throw new Error(`Specify what to deny: job, code or identity.\n\n${operatorUsage}`);
   const words = reason.join(' ').trim();
   if (words === '') throw new Error('A reason is required. It is shown to everyone affected.');
   if (words.length > 200) throw new Error('The reason must be at most 200 characters.');
@@ -162,28 +197,41 @@ function parseId(text = ''): string {
   return id;
 }
 
-function showList({ version, signedAt, entries }: DenyList, print: OperatorCommandContext['print']): void {
+function showList(
+  { version, signedAt, entries }: DenyList,
+  print: OperatorCommandContext['print'],
+): void {
   if (version === 0) return print('The deny list is empty.');
   print(
     `Version ${version}, signed ${new Date(signedAt).toISOString()}: ${entries.length === 0 ? 'nothing is denied.' : `${entries.length} denied.`}`,
   );
-  for (const { what, id, reason } of entries) print(`${what.padEnd(8)} ${id}  ${stripControlChars(reason)}`);
+  for (const { what, id, reason } of entries)
+    print(`${what.padEnd(8)} ${id}  ${stripControlChars(reason)}`);
 }
 
-function showPolicy({ approved, minimumVersions }: CodePolicy, print: OperatorCommandContext['print']): void {
-  if (approved.length + minimumVersions.length === 0) print('No code is approved, and no app has a minimum version.');
-  for (const { hash, note } of approved) print(`approved    ${hash}  ${stripControlChars(note)}`.trim());
+function showPolicy(
+  { approved, minimumVersions }: CodePolicy,
+  print: OperatorCommandContext['print'],
+): void {
+  if (approved.length + minimumVersions.length === 0)
+    print('No code is approved, and no app has a minimum version.');
+  for (const { hash, note } of approved)
+    print(`approved    ${hash}  ${stripControlChars(note)}`.trim());
   for (const { app, version } of minimumVersions) print(`min-version ${app}  ${version}`);
 }
 
-async function showReports(directory: string, print: OperatorCommandContext['print']): Promise<void> {
+async function showReports(
+  directory: string,
+  print: OperatorCommandContext['print'],
+): Promise<void> {
   const text = (await readFileIfExists(join(directory, reportsFile))) ?? '';
   const reports = text.split('\n').flatMap((line) => verifyReport(line) ?? []);
   if (reports.length === 0) return print('No reports.');
   const denied = new Set((await readList(denyListKind, directory)).entries.map(({ id }) => id));
   for (const of of reportsByJob(reports)) {
     const { job, name, submitter, codeHash } = of[0]!;
-    const mark = denied.has(job) || denied.has(codeHash) || denied.has(submitter) ? ' (denied)' : '';
+    const mark =
+      denied.has(job) || denied.has(codeHash) || denied.has(submitter) ? ' (denied)' : '';
     print(`"${stripControlChars(name)}", reported by ${of.length}${mark}`);
     print(`  job       ${job}`);
     print(`  code      ${codeHash}`);

@@ -1,16 +1,25 @@
-// Reads and writes the files in OPERATOR_DIRECTORY: the key, the lists signed with it, and donors' reports.
+// Reads and writes the files in OPERATOR_DIRECTORY: the key, the lists signed with it, and donors'
+// reports.
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { identityId, isHex64, type IdentityId } from '../../web/kernel/lib/ids.ts';
 import { bytesOfHex, hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
-import { parseSignedText, readReport, reportStatement, signedText, type Report } from '../../web/kernel/protocol/operator/deny-list.ts';
+import {
+  parseSignedText,
+  readReport,
+  reportStatement,
+  signedText,
+  type Report,
+} from '../../web/kernel/protocol/operator/deny-list.ts';
 import type { ListKind, Versioned } from '../../web/kernel/protocol/operator/signed-lists.ts';
 import { encodeWire } from '../../web/kernel/lib/encoding/wire-codec.ts';
 import { denyListBytesMax } from '../../web/kernel/limits.ts';
 import { isSignedBy } from '../verify-signature.ts';
 
-/** The secret key: 32 bytes in hex, for the command that signs. The server itself does not need it. */
+/**
+ * The secret key: 32 bytes in hex, for the command that signs. The server itself does not need it.
+ */
 export const secretKeyFile = 'operator.key';
 export const publicKeyFile = 'operator.pub';
 export const reportsFile = 'reports.jsonl';
@@ -28,8 +37,14 @@ export async function readFileIfExists(path: string): Promise<string | undefined
 /** @throws Error with a one-line message for the user, if the key is missing or malformed */
 export async function readOperatorPublicKey(directory: string): Promise<IdentityId> {
   const text = (await readFileIfExists(join(directory, publicKeyFile)))?.trim();
-  if (text === undefined) throw new Error(`There is no ${publicKeyFile} in ${directory}. Create a key: npm start -- operator key`);
-  if (!isHex64(text)) throw new Error(`${publicKeyFile} in ${directory} is not a public key: expected 64 hex digits.`);
+  if (text === undefined)
+    throw new Error(
+      `There is no ${publicKeyFile} in ${directory}. Create a key: npm start -- operator key`,
+    );
+  if (!isHex64(text))
+    throw new Error(
+      `${publicKeyFile} in ${directory} is not a public key: expected 64 hex digits.`,
+    );
   return identityId(text);
 }
 
@@ -43,9 +58,16 @@ export interface SigningKey {
 
 /** @param seed 64 hex digits */
 export function signingKey(seed: string): SigningKey {
-  const key: KeyObject = createPrivateKey({ key: Buffer.from(pkcs8Head + seed, 'hex'), format: 'der', type: 'pkcs8' });
+  const key: KeyObject = createPrivateKey({
+    key: Buffer.from(pkcs8Head + seed, 'hex'),
+    format: 'der',
+    type: 'pkcs8',
+  });
   const { x } = createPublicKey(key).export({ format: 'jwk' });
-  return { identity: identityId(Buffer.from(x!, 'base64url').toString('hex')), sign: (bytes) => sign(null, bytes, key) };
+  return {
+    identity: identityId(Buffer.from(x!, 'base64url').toString('hex')),
+    sign: (bytes) => sign(null, bytes, key),
+  };
 }
 
 /** The list in a file's text if `operator` signed it; otherwise an error message. */
@@ -56,17 +78,24 @@ export function verifyList<List extends Versioned>(
 ): { readonly list: List } | { readonly problem: string } {
   const signed = parseSignedText(text);
   const list = signed === undefined ? undefined : kind.read(signed.bytes);
-  if (signed === undefined || list === undefined) return { problem: `${kind.file} is not a valid ${kind.name}.` };
+  if (signed === undefined || list === undefined)
+    return { problem: `${kind.file} is not a valid ${kind.name}.` };
   if (!isSignedBy(operator, kind.statement(signed.bytes), hexOf(signed.signature)))
     return { problem: `${kind.file} is not signed by the key in ${publicKeyFile}.` };
   return { list };
 }
 
 /** @throws Error with a one-line message for the user, if the list is too large */
-export function signList<List extends Versioned>(kind: ListKind<List>, list: List, key: SigningKey): string {
+export function signList<List extends Versioned>(
+  kind: ListKind<List>,
+  list: List,
+  key: SigningKey,
+): string {
   const bytes = encodeWire(list);
   if (bytes.length > denyListBytesMax || kind.read(bytes) === undefined)
-    throw new Error('The list exceeds the size that tabs accept. Remove entries that are no longer needed.');
+    throw new Error(
+      'The list exceeds the size that tabs accept. Remove entries that are no longer needed.',
+    );
   return `${signedText({ bytes, signature: key.sign(kind.statement(bytes)) })}\n`;
 }
 
@@ -75,7 +104,9 @@ export function verifyReport(line: string): Report | undefined {
   const signed = parseSignedText(line);
   const report = signed === undefined ? undefined : readReport(signed.bytes);
   if (signed === undefined || report === undefined) return undefined;
-  return isSignedBy(report.reporter, reportStatement(signed.bytes), hexOf(signed.signature)) ? report : undefined;
+  return isSignedBy(report.reporter, reportStatement(signed.bytes), hexOf(signed.signature))
+    ? report
+    : undefined;
 }
 
 /** Replaces the file atomically, because a server may be reading it. */

@@ -1,10 +1,16 @@
-// Tests `lull operator`, which creates the key and signs lists, and the API that serves the lists and accepts reports.
+// Tests `lull operator`, which creates the key and signs lists, and the API that serves the lists
+// and accepts reports.
 import { appendFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { OperatorClient } from '../../web/adapters/server/operator-console-client.ts';
-import { accessListKind, denyListKind, proofHeader, requestStatement } from '../../web/kernel/protocol/operator/signed-lists.ts';
+import {
+  accessListKind,
+  denyListKind,
+  proofHeader,
+  requestStatement,
+} from '../../web/kernel/protocol/operator/signed-lists.ts';
 import { encodeWire } from '../../web/kernel/lib/encoding/wire-codec.ts';
 import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
 import {
@@ -58,7 +64,10 @@ function reportBy(who: number, changes: Record<string, unknown> = {}, signer = w
     at: day,
   };
   const bytes = encodeWire({ ...report, ...changes });
-  return signedText({ bytes, signature: signingKey(signer.toString(16).padStart(64, '0')).sign(reportStatement(bytes)) });
+  return signedText({
+    bytes,
+    signature: signingKey(signer.toString(16).padStart(64, '0')).sign(reportStatement(bytes)),
+  });
 }
 
 describe('the operator command', () => {
@@ -66,9 +75,13 @@ describe('the operator command', () => {
     await operator('key');
     await operator('approve', code, 'The', 'poll');
     await operator('min-version', `https://lull.example/apps/${job}`, '3');
-    expect((await operator('policy')).split('\n')).toEqual([`approved    ${code}  The poll`, `min-version ${job}  3`]);
+    expect((await operator('policy')).split('\n')).toEqual([
+      `approved    ${code}  The poll`,
+      `min-version ${job}  3`,
+    ]);
     expect(await operator('list')).toBe('The deny list is empty.');
-    for (const version of ['', '0', '1.5', 'two']) await expect(operator('min-version', job, version)).rejects.toThrow('positive integer');
+    for (const version of ['', '0', '1.5', 'two'])
+      await expect(operator('min-version', job, version)).rejects.toThrow('positive integer');
     await expect(operator('approve', code, 'x'.repeat(101))).rejects.toThrow('at most 100');
     await expect(operator('unapprove', job)).rejects.toThrow('not approved');
     await operator('unapprove', code);
@@ -76,7 +89,9 @@ describe('the operator command', () => {
   });
 
   test('creates one private key, and signs each list with the next version', async () => {
-    expect(await operator('key')).toContain(`The public key is ${await readOperatorPublicKey(directory)}.`);
+    expect(await operator('key')).toContain(
+      `The public key is ${await readOperatorPublicKey(directory)}.`,
+    );
     expect((await stat(join(directory, 'operator.key'))).mode & 0o077).toBe(0);
     await expect(operator('key')).rejects.toThrow('A key already exists');
     expect(await operator('list')).toBe('The deny list is empty.');
@@ -90,9 +105,20 @@ describe('the operator command', () => {
     ]);
     expect(await operator('allow', submitter)).not.toContain(submitter);
     await expect(operator('allow', submitter)).rejects.toThrow('not on the deny list');
-    const { bytes, signature } = parseSignedText(await readFile(join(directory, 'deny-list.json'), 'utf8'))!;
-    expect(readDenyList(bytes)).toMatchObject({ version: 4, entries: [{ what: 'job', id: job, reason: 'It sends spam, again.' }] });
-    expect(isSignedBy(await readOperatorPublicKey(directory), denyListStatement(bytes), hexOf(signature))).toBe(true);
+    const { bytes, signature } = parseSignedText(
+      await readFile(join(directory, 'deny-list.json'), 'utf8'),
+    )!;
+    expect(readDenyList(bytes)).toMatchObject({
+      version: 4,
+      entries: [{ what: 'job', id: job, reason: 'It sends spam, again.' }],
+    });
+    expect(
+      isSignedBy(
+        await readOperatorPublicKey(directory),
+        denyListStatement(bytes),
+        hexOf(signature),
+      ),
+    ).toBe(true);
   });
 
   test.each([
@@ -120,17 +146,27 @@ describe('the server', () => {
     started.push(server);
     return server;
   }
-  const post = (server: ServerUnderTest, body: string) => server.get('/reports', { method: 'POST', body });
-  const statusOf = async (server: ServerUnderTest, body: string) => (await post(server, body)).status;
+  const post = (server: ServerUnderTest, body: string) =>
+    server.get('/reports', { method: 'POST', body });
+  const statusOf = async (server: ServerUnderTest, body: string) =>
+    (await post(server, body)).status;
 
   test('publishes the operator key and serves the newest validly signed list', async () => {
     await operator('key');
     const server = await serve();
-    expect(await (await server.get('/config.json')).json()).toMatchObject({ operator: await readOperatorPublicKey(directory) });
+    expect(await (await server.get('/config.json')).json()).toMatchObject({
+      operator: await readOperatorPublicKey(directory),
+    });
     expect(await (await server.get('/deny-list.json')).json()).toBeNull();
-    const versionOf = async () => readDenyList(parseSignedText(await (await server.get('/deny-list.json')).text())!.bytes)!.version;
+    const versionOf = async () =>
+      readDenyList(parseSignedText(await (await server.get('/deny-list.json')).text())!.bytes)!
+        .version;
     await operator('deny', 'job', job, 'It sends spam.');
-    await expect.poll(async () => (await (await server.get('/deny-list.json')).json()) !== null, { timeout: 5_000 }).toBe(true);
+    await expect
+      .poll(async () => (await (await server.get('/deny-list.json')).json()) !== null, {
+        timeout: 5_000,
+      })
+      .toBe(true);
     expect(await versionOf()).toBe(1);
     const bytes = encodeWire({ v: 1, version: 9, signedAt: day, entries: [] });
     await writeFile(
@@ -169,7 +205,9 @@ describe('the server', () => {
     await post(server, reportBy(1));
     expect(await client.reports()).toMatchObject([{ job, reason: 'mines' }]);
     const deny = (id: string) =>
-      client.change(denyListKind, ({ entries }) => ({ entries: [...entries, { what: 'code' as const, id, reason: 'Mines.' }] }));
+      client.change(denyListKind, ({ entries }) => ({
+        entries: [...entries, { what: 'code' as const, id, reason: 'Mines.' }],
+      }));
     await deny(code);
     await operator('deny', 'job', job, 'Spam.');
     // The server may still serve the previous version.
@@ -182,11 +220,15 @@ describe('the server', () => {
     const server = await serve();
     const stranger = consoleOf(server, '1'.repeat(64));
     await expect(stranger.reports()).rejects.toThrow('does not accept this key');
-    await expect(stranger.change(accessListKind, () => ({}))).rejects.toThrow('does not accept this key');
+    await expect(stranger.change(accessListKind, () => ({}))).rejects.toThrow(
+      'does not accept this key',
+    );
     expect((await server.get('/reports')).status).toBe(403);
     const key = signingKey(await ownSeed());
     const statusAt = async (atMs: number) => {
-      const headers = { [proofHeader]: `${atMs} ${hexOf(key.sign(requestStatement('GET', '/reports', atMs)))}` };
+      const headers = {
+        [proofHeader]: `${atMs} ${hexOf(key.sign(requestStatement('GET', '/reports', atMs)))}`,
+      };
       return (await server.get('/reports', { headers })).status;
     };
     expect([await statusAt(Date.now()), await statusAt(Date.now() - 120_000)]).toEqual([200, 403]);
@@ -212,7 +254,9 @@ describe('the server', () => {
     await server.close();
     const again = await serve();
     expect(await statusOf(again, reportBy(1))).toBe(204);
-    expect((await readFile(join(directory, 'reports.jsonl'), 'utf8')).trim().split('\n')).toHaveLength(2);
+    expect(
+      (await readFile(join(directory, 'reports.jsonl'), 'utf8')).trim().split('\n'),
+    ).toHaveLength(2);
   });
 
   test.each([
@@ -230,7 +274,11 @@ describe('the server', () => {
   test('rate-limits reports per address, and refuses them while the file is full', async () => {
     await operator('key');
     const few = await serve({ reportRate: { burst: 2, perSecond: 0 } });
-    expect([await statusOf(few, reportBy(1)), await statusOf(few, reportBy(2)), await statusOf(few, reportBy(3))]).toEqual([204, 204, 429]);
+    expect([
+      await statusOf(few, reportBy(1)),
+      await statusOf(few, reportBy(2)),
+      await statusOf(few, reportBy(3)),
+    ]).toEqual([204, 204, 429]);
     const size = (await stat(join(directory, 'reports.jsonl'))).size;
     const full = await serve({ reportsFileBytesMax: size + 10 });
     expect(await statusOf(full, reportBy(3))).toBe(503);

@@ -1,4 +1,5 @@
-// Serves one of the operator's signed lists. The file is the source of truth, so both the command line and the console can change it.
+// Serves one of the operator's signed lists. The file is the source of truth, so both the command
+// line and the console can change it.
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { IdentityId } from '../../web/kernel/lib/ids.ts';
@@ -29,13 +30,19 @@ export class ServedList {
     this.#path = join(context.directory, kind.file);
   }
 
-  /** The list as JSON, reloaded when its file changes. If the file's signature is invalid, the last valid list is served. */
+  /**
+   * The list as JSON, reloaded when its file changes. If the file's signature is invalid, the last
+   * valid list is served.
+   */
   async text(): Promise<string> {
     if (this.context.nowMs() - this.#checkedAt >= checkEveryMs) await this.#reloadIfChanged();
     return this.#text;
   }
 
-  /** Accepts only the next version, so that a concurrent change is not overwritten. @returns the HTTP status */
+  /**
+   * Accepts only the next version, so that a concurrent change is not overwritten.
+   * @returns the HTTP status
+   */
   async replace(text: string): Promise<number> {
     const opened = verifyList(this.kind, text, this.key);
     if ('problem' in opened) return 400;
@@ -48,7 +55,9 @@ export class ServedList {
       await this.#reloadIfChanged();
       return 204;
     } catch (error) {
-      this.context.report(`The ${this.kind.name} could not be written: ${(error as Error).message}`);
+      this.context.report(
+        `The ${this.kind.name} could not be written: ${(error as Error).message}`,
+      );
       return 503;
     } finally {
       this.#replacing = false;
@@ -63,7 +72,8 @@ export class ServedList {
     if (stamp === this.#stamp) return;
     const text = await readFileIfExists(this.#path).catch(() => undefined);
     this.#stamp = stamp;
-    if (text === undefined) return report(`${this.kind.file} is missing; still serving the previous version.`);
+    if (text === undefined)
+      return report(`${this.kind.file} is missing; still serving the previous version.`);
     const opened = verifyList(this.kind, text, this.key);
     if ('problem' in opened) return report(opened.problem);
     this.#text = text.trim();

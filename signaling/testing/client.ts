@@ -2,7 +2,14 @@
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { WebSocket, type ClientOptions } from 'ws';
 import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
-import { makePeerId, storeId, type GroupId, type IdentityId, type PeerId, type StoreId } from '../../web/kernel/lib/ids.ts';
+import {
+  makePeerId,
+  storeId,
+  type GroupId,
+  type IdentityId,
+  type PeerId,
+  type StoreId,
+} from '../../web/kernel/lib/ids.ts';
 import {
   introductionProofBytes,
   introductionToken,
@@ -25,7 +32,9 @@ export interface TestPeer {
 
 export function testPeer(): TestPeer {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-  const identity = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString('hex') as IdentityId;
+  const identity = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString(
+    'hex',
+  ) as IdentityId;
   const store = storeId(randomBytes(16).toString('hex'));
   const load = (): TestPeer => ({
     identity,
@@ -37,7 +46,8 @@ export function testPeer(): TestPeer {
   return load();
 }
 
-export const tokenOf = (peer: TestPeer) => introductionToken(peer.identity, peer.sign(introductionProofBytes(peer.peer)));
+export const tokenOf = (peer: TestPeer) =>
+  introductionToken(peer.identity, peer.sign(introductionProofBytes(peer.peer)));
 
 export class TestSocket {
   readonly #frames: unknown[] = [];
@@ -76,9 +86,17 @@ export class TestSocket {
     });
   }
 
-  /** The next frame of that type; earlier frames of other types are dropped. Fails if the socket closes first, or after 4 s. */
-  async next<T extends DirectoryFrame['type']>(type: T): Promise<Extract<DirectoryFrame, { type: T }>> {
-    return (await this.nextWhere((frame) => frame.type === type, type)) as Extract<DirectoryFrame, { type: T }>;
+  /**
+   * The next frame of that type; earlier frames of other types are dropped. Fails if the socket
+   * closes first, or after 4 s.
+   */
+  async next<T extends DirectoryFrame['type']>(
+    type: T,
+  ): Promise<Extract<DirectoryFrame, { type: T }>> {
+    return (await this.nextWhere((frame) => frame.type === type, type)) as Extract<
+      DirectoryFrame,
+      { type: T }
+    >;
   }
 
   async nextWhere(is: (frame: { type?: string }) => boolean, what: string): Promise<unknown> {
@@ -89,7 +107,11 @@ export class TestSocket {
         if (is(frame)) return frame;
       }
       if (this.isClosed) throw new Error(`the socket closed before ${what}`);
-      await within(new Promise<void>((resolve) => this.#waiting.push(resolve)), Math.max(1, deadline - Date.now()), what);
+      await within(
+        new Promise<void>((resolve) => this.#waiting.push(resolve)),
+        Math.max(1, deadline - Date.now()),
+        what,
+      );
     }
   }
 
@@ -99,7 +121,9 @@ export class TestSocket {
   }
 
   send(value: unknown): void {
-    this.socket.send(typeof value === 'string' || Buffer.isBuffer(value) ? value : JSON.stringify(value));
+    this.socket.send(
+      typeof value === 'string' || Buffer.isBuffer(value) ? value : JSON.stringify(value),
+    );
   }
 
   close(): void {
@@ -123,12 +147,34 @@ export interface JoinOverrides {
 }
 
 /** Connects and responds to the challenge, leaving the server's reply to the test. */
-export async function sendJoin(wsUrl: string, peer: TestPeer, changes: JoinOverrides = {}): Promise<TestSocket> {
-  const client = await TestSocket.open(`${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`);
+export async function sendJoin(
+  wsUrl: string,
+  peer: TestPeer,
+  changes: JoinOverrides = {},
+): Promise<TestSocket> {
+  const client = await TestSocket.open(
+    `${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`,
+  );
   const { nonce } = await client.next('challenge');
-  const { network = 'public', lastGroup = null, store = peer.store, signedBy = peer, more = {} } = changes;
+  const {
+    network = 'public',
+    lastGroup = null,
+    store = peer.store,
+    signedBy = peer,
+    more = {},
+  } = changes;
   const signature = signedBy.sign(joinProofBytes(nonce, { network, peer: peer.peer, store }));
-  client.send({ type: 'join', v: 1, network, peer: peer.peer, identity: peer.identity, store, lastGroup, signature, ...more });
+  client.send({
+    type: 'join',
+    v: 1,
+    network,
+    peer: peer.peer,
+    identity: peer.identity,
+    store,
+    lastGroup,
+    signature,
+    ...more,
+  });
   return client;
 }
 
@@ -138,8 +184,14 @@ export async function join(wsUrl: string, peer: TestPeer, changes: JoinOverrides
   return { client, peer, group, members, absorbed, neighbours };
 }
 
-export async function connectToPeerServer(wsUrl: string, peer: TestPeer, token = tokenOf(peer)): Promise<TestSocket> {
-  return TestSocket.open(`${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`);
+export async function connectToPeerServer(
+  wsUrl: string,
+  peer: TestPeer,
+  token = tokenOf(peer),
+): Promise<TestSocket> {
+  return TestSocket.open(
+    `${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`,
+  );
 }
 
 /** @throws Error naming `what` after `ms` */
@@ -152,7 +204,10 @@ export async function within<T>(work: Promise<T>, ms: number, what: string): Pro
 }
 
 /** Polls until `condition` holds. */
-export async function until(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
+export async function until(
+  condition: () => boolean | Promise<boolean>,
+  what: string,
+): Promise<void> {
   const deadline = Date.now() + waitMsMax;
   while (!(await condition())) {
     if (Date.now() > deadline) throw new Error(`${what} did not come true within ${waitMsMax} ms`);

@@ -39,7 +39,10 @@ export interface ServerUnderTest extends RunningServer {
   get(path: string, init?: RequestInit): Promise<Response>;
 }
 
-export async function serverUnderTest(limits: Partial<ServerLimits> = {}, options: Partial<ServerOptions> = {}): Promise<ServerUnderTest> {
+export async function serverUnderTest(
+  limits: Partial<ServerLimits> = {},
+  options: Partial<ServerOptions> = {},
+): Promise<ServerUnderTest> {
   const site = await makeSite();
   const reports: string[] = [];
   const server = await startServer({
@@ -63,7 +66,9 @@ export async function serverUnderTest(limits: Partial<ServerLimits> = {}, option
     reports,
     get,
     async metric(series) {
-      const line = (await (await get('/metrics')).text()).split('\n').find((is) => is.startsWith(`${series} `));
+      const line = (await (await get('/metrics')).text())
+        .split('\n')
+        .find((is) => is.startsWith(`${series} `));
       return Number(line?.slice(series.length + 1) ?? 0);
     },
     async close() {

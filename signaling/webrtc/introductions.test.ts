@@ -1,6 +1,13 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { introductionToken } from '../../web/kernel/protocol/signaling/directory.ts';
-import { TestSocket, join, connectToPeerServer, testPeer, tokenOf, until } from '../testing/client.ts';
+import {
+  TestSocket,
+  join,
+  connectToPeerServer,
+  testPeer,
+  tokenOf,
+  until,
+} from '../testing/client.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
 
 let server: ServerUnderTest;
@@ -20,7 +27,12 @@ describe('the embedded PeerServer', () => {
   test('relays an offer to its destination with the real sender', async () => {
     const [ann, ben] = [testPeer(), testPeer()];
     const [a, b] = [await open(server.wsUrl, ann), await open(server.wsUrl, ben)];
-    a.send({ type: 'OFFER', src: 'somebody else', dst: ben.peer, payload: { sdp: { type: 'offer', sdp: 'v=0' } } });
+    a.send({
+      type: 'OFFER',
+      src: 'somebody else',
+      dst: ben.peer,
+      payload: { sdp: { type: 'offer', sdp: 'v=0' } },
+    });
     expect(await b.nextWhere(type('OFFER'), 'the offer')).toEqual({
       type: 'OFFER',
       src: ann.peer,
@@ -61,12 +73,20 @@ describe('the embedded PeerServer', () => {
     const full = await serverUnderTest({ absentByteRate: { burst: 200, perSecond: 0 } });
     try {
       const a = await open(full.wsUrl, ann);
-      // The first offer is queued in case the peer returns; beyond the quota, the response is immediate.
+      // The first offer is queued in case the peer returns; beyond the quota, the response is
+      // immediate.
       a.send({ type: 'OFFER', dst: ben.peer, payload: { a: 'x'.repeat(60) } });
       a.send({ type: 'OFFER', dst: ben.peer, payload: { b: 'x'.repeat(60) } });
-      expect(await a.nextWhere(type('EXPIRE'), 'EXPIRE')).toEqual({ type: 'EXPIRE', src: ben.peer, dst: ann.peer });
+      expect(await a.nextWhere(type('EXPIRE'), 'EXPIRE')).toEqual({
+        type: 'EXPIRE',
+        src: ben.peer,
+        dst: ann.peer,
+      });
       const b = await open(full.wsUrl, ben);
-      expect(await b.nextWhere(type('OFFER'), 'the kept offer')).toMatchObject({ src: ann.peer, payload: { a: 'x'.repeat(60) } });
+      expect(await b.nextWhere(type('OFFER'), 'the kept offer')).toMatchObject({
+        src: ann.peer,
+        payload: { a: 'x'.repeat(60) },
+      });
     } finally {
       await full.close();
     }
@@ -85,7 +105,11 @@ describe('the embedded PeerServer', () => {
     ['a frame past its size', 'x'.repeat(70_000)],
   ])('disconnects a client that sends %s, and keeps serving the others', async (_what, frame) => {
     const [ann, ben, eve] = [testPeer(), testPeer(), testPeer()];
-    const [a, b, e] = [await open(server.wsUrl, ann), await open(server.wsUrl, ben), await open(server.wsUrl, eve)];
+    const [a, b, e] = [
+      await open(server.wsUrl, ann),
+      await open(server.wsUrl, ben),
+      await open(server.wsUrl, eve),
+    ];
     e.send(frame);
     await e.closed;
     a.send({ type: 'HEARTBEAT' });
@@ -105,7 +129,10 @@ describe('the embedded PeerServer', () => {
     const a = await open(server.wsUrl, ann);
     await join(server.wsUrl, ann);
     a.terminate();
-    await until(async () => (await server.metric('lull_sockets{endpoint="introductions"}')) === 0, 'the socket is gone');
+    await until(
+      async () => (await server.metric('lull_sockets{endpoint="introductions"}')) === 0,
+      'the socket is gone',
+    );
     expect(await server.metric('lull_peers')).toBe(1);
     await open(server.wsUrl, ann);
   });

@@ -1,5 +1,8 @@
-// WebRTC signaling through an embedded PeerServer, which relays the offers, answers and ICE candidates of two tabs. In place of a WebSocket server it gets a facade that admits only authenticated ids, well-formed frames and sockets within their rate limits.
-// Peer ids are public, so anyone could register one while its owner is offline and lock the owner out. The token must therefore be the owner's signature over the id (`introductionToken`).
+// WebRTC signaling through an embedded PeerServer, which relays the offers, answers and ICE
+// candidates of two tabs. In place of a WebSocket server it gets a facade that admits only
+// authenticated ids, well-formed frames and sockets within their rate limits. Peer ids are public,
+// so anyone could register one while its owner is offline and lock the owner out. The token must
+// therefore be the owner's signature over the id (`introductionToken`).
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage, Server } from 'node:http';
 import express from 'express';
@@ -7,7 +10,10 @@ import { ExpressPeerServer } from 'peer';
 import * as v from 'valibot';
 import type { WebSocketServer } from 'ws';
 import { isPeerId, peerBelongsTo, type PeerId } from '../../web/kernel/lib/ids.ts';
-import { introductionProofBytes, parseIntroductionToken } from '../../web/kernel/protocol/signaling/directory.ts';
+import {
+  introductionProofBytes,
+  parseIntroductionToken,
+} from '../../web/kernel/protocol/signaling/directory.ts';
 import { peerIdSchema } from '../../web/kernel/protocol/schemas.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import { isSignedBy } from '../verify-signature.ts';
@@ -25,7 +31,11 @@ const payloadDepthMax = 8;
 
 const frameSchema = v.variant('type', [
   v.object({ type: v.literal('HEARTBEAT') }),
-  v.object({ type: v.picklist(['OFFER', 'ANSWER', 'CANDIDATE']), dst: peerIdSchema, payload: v.record(v.string(), v.unknown()) }),
+  v.object({
+    type: v.picklist(['OFFER', 'ANSWER', 'CANDIDATE']),
+    dst: peerIdSchema,
+    payload: v.record(v.string(), v.unknown()),
+  }),
   v.object({ type: v.literal('LEAVE'), dst: peerIdSchema }),
 ]);
 
@@ -51,7 +61,10 @@ export class Introductions implements SocketHandler {
   readonly #sockets = new Map<PeerId, PeerSocket>();
   readonly #absentBytes: TokenBucket;
 
-  /** @param server only passed on to PeerServer, which requires one but neither listens on it nor answers its requests */
+  /**
+   * @param server only passed on to PeerServer, which requires one but neither listens on it nor
+   * answers its requests
+   */
   constructor(
     server: Server,
     limits: ServerLimits,
@@ -84,7 +97,8 @@ export class Introductions implements SocketHandler {
     const query = new URL(request.url ?? '', 'http://localhost').searchParams;
     const id = query.get('id') ?? '';
     const token = query.get('token') ?? '';
-    if (!isPeerId(id) || query.get('key') !== key) return this.#refuse(guarded, 'malformed', 'Invalid id or key');
+    if (!isPeerId(id) || query.get('key') !== key)
+      return this.#refuse(guarded, 'malformed', 'Invalid id or key');
     const peer = id as PeerId;
     const proof = parseIntroductionToken(token);
     if (
@@ -109,7 +123,8 @@ export class Introductions implements SocketHandler {
   }
 
   #register(peer: PeerId, socket: PeerSocket, url: string): void {
-    // The owner may reconnect before its old socket is seen to close. PeerServer must drop the old socket first.
+    // The owner may reconnect before its old socket is seen to close. PeerServer must drop the old
+    // socket first.
     const before = this.#sockets.get(peer);
     if (before !== undefined) {
       this.#unregister(peer, before);
@@ -129,16 +144,26 @@ export class Introductions implements SocketHandler {
 
   /** The peers connected to this server, for the cluster's snapshot. */
   localPeers(): PeerId[] {
-    return [...this.#sockets].filter(([, { server }]) => server === undefined).map(([peer]) => peer);
+    return [...this.#sockets]
+      .filter(([, { server }]) => server === undefined)
+      .map(([peer]) => peer);
   }
 
-  /** To PeerServer, a peer on another server is one more socket, so frames queued for an absent peer are delivered there too. */
+  /**
+   * To PeerServer, a peer on another server is one more socket, so frames queued for an absent peer
+   * are delivered there too.
+   */
   onRemoteConnect(peer: PeerId, server: string): void {
     if (this.#sockets.get(peer)?.server === server) return;
     const send = (text: string) => {
-      if (text !== openFrame && this.others?.forwardFrame(peer, text, server) !== true) this.#undeliverable(text);
+      if (text !== openFrame && this.others?.forwardFrame(peer, text, server) !== true)
+        this.#undeliverable(text);
     };
-    this.#register(peer, new PeerSocket(send, () => undefined, server), `${introductionsPath}?key=${key}&id=${peer}&token=${server}`);
+    this.#register(
+      peer,
+      new PeerSocket(send, () => undefined, server),
+      `${introductionsPath}?key=${key}&id=${peer}&token=${server}`,
+    );
   }
 
   onRemoteDisconnect(peer: PeerId, server: string): void {
@@ -156,7 +181,8 @@ export class Introductions implements SocketHandler {
   /** Notifies the sender of an offer immediately that it was not delivered. */
   #undeliverable(text: string): void {
     const { type, src, dst } = JSON.parse(text) as { type: string; src: PeerId; dst: PeerId };
-    if (type === 'OFFER') this.#sockets.get(src)?.send(JSON.stringify({ type: 'EXPIRE', src: dst, dst: src }));
+    if (type === 'OFFER')
+      this.#sockets.get(src)?.send(JSON.stringify({ type: 'EXPIRE', src: dst, dst: src }));
   }
 
   /** Stops PeerServer's timers. The gate closes its sockets. */
@@ -168,8 +194,13 @@ export class Introductions implements SocketHandler {
     const frame = parseFrame(text);
     if (frame === undefined) return guarded.terminate('malformed');
     if (frame.type === 'LEAVE' && !this.#sockets.has(frame.dst)) return;
-    if (frame.type !== 'HEARTBEAT' && !this.#sockets.has(frame.dst) && !this.#absentBytes.take(text.length)) {
-      // PeerServer would queue the frame for five seconds, but that quota is used up, so report it as undelivered immediately.
+    if (
+      frame.type !== 'HEARTBEAT' &&
+      !this.#sockets.has(frame.dst) &&
+      !this.#absentBytes.take(text.length)
+    ) {
+      // PeerServer would queue the frame for five seconds, but that quota is used up, so report it
+      // as undelivered immediately.
       this.metrics.refused('absent');
       return socket.send(JSON.stringify({ type: 'EXPIRE', src: frame.dst, dst: from }));
     }
@@ -191,7 +222,8 @@ function parseFrame(text: string): v.InferOutput<typeof frameSchema> | undefined
     return undefined;
   }
   const frame = v.safeParse(frameSchema, value);
-  // Deep nesting makes PeerServer's JSON.stringify throw, and PeerServer then closes the *receiver's* socket.
+  // Deep nesting makes PeerServer's JSON.stringify throw, and PeerServer then closes the
+  // *receiver's* socket.
   return frame.success && withinDepth(value, payloadDepthMax) ? frame.output : undefined;
 }
 

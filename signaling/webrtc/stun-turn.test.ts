@@ -17,7 +17,8 @@ async function serve(...given: Parameters<typeof serverUnderTest>): Promise<Serv
   return server;
 }
 const here = { host: null, port: null, publicPort: null };
-const configOf = async (server: ServerUnderTest) => (await (await server.get('/config.json')).json()) as { stunPort: number | null };
+const configOf = async (server: ServerUnderTest) =>
+  (await (await server.get('/config.json')).json()) as { stunPort: number | null };
 
 // RFC 5769, 2.2 and 2.3: the addresses and their XORed forms.
 const transaction = 'b7e7a701bc34d686fa87dfae';
@@ -27,9 +28,15 @@ describe('a STUN response', () => {
   test.each([
     ['192.0.2.1', '0101000c2112a442', '002000080001a147e112a643'],
     ['::ffff:192.0.2.1', '0101000c2112a442', '002000080001a147e112a643'],
-    ['2001:db8:1234:5678:11:2233:4455:6677', '010100182112a442', '002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9'],
+    [
+      '2001:db8:1234:5678:11:2233:4455:6677',
+      '010100182112a442',
+      '002000140002a1470113a9faa5d3f179bc25f4b5bed2b9d9',
+    ],
   ])('maps the source address %s', (address, head, attribute) => {
-    expect(stunResponse(request, { address, port: 32_853 })?.toString('hex')).toBe(`${head}${transaction}${attribute}`);
+    expect(stunResponse(request, { address, port: 32_853 })?.toString('hex')).toBe(
+      `${head}${transaction}${attribute}`,
+    );
   });
 
   test.each([
@@ -38,7 +45,10 @@ describe('a STUN response', () => {
     ['an answer', Buffer.from(`010100002112a442${transaction}`, 'hex')],
     ['another cookie', Buffer.from(`0001000021120000${transaction}`, 'hex')],
     ['a length that is not its own', Buffer.from(`000100082112a442${transaction}`, 'hex')],
-    ['a query for a name', Buffer.from('12340100000100000000000003777777076578616d706c6503636f6d0000010001', 'hex')],
+    [
+      'a query for a name',
+      Buffer.from('12340100000100000000000003777777076578616d706c6503636f6d0000010001', 'hex'),
+    ],
   ])('is not sent for %s', (_, message) => {
     expect(stunResponse(message, { address: '192.0.2.1', port: 1 })).toBeUndefined();
   });
@@ -50,7 +60,8 @@ describe('the server', () => {
     const bind = vi.spyOn(Socket.prototype, 'bind');
     onTestFinished(() => bind.mockRestore());
     const server = await serve({}, { stun: here });
-    const receiveFrom = (port: number) => (bind.mock.contexts[0] as Socket).emit('message', request, { address: '127.0.0.1', port });
+    const receiveFrom = (port: number) =>
+      (bind.mock.contexts[0] as Socket).emit('message', request, { address: '127.0.0.1', port });
     receiveFrom(0);
     expect(server.reports).toEqual([]);
     vi.spyOn(bind.mock.contexts[0] as Socket, 'send').mockImplementation(() => {
@@ -89,13 +100,20 @@ describe('the server', () => {
     const without = await serve({}, { port, stun: here });
     expect(await configOf(without)).toMatchObject({ stunPort: null });
     expect(without.reports).toEqual([expect.stringContaining(`UDP port ${port} is in use`)]);
-    await expect(serve({}, { stun: { ...here, port } })).rejects.toThrow(`UDP port ${port} is in use`);
-    expect(await configOf(await serve({}, { stun: { ...here, publicPort: 3_478 } }))).toMatchObject({ stunPort: 3_478 });
+    await expect(serve({}, { stun: { ...here, port } })).rejects.toThrow(
+      `UDP port ${port} is in use`,
+    );
+    expect(await configOf(await serve({}, { stun: { ...here, publicPort: 3_478 } }))).toMatchObject(
+      { stunPort: 3_478 },
+    );
   });
 
   test('gives each tab its own TURN credentials, or null', async () => {
     expect(await (await (await serve()).get('/turn.json')).json()).toBeNull();
-    const server = await serve({ turnSeconds: 600 }, { turn: { urls: ['turn:turn.example.org'], secret: 'north' } });
+    const server = await serve(
+      { turnSeconds: 600 },
+      { turn: { urls: ['turn:turn.example.org'], secret: 'north' } },
+    );
     expect(await configOf(server)).toMatchObject({ turn: true });
     const ask = async () => (await (await server.get('/turn.json')).json()) as { username: string };
     const [one, other] = [await ask(), await ask()];
@@ -118,15 +136,23 @@ describe('the settings', () => {
   test.each([
     [{ ...turn, credential: undefined }, 'turn:t.example needs a username and a credential'],
     [{ ...turn, username: '' }, 'turn:t.example needs a username and a credential'],
-    [{ urls: ['stun:s.example', 'turns:t.example'] }, 'turns:t.example needs a username and a credential'],
-    [{ urls: 'stun://s.example' }, 'browsers reject stun://s.example. Example of a valid URL: stun:stun.example.org:3478'],
+    [
+      { urls: ['stun:s.example', 'turns:t.example'] },
+      'turns:t.example needs a username and a credential',
+    ],
+    [
+      { urls: 'stun://s.example' },
+      'browsers reject stun://s.example. Example of a valid URL: stun:stun.example.org:3478',
+    ],
     [{ urls: 'stun:s.example?transport=udp' }, 'browsers reject'],
     [{ urls: 'stun:s.example:99999' }, 'browsers reject'],
     [{ urls: 'stun:s.example:0' }, 'browsers reject'],
     [{ ...turn, urls: 'turn:t.example?transport=tls' }, 'browsers reject'],
     [{ urls: [] }, 'an entry without urls'],
   ])('rejects ICE_SERVERS with %o, which would break every connection', (server, sentence) => {
-    expect(() => optionsFromEnvironment({ ICE_SERVERS: JSON.stringify([server]) })).toThrow(sentence);
+    expect(() => optionsFromEnvironment({ ICE_SERVERS: JSON.stringify([server]) })).toThrow(
+      sentence,
+    );
   });
 
   test.each([
@@ -137,7 +163,9 @@ describe('the settings', () => {
     'turns:t_1.example:443',
   ])('ICE_SERVERS may have %s', (urls) => {
     const servers = [{ ...turn, urls }];
-    expect(optionsFromEnvironment({ ICE_SERVERS: JSON.stringify(servers) }).iceServers).toEqual(servers);
+    expect(optionsFromEnvironment({ ICE_SERVERS: JSON.stringify(servers) }).iceServers).toEqual(
+      servers,
+    );
   });
 
   test.each([
@@ -160,7 +188,10 @@ describe('the settings', () => {
   });
 
   test('adds a TCP URL for a TURN server that names no transport', () => {
-    const environment = { TURN_SERVERS: 'turn:a.example, turns:b.example:443?transport=tcp', TURN_SECRET: 'north' };
+    const environment = {
+      TURN_SERVERS: 'turn:a.example, turns:b.example:443?transport=tcp',
+      TURN_SECRET: 'north',
+    };
     expect(optionsFromEnvironment(environment).turn).toEqual({
       urls: ['turn:a.example', 'turn:a.example?transport=tcp', 'turns:b.example:443?transport=tcp'],
       secret: 'north',
@@ -170,10 +201,16 @@ describe('the settings', () => {
 
   test.each([
     [{ STUN_PORT: 'on' }, 'STUN_PORT must be an integer from 1 to 65535, or "off", not "on".'],
-    [{ STUN_PUBLIC_PORT: '70000' }, 'STUN_PUBLIC_PORT must be an integer from 1 to 65535, not "70000".'],
+    [
+      { STUN_PUBLIC_PORT: '70000' },
+      'STUN_PUBLIC_PORT must be an integer from 1 to 65535, not "70000".',
+    ],
     [{ TURN_SERVERS: 'turn:a.example' }, 'needs both TURN_SERVERS'],
     [{ TURN_SECRET: 'north' }, 'needs both TURN_SERVERS'],
-    [{ TURN_SERVERS: 'a.example', TURN_SECRET: 'north' }, 'TURN_SERVERS: browsers reject a.example'],
+    [
+      { TURN_SERVERS: 'a.example', TURN_SECRET: 'north' },
+      'TURN_SERVERS: browsers reject a.example',
+    ],
   ])('%o aborts startup with a one-line message', (environment, sentence) => {
     expect(() => optionsFromEnvironment(environment)).toThrow(sentence);
   });

@@ -1,9 +1,11 @@
-// Answers STUN binding requests (RFC 8489) over UDP. They tell a tab the address at which others can reach it.
+// Answers STUN binding requests (RFC 8489) over UDP. They tell a tab the address at which others
+// can reach it.
 //
 //   request    type 0x0001, length, cookie, transaction; anything else is ignored
 //   response   type 0x0101, length, cookie, transaction, XOR-MAPPED-ADDRESS: where the request came from
 //
-// Headers included, a response is only a quarter longer than the request, so it is useless for amplification attacks.
+// Headers included, a response is only a quarter longer than the request, so it is useless for
+// amplification attacks.
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { addressBytes, addressKey } from '../http/client-address.ts';
@@ -16,7 +18,10 @@ export interface StunOptions {
   readonly host: string | null;
   /** null: the HTTP server's port number. If that is in use, the site runs without STUN. */
   readonly port: number | null;
-  /** The port advertised to tabs, for when a router or container maps another port to this one; null: the same port. */
+  /**
+   * The port advertised to tabs, for when a router or container maps another port to this one;
+   * null: the same port.
+   */
   readonly publicPort: number | null;
 }
 
@@ -26,9 +31,20 @@ const bindingRequest = 0x0001;
 const bindingResponse = 0x0101;
 const xorMappedAddress = 0x0020;
 
-/** undefined if this is not a binding request, or comes from port 0, which UDP allows for senders that want no reply. */
-export function stunResponse(request: Buffer, { address, port }: Pick<RemoteInfo, 'address' | 'port'>): Buffer | undefined {
-  if (request.length < headerBytes || request.readUInt16BE(0) !== bindingRequest || request.readUInt32BE(4) !== cookie) return undefined;
+/**
+ * undefined if this is not a binding request, or comes from port 0, which UDP allows for senders
+ * that want no reply.
+ */
+export function stunResponse(
+  request: Buffer,
+  { address, port }: Pick<RemoteInfo, 'address' | 'port'>,
+): Buffer | undefined {
+  if (
+    request.length < headerBytes ||
+    request.readUInt16BE(0) !== bindingRequest ||
+    request.readUInt32BE(4) !== cookie
+  )
+    return undefined;
   if (request.readUInt16BE(2) !== request.length - headerBytes) return undefined;
   if (port === 0) return undefined;
   const bytes = addressBytes(address);
@@ -40,7 +56,8 @@ export function stunResponse(request: Buffer, { address, port }: Pick<RemoteInfo
   response.writeUInt16BE(4 + bytes.length, headerBytes + 2);
   response.writeUInt16BE(bytes.length === 4 ? 1 : 2, headerBytes + 4);
   response.writeUInt16BE(port ^ (cookie >>> 16), headerBytes + 6);
-  // Cookie and transaction follow each other in the request; together they are as long as an IPv6 address.
+  // Cookie and transaction follow each other in the request; together they are as long as an IPv6
+  // address.
   bytes.forEach((byte, i) => response.writeUInt8(byte ^ request[4 + i]!, headerBytes + 8 + i));
   return response;
 }
@@ -58,7 +75,11 @@ export interface StunContext {
 }
 
 /** @throws Error with the system's own message */
-export async function startStun(host: string, port: number, context: StunContext): Promise<StunServer> {
+export async function startStun(
+  host: string,
+  port: number,
+  context: StunContext,
+): Promise<StunServer> {
   const { limits, metrics, nowMs, report } = context;
   const socket = await bindWithFallback(host, port);
   const perAddress = new TokenBuckets(limits.stunRate, nowMs);
@@ -72,7 +93,8 @@ export async function startStun(host: string, port: number, context: StunContext
       // Delivery errors are ignored: the client retransmits.
       socket.send(response, from.port, from.address, () => undefined);
     } catch (error) {
-      // send() throws synchronously for a destination it rejects, and the sender chooses the destination.
+      // send() throws synchronously for a destination it rejects, and the sender chooses the
+      // destination.
       report(`STUN: ${String(error)}`);
     }
   });

@@ -3,7 +3,16 @@ import * as v from 'valibot';
 import { memoryMiBMax } from '../kernel/limits.ts';
 import { appMembersMax, callMsMax } from '../kernel/protocol/app.ts';
 import { filesByName, type SharedData } from './data.ts';
-import { anything, boolean, date, integer, oneOf, parseNumber, secondsFlag, type OptionsOf } from './option.ts';
+import {
+  anything,
+  boolean,
+  date,
+  integer,
+  oneOf,
+  parseNumber,
+  secondsFlag,
+  type OptionsOf,
+} from './option.ts';
 
 /** What the owner can change while the app runs. */
 export interface AppSettings {
@@ -42,7 +51,12 @@ export interface RestartOptions {
 }
 
 export const appSettings = {
-  name: { schema: v.string(), expected: 'a string', description: 'The display name.', flag: { usage: '--name <name>' } },
+  name: {
+    schema: v.string(),
+    expected: 'a string',
+    description: 'The display name.',
+    flag: { usage: '--name <name>' },
+  },
   replicas: {
     ...integer(1, appMembersMax),
     description: 'The number of replicas. Default: 3.',
@@ -62,26 +76,37 @@ export const appSettings = {
   access: {
     ...oneOf(['anybody', 'invited']),
     description: 'Who may call the app.',
-    flag: { usage: '--invited', parse: () => 'invited', help: 'Only you and callers with a credential may call the app.' },
+    flag: {
+      usage: '--invited',
+      parse: () => 'invited',
+      help: 'Only you and callers with a credential may call the app.',
+    },
   },
 } as const satisfies OptionsOf<AppSettings>;
 
 export const upgradeOptions = {
   args: appSettings.args,
-  programs: { ...filesByName, description: 'The WebAssembly programs that a command line calls, by name.' },
+  programs: {
+    ...filesByName,
+    description: 'The WebAssembly programs that a command line calls, by name.',
+  },
   shared: { ...filesByName, description: 'Files that the app may read, by path.' },
 } as const satisfies OptionsOf<Omit<UpgradeOptions, 'onStatus'>>;
 
 export const hostOptions = {
   ...appSettings,
   ...upgradeOptions,
-  expiresAt: { ...date, description: 'When the app and its state are deleted. Default: in 14 days.' },
+  expiresAt: {
+    ...date,
+    description: 'When the app and its state are deleted. Default: in 14 days.',
+  },
 } as const satisfies OptionsOf<Omit<HostOptions, 'onStatus'>>;
 
 export const restartOptions = {
   fromSnapshot: {
     ...boolean,
-    description: 'If no keeper is online, continue from the last snapshot and lose all later calls.',
+    description:
+      'If no keeper is online, continue from the last snapshot and lose all later calls.',
     flag: { usage: '--from-snapshot', parse: () => true },
   },
   history: {

@@ -21,17 +21,26 @@ export type Inputs =
   /** One item for each line of a text in UTF-8. */
   | { readonly lines: ObjectRef }
   | { readonly chunks: ObjectRef; readonly bytes: number }
-  /** One item for each row of a CSV or TSV, passed as a file or as text. An item is an object keyed by column name, with numbers, strings, and null for an empty cell. */
+  /**
+   * One item for each row of a CSV or TSV, passed as a file or as text. An item is an object keyed
+   * by column name, with numbers, strings, and null for an empty cell.
+   */
   | ({ readonly table: Blob | string | ObjectRef } & TableOptions)
   /** One item for each file. Accepts `input.files` of a form. */
   | { readonly files: ArrayLike<Blob> };
 
 export const objectRefSchema = v.custom((value) => isObject(value) && 'object' in value);
-/** Files and inputs are checked while they are stored, where the error can name the file or the item. */
+/**
+ * Files and inputs are checked while they are stored, where the error can name the file or the
+ * item.
+ */
 export const dataSchema = v.unknown();
 export const inputs: OptionDomain = { schema: v.unknown(), expected: 'a list' };
 
-export const filesByName: OptionDomain = { schema: v.record(v.string(), dataSchema), expected: 'an object of files by name' };
+export const filesByName: OptionDomain = {
+  schema: v.record(v.string(), dataSchema),
+  expected: 'an object of files by name',
+};
 export const code: OptionDomain = {
   schema: v.union([v.string(), objectRefSchema]),
   expected: 'a function, its source as a string, or the reference that put() returned for it',

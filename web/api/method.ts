@@ -1,4 +1,5 @@
-// Describes how a method is exposed over the port and over HTTP. The method's implementation validates the arguments.
+// Describes how a method is exposed over the port and over HTTP. The method's implementation
+// validates the arguments.
 
 /** The name of one of the gateway's schemas, or a JSON Schema. */
 export type BodySchema = string | Readonly<Record<string, unknown>>;
@@ -19,9 +20,15 @@ export interface HttpBinding {
 export interface MethodDescriptor {
   /** How many arguments it takes. Default: none. */
   readonly arity?: number;
-  /** The method queries other tabs or stores data, so embedding pages have a lower rate limit for it. */
+  /**
+   * The method queries other tabs or stores data, so embedding pages have a lower rate limit for
+   * it.
+   */
   readonly costly?: true;
-  /** The method takes `(from, max)`, and an embedding page may read at most `pageItemsMax` items per call. */
+  /**
+   * The method takes `(from, max)`, and an embedding page may read at most `pageItemsMax` items per
+   * call.
+   */
   readonly paged?: true;
   /** Absent if the method has no route, or one that the gateway writes itself. */
   readonly http?: HttpBinding;

@@ -1,4 +1,5 @@
-// Option descriptors and their validation. The OpenAPI description and the command-line flags are also derived from tables of these.
+// Option descriptors and their validation. The OpenAPI description and the command-line flags are
+// also derived from tables of these.
 import * as v from 'valibot';
 
 export interface Flag {
@@ -64,7 +65,8 @@ export const date: OptionDomain = {
 };
 
 /** Leaves non-numeric text unchanged, for options that also take keywords. */
-export const parseNumber = (given: string): number | string => (given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given));
+export const parseNumber = (given: string): number | string =>
+  given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given);
 
 /** A flag in seconds for an option in milliseconds. */
 export const secondsFlag = (name: string, msMax: number, help: string): Flag => ({
@@ -74,12 +76,25 @@ export const secondsFlag = (name: string, msMax: number, help: string): Flag => 
   help,
 });
 
-export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> => typeof given === 'object' && given !== null;
+export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> =>
+  typeof given === 'object' && given !== null;
 
-/** Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as `"priority"` or `--priority`. */
-export function valueProblem(label: string, { schema, expected, explain }: OptionDomain, value: unknown): string | undefined {
+/**
+ * Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as
+ * `"priority"` or `--priority`.
+ */
+export function valueProblem(
+  label: string,
+  { schema, expected, explain }: OptionDomain,
+  value: unknown,
+): string | undefined {
   if (v.safeParse(schema, value).success) return undefined;
-  const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : typeof value === 'number' ? String(value) : undefined;
+  const shown =
+    typeof value === 'string'
+      ? JSON.stringify(value.slice(0, 40))
+      : typeof value === 'number'
+        ? String(value)
+        : undefined;
   const problem = `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
   const detail = explain?.(value);
   return detail === undefined ? problem : `${problem} ${detail}`;
@@ -87,7 +102,10 @@ export function valueProblem(label: string, { schema, expected, explain }: Optio
 
 /** Returns the first error in `given`, or undefined. An undefined option counts as absent. */
 export function optionsProblem(options: Options, given: object, prefix = ''): string | undefined {
-  const [unknown] = Object.entries(given).find(([name, value]) => value !== undefined && !Object.hasOwn(options, name)) ?? [];
+  const [unknown] =
+    Object.entries(given).find(
+      ([name, value]) => value !== undefined && !Object.hasOwn(options, name),
+    ) ?? [];
   if (unknown !== undefined) return `Unknown option "${prefix}${unknown.slice(0, 40)}".`;
   for (const [name, option] of Object.entries(options)) {
     const problem = optionProblem(prefix + name, option, Reflect.get(given, name));
@@ -96,8 +114,15 @@ export function optionsProblem(options: Options, given: object, prefix = ''): st
   return undefined;
 }
 
-function optionProblem(path: string, option: Option | OptionGroup, value: unknown): string | undefined {
-  if (!('fields' in option)) return value === undefined && !option.required ? undefined : valueProblem(`"${path}"`, option, value);
+function optionProblem(
+  path: string,
+  option: Option | OptionGroup,
+  value: unknown,
+): string | undefined {
+  if (!('fields' in option))
+    return value === undefined && !option.required
+      ? undefined
+      : valueProblem(`"${path}"`, option, value);
   if (value === undefined) return undefined;
   if (isObject(value)) return optionsProblem(option.fields, value, `${path}.`);
   return `"${path}" must be an object with any of ${Object.keys(option.fields).join(', ')}.`;

@@ -1,4 +1,5 @@
-// What the API and its front ends need to know about each runtime. The engines themselves are in worker/engines.
+// What the API and its front ends need to know about each runtime. The engines themselves are in
+// worker/engines.
 import { defaultRuntime, type Runtime } from '../kernel/lib/jobs/runtimes.ts';
 
 export { defaultRuntime, type Runtime };
@@ -12,7 +13,10 @@ export interface RuntimeDescriptor {
   readonly extensions: readonly string[];
   /** The job options that only some runtimes take. */
   readonly options: readonly RuntimeOption[];
-  /** 'explicit': the code calls `task.checkpoint`. 'transparent': its programs are rewritten so that they can be stopped. */
+  /**
+   * 'explicit': the code calls `task.checkpoint`. 'transparent': its programs are rewritten so that
+   * they can be stopped.
+   */
   readonly checkpoints: 'explicit' | 'transparent';
   /** The runtime of its reduce step. */
   readonly reducesIn: SourceRuntime;
@@ -33,7 +37,14 @@ export const runtimeRegistry: Readonly<Record<Runtime, RuntimeDescriptor>> = {
     reducesIn: 'js',
     values: 'javascript',
   },
-  python: { label: 'Python', extensions: ['.py'], options: ['packages'], checkpoints: 'explicit', reducesIn: 'python', values: 'python' },
+  python: {
+    label: 'Python',
+    extensions: ['.py'],
+    options: ['packages'],
+    checkpoints: 'explicit',
+    reducesIn: 'python',
+    values: 'python',
+  },
   wasi: {
     label: 'Compiled program',
     extensions: [],
@@ -44,15 +55,22 @@ export const runtimeRegistry: Readonly<Record<Runtime, RuntimeDescriptor>> = {
   },
 };
 
-export const descriptorOf = (runtime: Runtime = defaultRuntime): RuntimeDescriptor => runtimeRegistry[runtime];
+export const descriptorOf = (runtime: Runtime = defaultRuntime): RuntimeDescriptor =>
+  runtimeRegistry[runtime];
 
-export const takesOption = (runtime: Runtime | undefined, option: RuntimeOption): boolean => descriptorOf(runtime).options.includes(option);
+export const takesOption = (runtime: Runtime | undefined, option: RuntimeOption): boolean =>
+  descriptorOf(runtime).options.includes(option);
 
-export const takesSource = (runtime: Runtime): runtime is SourceRuntime => descriptorOf(runtime).extensions.length > 0;
+export const takesSource = (runtime: Runtime): runtime is SourceRuntime =>
+  descriptorOf(runtime).extensions.length > 0;
 
 export const runtimesWhere = (matches: (descriptor: RuntimeDescriptor) => boolean): Runtime[] =>
-  (Object.keys(runtimeRegistry) as Runtime[]).filter((runtime) => matches(runtimeRegistry[runtime]));
+  (Object.keys(runtimeRegistry) as Runtime[]).filter((runtime) =>
+    matches(runtimeRegistry[runtime]),
+  );
 
 /** Undefined if no runtime claims the file's extension. */
 export const runtimeOfFile = (name: string): SourceRuntime | undefined =>
-  runtimesWhere(({ extensions }) => extensions.some((extension) => name.toLowerCase().endsWith(extension))).find(takesSource);
+  runtimesWhere(({ extensions }) =>
+    extensions.some((extension) => name.toLowerCase().endsWith(extension)),
+  ).find(takesSource);

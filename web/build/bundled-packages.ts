@@ -1,4 +1,5 @@
-// Records which packages end up in a build's output, the nested builds of workers and scripts included.
+// Records which packages end up in a build's output, the nested builds of workers and scripts
+// included.
 import type { Plugin } from 'vite';
 
 /** The folders of the packages. Shared by all builds of this process. */
@@ -8,7 +9,8 @@ export const recordPackages = (): Plugin => ({
   name: 'lull:record-packages',
   renderChunk(_code, { moduleIds }) {
     for (const id of moduleIds) {
-      const [folder] = /^[^\0].*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/')) ?? [];
+      const [folder] =
+        /^[^\0].*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/')) ?? [];
       if (folder !== undefined) bundledPackages.add(folder);
     }
   },

@@ -22,23 +22,35 @@ export async function sdkTypes(): Promise<string> {
     return source.startsWith('web/kernel/protocol/contracts/') ? plainContracts : source;
   });
   const [imported] = /^import .*|\bimport\(["'].*/m.exec(types) ?? [];
-  if (imported !== undefined) throw new Error(`sdk.d.ts must not depend on another file: ${imported}`);
+  if (imported !== undefined)
+    throw new Error(`sdk.d.ts must not depend on another file: ${imported}`);
   return types;
 }
 
-/** dist/terminal/index.d.ts, which imports everything that is not specific to Node from sdk.d.ts. */
+/**
+ * dist/terminal/index.d.ts, which imports everything that is not specific to Node from sdk.d.ts.
+ */
 export async function nodeTypes(): Promise<string> {
-  const sources = (await readdir(join(root, 'web/node'))).filter((name) => /^[\w-]+\.ts$/.test(name)).map((name) => `web/node/${name}`);
+  const sources = (await readdir(join(root, 'web/node')))
+    .filter((name) => /^[\w-]+\.ts$/.test(name))
+    .map((name) => `web/node/${name}`);
   // Following the imports would compile the whole kernel, for seconds.
   return bundle('web/node/index.ts', ['--noResolve', ...sources], (source) =>
     source.startsWith('web/node/') ? source : { id: '../site/sdk.js', external: true },
   );
 }
 
-/** Maps an imported source file, by its path from the root, to the one to use instead or to an external module. */
+/**
+ * Maps an imported source file, by its path from the root, to the one to use instead or to an
+ * external module.
+ */
 type Redirect = (source: string) => ResolveIdResult;
 
-async function bundle(entry: string, compilerArgs: readonly string[], redirect: Redirect): Promise<string> {
+async function bundle(
+  entry: string,
+  compilerArgs: readonly string[],
+  redirect: Redirect,
+): Promise<string> {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'lull-types-')));
   try {
     await compile([...compilerArgs, '--outDir', folder]);
@@ -48,7 +60,10 @@ async function bundle(entry: string, compilerArgs: readonly string[], redirect: 
       write: false,
       treeshake: { moduleSideEffects: false },
       experimental: { attachDebugInfo: 'none' },
-      plugins: [resolveIn(folder, redirect), dts({ dtsInput: true, emitDtsOnly: true, tsconfig: false })],
+      plugins: [
+        resolveIn(folder, redirect),
+        dts({ dtsInput: true, emitDtsOnly: true, tsconfig: false }),
+      ],
     });
     return await formatted(output[0].code);
   } finally {
@@ -62,7 +77,8 @@ async function formatted(types: string): Promise<string> {
   return (await format('types.d.ts', spread, { singleQuote: true, printWidth: 140 })).code;
 }
 
-const declarationFile = (folder: string, source: string) => join(folder, source.replace(/\.ts$/, '.d.ts'));
+const declarationFile = (folder: string, source: string) =>
+  join(folder, source.replace(/\.ts$/, '.d.ts'));
 
 /** Checking is left to `tsc -b`. */
 async function compile(args: readonly string[]): Promise<void> {
@@ -71,10 +87,15 @@ async function compile(args: readonly string[]): Promise<void> {
     '--target es2023 --module esnext --moduleResolution bundler --allowImportingTsExtensions --rootDir . --pretty false',
   ].flatMap((line) => line.split(' '));
   try {
-    await promisify(execFile)(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...args], { cwd: root });
+    await promisify(execFile)(
+      process.execPath,
+      [join(root, 'node_modules/typescript/bin/tsc'), ...flags, ...args],
+      { cwd: root },
+    );
   } catch (error) {
     const { stdout = '' } = error as { stdout?: string };
-    // Some of the kernel's schemas have types that cannot be written out (TS4023). Bundling fails if it needs such a file.
+    // Some of the kernel's schemas have types that cannot be written out (TS4023). Bundling fails
+    // if it needs such a file.
     const errors = stdout.match(/error TS\d+/g) ?? [];
     if (errors.length === 0 || errors.some((code) => code !== 'error TS4023'))
       throw new Error(`The types could not be compiled.\n${stdout}`, { cause: error });
@@ -88,7 +109,9 @@ const resolveIn = (folder: string, redirect: Redirect): Plugin => ({
     handler(id, importer) {
       if (importer === undefined) return undefined;
       if (!id.startsWith('.')) return { id, external: true, moduleSideEffects: false };
-      const target = redirect(relative(folder, resolve(dirname(importer), id)).replaceAll(sep, '/'));
+      const target = redirect(
+        relative(folder, resolve(dirname(importer), id)).replaceAll(sep, '/'),
+      );
       return typeof target === 'string' ? declarationFile(folder, target) : target;
     },
   },

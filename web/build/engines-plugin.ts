@@ -1,5 +1,7 @@
 /// <reference types="node" />
-// Vite plugin that builds /engines/: a script and assets for each runtime except JavaScript. File names carry a content hash, so browsers can cache them indefinitely. The page finds their paths in 'virtual:engines'.
+// Vite plugin that builds /engines/: a script and assets for each runtime except JavaScript. File
+// names carry a content hash, so browsers can cache them indefinitely. The page finds their paths
+// in 'virtual:engines'.
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -27,21 +29,30 @@ const runtimes: Readonly<Record<Runtime, EngineSource | 'built-in'>> = {
 };
 
 const enginesId = 'virtual:engines';
-type Paths = Record<string, 'built-in' | { readonly script: string; readonly assets: Readonly<Record<string, string>> }>;
+type Paths = Record<
+  string,
+  'built-in' | { readonly script: string; readonly assets: Readonly<Record<string, string>> }
+>;
 
 interface Engines {
   readonly paths: Paths;
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Serves the engines during development and writes them in a build. `more`: extra engines for a test site. */
+/**
+ * Serves the engines during development and writes them in a build. `more`: extra engines for a
+ * test site.
+ */
 export function engineFilesOfSite(more: Readonly<Record<string, EngineSource>> = {}): Plugin {
   let made: Promise<Engines> | undefined;
   const make = () => (made ??= makeAll({ ...runtimes, ...more }));
   return {
     name: 'lull:engines',
     resolveId: (id) => (id === enginesId ? `\0${enginesId}` : undefined),
-    load: async (id) => (id === `\0${enginesId}` ? `export const engines = ${JSON.stringify((await make()).paths)};` : undefined),
+    load: async (id) =>
+      id === `\0${enginesId}`
+        ? `export const engines = ${JSON.stringify((await make()).paths)};`
+        : undefined,
     configureServer(server) {
       server.middlewares.use('/engines', (request, response, next) => {
         const send = ({ files }: Engines) => {
@@ -61,9 +72,15 @@ export function engineFilesOfSite(more: Readonly<Record<string, EngineSource>> =
 }
 
 const typeOf = (path: string) =>
-  path.endsWith('.js') ? 'text/javascript' : path.endsWith('.wasm') ? 'application/wasm' : 'application/octet-stream';
+  path.endsWith('.js')
+    ? 'text/javascript'
+    : path.endsWith('.wasm')
+      ? 'application/wasm'
+      : 'application/octet-stream';
 
-async function makeAll(sources: Readonly<Record<string, EngineSource | 'built-in'>>): Promise<Engines> {
+async function makeAll(
+  sources: Readonly<Record<string, EngineSource | 'built-in'>>,
+): Promise<Engines> {
   const paths: Paths = {};
   const files = new Map<string, Uint8Array>();
   const add = (name: string, bytes: Uint8Array) => {
@@ -80,21 +97,31 @@ async function makeAll(sources: Readonly<Record<string, EngineSource | 'built-in
     const [script, assets] = await Promise.all([bundleEngineScript(source.entry), source.assets()]);
     paths[runtime] = {
       script: add(`${runtime}.js`, script),
-      assets: Object.fromEntries(Object.entries(assets).map(([name, bytes]) => [name, add(name, bytes)])),
+      assets: Object.fromEntries(
+        Object.entries(assets).map(([name, bytes]) => [name, add(name, bytes)]),
+      ),
     };
-    for (const [name, bytes] of Object.entries((await source.named?.()) ?? {})) files.set(`engines/${name}`, bytes);
+    for (const [name, bytes] of Object.entries((await source.named?.()) ?? {}))
+      files.set(`engines/${name}`, bytes);
   }
   return { paths, files };
 }
 
-/** An engine gets its .wasm from `asset(name)`. Vite would also inline it wherever a library refers to it by a relative URL. */
+/**
+ * An engine gets its .wasm from `asset(name)`. Vite would also inline it wherever a library refers
+ * to it by a relative URL.
+ */
 const withoutInlinedWasm: Plugin = {
   name: 'lull:without-wasm-inside',
   enforce: 'pre',
-  transform: (code) => code.replaceAll(/new URL\("[^"]+\.wasm", ?import\.meta\.url\)/g, 'new URL("files:none")'),
+  transform: (code) =>
+    code.replaceAll(/new URL\("[^"]+\.wasm", ?import\.meta\.url\)/g, 'new URL("files:none")'),
 };
 
-/** Bundles `entry`, relative to the `worker` folder, into one module without imports: the sandbox cannot fetch anything. */
+/**
+ * Bundles `entry`, relative to the `worker` folder, into one module without imports: the sandbox
+ * cannot fetch anything.
+ */
 export async function bundleEngineScript(entry: string): Promise<Uint8Array> {
   const output = await build({
     configFile: false,
@@ -112,7 +139,10 @@ export async function bundleEngineScript(entry: string): Promise<Uint8Array> {
     },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];
-  const chunk = bundle !== undefined && 'output' in bundle ? bundle.output.find((part) => part.type === 'chunk') : undefined;
+  const chunk =
+    bundle !== undefined && 'output' in bundle
+      ? bundle.output.find((part) => part.type === 'chunk')
+      : undefined;
   if (chunk?.type !== 'chunk') throw new Error(`Bundling ${entry} produced no script.`);
   return new TextEncoder().encode(chunk.code);
 }

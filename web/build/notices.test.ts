@@ -7,13 +7,18 @@ import { packageNotice } from './notices.ts';
 function noticeOf(license: string, files: Record<string, string> = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'lull-notice-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'thing', version: '1.0.0', license }));
+  writeFileSync(
+    join(folder, 'package.json'),
+    JSON.stringify({ name: 'thing', version: '1.0.0', license }),
+  );
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return packageNotice(folder);
 }
 
 test("a notice has the package's own licence files", () => {
-  expect(noticeOf('Apache-2.0', { 'LICENSE.md': 'Terms', NOTICE: 'Authors', 'README.md': 'Usage' })).toEqual({
+  expect(
+    noticeOf('Apache-2.0', { 'LICENSE.md': 'Terms', NOTICE: 'Authors', 'README.md': 'Usage' }),
+  ).toEqual({
     title: 'thing 1.0.0 (Apache-2.0)',
     text: 'Terms\n\nAuthors',
   });

@@ -24,26 +24,50 @@ interface Manifest {
   readonly repository?: string | { readonly url: string };
 }
 
-/** @throws Error if the package has no licence file, and licenses/ has no text of the licence that it names */
+/**
+ * @throws Error if the package has no licence file, and licenses/ has no text of the licence that
+ * it names
+ */
 export function packageNotice(folder: string): Notice {
-  const { name, version, license = 'see below', author, homepage, repository } = JSON.parse(read(folder, 'package.json')) as Manifest;
+  const {
+    name,
+    version,
+    license = 'see below',
+    author,
+    homepage,
+    repository,
+  } = JSON.parse(read(folder, 'package.json')) as Manifest;
   const files = readdirSync(folder)
     .filter((file) => /^(?:licen[cs]e|copying|notice)\b/i.test(file))
     .toSorted()
     .map((file) => join(folder, file));
   if (files.length === 0 && existsSync(standardText(license))) files.push(standardText(license));
-  if (files.length === 0) throw new Error(`${name} has no licence file: add the text of its licence to web/build/licenses.`);
+  if (files.length === 0)
+    throw new Error(
+      `${name} has no licence file: add the text of its licence to web/build/licenses.`,
+    );
   const source = (typeof repository === 'object' ? repository.url : repository) ?? homepage;
-  const credits = Object.entries({ Author: typeof author === 'object' ? author.name : author, Source: source });
-  const texts = [...credits.flatMap(([label, value]) => (value ? [`${label}: ${value}`] : [])), ...files.map((file) => read(file))];
+  const credits = Object.entries({
+    Author: typeof author === 'object' ? author.name : author,
+    Source: source,
+  });
+  const texts = [
+    ...credits.flatMap(([label, value]) => (value ? [`${label}: ${value}`] : [])),
+    ...files.map((file) => read(file)),
+  ];
   return { title: `${name} ${version} (${license})`, text: texts.join('\n\n') };
 }
 
 /** What the site ships without bundling it: copied files, and what is compiled into them. */
 export const siteNotices = (): Notice[] => [
   // AssemblyScript's runtime is part of the sample programs.
-  ...['pyodide', '@sqlite.org/sqlite-wasm', 'assemblyscript'].map((name) => packageNotice(join(root, 'node_modules', name))),
-  { title: 'Python and its standard library, in Pyodide (Python-2.0)', text: read(standardText('Python-2.0')) },
+  ...['pyodide', '@sqlite.org/sqlite-wasm', 'assemblyscript'].map((name) =>
+    packageNotice(join(root, 'node_modules', name)),
+  ),
+  {
+    title: 'Python and its standard library, in Pyodide (Python-2.0)',
+    text: read(standardText('Python-2.0')),
+  },
   {
     title: 'Other software compiled into Pyodide, SQLite and Binaryen',
     text: [
@@ -54,7 +78,10 @@ export const siteNotices = (): Notice[] => [
   { title: 'Sample data', text: read(root, 'public/samples/SOURCES.md') },
 ];
 
-/** Must come after the plugins that run nested builds. Each build, nested or not, needs `recordPackages`. */
+/**
+ * Must come after the plugins that run nested builds. Each build, nested or not, needs
+ * `recordPackages`.
+ */
 export const thirdPartyNotices = (more: () => Notice[] = () => []): Plugin => ({
   name: 'lull:third-party-notices',
   apply: 'build',
@@ -62,8 +89,13 @@ export const thirdPartyNotices = (more: () => Notice[] = () => []): Plugin => ({
   generateBundle() {
     const notices = [...[...bundledPackages].toSorted().map(packageNotice), ...more()];
     const rule = '='.repeat(80);
-    const sections = new Set(notices.map(({ title, text }) => `${rule}\n${title}\n${rule}\n\n${text}\n`));
-    const source = ['Lull includes the following third-party software and data.\n', ...sections].join('\n');
+    const sections = new Set(
+      notices.map(({ title, text }) => `${rule}\n${title}\n${rule}\n\n${text}\n`),
+    );
+    const source = [
+      'Lull includes the following third-party software and data.\n',
+      ...sections,
+    ].join('\n');
     this.emitFile({ type: 'asset', fileName: 'third-party-notices.txt', source });
   },
 });

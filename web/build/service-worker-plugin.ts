@@ -14,20 +14,41 @@ export function serviceWorker(): Plugin {
     apply: 'build',
     enforce: 'post',
     async generateBundle(_options, bundle) {
-      // Source maps and the files that other sites import are not part of the page. Few users need the rewriter's 14 MB.
-      const names = Object.keys(bundle).filter((name) => /^assets\/(?!rewrite)/.test(name) && !name.endsWith('.map'));
+      // Source maps and the files that other sites import are not part of the page. Few users need
+      // the rewriter's 14 MB.
+      const names = Object.keys(bundle).filter(
+        (name) => /^assets\/(?!rewrite)/.test(name) && !name.endsWith('.map'),
+      );
       const sandbox = bundle['sandbox.html'];
-      if (sandbox?.type !== 'asset') throw new Error('The sandbox page must be built before the service worker.');
-      this.emitFile({ type: 'asset', fileName: 'sw.js', source: await serviceWorkerScript(names.toSorted(), String(sandbox.source)) });
+      if (sandbox?.type !== 'asset')
+        throw new Error('The sandbox page must be built before the service worker.');
+      this.emitFile({
+        type: 'asset',
+        fileName: 'sw.js',
+        source: await serviceWorkerScript(names.toSorted(), String(sandbox.source)),
+      });
     },
   };
 }
 
-/** `names` contain a hash of each file's content, so together with the sandbox page they identify this version. */
-export async function serviceWorkerScript(names: readonly string[], sandbox: string): Promise<string> {
-  const version = createHash('sha256').update(names.join('\n')).update('\0').update(sandbox).digest('hex').slice(0, 16);
+/**
+ * `names` contain a hash of each file's content, so together with the sandbox page they identify
+ * this version.
+ */
+export async function serviceWorkerScript(
+  names: readonly string[],
+  sandbox: string,
+): Promise<string> {
+  const version = createHash('sha256')
+    .update(names.join('\n'))
+    .update('\0')
+    .update(sandbox)
+    .digest('hex')
+    .slice(0, 16);
   const module = `export const files = ${JSON.stringify(names.map((name) => `/${name}`))}; export const version = ${JSON.stringify(version)};`;
-  const entry = fileURLToPath(new URL('../../worker/service-worker/service-worker.ts', import.meta.url));
+  const entry = fileURLToPath(
+    new URL('../../worker/service-worker/service-worker.ts', import.meta.url),
+  );
   const output = await build({
     configFile: false,
     root: fileURLToPath(new URL('../../worker/', import.meta.url)),
@@ -41,7 +62,13 @@ export async function serviceWorkerScript(names: readonly string[], sandbox: str
         load: (id) => (id === `\0${filesId}` ? module : undefined),
       },
     ],
-    build: { write: false, target: 'es2022', minify: true, modulePreload: false, lib: { entry, formats: ['iife'], name: 'site' } },
+    build: {
+      write: false,
+      target: 'es2022',
+      minify: true,
+      modulePreload: false,
+      lib: { entry, formats: ['iife'], name: 'site' },
+    },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];
   const [chunk] = bundle !== undefined && 'output' in bundle ? bundle.output : [];

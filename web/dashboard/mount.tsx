@@ -19,21 +19,42 @@ export { renderProblem } from './problem-page.tsx';
 
 // A first-time visitor waits for one page only; the others are prefetched when the browser is idle.
 const DataPage = lazyPage(() => import('./data/data-page.tsx').then((module) => module.DataPage));
-const ObjectPage = lazyPage(() => import('./data/object-page.tsx').then((module) => module.ObjectPage));
-const ExamplesPage = lazyPage(() => import('./examples/examples-page.tsx').then((module) => module.ExamplesPage));
+const ObjectPage = lazyPage(() =>
+  import('./data/object-page.tsx').then((module) => module.ObjectPage),
+);
+const ExamplesPage = lazyPage(() =>
+  import('./examples/examples-page.tsx').then((module) => module.ExamplesPage),
+);
 const JobPage = lazyPage(() => import('./job/job-page.tsx').then((module) => module.JobPage));
 const JobsPage = lazyPage(() => import('./jobs/jobs-page.tsx').then((module) => module.JobsPage));
-const NetworkPage = lazyPage(() => import('./network/network-page.tsx').then((module) => module.NetworkPage));
-const NewJobPage = lazyPage(() => import('./new-job/new-job-page.tsx').then((module) => module.NewJobPage));
-const SamplesPage = lazyPage(() => import('./samples/samples-page.tsx').then((module) => module.SamplesPage));
-const SettingsPage = lazyPage(() => import('./settings/settings-page.tsx').then((module) => module.SettingsPage));
-const UsagePage = lazyPage(() => import('./usage/usage-page.tsx').then((module) => module.UsagePage));
+const NetworkPage = lazyPage(() =>
+  import('./network/network-page.tsx').then((module) => module.NetworkPage),
+);
+const NewJobPage = lazyPage(() =>
+  import('./new-job/new-job-page.tsx').then((module) => module.NewJobPage),
+);
+const SamplesPage = lazyPage(() =>
+  import('./samples/samples-page.tsx').then((module) => module.SamplesPage),
+);
+const SettingsPage = lazyPage(() =>
+  import('./settings/settings-page.tsx').then((module) => module.SettingsPage),
+);
+const UsagePage = lazyPage(() =>
+  import('./usage/usage-page.tsx').then((module) => module.UsagePage),
+);
 const AppsPage = lazyPage(() => import('./apps/apps-page.tsx').then((module) => module.AppsPage));
 const AppPage = lazyPage(() => import('./apps/app-page.tsx').then((module) => module.AppPage));
-const NewAppPage = lazyPage(() => import('./apps/new-app-page.tsx').then((module) => module.NewAppPage));
-const OperatorPage = lazyPage(() => import('./operator/operator-page.tsx').then((module) => module.OperatorPage));
+const NewAppPage = lazyPage(() =>
+  import('./apps/new-app-page.tsx').then((module) => module.NewAppPage),
+);
+const OperatorPage = lazyPage(() =>
+  import('./operator/operator-page.tsx').then((module) => module.OperatorPage),
+);
 
-/** Renders the pages into `root`. They read `snapshots` and send commands through the other deps, none of which has to be ready yet. */
+/**
+ * Renders the pages into `root`. They read `snapshots` and send commands through the other deps,
+ * none of which has to be ready yet.
+ */
 export function mountDashboard(root: HTMLElement, deps: DashboardDeps): void {
   notifyWhenDone(deps.snapshots, navigate);
   confirmCloseDuringHandover(deps.snapshots);
@@ -52,9 +73,13 @@ function Dashboard() {
   // Deferred, so that React renders the next page in short steps.
   const path = useDeferredValue(usePath());
   const route = routeOf(path);
-  // If the kernel never started, every page would wait for ever. After a later failure they still have something to show.
-  const startupError = useSnapshot(({ phase, self }) => (phase.kind === 'failed' && self === null ? phase.sentence : undefined));
-  if (startupError !== undefined) return <ProblemPage what="Lull could not start" toDo={startupError} />;
+  // If the kernel never started, every page would wait for ever. After a later failure they still
+  // have something to show.
+  const startupError = useSnapshot(({ phase, self }) =>
+    phase.kind === 'failed' && self === null ? phase.sentence : undefined,
+  );
+  if (startupError !== undefined)
+    return <ProblemPage what="Lull could not start" toDo={startupError} />;
   return (
     <Shell route={route}>
       <InvitePrompt />

@@ -1,18 +1,26 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { lookingForOthers } from '../kernel/protocol/contracts/membership.ts';
-import { drawEveryMs, joinedMembers, throttleUpdates, phaseOf, type DashboardSnapshot } from './snapshots.ts';
+import {
+  drawEveryMs,
+  joinedMembers,
+  throttleUpdates,
+  phaseOf,
+  type DashboardSnapshot,
+} from './snapshots.ts';
 
 it('reports no members while the tab is still joining', () => {
   const view = (signaling: string, signalingReason: string, tabs = 1) =>
     ({ signaling, signalingReason, members: Array.from({ length: tabs }, () => ({})) }) as never;
   const met = (group: never) => joinedMembers({ phase: phaseOf(group), group })?.length;
   expect(phaseOf(view('down', lookingForOthers))).toEqual({ kind: 'starting' });
-  expect([view('down', lookingForOthers), view('down', lookingForOthers, 3), view('up', ''), view('down', 'Away.')].map(met)).toEqual([
-    undefined,
-    3,
-    1,
-    1,
-  ]);
+  expect(
+    [
+      view('down', lookingForOthers),
+      view('down', lookingForOthers, 3),
+      view('up', ''),
+      view('down', 'Away.'),
+    ].map(met),
+  ).toEqual([undefined, 3, 1, 1]);
 });
 
 describe('throttled updates', () => {

@@ -7,14 +7,23 @@ import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
-import { lookingForOthers, membershipContract, type GroupView } from '../kernel/protocol/contracts/membership.ts';
+import {
+  lookingForOthers,
+  membershipContract,
+  type GroupView,
+} from '../kernel/protocol/contracts/membership.ts';
 import { namesContract } from '../kernel/protocol/contracts/names.ts';
 import { networkContract, type LinkInfo } from '../kernel/protocol/contracts/network.ts';
 import { resourcesContract, type ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
 import type { Bus } from '../kernel/service.ts';
-import { activitySample, activitySampleMs, withActivitySample, type ActivitySample } from './donate/history/last-hour.ts';
+import {
+  activitySample,
+  activitySampleMs,
+  withActivitySample,
+  type ActivitySample,
+} from './donate/history/last-hour.ts';
 import { countBusyCores } from './charts/busy-cores.ts';
 import { appendSample, BusyCores, emptySeries, type TimeSeries } from './charts/time-series.ts';
 
@@ -56,7 +65,10 @@ export interface DashboardSnapshot {
   readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
   readonly kept: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
-  /** Whether the site has a TURN server, and whether this browser connects through it alone; null until it is known. */
+  /**
+   * Whether the site has a TURN server, and whether this browser connects through it alone; null
+   * until it is known.
+   */
   readonly relay: { readonly offered: boolean; readonly only: boolean } | null;
   /** Display names by identity. */
   readonly ownNames: Readonly<Record<string, string>>;
@@ -67,7 +79,10 @@ export interface DashboardSnapshot {
   readonly firstVisit: boolean;
   /** Why no database could be opened; '' if one was. */
   readonly storageProblem: string;
-  /** Why the open store was closed: the browser or the user cleared it, or a newer site took it over. '' while it is open. */
+  /**
+   * Why the open store was closed: the browser or the user cleared it, or a newer site took it
+   * over. '' while it is open.
+   */
   readonly storageClosed: string;
   /** Activity samples of the last hour, the newest last. */
   readonly lastHour: readonly ActivitySample[];
@@ -78,7 +93,10 @@ export interface DashboardSnapshot {
 export type SnapshotStore = StoreApi<DashboardSnapshot>;
 
 const tickMs = 1_000;
-/** A running job publishes dozens of times a second, and every render uses CPU time that was donated to jobs. */
+/**
+ * A running job publishes dozens of times a second, and every render uses CPU time that was donated
+ * to jobs.
+ */
 export const drawEveryMs = 250;
 const rateSamplesMax = 180;
 /** How many jobs have their rate tracked, the newest first. */
@@ -113,7 +131,10 @@ export function createSnapshotStore(): SnapshotStore {
   }));
 }
 
-/** Feeds `store` from a kernel until `disconnect`. After a kernel restart, connect again with the same store, so that pages and charts retain their state. */
+/**
+ * Feeds `store` from a kernel until `disconnect`. After a kernel restart, connect again with the
+ * same store, so that pages and charts retain their state.
+ */
 export function connectSnapshots(
   bus: Bus,
   store: SnapshotStore = createSnapshotStore(),
@@ -121,7 +142,9 @@ export function connectSnapshots(
   const set = store.setState;
   const { soon, immediately, stop } = throttleUpdates(set);
   const timed = <T>(value: T): Timestamped<T> => ({ value, atMs: performance.now() });
-  set({ self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) } });
+  set({
+    self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) },
+  });
   const busy = new BusyCores(performance.now());
   const cancels = [
     bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
@@ -138,7 +161,9 @@ export function connectSnapshots(
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
     bus.watch(schedulerContract, 'given', (given) => soon({ given })),
-    bus.watch(schedulerContract, 'handOver', (handOver) => immediately({ handOver: timed(handOver) })),
+    bus.watch(schedulerContract, 'handOver', (handOver) =>
+      immediately({ handOver: timed(handOver) }),
+    ),
     bus.watch(blocksContract, 'usage', (kept) => soon({ kept })),
     bus.watch(namesContract, 'names', ({ names }) =>
       soon({ ownNames: Object.fromEntries(names.map(({ identity, name }) => [identity, name])) }),
@@ -152,7 +177,9 @@ export function connectSnapshots(
     set({ jobRates: sampleRates(jobRates, jobs ?? []) });
     const now = performance.now();
     if (now - sampledAtMs < activitySampleMs - tickMs / 2) return;
-    set({ lastHour: withActivitySample(lastHour, activitySample(busy.mean(now), resources?.value)) });
+    set({
+      lastHour: withActivitySample(lastHour, activitySample(busy.mean(now), resources?.value)),
+    });
     sampledAtMs = now;
   }, tickMs);
   return {
@@ -165,7 +192,10 @@ export function connectSnapshots(
   };
 }
 
-/** Batches updates: applies one immediately after a quiet period, otherwise at most every `drawEveryMs`. */
+/**
+ * Batches updates: applies one immediately after a quiet period, otherwise at most every
+ * `drawEveryMs`.
+ */
 export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void) {
   let pending: Partial<DashboardSnapshot> = {};
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -198,11 +228,20 @@ export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void)
 }
 
 /** The group's members, this tab first; undefined while it is still joining. */
-export const joinedMembers = ({ phase, group }: Pick<DashboardSnapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
+export const joinedMembers = ({
+  phase,
+  group,
+}: Pick<DashboardSnapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
   phase.kind === 'starting' ? undefined : group?.members;
 
-/** Whether another tab of this browser leads the store. A tab that has no store because the browser refuses storage does not count. */
-export const isSecondTab = ({ group, storageProblem }: Pick<DashboardSnapshot, 'group' | 'storageProblem'>): boolean =>
+/**
+ * Whether another tab of this browser leads the store. A tab that has no store because the browser
+ * refuses storage does not count.
+ */
+export const isSecondTab = ({
+  group,
+  storageProblem,
+}: Pick<DashboardSnapshot, 'group' | 'storageProblem'>): boolean =>
   group !== null && group.members[0]?.store === null && storageProblem === '';
 
 export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
@@ -213,7 +252,10 @@ export function phaseOf({ members, signaling, signalingReason }: GroupView): Joi
 }
 
 /** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */
-export function sampleRates(rates: Readonly<Record<string, TimeSeries>>, jobs: readonly JobSummary[]): Record<string, TimeSeries> {
+export function sampleRates(
+  rates: Readonly<Record<string, TimeSeries>>,
+  jobs: readonly JobSummary[],
+): Record<string, TimeSeries> {
   const next: Record<string, TimeSeries> = {};
   for (const { id, state, ratePerSecond } of jobs.slice(0, rateJobsMax)) {
     const series = rates[id];

@@ -1,4 +1,5 @@
-// The handshake with the embedding page. Its origin is taken only from MessageEvent.origin, which the browser sets.
+// The handshake with the embedding page. Its origin is taken only from MessageEvent.origin, which
+// the browser sets.
 import { portVersion, type WindowMessage } from '../sdk/remote/port-protocol.ts';
 
 export interface Embedder {
@@ -11,15 +12,30 @@ export interface Embedder {
 }
 
 const secretForm = /^[0-9a-f]{64}$/;
-const isSecretOrNull = (value: unknown): value is string | null => value === null || (typeof value === 'string' && secretForm.test(value));
+const isSecretOrNull = (value: unknown): value is string | null =>
+  value === null || (typeof value === 'string' && secretForm.test(value));
 
-/** Resolves on the first valid `open` message from this frame's direct parent. Never resolves in a top-level page. */
+/**
+ * Resolves on the first valid `open` message from this frame's direct parent. Never resolves in a
+ * top-level page.
+ */
 export function waitForEmbedder(frame: Window): Promise<Embedder> {
   return new Promise((resolve) => {
     if (frame.parent === frame) return;
-    const listen = ({ source, origin, data, ports }: MessageEvent<Partial<WindowMessage> | null>) => {
+    const listen = ({
+      source,
+      origin,
+      data,
+      ports,
+    }: MessageEvent<Partial<WindowMessage> | null>) => {
       const [port] = ports;
-      if (source !== frame.parent || port === undefined || data?.lull !== 'open' || data.version !== portVersion) return;
+      if (
+        source !== frame.parent ||
+        port === undefined ||
+        data?.lull !== 'open' ||
+        data.version !== portVersion
+      )
+        return;
       const { identity, network } = data as { identity: unknown; network: unknown };
       if (!isSecretOrNull(identity) || !isSecretOrNull(network)) return;
       frame.removeEventListener('message', listen);

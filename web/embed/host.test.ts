@@ -14,7 +14,10 @@ import { lullOf } from '../sdk/testing/lull-of.ts';
 
 /** Two ends of a port that delivers cloned messages in order. */
 function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
-  const listeners: Record<'page' | 'host', ((event: { data?: unknown }) => void)[]> = { page: [], host: [] };
+  const listeners: Record<'page' | 'host', ((event: { data?: unknown }) => void)[]> = {
+    page: [],
+    host: [],
+  };
   const said: { t: string }[] = [];
   const end = (here: 'page' | 'host', there: 'page' | 'host') => ({
     postMessage: (message: unknown) => {
@@ -37,7 +40,12 @@ function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
 const closing: (() => void)[] = [];
 afterEach(() => closing.splice(0).forEach((close) => close()));
 
-async function served(seed: string, donors: number, allowances: Partial<EmbedLimits> = {}, delayMs = 1) {
+async function served(
+  seed: string,
+  donors: number,
+  allowances: Partial<EmbedLimits> = {},
+  delayMs = 1,
+) {
   const group = new TestGroup({
     seed,
     network: { delayMs },
@@ -65,7 +73,10 @@ async function served(seed: string, donors: number, allowances: Partial<EmbedLim
     kept: true,
     allowances,
   });
-  const connection = createPortConnection(page, 'https://lull.example', { onEnd: () => undefined, runReduce });
+  const connection = createPortConnection(page, 'https://lull.example', {
+    onEnd: () => undefined,
+    runReduce,
+  });
   closing.push(() => connection.net.close());
   await group.clock.finish(connection.up);
   return { group, embedded, lull, net: connection.net, page, said, givers };
@@ -74,7 +85,10 @@ async function served(seed: string, donors: number, allowances: Partial<EmbedLim
 describe('an embedding page', () => {
   it('runs a map, follows it, and reads results in order, as completed and one by one', async () => {
     const { group, net, lull } = await served('embed map', 2);
-    const job = net.map((n: number) => 2 * n, [0, 1, 2, 3, 4, 5], { name: 'doubles', args: { by: 2 } });
+    const job = net.map((n: number) => 2 * n, [0, 1, 2, 3, 4, 5], {
+      name: 'doubles',
+      args: { by: 2 },
+    });
     expect([job.state, job.id, job.args]).toEqual(['uploading', '', { by: 2 }]);
     let changes = 0;
     job.subscribe(() => changes++);
@@ -89,7 +103,9 @@ describe('an embedding page', () => {
     })();
     await group.clock.finish(reading);
     expect(completed.toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5]);
-    expect(await group.clock.finish(job.reduce((sum, value) => sum + (value as number), 0))).toBe(30);
+    expect(await group.clock.finish(job.reduce((sum, value) => sum + (value as number), 0))).toBe(
+      30,
+    );
     expect(net.jobs()).toEqual([job]);
     expect(net.job(job.id)).toBe(job);
     expect(net.self).toEqual(lull.self);
@@ -102,9 +118,20 @@ describe('an embedding page', () => {
   it('receives a failed item with its remote stack', async () => {
     const { group, net } = await served('embed failure', 2);
     const job = net.map('export default (n) => n', { range: [0, 9] });
-    const error = (await group.clock.finish(job.values().catch((caught: unknown) => caught))) as AggregateError;
-    expect(error.errors).toEqual([expect.objectContaining({ name: 'ItemError', index: 7, message: expect.stringContaining('Item 7: ') })]);
-    await expect(group.clock.finish(job.reduce((sum) => sum, 0))).rejects.toMatchObject({ name: 'ItemError', index: 7 });
+    const error = (await group.clock.finish(
+      job.values().catch((caught: unknown) => caught),
+    )) as AggregateError;
+    expect(error.errors).toEqual([
+      expect.objectContaining({
+        name: 'ItemError',
+        index: 7,
+        message: expect.stringContaining('Item 7: '),
+      }),
+    ]);
+    await expect(group.clock.finish(job.reduce((sum) => sum, 0))).rejects.toMatchObject({
+      name: 'ItemError',
+      index: 7,
+    });
   });
 
   it('sends long lists in chunks, and gets an error for an unsendable value', async () => {
@@ -115,7 +142,10 @@ describe('an embedding page', () => {
     );
     await group.clock.finish(job.ready);
     await group.clock.until(() => job.progress.items === 12_000, 5_000, 'the items');
-    const bad = net.map('export default (n) => n', [...Array.from({ length: 6_000 }, () => 0), () => 1] as number[]);
+    const bad = net.map('export default (n) => n', [
+      ...Array.from({ length: 6_000 }, () => 0),
+      () => 1,
+    ] as number[]);
     await expect(group.clock.finish(bad.ready)).rejects.toMatchObject({
       code: 'bad-input',
       message: 'Item 6000 cannot be sent: a function.',
@@ -125,7 +155,10 @@ describe('an embedding page', () => {
 
   it('maps over the rows of a table, and over files', async () => {
     const { group, net } = await served('embed tables', 1);
-    const rows = net.map('export default (row) => row', { table: new Blob(['a;b\n1;0,5\n2;\n']), separator: ';' });
+    const rows = net.map('export default (row) => row', {
+      table: new Blob(['a;b\n1;0,5\n2;\n']),
+      separator: ';',
+    });
     await group.clock.finish(rows.ready);
     expect(await group.clock.finish(rows.inputs(0, 5))).toEqual([
       { a: 1, b: 0.5 },
@@ -135,7 +168,9 @@ describe('an embedding page', () => {
     await group.clock.finish(files.ready);
     const [file] = (await group.clock.finish(files.inputs(0, 1))) as Blob[];
     expect(await file!.text()).toBe('ACGT');
-    await expect(group.clock.finish(net.map('export default (n) => n', { table: 'a;b\nx;1,234' }).ready)).rejects.toMatchObject({
+    await expect(
+      group.clock.finish(net.map('export default (n) => n', { table: 'a;b\nx;1,234' }).ready),
+    ).rejects.toMatchObject({
       code: 'bad-input',
       message: expect.stringContaining('Say so with decimal'),
     });
@@ -145,8 +180,16 @@ describe('an embedding page', () => {
     const { group, net, embedded, lull } = await served('embed abort', 2, {}, 250);
     const early = new AbortController();
     const late = new AbortController();
-    const first = net.map('export default (n) => n', { range: [0, 100_000] }, { signal: early.signal });
-    const second = net.map('export default (n) => n', { range: [0, 100_000] }, { signal: late.signal });
+    const first = net.map(
+      'export default (n) => n',
+      { range: [0, 100_000] },
+      { signal: early.signal },
+    );
+    const second = net.map(
+      'export default (n) => n',
+      { range: [0, 100_000] },
+      { signal: late.signal },
+    );
     // The jobs are created here; other peers acknowledge them half a second later.
     await group.clock.until(() => lull.jobs().length === 2, 30_000, 'the jobs');
     early.abort();
@@ -154,19 +197,26 @@ describe('an embedding page', () => {
     await group.clock.finish(second.ready);
     late.abort();
     expect(await group.clock.finish(second.done)).toBe('cancelled');
-    expect(await Promise.all(lull.jobs().map(async ({ id }) => (await group.summary(embedded, id as never))?.state))).toEqual([
-      'cancelled',
-      'cancelled',
-    ]);
+    expect(
+      await Promise.all(
+        lull.jobs().map(async ({ id }) => (await group.summary(embedded, id as never))?.state),
+      ),
+    ).toEqual(['cancelled', 'cancelled']);
   });
 
   it('cannot donate or find the jobs of other identities', async () => {
     const { group, net, givers, embedded } = await served('embed theirs', 1);
     const theirs = await group.clock.finish(
-      lullOf(group, givers[0]!).submit({ name: 'theirs', code: 'export default (n) => n', inputs: { range: [0, 5] } }),
+      lullOf(group, givers[0]!).submit({
+        name: 'theirs',
+        code: 'export default (n) => n',
+        inputs: { range: [0, 5] },
+      }),
     );
     await expect(net.donate(true)).rejects.toMatchObject({ code: 'refused' });
-    await expect(group.clock.finish(net.find(theirs.id))).rejects.toMatchObject({ code: 'refused' });
+    await expect(group.clock.finish(net.find(theirs.id))).rejects.toMatchObject({
+      code: 'refused',
+    });
     expect(await group.summary(embedded, theirs.id as never)).toBeDefined();
     expect([net.jobs(), net.job(theirs.id)]).toEqual([[], undefined]);
   });
@@ -174,12 +224,20 @@ describe('an embedding page', () => {
   it('is refused every operation on the job of another identity', async () => {
     const { group, page, said, givers } = await served('embed by id', 1);
     const theirs = await group.clock.finish(
-      lullOf(group, givers[0]!).submit({ name: 'theirs', code: 'export default (n) => n', inputs: { range: [0, 5] } }),
+      lullOf(group, givers[0]!).submit({
+        name: 'theirs',
+        code: 'export default (n) => n',
+        inputs: { range: [0, 5] },
+      }),
     );
     page.postMessage({ t: 'call', id: 900, method: 'source', job: theirs.id, args: [] });
     page.postMessage({ t: 'open', id: 901, job: theirs.id, order: 'input' });
     page.postMessage({ t: 'pull', id: 901, max: 10 });
-    await group.clock.until(() => said.filter(({ t }) => t === 'fault').length >= 2, 5_000, 'the refusals');
+    await group.clock.until(
+      () => said.filter(({ t }) => t === 'fault').length >= 2,
+      5_000,
+      'the refusals',
+    );
     expect(said.filter(({ t }) => t === 'fault')).toEqual([
       expect.objectContaining({ fault: expect.objectContaining({ code: 'not-found' }) }),
       expect.objectContaining({ fault: expect.objectContaining({ code: 'not-found' }) }),
@@ -188,10 +246,19 @@ describe('an embedding page', () => {
 
   it('is disconnected for an invalid message, or for too many', async () => {
     for (const [seed, send] of [
-      ['malformed', (page: Port) => page.postMessage({ t: 'call', id: 1, method: 'donate', job: null, args: [true] })],
-      ['flood', (page: Port) => Array.from({ length: 60 }, (_, n) => page.postMessage({ t: 'ping', n }))],
+      [
+        'malformed',
+        (page: Port) =>
+          page.postMessage({ t: 'call', id: 1, method: 'donate', job: null, args: [true] }),
+      ],
+      [
+        'flood',
+        (page: Port) => Array.from({ length: 60 }, (_, n) => page.postMessage({ t: 'ping', n })),
+      ],
     ] as const) {
-      const { group, page, said, net } = await served(seed, 0, { messages: { perSecond: 1, burst: 50 } });
+      const { group, page, said, net } = await served(seed, 0, {
+        messages: { perSecond: 1, burst: 50 },
+      });
       send(page);
       await group.clock.until(() => said.some(({ t }) => t === 'refused'), 1_000, 'the end');
       await expect(net.find('0'.repeat(64))).rejects.toMatchObject({ name: 'LullError' });
@@ -199,9 +266,14 @@ describe('an embedding page', () => {
   });
 
   it('is delayed when it exceeds a rate or concurrency limit', async () => {
-    const { group, net } = await served('embed rates', 0, { costly: { perSecond: 1, burst: 2 }, putsAtOnceMax: 1 });
+    const { group, net } = await served('embed rates', 0, {
+      costly: { perSecond: 1, burst: 2 },
+      putsAtOnceMax: 1,
+    });
     const began = group.clock.now();
-    const puts = await group.clock.finish(Promise.all(['a', 'b', 'c', 'd'].map((text) => net.put(text, { name: `${text}.txt` }))));
+    const puts = await group.clock.finish(
+      Promise.all(['a', 'b', 'c', 'd'].map((text) => net.put(text, { name: `${text}.txt` }))),
+    );
     expect(group.clock.now() - began).toBeGreaterThanOrEqual(2_000);
     expect(await (await group.clock.finish(net.get(puts[3]!))).text()).toBe('d');
     expect(await group.clock.finish(net.exportIdentity())).toBe('5'.repeat(64));

@@ -1,4 +1,6 @@
-// Serves the public API to one embedding page over one port, restricting what it may call (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs.ts). The page cannot donate, change limits, or see the jobs of other identities.
+// Serves the public API to one embedding page over one port, restricting what it may call
+// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs.ts). The page
+// cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { evictOldest } from '../kernel/lib/collections/evict-oldest.ts';
@@ -12,13 +14,22 @@ import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, snapshotOf } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs.ts';
-import { parseArgs, parseFrame, type ArgsOf, type EmbedFrame, type WireInputs } from './request-schemas.ts';
+import {
+  parseArgs,
+  parseFrame,
+  type ArgsOf,
+  type EmbedFrame,
+  type WireInputs,
+} from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
 
 /** Subset of MessagePort. */
 export interface HostPort {
   postMessage(message: ToPage): void;
-  addEventListener(type: 'message' | 'messageerror' | 'close', listener: (event: { readonly data?: unknown }) => void): void;
+  addEventListener(
+    type: 'message' | 'messageerror' | 'close',
+    listener: (event: { readonly data?: unknown }) => void,
+  ): void;
   start(): void;
   close(): void;
 }
@@ -33,13 +44,25 @@ export interface EmbedHostOptions {
   /** The identity outlives the page. */
   readonly kept: boolean;
   readonly allowances?: Partial<EmbedLimits>;
-  /** The client is a program of this machine's user, so it may read any job whose id it has, as the site's own pages may. */
+  /**
+   * The client is a program of this machine's user, so it may read any job whose id it has, as the
+   * site's own pages may.
+   */
   readonly readsAnyJob?: boolean;
 }
 
 /** Changes are batched and sent at most this often. */
 const pushEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps', 'findJobs']);
+const costly = new Set<string>([
+  'start',
+  'find',
+  'usage',
+  'put',
+  'get',
+  'host',
+  'findApps',
+  'findJobs',
+]);
 const appHandlesMax = 256;
 
 type Call = Extract<EmbedFrame, { t: 'call' }>;
@@ -128,14 +151,27 @@ export class EmbedHost {
     ];
     this.#unwatch = () => watches.forEach((cancel) => cancel());
     const methods = [...Object.keys(jobMethods), ...netMethods, 'encoded-completed'];
-    this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
+    this.#send({
+      t: 'up',
+      kept: this.options.kept,
+      methods,
+      state: this.#mirror.changes(this.#jobs.all()) ?? {},
+    });
   }
 
   #onMessage(data: unknown): void {
     if (this.#stopped) return;
-    if (!this.#messages.take()) return this.refuse({ code: 'overloaded', message: 'The embedding page exceeded the message rate limit.' });
+    if (!this.#messages.take())
+      return this.refuse({
+        code: 'overloaded',
+        message: 'The embedding page exceeded the message rate limit.',
+      });
     const frame = parseFrame(data);
-    if (frame === undefined) return this.refuse({ code: 'malformed', message: 'Invalid message from the embedding page.' });
+    if (frame === undefined)
+      return this.refuse({
+        code: 'malformed',
+        message: 'Invalid message from the embedding page.',
+      });
     switch (frame.t) {
       case 'call':
         return void this.#call(frame);
@@ -158,9 +194,12 @@ export class EmbedHost {
   async #call(call: Call): Promise<void> {
     const { id, method } = call;
     try {
-      if (!this.#up) throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
-      if (this.#calls.has(id)) throw new LullError('conflict', 'A call with this id is already in progress.');
-      if (this.#calls.size >= this.#limits.callsAtOnceMax) throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
+      if (!this.#up)
+        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
+      if (this.#calls.has(id))
+        throw new LullError('conflict', 'A call with this id is already in progress.');
+      if (this.#calls.size >= this.#limits.callsAtOnceMax)
+        throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
     } catch (error) {
       return this.#send({ t: 'fault', id, fault: faultOf(error) });
     }
@@ -170,10 +209,12 @@ export class EmbedHost {
       // An app must receive its calls in order, even if one was delayed and the next was not.
       const turn = this.#throttle(this.#callRate);
       await (this.#admitted = this.#admitted.then(() => turn));
-      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method)) await this.#throttle(this.#costlyRate);
+      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method))
+        await this.#throttle(this.#costlyRate);
       if (method === 'put') leave = await this.#puts.acquire();
       const value = await this.#dispatch(call);
-      // Send the state first, so that what the page reads after its call is not older than the response.
+      // Send the state first, so that what the page reads after its call is not older than the
+      // response.
       this.#pushState();
       this.#send({ t: 'answer', id, value });
     } catch (error) {
@@ -199,7 +240,8 @@ export class EmbedHost {
         return void (await this.#lull.findJobs());
       case 'host': {
         const [code, options] = argsOf(method, args);
-        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus })).id;
+        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus }))
+          .id;
       }
       case 'app':
         return this.#callApp(argsOf(method, args), onStatus);
@@ -231,7 +273,8 @@ export class EmbedHost {
       case 'usage': {
         const { identity } = this.#lull.self;
         const [{ taker = identity, ...options }] = argsOf(method, args);
-        if (taker !== identity) throw new LullError('refused', 'This client cannot read the usage of other identities.');
+        if (taker !== identity)
+          throw new LullError('refused', 'This client cannot read the usage of other identities.');
         return this.#lull.usage({ ...options, taker: identity });
       }
       case 'exportIdentity':
@@ -240,7 +283,10 @@ export class EmbedHost {
     }
   }
 
-  async #callApp([{ id, credential }, method, args]: ArgsOf<'app'>, onStatus: (sentence: string) => void): Promise<unknown> {
+  async #callApp(
+    [{ id, credential }, method, args]: ArgsOf<'app'>,
+    onStatus: (sentence: string) => void,
+  ): Promise<unknown> {
     const key = `${id} ${credential}`;
     const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
     evictOldest(this.#apps.set(key, app), appHandlesMax);
@@ -252,7 +298,8 @@ export class EmbedHost {
   }
 
   async #callJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
-    if (key === null) throw new LullError('malformed', `The call to ${method} does not specify a job.`);
+    if (key === null)
+      throw new LullError('malformed', `The call to ${method} does not specify a job.`);
     const job = this.#jobs.of(key);
     if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
     if (jobMethods[method].paged) argsOf('page', args);
@@ -260,11 +307,19 @@ export class EmbedHost {
   }
 
   /** Resolves when the tab may be closed. */
-  async #start(key: number, spec: ReturnType<typeof argsOf<'start'>>[1], signal: AbortSignal): Promise<void> {
-    if (this.#jobs.has(key)) throw new LullError('conflict', 'A job with this key has already been started.');
+  async #start(
+    key: number,
+    spec: ReturnType<typeof argsOf<'start'>>[1],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#jobs.has(key))
+      throw new LullError('conflict', 'A job with this key has already been started.');
     const { code, inputs, ...options } = spec;
     // The SDK validates the options.
-    const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), { ...(options as Partial<JobSpec>), signal });
+    const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), {
+      ...(options as Partial<JobSpec>),
+      signal,
+    });
     this.#jobs.started(key, job);
     const unsubscribe = job.subscribe(() => this.#changed());
     try {
@@ -288,7 +343,10 @@ export class EmbedHost {
     if (this.#listValues + values.length > this.#limits.listValuesMax) {
       this.#listValues -= list.values.length;
       this.#lists.delete(number);
-      throw new LullError('too-large', `At most ${this.#limits.listValuesMax.toLocaleString('en')} items can be in transit at a time.`);
+      throw new LullError(
+        'too-large',
+        `At most ${this.#limits.listValuesMax.toLocaleString('en')} items can be in transit at a time.`,
+      );
     }
     this.#listValues += values.length;
     for (const value of values) list.values.push(value);
@@ -299,19 +357,25 @@ export class EmbedHost {
   #inputsOf(inputs: WireInputs): Inputs {
     if (!('list' in inputs)) return inputs as Inputs;
     const list = this.#lists.get(inputs.list);
-    if (list === undefined || !list.whole) throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
+    if (list === undefined || !list.whole)
+      throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
     this.#lists.delete(inputs.list);
     this.#listValues -= list.values.length;
     return { items: list.values };
   }
 
   #open({ id, job: key, order }: Extract<EmbedFrame, { t: 'open' }>): void {
-    if (this.#streams.has(id)) throw new LullError('conflict', 'A result stream with this id is already open.');
+    if (this.#streams.has(id))
+      throw new LullError('conflict', 'A result stream with this id is already open.');
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
       throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
     const job = this.#jobs.of(key);
     const results =
-      order === 'input' ? job : order === 'completed' ? job.asCompleted() : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
+      order === 'input'
+        ? job
+        : order === 'completed'
+          ? job.asCompleted()
+          : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }
 
@@ -362,7 +426,8 @@ export class EmbedHost {
   /** Runs `work`, and reports an exception as the fault of request `id`. */
   #reportingFaults(id: number | null, work: () => void): void {
     try {
-      if (!this.#up) throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
+      if (!this.#up)
+        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
       work();
     } catch (error) {
       if (id !== null) this.#send({ t: 'fault', id, fault: faultOf(error) });
@@ -389,9 +454,13 @@ export class EmbedHost {
 
 const isJobMethod = (method: string): method is JobMethod => Object.hasOwn(jobMethods, method);
 
-const tooMany = (what: string) => new LullError('overloaded', `Too many ${what}. Try again in a moment.`);
+const tooMany = (what: string) =>
+  new LullError('overloaded', `Too many ${what}. Try again in a moment.`);
 
-function argsOf<Method extends Parameters<typeof parseArgs>[0]>(method: Method, args: readonly unknown[]) {
+function argsOf<Method extends Parameters<typeof parseArgs>[0]>(
+  method: Method,
+  args: readonly unknown[],
+) {
   const parsed = parseArgs(method, args);
   if (!parsed.ok) throw new LullError('bad-input', parsed.message);
   return parsed.args;
@@ -402,6 +471,9 @@ function faultOf(error: unknown): WireFault {
   // An internal error: send its message, but no stack or other details.
   return {
     code: 'internal',
-    message: `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`.slice(0, 300),
+    message: `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`.slice(
+      0,
+      300,
+    ),
   };
 }

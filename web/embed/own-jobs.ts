@@ -34,7 +34,10 @@ export class OwnJobs {
   of(key: JobKey): Job {
     const job = typeof key === 'number' ? this.#started.get(key) : this.lull.job(key);
     if (job === undefined || !(this.#owns(job) || this.#foreign.has(job)))
-      throw new LullError('not-found', 'Job not found in this page. Use find(id) to search the network.');
+      throw new LullError(
+        'not-found',
+        'Job not found in this page. Use find(id) to search the network.',
+      );
     return job;
   }
 

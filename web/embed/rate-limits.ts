@@ -2,7 +2,10 @@
 import type { Rate } from '../kernel/lib/async/token-bucket.ts';
 
 export interface EmbedLimits {
-  /** Messages of any kind. A page that sends more is disconnected, because each one has to be parsed. */
+  /**
+   * Messages of any kind. A page that sends more is disconnected, because each one has to be
+   * parsed.
+   */
   readonly messages: Rate;
   /** Calls and pulls. Excess calls are delayed. */
   readonly calls: Rate;

@@ -1,4 +1,5 @@
-// Schemas for the requests of an embedding page. The page is untrusted, and invalid requests never reach the public API.
+// Schemas for the requests of an embedding page. The page is untrusted, and invalid requests never
+// reach the public API.
 import * as v from 'valibot';
 import { appMethods, type AppMethod } from '../api/app-methods.ts';
 import { appSettings, hostOptions } from '../api/app-spec.ts';
@@ -23,8 +24,17 @@ const frameSchema = v.variant('t', [
     args: listOf(v.unknown(), 3),
   }),
   v.strictObject({ t: v.literal('abort'), id }),
-  v.strictObject({ t: v.literal('open'), id, job: jobKey, order: v.picklist(['input', 'completed', 'encoded', 'encoded-completed']) }),
-  v.strictObject({ t: v.literal('pull'), id, max: v.pipe(positive, v.maxValue(resultsPerPullMax)) }),
+  v.strictObject({
+    t: v.literal('open'),
+    id,
+    job: jobKey,
+    order: v.picklist(['input', 'completed', 'encoded', 'encoded-completed']),
+  }),
+  v.strictObject({
+    t: v.literal('pull'),
+    id,
+    max: v.pipe(positive, v.maxValue(resultsPerPullMax)),
+  }),
   v.strictObject({ t: v.literal('shut'), id }),
   v.strictObject({ t: v.literal('watch'), job: jobKey, on: v.boolean() }),
   v.strictObject({ t: v.literal('ping'), n: natural }),
@@ -46,14 +56,20 @@ const objectRefSchema = v.strictObject({
   copies: v.optional(natural),
 });
 
-/** As in the public API, except that a list is sent beforehand in chunks and referenced by its number. */
+/**
+ * As in the public API, except that a list is sent beforehand in chunks and referenced by its
+ * number.
+ */
 const inputsSchema = v.union(
   [
     v.strictObject({ list: positive }),
     v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
     v.strictObject({ lines: objectRefSchema }),
     v.strictObject({ chunks: objectRefSchema, bytes: v.number() }),
-    v.strictObject({ table: v.union([v.instance(Blob), v.string(), objectRefSchema]), ...tableOptionsEntries }),
+    v.strictObject({
+      table: v.union([v.instance(Blob), v.string(), objectRefSchema]),
+      ...tableOptionsEntries,
+    }),
   ],
   'Inputs must be a list, { items }, { range: [first, end] }, { lines }, { chunks, bytes }, { table } or { files }.',
 );
@@ -65,25 +81,49 @@ const codeSchema = v.union(
 );
 
 const nothing = v.strictTuple([]);
-const putOptions = v.strictObject({ name: v.optional(text(200)), type: v.optional(text(100)), expiresAt: v.optional(v.date()) });
+const putOptions = v.strictObject({
+  name: v.optional(text(200)),
+  type: v.optional(text(100)),
+  expiresAt: v.optional(v.date()),
+});
 
 /** Refuses unknown names. The public API checks the values. */
-const namesOf = (options: Options) => v.strictObject(Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])));
+const namesOf = (options: Options) =>
+  v.strictObject(
+    Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])),
+  );
 const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);
 
-/** The arguments that the public API does not check itself. Donation, limits and the user's settings cannot be called at all. */
+/**
+ * The arguments that the public API does not check itself. Donation, limits and the user's settings
+ * cannot be called at all.
+ */
 export const argsSchemas = {
   append: v.strictTuple([inputsSchema]),
-  page: v.strictTuple([natural, v.pipe(natural, v.maxValue(pageItemsMax, `At most ${pageItemsMax} items can be read per call.`))]),
+  page: v.strictTuple([
+    natural,
+    v.pipe(
+      natural,
+      v.maxValue(pageItemsMax, `At most ${pageItemsMax} items can be read per call.`),
+    ),
+  ]),
   start: v.strictTuple([positive, v.looseObject({ inputs: inputsSchema })]),
   /** A list's number, its next values, and whether they are the last. */
   values: v.strictTuple([positive, listOf(v.any(), valuesPerMessageMax), v.boolean()]),
   find: v.strictTuple([v.string()]),
   put: v.strictTuple([
-    v.union([v.instance(Blob), v.instance(Uint8Array), v.string()], 'The data must be bytes, a Blob or a string.'),
+    v.union(
+      [v.instance(Blob), v.instance(Uint8Array), v.string()],
+      'The data must be bytes, a Blob or a string.',
+    ),
     putOptions,
   ]),
-  get: v.strictTuple([v.union([text(100), objectRefSchema], 'Expected an object id, or the reference that put() returned.')]),
+  get: v.strictTuple([
+    v.union(
+      [text(100), objectRefSchema],
+      'Expected an object id, or the reference that put() returned.',
+    ),
+  ]),
   /** The options are checked where they are used. */
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   host: appImage,
@@ -97,13 +137,17 @@ export const argsSchemas = {
   'app.configure': v.strictTuple([namesOf(appSettings)]),
   exportIdentity: nothing,
 } as const;
-export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<(typeof argsSchemas)[Method]>;
+export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<
+  (typeof argsSchemas)[Method]
+>;
 
 /** The parsed arguments, or an error message. */
 export function parseArgs<Method extends keyof typeof argsSchemas>(
   method: Method,
   args: readonly unknown[],
-): { readonly ok: true; readonly args: ArgsOf<Method> } | { readonly ok: false; readonly message: string } {
+):
+  | { readonly ok: true; readonly args: ArgsOf<Method> }
+  | { readonly ok: false; readonly message: string } {
   const parsed = v.safeParse(argsSchemas[method] as v.GenericSchema, args);
   if (parsed.success) return { ok: true, args: parsed.output as ArgsOf<Method> };
   const { message, path } = parsed.issues[0];
@@ -112,5 +156,8 @@ export function parseArgs<Method extends keyof typeof argsSchemas>(
       ?.slice(1)
       .map(({ key }) => String(key))
       .join('.') ?? '';
-  return { ok: false, message: `${method}${where === '' ? '' : ` (${where})`}: ${message}`.slice(0, 300) };
+  return {
+    ok: false,
+    message: `${method}${where === '' ? '' : ` (${where})`}: ${message}`.slice(0, 300),
+  };
 }

@@ -43,9 +43,17 @@ it.each([
 
 it('validates each argument, and reports which is wrong', () => {
   expect(parseArgs('page', [0, 10])).toEqual({ ok: true, args: [0, 10] });
-  expect(parseArgs('page', [0, 1e9])).toEqual({ ok: false, message: expect.stringContaining('At most 2000 items') });
-  expect(parseArgs('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }])).toMatchObject({ ok: false });
-  expect(parseArgs('put', [5, {}])).toEqual({ ok: false, message: expect.stringContaining('must be bytes, a Blob or a string') });
+  expect(parseArgs('page', [0, 1e9])).toEqual({
+    ok: false,
+    message: expect.stringContaining('At most 2000 items'),
+  });
+  expect(
+    parseArgs('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }]),
+  ).toMatchObject({ ok: false });
+  expect(parseArgs('put', [5, {}])).toEqual({
+    ok: false,
+    message: expect.stringContaining('must be bytes, a Blob or a string'),
+  });
 });
 
 async function* resultsOf(count: number, value: unknown): AsyncGenerator<Result, void> {
@@ -55,7 +63,9 @@ async function* resultsOf(count: number, value: unknown): AsyncGenerator<Result,
 it('batches results up to the requested count and a byte limit', async () => {
   const clock = new VirtualClock();
   const small = new ResultStream(resultsOf(10, 1), clock);
-  expect((await clock.finish(small.pull(4))).results.map(({ index }) => index)).toEqual([0, 1, 2, 3]);
+  expect((await clock.finish(small.pull(4))).results.map(({ index }) => index)).toEqual([
+    0, 1, 2, 3,
+  ]);
   expect(await clock.finish(small.pull(400))).toMatchObject({ over: true, results: { length: 6 } });
   const large = new ResultStream(resultsOf(5, new Uint8Array(600_000)), clock);
   expect((await clock.finish(large.pull(100))).results).toHaveLength(2);
@@ -70,13 +80,21 @@ it('a late result does not delay the batch, and comes with the next pull', async
     yield { index: 1, value: 2, by: [], tookMs: 0 };
   }
   const stream = new ResultStream(slow(), clock);
-  expect(await clock.finish(stream.pull(10))).toMatchObject({ over: false, results: [{ index: 0 }] });
-  expect(await clock.finish(stream.pull(10))).toMatchObject({ over: true, results: [{ index: 1 }] });
+  expect(await clock.finish(stream.pull(10))).toMatchObject({
+    over: false,
+    results: [{ index: 0 }],
+  });
+  expect(await clock.finish(stream.pull(10))).toMatchObject({
+    over: true,
+    results: [{ index: 1 }],
+  });
 });
 
 it('estimates the size of any value up to a bound', () => {
   expect(estimateBytes('x'.repeat(100), 1e6)).toBeGreaterThanOrEqual(100);
-  expect(estimateBytes({ a: [new Uint8Array(500), new Map([['k', 'v']])] }, 1e6)).toBeGreaterThanOrEqual(500);
+  expect(
+    estimateBytes({ a: [new Uint8Array(500), new Map([['k', 'v']])] }, 1e6),
+  ).toBeGreaterThanOrEqual(500);
   expect(estimateBytes(Array(1e7).fill(0), 1_000)).toBe(1_000);
 });
 
@@ -106,6 +124,11 @@ it('accepts one handshake, only from the parent frame, with the origin that the 
   ])
     listeners[0]!({ ...event, ...wrong, origin: 'https://evil.example' });
   listeners[0]!(event);
-  expect(await opened).toEqual({ origin: 'https://a.example', port: 'port', identity: null, network: null });
+  expect(await opened).toEqual({
+    origin: 'https://a.example',
+    port: 'port',
+    identity: null,
+    network: null,
+  });
   expect(listeners).toEqual([]);
 });

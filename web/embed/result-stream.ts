@@ -1,4 +1,5 @@
-// Streams a job's results to an embedding page in batches, with backpressure: it reads at most one result ahead.
+// Streams a job's results to an embedding page in batches, with backpressure: it reads at most one
+// result ahead.
 import { isFile } from '../kernel/lib/encoding/file-values.ts';
 import type { Clock } from '../kernel/platform.ts';
 import type { Result } from '../sdk/types.ts';
@@ -84,7 +85,8 @@ export function estimateBytes(value: unknown, max: number): number {
     else if (Array.isArray(one) && one.length * 8 > max) return max;
     else if (one instanceof Map) for (const [key, entry] of one) left.push(key, entry);
     else if (Array.isArray(one) || one instanceof Set) for (const entry of one) left.push(entry);
-    else if (typeof one === 'object' && one !== null) for (const [key, entry] of Object.entries(one)) left.push(key, entry);
+    else if (typeof one === 'object' && one !== null)
+      for (const [key, entry] of Object.entries(one)) left.push(key, entry);
   }
   return Math.min(max, bytes + 8 * left.length);
 }

@@ -1,4 +1,5 @@
-// Computes the state updates pushed to an embedding page: its identity, peers, apps and jobs. Only changes are sent.
+// Computes the state updates pushed to an embedding page: its identity, peers, apps and jobs. Only
+// changes are sent.
 import type { AppInfo } from '../sdk/app-types.ts';
 import type { Job, Lull } from '../sdk/types.ts';
 import type { JobSnapshot, StateUpdate } from '../sdk/remote/port-protocol.ts';
@@ -10,8 +11,33 @@ export interface MirroredJob {
 }
 
 export function snapshotOf({ job, key }: MirroredJob): JobSnapshot {
-  const { id, name, state, reason, open, progress, closable, notes, hasReduce, createdAt, submitter } = job;
-  return { key, id, name, state, reason, open, progress, closable, notes, hasReduce, createdAt, submitter };
+  const {
+    id,
+    name,
+    state,
+    reason,
+    open,
+    progress,
+    closable,
+    notes,
+    hasReduce,
+    createdAt,
+    submitter,
+  } = job;
+  return {
+    key,
+    id,
+    name,
+    state,
+    reason,
+    open,
+    progress,
+    closable,
+    notes,
+    hasReduce,
+    createdAt,
+    submitter,
+  };
 }
 
 export class StateMirror {
@@ -28,12 +54,16 @@ export class StateMirror {
 
   /** Apps that have ended are retained, so that the page sees their final state. */
   setApps(alive: readonly AppInfo[]): void {
-    const ended = this.#apps.flatMap(({ id }) => this.lull.app(id).info ?? []).filter((info) => info.ended);
+    const ended = this.#apps
+      .flatMap(({ id }) => this.lull.app(id).info ?? [])
+      .filter((info) => info.ended);
     this.#appsChanged ||= alive.length + this.#apps.length > 0;
     this.#apps = [...alive, ...ended];
   }
 
-  /** What has changed since the last call, or undefined. `jobs` are those that the client may see. */
+  /**
+   * What has changed since the last call, or undefined. `jobs` are those that the client may see.
+   */
   changes(jobs: readonly MirroredJob[]): StateUpdate | undefined {
     const { self } = this.lull;
     const peers = this.lull.peers();
@@ -47,10 +77,16 @@ export class StateMirror {
       this.#lastSent.set(mirrored.job, text);
       return before === undefined ? { ...snapshot, args: mirrored.job.args } : snapshot;
     });
-    const ids = jobs.flatMap(({ job }) => (job.id === '' || job.submitter !== self.identity ? [] : [job.id as string]));
-    const [selfText, peersText, groupsText, metricsText, idsText] = [self, peers, groups, metrics, ids].map((part) =>
-      JSON.stringify(part),
-    ) as [string, string, string, string, string];
+    const ids = jobs.flatMap(({ job }) =>
+      job.id === '' || job.submitter !== self.identity ? [] : [job.id as string],
+    );
+    const [selfText, peersText, groupsText, metricsText, idsText] = [
+      self,
+      peers,
+      groups,
+      metrics,
+      ids,
+    ].map((part) => JSON.stringify(part)) as [string, string, string, string, string];
     const state: StateUpdate = {
       ...(selfText !== this.#self && { self }),
       ...(peersText !== this.#peers && { peers }),
@@ -61,7 +97,13 @@ export class StateMirror {
       ...(this.#appsChanged && { apps: this.#apps }),
     };
     this.#appsChanged = false;
-    [this.#self, this.#peers, this.#groups, this.#metrics, this.#ids] = [selfText, peersText, groupsText, metricsText, idsText];
+    [this.#self, this.#peers, this.#groups, this.#metrics, this.#ids] = [
+      selfText,
+      peersText,
+      groupsText,
+      metricsText,
+      idsText,
+    ];
     return Object.keys(state).length === 0 ? undefined : state;
   }
 }

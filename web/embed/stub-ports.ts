@@ -1,4 +1,5 @@
-// Stub Machine and Sandbox ports for an embedded kernel, which never donates and learns nothing about the machine or its user.
+// Stub Machine and Sandbox ports for an embedded kernel, which never donates and learns nothing
+// about the machine or its user.
 import { failure } from '../kernel/lib/outcome.ts';
 import type { Machine, Sandbox } from '../kernel/platform.ts';
 

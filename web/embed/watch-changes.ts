@@ -4,7 +4,10 @@ import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import type { KernelHost } from '../sdk/host/kernel-host.ts';
 
-/** Calls `listener` whenever jobs, members or groups may have changed, across restarts of the kernel. */
+/**
+ * Calls `listener` whenever jobs, members or groups may have changed, across restarts of the
+ * kernel.
+ */
 export function watchChanges(kernel: Pick<KernelHost, 'onKernel'>, listener: () => void): Cancel {
   let isWatching = true;
   const notify = () => isWatching && listener();

@@ -1,4 +1,5 @@
-// Parses the boot document (public/boot.xml) into a plan: which drivers, bindings and services to start, in which order. Pure. Errors carry a line, a column and a reason for the page to show.
+// Parses the boot document (public/boot.xml) into a plan: which drivers, bindings and services to
+// start, in which order. Pure. Errors carry a line, a column and a reason for the page to show.
 import { SaxesParser } from 'saxes';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 
@@ -42,9 +43,18 @@ interface ListedEntry {
 }
 
 /** The sections of `<lull>`, in their required order: each depends on those before it. */
-const sections = ['security-manager', 'uri-manager', 'dispatcher', 'drivers', 'network-manager', 'services'] as const;
+const sections = [
+  'security-manager',
+  'uri-manager',
+  'dispatcher',
+  'drivers',
+  'network-manager',
+  'services',
+] as const;
 type Section = (typeof sections)[number];
-const itemOf: { readonly [S in Section]?: { readonly tag: string; readonly attributes: readonly string[] } } = {
+const itemOf: {
+  readonly [S in Section]?: { readonly tag: string; readonly attributes: readonly string[] };
+} = {
   drivers: { tag: 'driver', attributes: ['name'] },
   'network-manager': { tag: 'binding', attributes: ['name'] },
   services: { tag: 'service', attributes: ['name', 'needs'] },
@@ -53,13 +63,19 @@ const itemOf: { readonly [S in Section]?: { readonly tag: string; readonly attri
 /** Faults: 'too-large', 'malformed'. The message gives the line, the column and the reason. */
 export function parseBootDocument(text: string, supported: BootVocabulary): Outcome<BootPlan> {
   if (text.length > bootDocumentCharsMax)
-    return failure('too-large', `The boot document has more than ${bootDocumentCharsMax} characters.`);
+    return failure(
+      'too-large',
+      `The boot document has more than ${bootDocumentCharsMax} characters.`,
+    );
   try {
     return success(parsePlan(text, supported));
   } catch (error) {
     if (!(error instanceof BootError)) throw error;
     const { line, column } = positionOf(text, error.offset);
-    return failure('malformed', `Invalid boot document at line ${line}, column ${column}: ${error.reason}`);
+    return failure(
+      'malformed',
+      `Invalid boot document at line ${line}, column ${column}: ${error.reason}`,
+    );
   }
 }
 
@@ -87,9 +103,14 @@ function parsePlan(text: string, supported: BootVocabulary): BootPlan {
     const parent = open.at(-1);
     open.push(tag);
     if (open.length === 1) {
-      if (tag.name !== 'lull') throw new BootError(tag.offset, `The document must begin with <lull>, not with <${tag.name}>.`);
+      if (tag.name !== 'lull')
+        throw new BootError(
+          tag.offset,
+          `The document must begin with <lull>, not with <${tag.name}>.`,
+        );
       checkAttributes(tag, ['version']);
-      if (tag.attributes['version'] !== '1') throw new BootError(tag.offset, 'Only version="1" of the boot document is supported.');
+      if (tag.attributes['version'] !== '1')
+        throw new BootError(tag.offset, 'Only version="1" of the boot document is supported.');
       return;
     }
     if (open.length === 2) return enterSection(tag);
@@ -104,28 +125,45 @@ function parsePlan(text: string, supported: BootVocabulary): BootPlan {
 
   const enterSection = (tag: Tag) => {
     const section = sections.find((name) => name === tag.name);
-    if (section === undefined) throw new BootError(tag.offset, `<${tag.name}> is not allowed inside <lull>.`);
+    if (section === undefined)
+      throw new BootError(tag.offset, `<${tag.name}> is not allowed inside <lull>.`);
     checkAttributes(tag, []);
     if (seen.includes(section)) throw new BootError(tag.offset, `<${section}> appears twice.`);
     const later = seen.find((name) => sections.indexOf(name) > sections.indexOf(section));
-    if (later !== undefined) throw new BootError(tag.offset, `<${section}> must come before <${later}>.`);
+    if (later !== undefined)
+      throw new BootError(tag.offset, `<${section}> must come before <${later}>.`);
     seen.push(section);
   };
 
   const parseEntry = (tag: Tag, section: Section): ListedEntry => {
     const name = tag.attributes['name'];
-    if (name === undefined || name === '') throw new BootError(tag.offset, `<${tag.name}> needs a name.`);
-    if (found[section].some((other) => other.name === name)) throw new BootError(tag.offset, `The ${tag.name} "${name}" is listed twice.`);
-    if (found[section].length >= namesMax) throw new BootError(tag.offset, `At most ${namesMax} entries may be listed in <${section}>.`);
+    if (name === undefined || name === '')
+      throw new BootError(tag.offset, `<${tag.name}> needs a name.`);
+    if (found[section].some((other) => other.name === name))
+      throw new BootError(tag.offset, `The ${tag.name} "${name}" is listed twice.`);
+    if (found[section].length >= namesMax)
+      throw new BootError(tag.offset, `At most ${namesMax} entries may be listed in <${section}>.`);
     const needs = (tag.attributes['needs'] ?? '').split(/\s+/).filter((need) => need !== '');
-    const vocabulary = section === 'drivers' ? supported.drivers : section === 'network-manager' ? supported.bindings : supported.services;
-    if (!vocabulary.includes(name)) throw new BootError(tag.offset, `Unknown ${tag.name} "${name.slice(0, 64)}".`);
+    const vocabulary =
+      section === 'drivers'
+        ? supported.drivers
+        : section === 'network-manager'
+          ? supported.bindings
+          : supported.services;
+    if (!vocabulary.includes(name))
+      throw new BootError(tag.offset, `Unknown ${tag.name} "${name.slice(0, 64)}".`);
     return { name, needs, offset: tag.offset };
   };
 
-  const parser = new SaxesParser<{ position: true; xmlns: false }>({ position: true, xmlns: false });
+  const parser = new SaxesParser<{ position: true; xmlns: false }>({
+    position: true,
+    xmlns: false,
+  });
   parser.on('error', (error) => {
-    throw new BootError(Math.max(0, parser.position - 1), `The document is not well formed: ${error.message.replace(/^[\d:]+\s*/, '')}`);
+    throw new BootError(
+      Math.max(0, parser.position - 1),
+      `The document is not well formed: ${error.message.replace(/^[\d:]+\s*/, '')}`,
+    );
   });
   parser.on('doctype', () => {
     throw new BootError(parser.position - 1, 'A document type is not allowed here.');
@@ -154,7 +192,10 @@ function parsePlan(text: string, supported: BootVocabulary): BootPlan {
   }
   const binding = found['network-manager'][0];
   if (binding !== undefined && found.drivers.length === 0) {
-    throw new BootError(binding.offset, `The binding "${binding.name}" needs a driver, but none is listed.`);
+    throw new BootError(
+      binding.offset,
+      `The binding "${binding.name}" needs a driver, but none is listed.`,
+    );
   }
   return {
     drivers: found.drivers.map(({ name }) => name),
@@ -165,7 +206,8 @@ function parsePlan(text: string, supported: BootVocabulary): BootPlan {
 
 function checkAttributes(tag: Tag, allowed: readonly string[]): void {
   const unexpected = Object.keys(tag.attributes).find((name) => !allowed.includes(name));
-  if (unexpected !== undefined) throw new BootError(tag.offset, `<${tag.name}> has no attribute "${unexpected}".`);
+  if (unexpected !== undefined)
+    throw new BootError(tag.offset, `<${tag.name}> has no attribute "${unexpected}".`);
 }
 
 /** Topological sort, depth first in document order. `path` is used to report a cycle. */
@@ -182,7 +224,11 @@ function sortByDependencies(services: readonly ListedEntry[]): string[] {
     path.push(service.name);
     for (const need of service.needs) {
       const needed = byName.get(need);
-      if (needed === undefined) throw new BootError(service.offset, `The service "${service.name}" needs "${need}", which is not listed.`);
+      if (needed === undefined)
+        throw new BootError(
+          service.offset,
+          `The service "${service.name}" needs "${need}", which is not listed.`,
+        );
       visit(needed);
     }
     path.pop();

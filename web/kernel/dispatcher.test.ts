@@ -1,6 +1,12 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { Dispatcher, pendingPerServiceMax, subscriptionsPerPeerMax, type Caller, type RemoteSender } from './dispatcher.ts';
+import {
+  Dispatcher,
+  pendingPerServiceMax,
+  subscriptionsPerPeerMax,
+  type Caller,
+  type RemoteSender,
+} from './dispatcher.ts';
 import { groupId, makePeerId, type PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
 import { contract, operation } from './protocol/contract.ts';
@@ -19,7 +25,11 @@ const deskContract = contract({
   name: 'desk',
   resources: {
     papers: {
-      get: operation('member', v.strictObject({ data: bufferIndex }), v.strictObject({ data: bufferIndex })),
+      get: operation(
+        'member',
+        v.strictObject({ data: bufferIndex }),
+        v.strictObject({ data: bufferIndex }),
+      ),
       query: operation('member', v.strictObject({ n: natural }), v.strictObject({ n: natural })),
       lookup: operation('member', empty, empty),
       delete: operation('local', empty, empty),
@@ -32,9 +42,18 @@ const deskContract = contract({
 
 function setUp() {
   const clock = new VirtualClock();
-  const { platform, reports } = testPlatform({ name: 'ada', clock, transport: new MemoryNetwork(clock, seededRandom('none')).transport() });
+  const { platform, reports } = testPlatform({
+    name: 'ada',
+    clock,
+    transport: new MemoryNetwork(clock, seededRandom('none')).transport(),
+  });
   const { identity } = platform.signer;
-  const self = { identity, network: 'public', peer: makePeerId(identity, new Uint8Array(8)), group: () => groupId('0'.repeat(32)) };
+  const self = {
+    identity,
+    network: 'public',
+    peer: makePeerId(identity, new Uint8Array(8)),
+    group: () => groupId('0'.repeat(32)),
+  };
   const security = new SecurityManager(identity);
   const dispatcher = new Dispatcher(platform, security, self);
   const bus = dispatcher.bus('test');
@@ -60,7 +79,11 @@ function setUp() {
   };
   const registered = dispatcher.register(desk);
   const signer = testSigner('bob');
-  const bob: Caller = { peer: makePeerId(signer.identity, new Uint8Array(8)), identity: signer.identity, local: false };
+  const bob: Caller = {
+    peer: makePeerId(signer.identity, new Uint8Array(8)),
+    identity: signer.identity,
+    local: false,
+  };
   const message = (more: Partial<Message['header']> = {}, body: unknown = { n: 1 }): Message => ({
     header: {
       id: 1,
@@ -75,7 +98,19 @@ function setUp() {
     },
     body,
   });
-  return { clock, reports, self, security, dispatcher, bus, context, desk, registered, bob, message };
+  return {
+    clock,
+    reports,
+    self,
+    security,
+    dispatcher,
+    bus,
+    context,
+    desk,
+    registered,
+    bob,
+    message,
+  };
 }
 
 const codeOf = (outcome: Outcome<unknown>) => (outcome.ok ? 'ok' : outcome.fault.code);
@@ -91,17 +126,45 @@ test('two services of one tab exchange 64 MiB without a copy', async () => {
 
 test('every local failure is a typed fault', async () => {
   const { clock, bus, dispatcher, reports } = setUp();
-  expect(codeOf(await bus.ask({ ...deskContract, name: 'attic' as 'desk' }, 'papers', 'query', { n: 1 }))).toBe('unknown-uri');
-  expect(codeOf(await bus.ask(deskContract, 'drawers' as 'papers', 'query', { n: 1 }))).toBe('unknown-uri');
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'upsert' as 'query', { n: 1 }))).toBe('unknown-uri');
-  expect(codeOf(await bus.ask(deskContract, 'toString' as 'papers', 'query', { n: 1 }))).toBe('unknown-uri');
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'drop', {}))).toBe('conflict');
-  expect(codeOf(await clock.finish(bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 })))).toBe('too-late');
   expect(
-    codeOf(await bus.ask(deskContract, 'papers', 'get', { data: 0 }, { buffers: Array.from({ length: 65 }, () => new Uint8Array(1)) })),
+    codeOf(
+      await bus.ask({ ...deskContract, name: 'attic' as 'desk' }, 'papers', 'query', { n: 1 }),
+    ),
+  ).toBe('unknown-uri');
+  expect(codeOf(await bus.ask(deskContract, 'drawers' as 'papers', 'query', { n: 1 }))).toBe(
+    'unknown-uri',
+  );
+  expect(codeOf(await bus.ask(deskContract, 'papers', 'upsert' as 'query', { n: 1 }))).toBe(
+    'unknown-uri',
+  );
+  expect(codeOf(await bus.ask(deskContract, 'toString' as 'papers', 'query', { n: 1 }))).toBe(
+    'unknown-uri',
+  );
+  expect(codeOf(await bus.ask(deskContract, 'papers', 'drop', {}))).toBe('conflict');
+  expect(
+    codeOf(await clock.finish(bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 }))),
+  ).toBe('too-late');
+  expect(
+    codeOf(
+      await bus.ask(
+        deskContract,
+        'papers',
+        'get',
+        { data: 0 },
+        { buffers: Array.from({ length: 65 }, () => new Uint8Array(1)) },
+      ),
+    ),
   ).toBe('too-large');
   expect(
-    codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: makePeerId(testSigner('x').identity, new Uint8Array(8)) })),
+    codeOf(
+      await bus.ask(
+        deskContract,
+        'papers',
+        'query',
+        { n: 1 },
+        { peer: makePeerId(testSigner('x').identity, new Uint8Array(8)) },
+      ),
+    ),
   ).toBe('unreachable');
   expect(reports).toEqual([]);
   expect(codeOf(await bus.ask(deskContract, 'papers', 'submit', {}))).toBe('internal');
@@ -112,7 +175,8 @@ test('every local failure is a typed fault', async () => {
 
 test('a remote message is validated, and limited to member access', async () => {
   const { dispatcher, bob, message, self, security } = setUp();
-  const receive = async (more?: Partial<Message['header']>, body?: unknown) => codeOf(await dispatcher.receive(message(more, body), bob));
+  const receive = async (more?: Partial<Message['header']>, body?: unknown) =>
+    codeOf(await dispatcher.receive(message(more, body), bob));
   expect(await receive()).toBe('ok');
   expect(await receive({}, { n: -1 })).toBe('malformed');
   expect(await receive({}, { n: 1, more: true })).toBe('malformed');
@@ -130,7 +194,9 @@ test('a remote message is validated, and limited to member access', async () => 
 
 test('a service refuses requests beyond its limit, and recovers', async () => {
   const { clock, bus } = setUp();
-  const waiting = Array.from({ length: pendingPerServiceMax }, () => bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 }));
+  const waiting = Array.from({ length: pendingPerServiceMax }, () =>
+    bus.ask(deskContract, 'papers', 'lookup', {}, { timeoutMs: 100 }),
+  );
   expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }))).toBe('overloaded');
   await clock.finish(Promise.all(waiting));
 });
@@ -177,7 +243,10 @@ test('a remote subscriber gets updates until it is gone', async () => {
   };
   dispatcher.connect(remote);
   const subscribe = (verb: 'subscribe' | 'unsubscribe', publication: string, notify: string) =>
-    dispatcher.receive(message({ verb, to: makeUri('g', self.peer, 'desk', publication) }, { notify }), bob);
+    dispatcher.receive(
+      message({ verb, to: makeUri('g', self.peer, 'desk', publication) }, { notify }),
+      bob,
+    );
   expect(codeOf(await subscribe('subscribe', 'rumours', '1'))).toBe('unknown-uri');
   expect(codeOf(await subscribe('subscribe', 'count', '../1'))).toBe('malformed');
   expect(codeOf(await subscribe('subscribe', 'count', '1'))).toBe('ok');
@@ -191,7 +260,8 @@ test('a remote subscriber gets updates until it is gone', async () => {
   await clock.advance(0);
   expect(pushed).toEqual([{ n: 1 }, { n: 2 }]);
   reply = success({ body: {}, buffers: [] });
-  for (let i = 0; i < subscriptionsPerPeerMax; i++) expect(codeOf(await subscribe('subscribe', 'count', `${i}`))).toBe('ok');
+  for (let i = 0; i < subscriptionsPerPeerMax; i++)
+    expect(codeOf(await subscribe('subscribe', 'count', `${i}`))).toBe('ok');
   expect(codeOf(await subscribe('subscribe', 'count', '999999'))).toBe('overloaded');
   expect(codeOf(await subscribe('subscribe', 'count', '5'))).toBe('ok');
   expect(codeOf(await subscribe('unsubscribe', 'count', '5'))).toBe('ok');
@@ -201,10 +271,16 @@ test('a remote subscriber gets updates until it is gone', async () => {
 test('"self" resolves to this tab, and "group" to any peer that offers the service', async () => {
   const { bus, dispatcher, bob } = setUp();
   const asked: PeerId[] = [];
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'self' }))).toBe('ok');
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe('ok');
+  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'self' }))).toBe(
+    'ok',
+  );
+  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe(
+    'ok',
+  );
   const attic = { ...deskContract, name: 'attic' as 'desk' };
-  expect(codeOf(await bus.ask(attic, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe('unreachable');
+  expect(codeOf(await bus.ask(attic, 'papers', 'query', { n: 1 }, { peer: 'group' }))).toBe(
+    'unreachable',
+  );
   dispatcher.connect({
     send: (peer) => {
       asked.push(peer);
@@ -218,20 +294,38 @@ test('"self" resolves to this tab, and "group" to any peer that offers the servi
 
 test('a remote response that violates the contract is malformed', async () => {
   const { bus, dispatcher, bob } = setUp();
-  dispatcher.connect({ send: () => Promise.resolve(success({ body: { n: 'many' }, buffers: [] })), anyPeer: () => undefined });
-  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: bob.peer }))).toBe('malformed');
+  dispatcher.connect({
+    send: () => Promise.resolve(success({ body: { n: 'many' }, buffers: [] })),
+    anyPeer: () => undefined,
+  });
+  expect(codeOf(await bus.ask(deskContract, 'papers', 'query', { n: 1 }, { peer: bob.peer }))).toBe(
+    'malformed',
+  );
 });
 
 test('only local code registers services, each name once, and never a reserved name', () => {
   const { dispatcher, desk, registered, bob, security } = setUp();
   expect(registered).toMatchObject({ ok: true, value: { name: 'desk' } });
   expect(codeOf(dispatcher.register(desk))).toBe('conflict');
-  const named = (name: string) => ({ ...desk, contract: { ...deskContract, name: name as 'desk' } });
-  for (const name of ['network', 'kernel', 'self', 'group', 'notify']) expect(codeOf(dispatcher.register(named(name)))).toBe('refused');
+  const named = (name: string) => ({
+    ...desk,
+    contract: { ...deskContract, name: name as 'desk' },
+  });
+  for (const name of ['network', 'kernel', 'self', 'group', 'notify'])
+    expect(codeOf(dispatcher.register(named(name)))).toBe('refused');
   expect(codeOf(dispatcher.registerOwn(named('network')))).toBe('ok');
-  for (const name of ['', 'Desk', '../desk', 'a'.repeat(65)]) expect(codeOf(dispatcher.register(named(name)))).toBe('malformed');
-  expect(codeOf(dispatcher.uris.register(bob, 'spy', () => Promise.resolve(success({ body: {}, buffers: [] }))))).toBe('refused');
-  const unnamed = dispatcher.uris.register({ ...bob, local: true }, undefined, () => Promise.resolve(success({ body: {}, buffers: [] })));
+  for (const name of ['', 'Desk', '../desk', 'a'.repeat(65)])
+    expect(codeOf(dispatcher.register(named(name)))).toBe('malformed');
+  expect(
+    codeOf(
+      dispatcher.uris.register(bob, 'spy', () =>
+        Promise.resolve(success({ body: {}, buffers: [] })),
+      ),
+    ),
+  ).toBe('refused');
+  const unnamed = dispatcher.uris.register({ ...bob, local: true }, undefined, () =>
+    Promise.resolve(success({ body: {}, buffers: [] })),
+  );
   expect(unnamed.ok && unnamed.value.name).toMatch(/^service-\d+$/);
   if (registered.ok) registered.value.remove();
   expect(codeOf(dispatcher.register(desk))).toBe('ok');

@@ -1,4 +1,6 @@
-// Routes messages by URI: a local listener gets the object itself, everything else goes to the network manager. An unknown URI, a refused permission, a missed deadline, overload and a bug in a handler all yield a typed fault.
+// Routes messages by URI: a local listener gets the object itself, everything else goes to the
+// network manager. An unknown URI, a refused permission, a missed deadline, overload and a bug in a
+// handler all yield a typed fault.
 import * as v from 'valibot';
 import { hexOf } from './lib/bytes/bytes.ts';
 import type { IdentityId, PeerId } from './lib/ids.ts';
@@ -10,23 +12,40 @@ import type { Contract, Operation } from './protocol/contract.ts';
 import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
 import { makeUri, parseUri } from './protocol/transport/uri.ts';
 import type { SecurityManager } from './security-manager.ts';
-import { WithBuffers, type AskOptions, type Bus, type Call, type Self, type Service, type ServiceContext } from './service.ts';
+import {
+  WithBuffers,
+  type AskOptions,
+  type Bus,
+  type Call,
+  type Self,
+  type Service,
+  type ServiceContext,
+} from './service.ts';
 import { UriManager, type Registration } from './uri-manager.ts';
 
 export interface Caller {
   readonly peer: PeerId;
   readonly identity: IdentityId;
   readonly local: boolean;
-  /** Marks the kernel itself, which alone may register reserved names. Only the dispatcher sets it. */
+  /**
+   * Marks the kernel itself, which alone may register reserved names. Only the dispatcher sets it.
+   */
   readonly kernel?: true;
 }
 
 /** Receives the messages of one port. Never rejects. */
-export type PortListener = (message: Message, from: Caller, path: readonly string[]) => Promise<Reply>;
+export type PortListener = (
+  message: Message,
+  from: Caller,
+  path: readonly string[],
+) => Promise<Reply>;
 
 /** The network manager as the dispatcher sees it. */
 export interface RemoteSender {
-  /** Never rejects, and honours the header's deadline. A deadline of 0 means one-way: the message uses an existing route and gets no reply. */
+  /**
+   * Never rejects, and honours the header's deadline. A deadline of 0 means one-way: the message
+   * uses an existing route and gets no reply.
+   */
   send(peer: PeerId, message: Message): Promise<Reply>;
   /** Any live member, for `lull://<group>/group/...`. */
   anyPeer(): PeerId | undefined;
@@ -51,7 +70,12 @@ export class Dispatcher {
   /** Listeners of this tab's own remote subscriptions, by the number in the notify URI. */
   readonly #remoteSubscriptions = new Map<
     string,
-    { from: PeerId; schema: v.GenericSchema; listen: (body: unknown) => void; subscribe: () => void }
+    {
+      from: PeerId;
+      schema: v.GenericSchema;
+      listen: (body: unknown) => void;
+      subscribe: () => void;
+    }
   >();
   #remote: RemoteSender | undefined;
   #nextId = 1;
@@ -72,9 +96,13 @@ export class Dispatcher {
     this.#remote = remote;
   }
 
-  /** Call when a link to `peer` opens: it may have dropped this tab's subscriptions while disconnected. */
+  /**
+   * Call when a link to `peer` opens: it may have dropped this tab's subscriptions while
+   * disconnected.
+   */
   resubscribe(peer: PeerId): void {
-    for (const { from, subscribe } of this.#remoteSubscriptions.values()) if (from === peer) subscribe();
+    for (const { from, subscribe } of this.#remoteSubscriptions.values())
+      if (from === peer) subscribe();
   }
 
   context<C extends Contract>(contract: C): ServiceContext<C> {
@@ -102,7 +130,9 @@ export class Dispatcher {
 
   #register(service: Service, by: Caller): Outcome<Registration> {
     const { name } = service.contract;
-    const outcome = this.uris.register(by, name, (message, from, path) => this.#serve(service, message, from, path));
+    const outcome = this.uris.register(by, name, (message, from, path) =>
+      this.#serve(service, message, from, path),
+    );
     if (outcome.ok) this.#contracts.set(name, service.contract);
     return outcome;
   }
@@ -116,11 +146,18 @@ export class Dispatcher {
       },
       tell: (contract, resource, verb, request, peer) => {
         const message = this.#message(from, peer, contract.name, resource, verb, request, 0);
-        if (peer === this.self.peer) void this.#deliver(contract.name, [resource], message, this.#local);
+        if (peer === this.self.peer)
+          void this.#deliver(contract.name, [resource], message, this.#local);
         else void this.#remote?.send(peer, message);
       },
       watch: (contract, publication, listener, options) =>
-        this.#watch(from, contract, publication, listener as (body: unknown) => void, options?.peer),
+        this.#watch(
+          from,
+          contract,
+          publication,
+          listener as (body: unknown) => void,
+          options?.peer,
+        ),
     };
   }
 
@@ -128,20 +165,39 @@ export class Dispatcher {
   async receive(message: Message, from: Caller): Promise<Reply> {
     const to = parseUri(message.header.to);
     if (to === undefined) return failure('malformed', 'The destination is not a lull: URI.');
-    if (to.peer !== this.self.peer && to.peer !== 'group') return failure('unknown-uri', 'The message is for another peer.');
+    if (to.peer !== this.self.peer && to.peer !== 'group')
+      return failure('unknown-uri', 'The message is for another peer.');
     if (to.service === 'notify') return this.#notify(to.path[0] ?? '', message.body, from);
     return this.#deliver(to.service, to.path, message, from);
   }
 
-  async #ask(from: string, contract: Contract, resource: string, verb: Verb, request: unknown, options: AskOptions): Promise<Reply> {
+  async #ask(
+    from: string,
+    contract: Contract,
+    resource: string,
+    verb: Verb,
+    request: unknown,
+    options: AskOptions,
+  ): Promise<Reply> {
     const peer = this.#resolvePeer(options.peer ?? 'self', contract.name);
-    if (peer === undefined) return failure('unreachable', `No reachable peer offers "${contract.name}".`);
+    if (peer === undefined)
+      return failure('unreachable', `No reachable peer offers "${contract.name}".`);
     const timeoutMs = options.timeoutMs ?? callTimeoutMs;
     const buffers = options.buffers ?? [];
-    if (buffers.length > buffersPerMessageMax) return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
+    if (buffers.length > buffersPerMessageMax)
+      return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
     if (buffers.some((buffer) => buffer.length > bufferBytesMax))
       return failure('too-large', `A buffer may have at most ${bufferBytesMax} bytes.`);
-    const message = this.#message(from, peer, contract.name, resource, verb, request, timeoutMs, options);
+    const message = this.#message(
+      from,
+      peer,
+      contract.name,
+      resource,
+      verb,
+      request,
+      timeoutMs,
+      options,
+    );
     if (peer === this.self.peer) {
       return this.#withDeadline(
         this.#deliver(contract.name, [resource, ...(options.path ?? [])], message, this.#local),
@@ -149,11 +205,13 @@ export class Dispatcher {
         message.header.to,
       );
     }
-    if (this.#remote === undefined) return failure('unreachable', 'This tab runs alone: no network binding is loaded.');
+    if (this.#remote === undefined)
+      return failure('unreachable', 'This tab runs alone: no network binding is loaded.');
     const reply = await this.#remote.send(peer, message);
     if (!reply.ok) return reply;
     const operation = operationOf(contract, resource, verb);
-    if (operation === undefined) return failure('unknown-uri', `${contract.name} has no ${verb} of ${resource}.`);
+    if (operation === undefined)
+      return failure('unknown-uri', `${contract.name} has no ${verb} of ${resource}.`);
     const parsed = parse(operation.reply, reply.value.body);
     return parsed.success
       ? success({ body: parsed.output, buffers: reply.value.buffers })
@@ -186,7 +244,10 @@ export class Dispatcher {
     };
   }
 
-  /** A trace id must be unique but need not be unguessable. Random bytes for each message would dominate the cost of its header. */
+  /**
+   * A trace id must be unique but need not be unguessable. Random bytes for each message would
+   * dominate the cost of its header.
+   */
   #trace(): string {
     return this.#tracePrefix + (this.#nextId >>> 0).toString(16).padStart(8, '0');
   }
@@ -209,14 +270,20 @@ export class Dispatcher {
     });
   }
 
-  async #deliver(service: string, path: readonly string[], message: Message, from: Caller): Promise<Reply> {
+  async #deliver(
+    service: string,
+    path: readonly string[],
+    message: Message,
+    from: Caller,
+  ): Promise<Reply> {
     const listener = this.uris.resolve(service);
     if (listener === undefined) return failure('unknown-uri', `Unknown service "${service}".`);
     if (message.header.verb === 'subscribe' || message.header.verb === 'unsubscribe') {
       return this.#subscribeRemote(service, path[0] ?? '', message, from);
     }
     const pending = this.#pending.get(service) ?? 0;
-    if (pending >= pendingPerServiceMax) return failure('overloaded', `"${service}" already has ${pending} pending requests.`);
+    if (pending >= pendingPerServiceMax)
+      return failure('overloaded', `"${service}" already has ${pending} pending requests.`);
     this.#pending.set(service, pending + 1);
     try {
       return await listener(message, from, path);
@@ -225,12 +292,18 @@ export class Dispatcher {
     }
   }
 
-  async #serve(service: Service, message: Message, from: Caller, path: readonly string[]): Promise<Reply> {
+  async #serve(
+    service: Service,
+    message: Message,
+    from: Caller,
+    path: readonly string[],
+  ): Promise<Reply> {
     const { contract } = service;
     const { verb, buffers, trace } = message.header;
     const [resource = '', ...rest] = path;
     const operation = operationOf(contract, resource, verb);
-    if (operation === undefined) return failure('unknown-uri', `"${contract.name}" has no ${verb} of "${resource}".`);
+    if (operation === undefined)
+      return failure('unknown-uri', `"${contract.name}" has no ${verb} of "${resource}".`);
     const approval = this.security.approveMessage(from, operation.access);
     if (!approval.ok) return approval;
     let body = message.body;
@@ -241,18 +314,39 @@ export class Dispatcher {
       body = parsed.output;
     }
     const { peer, identity, local } = from;
-    const call: Call = { from: peer, identity, local, path: rest, buffers: buffers.map((buffer) => buffer.bytes), trace };
+    const call: Call = {
+      from: peer,
+      identity,
+      local,
+      path: rest,
+      buffers: buffers.map((buffer) => buffer.bytes),
+      trace,
+    };
     try {
-      const handler = (service.handlers as Record<string, Record<string, (request: unknown, call: Call) => unknown>>)[resource]?.[verb];
-      if (handler === undefined) return failure('unknown-uri', `"${contract.name}" does not serve ${verb} of "${resource}".`);
+      const handler = (
+        service.handlers as Record<
+          string,
+          Record<string, (request: unknown, call: Call) => unknown>
+        >
+      )[resource]?.[verb];
+      if (handler === undefined)
+        return failure(
+          'unknown-uri',
+          `"${contract.name}" does not serve ${verb} of "${resource}".`,
+        );
       const response = await handler(body, call);
       return success(
-        response instanceof WithBuffers ? { body: response.body, buffers: response.buffers } : { body: response, buffers: [] },
+        response instanceof WithBuffers
+          ? { body: response.body, buffers: response.buffers }
+          : { body: response, buffers: [] },
       );
     } catch (error) {
       if (error instanceof FaultError) return failure(error.code, error.message);
       this.platform.report('bug', `${contract.name}: ${verb} ${resource} threw`, error);
-      return failure('internal', `"${contract.name}" has a bug: ${error instanceof Error ? error.message : String(error)}`);
+      return failure(
+        'internal',
+        `"${contract.name}" has a bug: ${error instanceof Error ? error.message : String(error)}`,
+      );
     }
   }
 
@@ -271,14 +365,23 @@ export class Dispatcher {
     for (const listen of topic.subscribers.values()) this.#deliverPublication(listen, body);
   }
 
-  /** Asynchronous, so that a publisher is never re-entered by a subscriber. A microtask, so that a stop signal is not delayed. */
+  /**
+   * Asynchronous, so that a publisher is never re-entered by a subscriber. A microtask, so that a
+   * stop signal is not delayed.
+   */
   #deliverPublication(listen: (body: unknown) => void, body: unknown): void {
     void Promise.resolve()
       .then(() => listen(body))
       .catch((error: unknown) => this.platform.report('bug', 'a subscriber threw', error));
   }
 
-  #watch(from: string, contract: Contract, publication: string, listen: (body: unknown) => void, peer: PeerId | undefined): Cancel {
+  #watch(
+    from: string,
+    contract: Contract,
+    publication: string,
+    listen: (body: unknown) => void,
+    peer: PeerId | undefined,
+  ): Cancel {
     const id = `${this.self.peer}/${this.#nextId++}`;
     let live = true;
     const listenWhileLive = (body: unknown) => {
@@ -297,7 +400,10 @@ export class Dispatcher {
     if (schema === undefined) throw new TypeError(`${contract.name} publishes no ${publication}`);
     const key = id.slice(id.indexOf('/') + 1);
     const send = (verb: 'subscribe' | 'unsubscribe') => {
-      return this.#remote?.send(peer, this.#message(from, peer, contract.name, publication, verb, { notify: key }, callTimeoutMs));
+      return this.#remote?.send(
+        peer,
+        this.#message(from, peer, contract.name, publication, verb, { notify: key }, callTimeoutMs),
+      );
     };
     const subscribe = () => void send('subscribe');
     this.#remoteSubscriptions.set(key, { from: peer, schema, listen: listenWhileLive, subscribe });
@@ -315,7 +421,8 @@ export class Dispatcher {
     if (this.#contracts.get(service)?.publishes[publication] === undefined)
       return failure('unknown-uri', `"${service}" publishes no "${publication}".`);
     const parsed = parse(subscribeBody, message.body);
-    if (!parsed.success) return failure('malformed', 'Invalid subscription: "notify" is missing or malformed.');
+    if (!parsed.success)
+      return failure('malformed', 'Invalid subscription: "notify" is missing or malformed.');
     const topic = this.#topic(`${service}/${publication}`);
     const id = `${from.peer}/${parsed.output.notify}`;
     if (message.header.verb === 'unsubscribe') {
@@ -323,17 +430,29 @@ export class Dispatcher {
       return success({ body: {}, buffers: [] });
     }
     if (!topic.subscribers.has(id)) {
-      const own = [...topic.subscribers.keys()].filter((other) => other.startsWith(`${from.peer}/`)).length;
+      const own = [...topic.subscribers.keys()].filter((other) =>
+        other.startsWith(`${from.peer}/`),
+      ).length;
       if (own >= subscriptionsPerPeerMax || topic.subscribers.size >= subscriptionsMax)
         return failure('overloaded', 'Too many subscriptions.');
     }
     const push = (body: unknown) => {
       const { notify } = parsed.output;
       const { trace } = message.header;
-      const pushed = this.#message(service, from.peer, 'notify', notify, 'update', body, callTimeoutMs, { trace });
+      const pushed = this.#message(
+        service,
+        from.peer,
+        'notify',
+        notify,
+        'update',
+        body,
+        callTimeoutMs,
+        { trace },
+      );
       void this.#remote?.send(from.peer, pushed).then((reply) => {
         // A subscriber that left, or no longer knows the subscription, is dropped.
-        if (!reply.ok && (reply.fault.code === 'unreachable' || reply.fault.code === 'unknown-uri')) topic.subscribers.delete(id);
+        if (!reply.ok && (reply.fault.code === 'unreachable' || reply.fault.code === 'unknown-uri'))
+          topic.subscribers.delete(id);
       });
     };
     topic.subscribers.set(id, push);
@@ -343,7 +462,8 @@ export class Dispatcher {
 
   #notify(key: string, body: unknown, from: Caller): Reply {
     const subscription = this.#remoteSubscriptions.get(key);
-    if (subscription === undefined || subscription.from !== from.peer) return failure('unknown-uri', 'No such subscription.');
+    if (subscription === undefined || subscription.from !== from.peer)
+      return failure('unknown-uri', 'No such subscription.');
     const parsed = parse(subscription.schema, body);
     if (!parsed.success) return failure('malformed', 'The publication does not match its schema.');
     this.#deliverPublication(subscription.listen, parsed.output);

@@ -1,4 +1,5 @@
-// Calls another group through any of its members. It sticks to the member that last responded, so that one link serves all calls.
+// Calls another group through any of its members. It sticks to the member that last responded, so
+// that one link serves all calls.
 import { evictOldest } from './lib/collections/evict-oldest.ts';
 import type { GroupId, PeerId } from './lib/ids.ts';
 import { failure, type Outcome } from './lib/outcome.ts';
@@ -21,10 +22,16 @@ export class GroupCaller {
   }
 
   /** Returns the first success, or else the last fault. */
-  async call<T>(group: GroupId, request: (peer: PeerId) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  async call<T>(
+    group: GroupId,
+    request: (peer: PeerId) => Promise<Outcome<T>>,
+  ): Promise<Outcome<T>> {
     if (group === this.bus.self.group()) return request(this.bus.self.peer);
     const cached = this.#contacts.get(group);
-    let outcome: Outcome<T> = cached === undefined ? failure('unreachable', 'No member of that group is online.') : await request(cached);
+    let outcome: Outcome<T> =
+      cached === undefined
+        ? failure('unreachable', 'No member of that group is online.')
+        : await request(cached);
     if (outcome.ok) return outcome;
     const found = await this.bus.ask(trackerContract, 'contacts', 'get', { group });
     const others = found.ok ? found.value.body.contacts.filter((peer) => peer !== cached) : [];

@@ -35,7 +35,14 @@ function setUp() {
     coder: testCoder,
     signer: testSigner('ada'),
     storage: memoryStorage(random),
-    transport: { start: unused, dial: unused, introduces: () => false, dialThrough: unused, answer: unused, stop: unused },
+    transport: {
+      start: unused,
+      dial: unused,
+      introduces: () => false,
+      dialThrough: unused,
+      answer: unused,
+      stop: unused,
+    },
     directory: { start: unused, stop: unused },
     sandbox: { open: unused, warm: () => undefined },
     machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
@@ -46,7 +53,15 @@ function setUp() {
 
 const greetings = contract({
   name: 'greeter',
-  resources: { greetings: { get: operation('member', v.strictObject({ name: v.string() }), v.strictObject({ text: v.string() })) } },
+  resources: {
+    greetings: {
+      get: operation(
+        'member',
+        v.strictObject({ name: v.string() }),
+        v.strictObject({ text: v.string() }),
+      ),
+    },
+  },
   publishes: { said: v.strictObject({ text: v.string() }) },
 });
 const greeter: ServiceFactory<typeof greetings> = (context) => ({
@@ -62,7 +77,11 @@ const greeter: ServiceFactory<typeof greetings> = (context) => ({
   start: () => undefined,
   stop: () => undefined,
 });
-const quiet = contract({ name: 'quiet', resources: { nothing: { get: operation('local', empty, empty) } }, publishes: {} });
+const quiet = contract({
+  name: 'quiet',
+  resources: { nothing: { get: operation('local', empty, empty) } },
+  publishes: {},
+});
 
 test('a boot document without a binding gives a local tab whose services work', async () => {
   const { clock, platform } = setUp();
@@ -99,7 +118,9 @@ test('services start in dependency order and stop in reverse; stop is idempotent
   const catalogue = new Map(['first', 'second', 'third'].map((name) => [name, recorder(name)]));
   const kernel = await clock.finish(
     startKernel(platform, {
-      bootDocument: localOnly('<service name="third" needs="second first"/><service name="second" needs="first"/><service name="first"/>'),
+      bootDocument: localOnly(
+        '<service name="third" needs="second first"/><service name="second" needs="first"/><service name="first"/>',
+      ),
       network: 'public',
       catalogue,
     }),
@@ -130,7 +151,10 @@ test('a service that fails or hangs at start stops the others and yields a fault
       ]),
     });
   const thrown = await clock.finish(boot(() => Promise.reject(new Error('no luck'))));
-  expect(thrown).toMatchObject({ ok: false, fault: { code: 'internal', message: 'The service "bad" did not start: no luck' } });
+  expect(thrown).toMatchObject({
+    ok: false,
+    fault: { code: 'internal', message: 'The service "bad" did not start: no luck' },
+  });
   expect(order).toEqual(['-bad', '-good']);
   expect(reports).toContain('bug: The service "bad" did not start');
   const hung = await clock.finish(boot(() => new Promise(() => undefined)));
@@ -139,23 +163,39 @@ test('a service that fails or hangs at start stops the others and yields a fault
 
 test('a broken boot document is refused with its line and nothing is started', async () => {
   const { platform } = setUp();
-  const outcome = await startKernel(platform, { bootDocument: '<lull version="1">\n<security-manager>\n</lull>', network: 'public' });
-  expect(outcome).toMatchObject({ ok: false, fault: { code: 'malformed', message: expect.stringContaining('line 3') } });
+  const outcome = await startKernel(platform, {
+    bootDocument: '<lull version="1">\n<security-manager>\n</lull>',
+    network: 'public',
+  });
+  expect(outcome).toMatchObject({
+    ok: false,
+    fault: { code: 'malformed', message: expect.stringContaining('line 3') },
+  });
 });
 
 const siteDocument = readFileSync(new URL('../../public/boot.xml', import.meta.url), 'utf8');
 
 test('the boot document of the site, without its binding, starts every service in a local tab', async () => {
   const { clock, platform, reports } = setUp();
-  const kernel = await clock.finish(startKernel(platform, { bootDocument: siteDocument.replace(/<binding[^>]*>/, ''), network: 'public' }));
+  const kernel = await clock.finish(
+    startKernel(platform, {
+      bootDocument: siteDocument.replace(/<binding[^>]*>/, ''),
+      network: 'public',
+    }),
+  );
   if (!kernel.ok) throw new Error(kernel.fault.message);
   expect(kernel.value.local).toBe(true);
   expect(kernel.value.services.toSorted()).toEqual([...serviceCatalogue.keys()].toSorted());
   await clock.advance(5_000);
   const view = await kernel.value.bus.ask(membershipContract, 'members', 'query', {});
-  expect(view).toMatchObject({ ok: true, value: { body: { signaling: 'none', members: [{ peer: kernel.value.self.peer }] } } });
+  expect(view).toMatchObject({
+    ok: true,
+    value: { body: { signaling: 'none', members: [{ peer: kernel.value.self.peer }] } },
+  });
   await clock.finish(kernel.value.stop());
-  expect(reports).toEqual(['info: No protocol binding is listed: the network manager was unloaded and this tab runs alone.']);
+  expect(reports).toEqual([
+    'info: No protocol binding is listed: the network manager was unloaded and this tab runs alone.',
+  ]);
 });
 
 test('two tabs meet through the directory, and a departure is seen immediately', async () => {
@@ -163,8 +203,15 @@ test('two tabs meet through the directory, and a departure is seen immediately',
   const net = new MemoryNetwork(clock, seededRandom('net'));
   const meeting = new MemoryDirectory(clock, seededRandom('directory'));
   const boot = async (name: string) => {
-    const made = testPlatform({ name, clock, transport: net.transport(), directory: meeting.directory() });
-    const kernel = await clock.finish(startKernel(made.platform, { bootDocument: siteDocument, network: 'public' }));
+    const made = testPlatform({
+      name,
+      clock,
+      transport: net.transport(),
+      directory: meeting.directory(),
+    });
+    const kernel = await clock.finish(
+      startKernel(made.platform, { bootDocument: siteDocument, network: 'public' }),
+    );
     if (!kernel.ok) throw new Error(kernel.fault.message);
     return { ...kernel.value, reports: made.reports };
   };
@@ -178,7 +225,11 @@ test('two tabs meet through the directory, and a departure is seen immediately',
   expect(await members()).toEqual([ada.self.peer, bob.self.peer]);
   expect(ada.self.group()).toBe(bob.self.group());
   await clock.finish(bob.stop());
-  await clock.until(async () => (await members()).length === 1, 1_000, 'that the one who left is gone');
+  await clock.until(
+    async () => (await members()).length === 1,
+    1_000,
+    'that the one who left is gone',
+  );
   await clock.finish(ada.stop());
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
 });
@@ -194,7 +245,12 @@ test('a tab whose network driver fails still works, and reports the cause', asyn
     stop: () => undefined,
   };
   const directory = { start: () => undefined, stop: () => undefined };
-  const kernel = await clock.finish(startKernel({ ...platform, transport, directory }, { bootDocument: siteDocument, network: 'public' }));
+  const kernel = await clock.finish(
+    startKernel(
+      { ...platform, transport, directory },
+      { bootDocument: siteDocument, network: 'public' },
+    ),
+  );
   if (!kernel.ok) throw new Error(kernel.fault.message);
   await clock.advance(10);
   expect(kernel.value.networkNotice()).toBe('This browser cannot connect tabs.');

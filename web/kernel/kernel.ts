@@ -16,7 +16,13 @@ import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
-import { retiredServices, serviceCatalogue, servicesStartedFirst, unlistedServices, type ServiceCatalogue } from './service-catalogue.ts';
+import {
+  retiredServices,
+  serviceCatalogue,
+  servicesStartedFirst,
+  unlistedServices,
+  type ServiceCatalogue,
+} from './service-catalogue.ts';
 import type { Bus, Self, Service } from './service.ts';
 
 export interface KernelOptions {
@@ -24,7 +30,10 @@ export interface KernelOptions {
   readonly bootDocument: string;
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
-  /** The key of a private network, whose name is `networkIdOf(key)`. Only peers with the key are admitted. */
+  /**
+   * The key of a private network, whose name is `networkIdOf(key)`. Only peers with the key are
+   * admitted.
+   */
   readonly networkKey?: Uint8Array | undefined;
   readonly catalogue?: ServiceCatalogue;
   /** The bindings that a boot document may list. Defaults to msgpack and SOAP. */
@@ -38,7 +47,10 @@ export interface Kernel {
   readonly services: readonly string[];
   /** True if no binding is listed, so the tab runs alone. */
   readonly local: boolean;
-  /** A message for the user if the network driver failed to start (no WebRTC, for example); otherwise null. */
+  /**
+   * A message for the user if the network driver failed to start (no WebRTC, for example);
+   * otherwise null.
+   */
   networkNotice(): string | null;
   /** Stops everything in reverse start order. Idempotent. */
   stop(): Promise<void>;
@@ -48,8 +60,14 @@ export interface Kernel {
 const drivers = ['webrtc'];
 const defaultBindings: readonly Binding[] = [msgpackBinding, soapBinding];
 
-/** Faults: 'malformed' or 'too-large' for the boot document, or the fault of the first service that fails to start. After a fault nothing is running. */
-export async function startKernel(platform: Platform, options: KernelOptions): Promise<Outcome<Kernel>> {
+/**
+ * Faults: 'malformed' or 'too-large' for the boot document, or the fault of the first service that
+ * fails to start. After a fault nothing is running.
+ */
+export async function startKernel(
+  platform: Platform,
+  options: KernelOptions,
+): Promise<Outcome<Kernel>> {
   const catalogue = options.catalogue ?? serviceCatalogue;
   const bindings = options.bindings ?? defaultBindings;
   const plan = parseBootDocument(options.bootDocument, {
@@ -60,7 +78,8 @@ export async function startKernel(platform: Platform, options: KernelOptions): P
   if (!plan.ok) return plan;
   const { network, networkKey } = options;
   // A tab that used a private network's name without its key would admit anyone.
-  const expectedNetwork = networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
+  const expectedNetwork =
+    networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
   if (expectedNetwork === undefined ? isHex64(network) : expectedNetwork !== network)
     return failure('refused', 'The network key does not match the network.');
   const trackerSalt = networkKey && (await trackerSaltOf(platform.digest.sha256, networkKey));
@@ -85,22 +104,38 @@ class Boot {
     // Until the directory places it, a tab is a group of its own.
     this.#group = groupId(hexOf(platform.random.bytes(16)));
     const { identity } = platform.signer;
-    this.#self = { identity, network, trackerSalt, peer: makePeerId(identity, platform.random.bytes(8)), group: () => this.#group };
+    this.#self = {
+      identity,
+      network,
+      trackerSalt,
+      peer: makePeerId(identity, platform.random.bytes(8)),
+      group: () => this.#group,
+    };
   }
 
   async run(plan: BootPlan): Promise<Outcome<Kernel>> {
     const security = new SecurityManager(this.#self.identity);
     const local = plan.bindings.length === 0;
-    const dispatcher = new Dispatcher(local ? offlinePlatform(this.platform) : this.platform, security, this.#self);
+    const dispatcher = new Dispatcher(
+      local ? offlinePlatform(this.platform) : this.platform,
+      security,
+      this.#self,
+    );
     const network = await this.#startNetwork(plan, dispatcher, security);
     if (!network.ok) {
       await this.#stop();
       return network;
     }
     const started: string[] = [];
-    const more = unlistedServices.filter((name) => this.catalogue.has(name) && !plan.services.includes(name));
+    const more = unlistedServices.filter(
+      (name) => this.catalogue.has(name) && !plan.services.includes(name),
+    );
     const first = servicesStartedFirst.filter((name) => this.catalogue.has(name));
-    for (const name of new Set([...first, ...plan.services.filter((listed) => !retiredServices.includes(listed)), ...more])) {
+    for (const name of new Set([
+      ...first,
+      ...plan.services.filter((listed) => !retiredServices.includes(listed)),
+      ...more,
+    ])) {
       const outcome = await this.#startService(name, dispatcher);
       if (!outcome.ok) {
         await this.#stop();
@@ -120,8 +155,15 @@ class Boot {
     });
   }
 
-  /** Loads the network manager. If no binding is listed, it is unloaded again and the tab runs alone. */
-  async #startNetwork(plan: BootPlan, dispatcher: Dispatcher, security: SecurityManager): Promise<Outcome<void>> {
+  /**
+   * Loads the network manager. If no binding is listed, it is unloaded again and the tab runs
+   * alone.
+   */
+  async #startNetwork(
+    plan: BootPlan,
+    dispatcher: Dispatcher,
+    security: SecurityManager,
+  ): Promise<Outcome<void>> {
     const context = dispatcher.context(networkContract);
     const manager = new NetworkManager({
       platform: this.platform,
@@ -141,7 +183,10 @@ class Boot {
     const introductions = new Introductions(context, this.platform.transport, manager);
     if (plan.bindings.length === 0) {
       await manager.stop();
-      this.platform.report('info', 'No protocol binding is listed: the network manager was unloaded and this tab runs alone.');
+      this.platform.report(
+        'info',
+        'No protocol binding is listed: the network manager was unloaded and this tab runs alone.',
+      );
       return success(undefined);
     }
     dispatcher.connect(manager);
@@ -187,13 +232,17 @@ class Boot {
         registered.value.remove();
       },
     });
-    return this.#withTimeout(serviceStartMsMax, `The service "${name}" did not start`, async () => service.start());
+    return this.#withTimeout(serviceStartMsMax, `The service "${name}" did not start`, async () =>
+      service.start(),
+    );
   }
 
   /** Runs `work`. An exception is reported as a bug; exceeding `ms` yields 'too-late'. */
   #withTimeout(ms: number, what: string, work: () => Promise<void>): Promise<Outcome<void>> {
     return new Promise((resolve) => {
-      const cancel = this.platform.clock.after(ms, () => resolve(failure('too-late', `${what} within ${ms / 1_000} s.`)));
+      const cancel = this.platform.clock.after(ms, () =>
+        resolve(failure('too-late', `${what} within ${ms / 1_000} s.`)),
+      );
       work().then(
         () => {
           cancel();
@@ -202,7 +251,12 @@ class Boot {
         (error: unknown) => {
           cancel();
           this.platform.report('bug', what, error);
-          resolve(failure('internal', `${what}: ${error instanceof Error ? error.message : String(error)}`));
+          resolve(
+            failure(
+              'internal',
+              `${what}: ${error instanceof Error ? error.message : String(error)}`,
+            ),
+          );
         },
       );
     });
@@ -211,7 +265,11 @@ class Boot {
   #stop(): Promise<void> {
     this.#stopping ??= (async () => {
       for (const { what, stop } of this.#stops.toReversed()) {
-        const outcome = await this.#withTimeout(serviceStopMsMax, `"${what}" did not stop`, async () => stop());
+        const outcome = await this.#withTimeout(
+          serviceStopMsMax,
+          `"${what}" did not stop`,
+          async () => stop(),
+        );
         if (!outcome.ok) this.platform.report('warning', outcome.fault.message);
       }
     })();
@@ -222,10 +280,13 @@ class Boot {
 /** Closes and refuses links to identities on the operator's deny list. */
 function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
   return bus.watch(abuseContract, 'denied', ({ entries }) => {
-    security.setDenied(entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])));
+    security.setDenied(
+      entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])),
+    );
     void bus.ask(networkContract, 'links', 'query', {}).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])
-        if (!security.may(identity, 'join')) void bus.ask(networkContract, 'links', 'delete', { peer });
+        if (!security.may(identity, 'join'))
+          void bus.ask(networkContract, 'links', 'delete', { peer });
     });
   });
 }

@@ -12,7 +12,10 @@ test.each([
   ['events before a job is sharded in any case', limits.directEventsMax],
   ['objects in one browser or store', limits.manifestsMax],
 ])('the manual states the limit of %s', (name, value) => {
-  const rows = readFileSync(new URL('../../docs/large-jobs.md', import.meta.url), 'utf8').replaceAll(/ +/g, ' ');
+  const rows = readFileSync(
+    new URL('../../docs/large-jobs.md', import.meta.url),
+    'utf8',
+  ).replaceAll(/ +/g, ' ');
   expect(rows).toContain(`| ${name} | ${value.toLocaleString('en').replaceAll(',', ' ')} |`);
 });
 
@@ -22,7 +25,11 @@ test('the largest job fits its ledgers even if every shard is as small as allowe
   let eventsLeft = limits.eventsPerJobMax - limits.directEventsMax - limits.settingsPerJobMax;
   let largest = 0;
   let shards = 0;
-  for (let undecidedItems = limits.jobItemsMax; undecidedItems > 0; eventsLeft -= eventsPerShard, shards++) {
+  for (
+    let undecidedItems = limits.jobItemsMax;
+    undecidedItems > 0;
+    eventsLeft -= eventsPerShard, shards++
+  ) {
     const items = smallestShard({ undecidedItems, eventsLeft });
     largest = Math.max(largest, items);
     undecidedItems -= items;

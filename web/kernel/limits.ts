@@ -1,9 +1,13 @@
-// The kernel's limits, with the unit in each name. Both ends of a link rely on some of them: changing those changes the protocol.
+// The kernel's limits, with the unit in each name. Both ends of a link rely on some of them:
+// changing those changes the protocol.
 
 /** Supported wire versions: N and N-1. */
 export const wireVersion = 1;
 export const wireVersionMin = 1;
-/** The wire version and the latest manifest version. A kernel in Node joins only a site with the same value. */
+/**
+ * The wire version and the latest manifest version. A kernel in Node joins only a site with the
+ * same value.
+ */
 export const protocolVersion = `${wireVersion}.3`;
 
 // Group and membership (rule 15 of docs/architecture.md, as every "rule N" in the code)
@@ -23,7 +27,10 @@ export const bridgesPerNeighbour = 2;
 export const bridgeHeartbeatMs = 2_000;
 /** A bridge that has received nothing for this long is considered lost. */
 export const bridgeLostMs = 3 * bridgeHeartbeatMs;
-/** If a member that should be a bridge has not become one after this time, the next member becomes one too. */
+/**
+ * If a member that should be a bridge has not become one after this time, the next member becomes
+ * one too.
+ */
 export const bridgeGraceMs = 6_000;
 /** How often a bridge reports to its own group when nothing changes. */
 export const neighbourUpdateEveryMs = 10_000;
@@ -35,7 +42,10 @@ export const neighbourEvictAfterMs = 60_000;
 export const foreignLinkIdleMs = 30_000;
 
 // Boot
-/** The tab starts after this time even if a service is still reading its store, which may hold ten thousand jobs. */
+/**
+ * The tab starts after this time even if a service is still reading its store, which may hold ten
+ * thousand jobs.
+ */
 export const storeReadMsMax = 8_000;
 /** On a busy machine, reading a store takes seconds. */
 export const serviceStartMsMax = 20_000;
@@ -60,11 +70,17 @@ export const callTimeoutMsMax = 600_000;
 /** The timeout for data that may cross a slow connection. A stalled transfer fails much sooner. */
 export const slowTransferMsMax = callTimeoutMsMax;
 export const dataChunkBytes = 64 * 1024;
-/** A chunk is as long as what the link sends in `dataChunkMs`, within these limits, starting with `dataChunkBytesStart`. */
+/**
+ * A chunk is as long as what the link sends in `dataChunkMs`, within these limits, starting with
+ * `dataChunkBytesStart`.
+ */
 export const dataChunkMs = 50;
 export const dataChunkBytesMin = 8 * 1024;
 export const dataChunkBytesStart = 16 * 1024;
-/** The send window of a data channel: what it sends in `dataBufferedMs`, within these limits, starting with `dataBufferedBytesStart`. */
+/**
+ * The send window of a data channel: what it sends in `dataBufferedMs`, within these limits,
+ * starting with `dataBufferedBytesStart`.
+ */
 export const dataBufferedMs = 200;
 export const dataBufferedBytesMin = 256 * 1024;
 export const dataBufferedBytesStart = 1024 * 1024;
@@ -82,7 +98,10 @@ export const preHandshakeBytesMax = 4 * 1024 * 1024;
 export const preHandshakeMessagesMax = 1_024;
 /** How long to wait before closing a link, so that the goodbye gets through. */
 export const byeGraceMs = 250;
-/** How often to check whether a second link to the same peer is idle and can be closed; after `retireMsMax` it is closed in any case. */
+/**
+ * How often to check whether a second link to the same peer is idle and can be closed; after
+ * `retireMsMax` it is closed in any case.
+ */
 export const retireEveryMs = 1_000;
 export const retireMsMax = 15_000;
 /** How long to wait after a failed dial before dialling that peer again. */
@@ -123,7 +142,9 @@ export const slicesPerSegmentMax = 16;
 export const objectHoldersMax = 16;
 /** Codings stored for one object: the original, and the source and target of a re-coding. */
 export const codingsPerObjectMax = 3;
-/** Objects up to this size are replicated instead of coded: for them, messages cost more than bytes. */
+/**
+ * Objects up to this size are replicated instead of coded: for them, messages cost more than bytes.
+ */
 export const smallBytesMax = 64 * 1024;
 /** Bytes are hashed in leaves of this length. */
 export const leafBytes = 256 * 1024;
@@ -142,14 +163,20 @@ export const manifestsMax = 50_000;
 export const holdingsPerIdentityMax = 100_000;
 export const holdingsAllMax = 400_000;
 export const holdingsPerIdentityShare = 8_192;
-/** How often to verify the index of each member's holdings. A lost update is usually detected sooner, with the next one. */
+/**
+ * How often to verify the index of each member's holdings. A lost update is usually detected
+ * sooner, with the next one.
+ */
 export const holdingsCheckEveryMs = 60_000;
 /** The rate and burst of repair traffic, limited so that job data has priority. */
 export const repairBytesPerSecond = 8 * 1024 * 1024;
 export const repairBurstBytes = 2 * 1024 * 1024;
 /** How long the group must have been large enough for a higher k before objects are re-coded. */
 export const recodeUpAfterMs = 600_000;
-/** How long a slot must have been surplus before it is dropped: the holder that made it surplus may leave again. */
+/**
+ * How long a slot must have been surplus before it is dropped: the holder that made it surplus may
+ * leave again.
+ */
 export const releaseAfterMs = 60_000;
 
 // Queue (rules 2 to 7)
@@ -180,18 +207,25 @@ export const eventsPerJobMax = 200_000;
 /** How many events of a job are packed into one snapshot: as many as fit one message. */
 export const eventsPerSnapshotMax = 1_024;
 /**
- * When a job has ended, fewer events are packed too, because single events are read three times as slowly when a page starts.
+ * When a job has ended, fewer events are packed too, because single events are read three times as
+ * slowly when a page starts.
  */
 export const eventsPerLastSnapshotMin = 4;
 /** Events of all jobs held in memory: some 1 200 000 parts. */
 export const ledgerBytesMax = 512 * 1024 * 1024;
 export const actorsPerJobMax = 1_024;
-/** How far beyond the first missing event of a peer its later events are kept. This keeps vector clocks short. */
+/**
+ * How far beyond the first missing event of a peer its later events are kept. This keeps vector
+ * clocks short.
+ */
 export const eventsAheadMax = 1_024;
 export const settingsPerJobMax = 3_000;
 /** Of these, appends to an open job. */
 export const appendsPerJobMax = 2_000;
-/** How many of a job's events one identity may write, unless it is the submitter: nobody fills a ledger alone. */
+/**
+ * How many of a job's events one identity may write, unless it is the submitter: nobody fills a
+ * ledger alone.
+ */
 export const eventsPerIdentityMax = eventsPerJobMax / 2;
 /** How many peers of one identity may write to a job. */
 export const actorsPerIdentityMax = 256;
@@ -224,14 +258,19 @@ export const seedCharsMax = 200;
 export const priorityMax = 100;
 
 // Shards (rule 13)
-/** Beyond these, a job is sharded even in a single group, so that its root ledger never fills up. */
+/**
+ * Beyond these, a job is sharded even in a single group, so that its root ledger never fills up.
+ */
 export const directEventsMax = Math.min(eventsPerJobMax / 20, manifestsMax / 5);
 export const directActorsMax = actorsPerJobMax / 4;
 /** The target duration of a part of a sharded job. Longer parts would make small jobs wait. */
 export const shardPartTargetMs = 5_000;
 /** A group loses its leases after this long without a heartbeat. */
 export const heartbeatTimeoutMs = 30_000;
-/** The first standby takes over after this long without a response from home, the second after twice as long, then a reader. */
+/**
+ * The first standby takes over after this long without a response from home, the second after twice
+ * as long, then a reader.
+ */
 export const takeoverAfterMs = 20_000;
 
 // Execution
@@ -246,7 +285,10 @@ export const redundancyMax = 5;
 export const splitFanOut = 16;
 /** A job fails as nondeterministic once most of its first 64, 128, 256... items have. */
 export const nondeterministicItemsMin = 64;
-/** The probability that an honest donor of a flaky function is ever convicted in one ledger is below this. */
+/**
+ * The probability that an honest donor of a flaky function is ever convicted in one ledger is below
+ * this.
+ */
 export const falseConvictionRate = 1e-6;
 /** How many donors one lane may have. */
 export const laneAuthorsMax = 256;
@@ -257,16 +299,28 @@ export const wrongMaxRange = [0.0001, 0.5] as const;
 export const auditExcludedMax = 512;
 /** An item fails after this many results that all differ. */
 export const differingResultsMax = 5;
-/** A donor is trusted alone in a job after agreeing with others on this many parts, and how many of those may be with the same partner. */
+/**
+ * A donor is trusted alone in a job after agreeing with others on this many parts, and how many of
+ * those may be with the same partner.
+ */
 export const agreementsForTrustMin = 10;
 export const agreementsPerPartnerMax = 5;
 /** The share of unconfirmed results that is drawn at random and recomputed by another donor. */
 export const spotCheckShare = 0.1;
-/** Sealed results that a tab holds while it waits for other donors. At this limit it computes no more parts of such jobs. */
+/**
+ * Sealed results that a tab holds while it waits for other donors. At this limit it computes no
+ * more parts of such jobs.
+ */
 export const sealedAheadMax = 256;
-/** One donor's work on an item is cut into at most this many intervals, and at least half as many if it has enough checkpoints. */
+/**
+ * One donor's work on an item is cut into at most this many intervals, and at least half as many if
+ * it has enough checkpoints.
+ */
 export const intervalsMax = 48;
-/** How often such an item is checkpointed. For a two-minute item, one interval plus the tail after the last checkpoint is then 5 %. */
+/**
+ * How often such an item is checkpointed. For a two-minute item, one interval plus the tail after
+ * the last checkpoint is then 5 %.
+ */
 export const intervalMs = 4_000;
 /** A submitter's module that compares results. It is part of the manifest. */
 export const comparatorCharsMax = 16_000;
@@ -282,12 +336,18 @@ export const wasmMiBDefault = 1_024;
 export const memoryMiBMax = 16_384;
 /** Code that has crashed this many sandboxes on one machine is no longer run there. */
 export const sandboxCrashesMax = 3;
-/** After this many interruptions an item goes only to members that usually stay idle for longer than it has run. */
+/**
+ * After this many interruptions an item goes only to members that usually stay idle for longer than
+ * it has run.
+ */
 export const interruptionsMax = 3;
 export const resultItemBytesMax = 16 * 1024 * 1024;
 /** The full state of an unfinished item, or one increment. A larger state is not saved. */
 export const stateBytesMax = 256 * 1024 * 1024;
-/** Length of a checkpoint chain (one full state plus increments). The next checkpoint must then be a full state. */
+/**
+ * Length of a checkpoint chain (one full state plus increments). The next checkpoint must then be a
+ * full state.
+ */
 export const checkpointChainMax = 64;
 export const logBytesPerPartMax = 64 * 1024;
 export const jobLifeMsDefault = 14 * 24 * 3_600_000;

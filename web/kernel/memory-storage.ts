@@ -1,4 +1,5 @@
-// In-memory `Storage`, for tests and for browsers that refuse IndexedDB. It is not `durable` by default, so it stores nothing for other peers.
+// In-memory `Storage`, for tests and for browsers that refuse IndexedDB. It is not `durable` by
+// default, so it stores nothing for other peers.
 import { hexOf } from './lib/bytes/bytes.ts';
 import { storeId } from './lib/ids.ts';
 import { failure, success } from './lib/outcome.ts';
@@ -17,19 +18,27 @@ export function memoryStorage(random: Random, options: MemoryStorageOptions = {}
   let open = true;
   const closed = () => failure('storage', 'The storage is closed.');
   const matching = (table: Table, prefix: string) =>
-    [...entriesOf(table)].filter(([key]) => key.startsWith(prefix)).toSorted(([a], [b]) => (a < b ? -1 : 1));
+    [...entriesOf(table)]
+      .filter(([key]) => key.startsWith(prefix))
+      .toSorted(([a], [b]) => (a < b ? -1 : 1));
   return {
     store: storeId(hexOf(random.bytes(16))),
     durable: options.durable ?? false,
     get: (table, key) => Promise.resolve(open ? success(entriesOf(table).get(key)) : closed()),
     entries: (table, prefix) => Promise.resolve(open ? success(matching(table, prefix)) : closed()),
-    keys: (table, prefix) => Promise.resolve(open ? success(matching(table, prefix).map(([key]) => key)) : closed()),
+    keys: (table, prefix) =>
+      Promise.resolve(open ? success(matching(table, prefix).map(([key]) => key)) : closed()),
     write: (ops) => {
       if (!open) return Promise.resolve(closed());
       let after = usedBytes;
-      for (const op of ops) after += ('delete' in op ? 0 : sizeOf(op.value)) - sizeOf(entriesOf(op.table).get(op.key));
+      for (const op of ops)
+        after += ('delete' in op ? 0 : sizeOf(op.value)) - sizeOf(entriesOf(op.table).get(op.key));
       if (after > quotaBytes) {
-        const fault = { code: 'storage', message: 'The in-memory store is full.', full: true } as const;
+        const fault = {
+          code: 'storage',
+          message: 'The in-memory store is full.',
+          full: true,
+        } as const;
         return Promise.resolve({ ok: false, fault });
       }
       usedBytes = after;
@@ -47,4 +56,5 @@ export function memoryStorage(random: Random, options: MemoryStorageOptions = {}
 }
 
 /** Byte arrays count by length, any other value as a small record. */
-const sizeOf = (value: unknown) => (value === undefined ? 0 : value instanceof Uint8Array ? value.length : 256);
+const sizeOf = (value: unknown) =>
+  value === undefined ? 0 : value instanceof Uint8Array ? value.length : 256;

@@ -1,4 +1,6 @@
-// The kernel's ports. Everything non-deterministic comes through them: time, randomness, network, storage. Contract suites (web/kernel/testing/*-contract.ts) check the real, in-memory and simulated implementations.
+// The kernel's ports. Everything non-deterministic comes through them: time, randomness, network,
+// storage. Contract suites (web/kernel/testing/*-contract.ts) check the real, in-memory and
+// simulated implementations.
 import type { Outcome } from './lib/outcome.ts';
 import type { GroupId, IdentityId, PeerId, StoreId } from './lib/ids.ts';
 import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
@@ -19,11 +21,16 @@ import type { TrackerFrame, TrackerRequest } from './protocol/signaling/tracker.
 
 export type Cancel = () => void;
 
-/** Time. A callback never runs before `after` has returned; callbacks due at the same time run in the order in which they were set. */
+/**
+ * Time. A callback never runs before `after` has returned; callbacks due at the same time run in
+ * the order in which they were set.
+ */
 export interface Clock {
   /** Monotonic milliseconds, from an arbitrary origin. */
   now(): number;
-  /** Milliseconds since 1970 on the user's clock, which may be wrong: for display and expiry only. */
+  /**
+   * Milliseconds since 1970 on the user's clock, which may be wrong: for display and expiry only.
+   */
   wall(): number;
   /** Runs `run` once, after at least `ms`. Cancelling twice, or after it has run, does nothing. */
   after(ms: number, run: () => void): Cancel;
@@ -41,12 +48,27 @@ export interface Digest {
   sha256(bytes: Uint8Array): Promise<Uint8Array<ArrayBuffer>>;
 }
 
-/** Erasure coding (lib/erasure). The caller checks sizes and passes enough slices. Rejects with a FaultError if coding is unavailable or takes too long. */
+/**
+ * Erasure coding (lib/erasure). The caller checks sizes and passes enough slices. Rejects with a
+ * FaultError if coding is unavailable or takes too long.
+ */
 export interface Coder {
-  /** The n slices of a segment, each `sliceBytes(segment.length, k)` long: 0..k-1 are the zero-padded segment, the rest parity. The segment is not modified; slices may be views of it or share buffers. Slice i does not depend on n, except on whether n exceeds 16. */
+  /**
+   * The n slices of a segment, each `sliceBytes(segment.length, k)` long: 0..k-1 are the
+   * zero-padded segment, the rest parity. The segment is not modified; slices may be views of it or
+   * share buffers. Slice i does not depend on n, except on whether n exceeds 16.
+   */
   encode(segment: Uint8Array, k: number, n: number): Promise<Uint8Array[]>;
-  /** Recovers the slices at the `wanted` indexes (data or parity), in that order, from exactly k slices. The inputs are not modified, and may be returned. */
-  recover(slices: ReadonlyMap<number, Uint8Array>, k: number, n: number, wanted: readonly number[]): Promise<Uint8Array[]>;
+  /**
+   * Recovers the slices at the `wanted` indexes (data or parity), in that order, from exactly k
+   * slices. The inputs are not modified, and may be returned.
+   */
+  recover(
+    slices: ReadonlyMap<number, Uint8Array>,
+    k: number,
+    n: number,
+    wanted: readonly number[],
+  ): Promise<Uint8Array[]>;
 }
 
 /** The identity's key. `sign` uses a non-extractable key. Signatures are 64 bytes (Ed25519). */
@@ -56,7 +78,11 @@ export interface Signer {
   verify(identity: IdentityId, bytes: Uint8Array, signature: Uint8Array): Promise<boolean>;
 }
 
-/** One plane of a link. Messages arrive intact, once and in order until the link closes; later ones are dropped. Sending more than `messageBytesMax` is a bug and throws. The sender may reuse its buffer once `send` returns; the listener owns what it receives. */
+/**
+ * One plane of a link. Messages arrive intact, once and in order until the link closes; later ones
+ * are dropped. Sending more than `messageBytesMax` is a bug and throws. The sender may reuse its
+ * buffer once `send` returns; the listener owns what it receives.
+ */
 export interface Channel {
   readonly messageBytesMax: number;
   send(message: Uint8Array): void;
@@ -68,20 +94,28 @@ export interface Channel {
   onMessage(listen: (message: Uint8Array) => void): void;
 }
 
-/** A connection between two peers, with two planes. The transport proves only `binding`; the handshake authenticates the peer. */
+/**
+ * A connection between two peers, with two planes. The transport proves only `binding`; the
+ * handshake authenticates the peer.
+ */
 export interface Link {
   /** The address that was dialled, or that the dialler claims. The handshake verifies it. */
   readonly remote: PeerId;
   /** True on the side that dialled. */
   readonly dialled: boolean;
-  /** The same bytes on both sides, and different for every link (the two DTLS fingerprints, sorted). */
+  /**
+   * The same bytes on both sides, and different for every link (the two DTLS fingerprints, sorted).
+   */
   readonly binding: Uint8Array;
   readonly control: Channel;
   readonly data: Channel;
   /** The current route; null while unknown. Absent if the transport has only one kind of route. */
   route?(): Promise<LinkRoute | null>;
   close(): void;
-  /** Runs once, asynchronously, on both sides, even if the remote peer vanished or the link is already closed. */
+  /**
+   * Runs once, asynchronously, on both sides, even if the remote peer vanished or the link is
+   * already closed.
+   */
   onClose(run: () => void): void;
 }
 
@@ -92,9 +126,17 @@ export interface Transport {
   dial(peer: PeerId): Promise<Outcome<Link>>;
   /** Whether `dial` can currently reach a new peer. Existing links do not depend on it. */
   introduces(): boolean;
-  /** Like `dial`, but other members carry the offer and the answer. They can break the link but not hijack it, because the handshake authenticates its ends. */
-  dialThrough(peer: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>>;
-  /** Answers an offer that members forwarded here. The link is passed to `onLink` once it is open. */
+  /**
+   * Like `dial`, but other members carry the offer and the answer. They can break the link but not
+   * hijack it, because the handshake authenticates its ends.
+   */
+  dialThrough(
+    peer: PeerId,
+    carry: (offer: string) => Promise<Outcome<string>>,
+  ): Promise<Outcome<Link>>;
+  /**
+   * Answers an offer that members forwarded here. The link is passed to `onLink` once it is open.
+   */
   answer(peer: PeerId, offer: string): Promise<Outcome<string>>;
   /** Why the last dial that found no route failed; null if unknown. */
   obstacle?(): Obstacle | null;
@@ -121,13 +163,21 @@ export interface DirectoryJoin {
 export interface Neighbourhood {
   /** Groups that were merged into this one. */
   readonly absorbed: readonly GroupId[];
-  /** A few other groups of the network, and whom to dial in each. Neighbours are mutual, and connect all groups. */
+  /**
+   * A few other groups of the network, and whom to dial in each. Neighbours are mutual, and connect
+   * all groups.
+   */
   readonly neighbours: readonly { readonly group: GroupId; readonly contacts: readonly PeerId[] }[];
 }
 
 export interface DirectoryListener {
   /** Called after every connection, with the group and its other online members. */
-  welcome(group: GroupId, members: readonly DirectoryEntry[], siteVersion: string, around: Neighbourhood): void;
+  welcome(
+    group: GroupId,
+    members: readonly DirectoryEntry[],
+    siteVersion: string,
+    around: Neighbourhood,
+  ): void;
   /** The group was merged into another, or split: this tab is in `group` from now on. */
   moved(group: GroupId, members: readonly DirectoryEntry[], around: Neighbourhood): void;
   /** The neighbourhood has changed; this replaces the previous one. */
@@ -139,7 +189,10 @@ export interface DirectoryListener {
 }
 
 export interface TrackerListener {
-  /** Called after every attempt to connect, and on every loss. The tracker remembers nothing of an earlier connection. */
+  /**
+   * Called after every attempt to connect, and on every loss. The tracker remembers nothing of an
+   * earlier connection.
+   */
   state(online: boolean): void;
   frame(frame: TrackerFrame): void;
 }
@@ -152,7 +205,10 @@ export interface TrackerPort {
   send(request: TrackerRequest): void;
 }
 
-/** The signaling server's group directory. It reconnects automatically, and running work continues without it. */
+/**
+ * The signaling server's group directory. It reconnects automatically, and running work continues
+ * without it.
+ */
 export interface Directory {
   readonly tracker?: TrackerPort;
   start(join: DirectoryJoin, listener: DirectoryListener): void;
@@ -172,11 +228,17 @@ export type Table = (typeof tables)[number];
 
 export type WriteOp =
   | { readonly table: Table; readonly key: string; readonly value: unknown }
-  | { readonly table: Table; readonly key: string; readonly value?: undefined; readonly delete: true };
+  | {
+      readonly table: Table;
+      readonly key: string;
+      readonly value?: undefined;
+      readonly delete: true;
+    };
 
 /**
- * A durable map from (table, key) to values that can be cloned. `write` is atomic, and durable when it resolves. It fails with 'storage' when the
- * disk is full or the database refuses. Reads see every write that resolved before them.
+ * A durable map from (table, key) to values that can be cloned. `write` is atomic, and durable when
+ * it resolves. It fails with 'storage' when the disk is full or the database refuses. Reads see
+ * every write that resolved before them.
  */
 export interface Storage {
   readonly store: StoreId;
@@ -197,11 +259,21 @@ export interface Storage {
 export interface SandboxInstance {
   /** Runs the items of `span` in order, one span at a time. Events go to the `SandboxHost`. */
   run(span: SandboxSpan): void;
-  /** A hint, between spans: the next one's `restored` will begin with these very arrays, so they can be copied in now. */
+  /**
+   * A hint, between spans: the next one's `restored` will begin with these very arrays, so they can
+   * be copied in now.
+   */
   preload?(pieces: readonly Uint8Array[]): void;
-  /** Saves the state of the running item of a stoppable program. Undefined if the item has ended, its state is too large, or the job saves its own state. With `stay` the item remains paused; a sandbox that does not pause promptly is killed. */
+  /**
+   * Saves the state of the running item of a stoppable program. Undefined if the item has ended,
+   * its state is too large, or the job saves its own state. With `stay` the item remains paused; a
+   * sandbox that does not pause promptly is killed.
+   */
   save(stay: boolean): Promise<SavedStateChunk | undefined>;
-  /** Replaces the layers between the job's programs and their machine, also for the running item. Only for compiled programs. */
+  /**
+   * Replaces the layers between the job's programs and their machine, also for the running item.
+   * Only for compiled programs.
+   */
   setLayers(layers: readonly Layer[]): void;
   /** After this returns, nothing runs and no event follows. Idempotent. */
   kill(): void;
@@ -210,18 +282,30 @@ export interface SandboxInstance {
 /** The callbacks of a sandbox's owner. */
 export interface SandboxHost {
   event(event: SandboxEvent): void;
-  /** Processor measurements taken during spans. Untrusted code runs on the same thread and could fake them. */
+  /**
+   * Processor measurements taken during spans. Untrusted code runs on the same thread and could
+   * fake them.
+   */
   probe?(reading: ProbeMeasurement): void;
-  /** Reads a range of one of the job's shared files, as chunks that must not be modified. Absent if the job has none. */
+  /**
+   * Reads a range of one of the job's shared files, as chunks that must not be modified. Absent if
+   * the job has none.
+   */
   read?(range: FileRange): Promise<Outcome<readonly Uint8Array[]>>;
 }
 
 export interface Sandbox {
-  /** Loads the job's code; the first event is 'ready' or 'failed'. Faults: 'overloaded', 'internal'; 'not-found' if the site has no engine for the code, 'unreachable' if the site does not respond. */
+  /**
+   * Loads the job's code; the first event is 'ready' or 'failed'. Faults: 'overloaded', 'internal';
+   * 'not-found' if the site has no engine for the code, 'unreachable' if the site does not respond.
+   */
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
-  /** Starts an engine in the warm frame, for the next job of this kind. No untrusted code runs until that job is opened. */
+  /**
+   * Starts an engine in the warm frame, for the next job of this kind. No untrusted code runs until
+   * that job is opened.
+   */
   prestart?(kind: EngineKind): void;
 }
 
@@ -247,7 +331,10 @@ export interface Machine {
   signals?(): MachineSignals;
   /** Minutes by which the machine's own time is ahead of UTC. */
   utcOffsetMinutes?(): number;
-  /** Computes for `ms` on a spare thread, to measure how much processor time one more worker would get. Undefined on failure. */
+  /**
+   * Computes for `ms` on a spare thread, to measure how much processor time one more worker would
+   * get. Undefined on failure.
+   */
   scout?(ms: number): Promise<ProbeMeasurement | undefined>;
 }
 
@@ -257,7 +344,10 @@ export interface OperatorClient {
   readonly key: IdentityId;
   /** The site's current list; null if it has none. Faults: 'unreachable', 'malformed'. */
   fetchList(kind: ListKind): Promise<Outcome<SignedDenyList | null>>;
-  /** Submits an abuse report. Faults: 'unreachable' and 'overloaded' may be retried; 'refused' may not. */
+  /**
+   * Submits an abuse report. Faults: 'unreachable' and 'overloaded' may be retried; 'refused' may
+   * not.
+   */
   sendReport(report: SignedReport): Promise<Outcome<void>>;
 }
 
@@ -274,7 +364,11 @@ export interface Platform {
   readonly machine: Machine;
   /** Absent when the site has no operator: then nothing is denied, and there are no reports. */
   readonly operator?: OperatorClient;
-  /** 'speaker' is the leader tab of this profile's store. 'second' is any other tab of the profile, which neither stores nor donates. 'store' is a store node, which stores the data of every group without donating. */
+  /**
+   * 'speaker' is the leader tab of this profile's store. 'second' is any other tab of the profile,
+   * which neither stores nor donates. 'store' is a store node, which stores the data of every group
+   * without donating.
+   */
   readonly profileRole?: 'speaker' | 'second' | 'store';
   /** Logs a bug or an unexpected external event. Never throws. */
   report(level: 'info' | 'warning' | 'bug', message: string, detail?: unknown): void;

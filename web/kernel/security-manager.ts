@@ -42,14 +42,27 @@ export class SecurityManager {
   /** `access` is the operation's access level. Local callers are always allowed. */
   approveMessage(from: Caller, access: Access): Outcome<void> {
     if (from.local) return success(undefined);
-    if (access === 'local') return failure('refused', 'This operation is not available to remote peers.');
-    if (!this.may(from.identity, 'join')) return failure('refused', 'This identity is not allowed to join this network.');
+    if (access === 'local')
+      return failure('refused', 'This operation is not available to remote peers.');
+    if (!this.may(from.identity, 'join'))
+      return failure('refused', 'This identity is not allowed to join this network.');
     return success(undefined);
   }
 
   approveJob(submitter: IdentityId): Outcome<void> {
-    return this.may(submitter, 'submit') ? success(undefined) : failure('refused', 'This identity is not allowed to submit jobs.');
+    return this.may(submitter, 'submit')
+      ? success(undefined)
+      : failure('refused', 'This identity is not allowed to submit jobs.');
   }
 }
 
-const reservedNames: ReadonlySet<string> = new Set(['kernel', 'notify', 'self', 'group', 'uri', 'security', 'dispatcher', 'network']);
+const reservedNames: ReadonlySet<string> = new Set([
+  'kernel',
+  'notify',
+  'self',
+  'group',
+  'uri',
+  'security',
+  'dispatcher',
+  'network',
+]);

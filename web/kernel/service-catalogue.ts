@@ -15,19 +15,29 @@ import { shardsService } from './services/shards/service.ts';
 import { trackerService } from './services/tracker/service.ts';
 import { usageService } from './services/usage/service.ts';
 
-/** A factory with its contract type erased. That is safe because each factory only gets the context of its own contract. */
+/**
+ * A factory with its contract type erased. That is safe because each factory only gets the context
+ * of its own contract.
+ */
 // oxlint-disable-next-line typescript/no-explicit-any -- contracts are invariant: no common type but any holds them all
 export type AnyServiceFactory = ServiceFactory<any>;
 export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
 
-/** Started after the services that the boot document lists. An older page may get the current document from a restarted server, and rejects services that it does not know, so newer services are not listed there. */
+/**
+ * Started after the services that the boot document lists. An older page may get the current
+ * document from a restarted server, and rejects services that it does not know, so newer services
+ * are not listed there.
+ */
 export const unlistedServices: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
 /** An older boot document may still name these, which is ignored. */
 export const retiredServices: readonly string[] = ['lending'];
 /** Started before all others: it must be listening when `membership` connects to the server. */
 export const servicesStartedFirst: readonly string[] = ['tracker'];
 
-/** The services that each one calls or subscribes to. A service reports to those below it, so there is no cycle. */
+/**
+ * The services that each one calls or subscribes to. A service reports to those below it, so there
+ * is no cycle.
+ */
 export const serviceDependencies: Readonly<Record<string, readonly string[]>> = {
   membership: [],
   groups: ['membership'],
@@ -41,7 +51,17 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
   executor: ['blocks', 'ledger', 'resources'],
   apps: ['abuse', 'blocks', 'executor', 'groups', 'membership', 'resources', 'tracker'],
   usage: ['apps', 'blocks', 'ledger', 'membership', 'tracker'],
-  scheduler: ['blocks', 'executor', 'groups', 'ledger', 'membership', 'queue', 'resources', 'tracker', 'usage'],
+  scheduler: [
+    'blocks',
+    'executor',
+    'groups',
+    'ledger',
+    'membership',
+    'queue',
+    'resources',
+    'tracker',
+    'usage',
+  ],
   shards: ['blocks', 'groups', 'ledger', 'membership', 'queue', 'scheduler', 'tracker'],
 };
 

@@ -16,7 +16,10 @@ export interface Call {
   readonly trace: string;
 }
 
-/** A reply with buffers. A handler returns this or a plain body, and refuses by throwing a FaultError. */
+/**
+ * A reply with buffers. A handler returns this or a plain body, and refuses by throwing a
+ * FaultError.
+ */
 export class WithBuffers<T> {
   constructor(
     readonly body: T,
@@ -35,7 +38,10 @@ export type Handlers<C extends Contract> = {
 };
 
 export interface AskOptions {
-  /** The target. Absent or 'self': this tab. 'group': any member that offers the service, this tab first. */
+  /**
+   * The target. Absent or 'self': this tab. 'group': any member that offers the service, this tab
+   * first.
+   */
   readonly peer?: PeerId | 'self' | 'group';
   readonly buffers?: readonly Uint8Array[];
   /** Default `callTimeoutMs`. */
@@ -49,7 +55,10 @@ export interface Self {
   readonly identity: IdentityId;
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
-  /** In a private network, a secret derived from its key. It keeps the server from recognising the keys that it tracks. */
+  /**
+   * In a private network, a secret derived from its key. It keeps the server from recognising the
+   * keys that it tracks.
+   */
   readonly trackerSalt?: Uint8Array | undefined;
   /** Changes when the directory places the tab; a lone tab is a group of its own. */
   group(): GroupId;
@@ -58,22 +67,36 @@ export interface Self {
 export interface Bus {
   readonly self: Self;
   /** Never rejects. */
-  ask<C extends Contract, R extends keyof C['resources'] & string, V extends keyof C['resources'][R] & Verb>(
+  ask<
+    C extends Contract,
+    R extends keyof C['resources'] & string,
+    V extends keyof C['resources'][R] & Verb,
+  >(
     contract: C,
     resource: R,
     verb: V,
     request: RequestOf<C, R, V>,
     options?: AskOptions,
   ): Promise<Outcome<Answer<ReplyOf<C, R, V>>>>;
-  /** Sends a one-way message. Delivery is not confirmed, and no link is opened for it. Use it for hints, and for updates that also spread in another way. */
-  tell<C extends Contract, R extends keyof C['resources'] & string, V extends keyof C['resources'][R] & Verb>(
+  /**
+   * Sends a one-way message. Delivery is not confirmed, and no link is opened for it. Use it for
+   * hints, and for updates that also spread in another way.
+   */
+  tell<
+    C extends Contract,
+    R extends keyof C['resources'] & string,
+    V extends keyof C['resources'][R] & Verb,
+  >(
     contract: C,
     resource: R,
     verb: V,
     request: RequestOf<C, R, V>,
     peer: PeerId,
   ): void;
-  /** Subscribes until cancelled; the first call carries the latest publication. Listeners are called asynchronously. */
+  /**
+   * Subscribes until cancelled; the first call carries the latest publication. Listeners are called
+   * asynchronously.
+   */
   watch<C extends Contract, P extends keyof C['publishes'] & string>(
     contract: C,
     publication: P,
@@ -87,7 +110,10 @@ export interface ServiceContext<C extends Contract> extends Bus {
   publish<P extends keyof C['publishes'] & string>(publication: P, body: PublicationOf<C, P>): void;
 }
 
-/** A service of the kernel, reached by its URI. `start` and `stop` may be called twice; after `stop` none of its timers runs. */
+/**
+ * A service of the kernel, reached by its URI. `start` and `stop` may be called twice; after `stop`
+ * none of its timers runs.
+ */
 export interface Service<C extends Contract = Contract> {
   readonly contract: C;
   readonly handlers: Handlers<C>;

@@ -5,7 +5,10 @@ import { memoryStorage } from './memory-storage.ts';
 import { seededRandom } from './testing/seeded-random.ts';
 
 test('migrates in-memory data to a database that opens late, and preserves existing entries', async () => {
-  const [memory, database] = [memoryStorage(seededRandom('memory')), memoryStorage(seededRandom('database'), { durable: true })];
+  const [memory, database] = [
+    memoryStorage(seededRandom('memory')),
+    memoryStorage(seededRandom('database'), { durable: true }),
+  ];
   await memory.write([
     { table: 'slices', key: 'a/00', value: Uint8Array.of(1) },
     { table: 'meta', key: 'slice/a', value: { size: 1 } },
@@ -20,13 +23,14 @@ test('migrates in-memory data to a database that opens late, and preserves exist
     { table: 'meta', key: 'resources/consent', value: false },
   ]);
   unwrap(await migrateStorage(memory, database));
-  const keys = async (table: 'slices' | 'events' | 'records' | 'locks') => unwrap(await database.keys(table, ''));
-  expect([await keys('slices'), await keys('events'), await keys('records'), await keys('locks')]).toEqual([
-    ['a/00'],
-    ['job/event'],
-    [],
-    [],
-  ]);
+  const keys = async (table: 'slices' | 'events' | 'records' | 'locks') =>
+    unwrap(await database.keys(table, ''));
+  expect([
+    await keys('slices'),
+    await keys('events'),
+    await keys('records'),
+    await keys('locks'),
+  ]).toEqual([['a/00'], ['job/event'], [], []]);
   expect(unwrap(await database.entries('meta', ''))).toEqual([
     ['group', 'home'],
     // The user's latest choice wins.
@@ -44,6 +48,9 @@ test('reports a full database, and marks no missing slice as complete', async ()
     { table: 'slices', key: 'a/00', value: new Uint8Array(10) },
     { table: 'meta', key: 'slice/a', value: { size: 10 } },
   ]);
-  expect(await migrateStorage(memory, database)).toMatchObject({ ok: false, fault: { code: 'storage', full: true } });
+  expect(await migrateStorage(memory, database)).toMatchObject({
+    ok: false,
+    fault: { code: 'storage', full: true },
+  });
   expect(unwrap(await database.keys('meta', ''))).toEqual([]);
 });

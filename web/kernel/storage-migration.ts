@@ -9,7 +9,10 @@ import { mergeReceipts, receiptsKey } from './services/scheduler/donor/receipts.
 const slicesPerWrite = 4;
 const entriesPerWrite = 256;
 type Merge = (before: unknown, since: unknown) => unknown;
-/** How to merge a `meta` entry that exists on both sides. For all other keys the database's value stays. */
+/**
+ * How to merge a `meta` entry that exists on both sides. For all other keys the database's value
+ * stays.
+ */
 const mergers: ReadonlyMap<string, Merge> = new Map<string, Merge>([
   // The user's latest choice wins.
   ['resources/consent', (_, since) => since],
@@ -19,7 +22,11 @@ const mergers: ReadonlyMap<string, Merge> = new Map<string, Merge>([
   [reportsKey, mergedReports],
 ]);
 
-/** Copies `from` into `to`; no kernel may run meanwhile. Most keys are content hashes, so an existing entry is identical. Queue records are skipped: they were held under a store id that no longer exists. Call it only once, because counters are added up. Faults: 'storage'. */
+/**
+ * Copies `from` into `to`; no kernel may run meanwhile. Most keys are content hashes, so an
+ * existing entry is identical. Queue records are skipped: they were held under a store id that no
+ * longer exists. Call it only once, because counters are added up. Faults: 'storage'.
+ */
 export async function migrateStorage(from: Storage, to: Storage): Promise<Outcome<void>> {
   // Slices go before the entries that mark them as complete.
   for (const table of ['slices', 'objects', 'jobs', 'events', 'meta'] as const) {

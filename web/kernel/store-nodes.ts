@@ -1,4 +1,5 @@
-// Finds the network's store nodes: peers that are always on, keep the data of every group, and compute nothing.
+// Finds the network's store nodes: peers that are always on, keep the data of every group, and
+// compute nothing.
 import type { GroupId, PeerId } from './lib/ids.ts';
 import { membershipContract } from './protocol/contracts/membership.ts';
 import { trackerContract } from './protocol/contracts/tracker.ts';
@@ -13,18 +14,24 @@ export interface StoreNode {
   readonly peer: PeerId;
 }
 
-/** The store nodes of this group, and one of each other group that the tracker lists. Never includes this peer. */
+/**
+ * The store nodes of this group, and one of each other group that the tracker lists. Never includes
+ * this peer.
+ */
 export async function findStoreNodes(bus: Bus): Promise<StoreNode[]> {
   const [view, found] = await Promise.all([
     bus.ask(membershipContract, 'members', 'query', {}),
     bus.ask(trackerContract, 'groups', 'lookup', { key: storeNodeKey }),
   ]);
   const near = (view.ok ? view.value.body.members : [])
-    .filter(({ peer, status, offer }) => peer !== bus.self.peer && status === 'alive' && isStoreNode(offer))
+    .filter(
+      ({ peer, status, offer }) =>
+        peer !== bus.self.peer && status === 'alive' && isStoreNode(offer),
+    )
     .map(({ peer }) => ({ group: bus.self.group(), peer }));
   // The tracker lists announcers first.
-  const far = (found.ok && found.value.body.online ? found.value.body.groups : []).flatMap(({ group, contacts: [peer] }) =>
-    peer === undefined ? [] : [{ group, peer }],
+  const far = (found.ok && found.value.body.online ? found.value.body.groups : []).flatMap(
+    ({ group, contacts: [peer] }) => (peer === undefined ? [] : [{ group, peer }]),
   );
   return [...near, ...far];
 }

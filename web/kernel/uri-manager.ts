@@ -18,14 +18,23 @@ export class UriManager {
 
   constructor(private readonly security: SecurityManager) {}
 
-  /** Registers a listener under `preferred`, or under a generated name. Faults: 'refused', 'conflict', 'overloaded'. */
-  register(by: Caller, preferred: string | undefined, listener: PortListener): Outcome<Registration> {
-    if (this.#portOfName.size >= servicesMax) return failure('overloaded', `This tab already runs ${servicesMax} services.`);
+  /**
+   * Registers a listener under `preferred`, or under a generated name. Faults: 'refused',
+   * 'conflict', 'overloaded'.
+   */
+  register(
+    by: Caller,
+    preferred: string | undefined,
+    listener: PortListener,
+  ): Outcome<Registration> {
+    if (this.#portOfName.size >= servicesMax)
+      return failure('overloaded', `This tab already runs ${servicesMax} services.`);
     const approval = this.security.approveRegistration(by, preferred);
     if (!approval.ok) return approval;
     const port = this.#nextPort++;
     const name = preferred ?? `service-${port}`;
-    if (!/^[a-z][a-z0-9-]{0,63}$/.test(name)) return failure('malformed', `"${name.slice(0, 64)}" is not a valid service name.`);
+    if (!/^[a-z][a-z0-9-]{0,63}$/.test(name))
+      return failure('malformed', `"${name.slice(0, 64)}" is not a valid service name.`);
     if (this.#portOfName.has(name)) return failure('conflict', `The name "${name}" is taken.`);
     this.#portOfName.set(name, port);
     this.#listenerOfPort.set(port, listener);

@@ -1,11 +1,15 @@
-// Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when the first audit is due.
+// Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when
+// the first audit is due.
 import { auditReason } from '../kernel/lib/verification/audit-reason.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { LocalDonors } from './local-donors.ts';
 
 const pollIntervalMs = 1_000;
 
-/** Returns a function that stops auditing. If no donor can be started, the job waits and `onNotice` receives the reason. */
+/**
+ * Returns a function that stops auditing. If no donor can be started, the job waits and `onNotice`
+ * receives the reason.
+ */
 export function auditLocally(
   net: Pick<Net, 'jobs' | 'self'>,
   donors: () => Promise<Pick<LocalDonors, 'auditor'>>,

@@ -1,4 +1,5 @@
-// Decides whether to trust a site with a self-signed certificate, such as that of `lull start --lan`.
+// Decides whether to trust a site with a self-signed certificate, such as that of
+// `lull start --lan`.
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -13,15 +14,21 @@ const fingerprintOf = ({ fingerprint256 }: X509Certificate) => normalised(finger
 const normalised = (fingerprint: string) => fingerprint.replaceAll(':', '').toLowerCase();
 
 /**
- * The site's certificate in PEM, if `pinned` is its SHA-256 fingerprint, or if this user's own `lull start --lan` created it.
+ * The site's certificate in PEM, if `pinned` is its SHA-256 fingerprint, or if this user's own
+ * `lull start --lan` created it.
  * @throws LullError 'unreachable' otherwise
  */
-export async function trustedCertificate(origin: string, pinned: string | undefined, env: Environment): Promise<string> {
+export async function trustedCertificate(
+  origin: string,
+  pinned: string | undefined,
+  env: Environment,
+): Promise<string> {
   const presented = await fetchCertificate(new URL(origin));
   const own = await readFile(defaultCertificateFile(env))
     .then((pem) => fingerprintOf(new X509Certificate(pem)))
     .catch(() => undefined);
-  if (fingerprintOf(presented) === (pinned === undefined ? own : normalised(pinned))) return presented.toString();
+  if (fingerprintOf(presented) === (pinned === undefined ? own : normalised(pinned)))
+    return presented.toString();
   throw new LullError(
     'unreachable',
     pinned === undefined
@@ -32,7 +39,11 @@ export async function trustedCertificate(origin: string, pinned: string | undefi
 
 /** Nothing is sent over this connection. */
 async function fetchCertificate({ hostname, port }: URL): Promise<X509Certificate> {
-  const socket = connect({ host: hostname.replaceAll(/[[\]]/g, ''), port: Number(port || 443), rejectUnauthorized: false });
+  const socket = connect({
+    host: hostname.replaceAll(/[[\]]/g, ''),
+    port: Number(port || 443),
+    rejectUnauthorized: false,
+  });
   try {
     await once(socket, 'secureConnect', { signal: AbortSignal.timeout(handshakeMsMax) });
     return socket.getPeerX509Certificate()!;

@@ -9,9 +9,13 @@ export interface Channel {
 
 /** The receiving half of a port. */
 export class PortEvents {
-  readonly #listeners: { readonly type: string; readonly listener: (event: { readonly data?: unknown }) => void }[] = [];
+  readonly #listeners: {
+    readonly type: string;
+    readonly listener: (event: { readonly data?: unknown }) => void;
+  }[] = [];
 
-  readonly addEventListener: Port['addEventListener'] = (type, listener) => void this.#listeners.push({ type, listener });
+  readonly addEventListener: Port['addEventListener'] = (type, listener) =>
+    void this.#listeners.push({ type, listener });
 
   emit(type: 'message' | 'close', data?: unknown): void {
     for (const entry of this.#listeners) if (entry.type === type) entry.listener({ data });

@@ -18,7 +18,9 @@ export interface NodeConnectOptions extends ConnectOptions {
   readonly local?: boolean;
   /** Whether to start an embedded site if no site is specified or running. Default: true. */
   readonly embed?: boolean;
-  /** Called when an embedded site starts, or an audit cannot run. Default: prints to standard error. */
+  /**
+   * Called when an embedded site starts, or an audit cannot run. Default: prints to standard error.
+   */
   readonly onNotice?: (message: string) => void;
 }
 
@@ -27,7 +29,10 @@ export interface NodeNet extends Omit<Net, 'close'> {
   readonly embedded: boolean;
   /** Resolves when the connection has ended for any reason, and its resources are released. */
   readonly closed: Promise<void>;
-  /** Whether the site can supply this Python package and its dependencies. The site downloads them if necessary. */
+  /**
+   * Whether the site can supply this Python package and its dependencies. The site downloads them
+   * if necessary.
+   */
   hasPythonPackage(name: string): Promise<boolean>;
   /** Closes the connection. The process does not exit until this is called. */
   close(): Promise<void>;
@@ -40,14 +45,17 @@ const printNotice = (message: string) => console.error(`lull: ${message}`);
 type Cleanups = (() => Promise<void>)[];
 
 /**
- * Connects to the site at `url`, which may be an invite link. Default: LULL_URL, then http://localhost:8787, then an embedded site that computes on this machine's cores. Uses the command line's identity, unless `options.identity` is set.
+ * Connects to the site at `url`, which may be an invite link. Default: LULL_URL, then
+ * http://localhost:8787, then an embedded site that computes on this machine's cores. Uses the
+ * command line's identity, unless `options.identity` is set.
  * @throws LullError 'bad-input' for invalid arguments; 'unreachable' if no site responds in time
  */
 export async function connect(url?: string | URL, options?: NodeConnectOptions): Promise<NodeNet> {
   checkOptions(options);
   const { identity, signal, timeoutMs = timeoutMsDefault } = options ?? {};
   if (!(timeoutMs > 0)) throw badInput('timeoutMs must be a positive number of milliseconds.');
-  if (identity !== undefined && !secretPattern.test(identity)) throw badInput('identity must be a secret of 64 hex digits.');
+  if (identity !== undefined && !secretPattern.test(identity))
+    throw badInput('identity must be a secret of 64 hex digits.');
   throwIfAborted(signal);
   const cleanups: Cleanups = [];
   let cleaning: Promise<void> | undefined;
@@ -56,7 +64,12 @@ export async function connect(url?: string | URL, options?: NodeConnectOptions):
       for (const cleanup of cleanups.toReversed()) await cleanup();
     })());
   try {
-    return await open(url ?? (process.env['LULL_URL'] || undefined), { ...options, timeoutMs }, cleanups, cleanUp);
+    return await open(
+      url ?? (process.env['LULL_URL'] || undefined),
+      { ...options, timeoutMs },
+      cleanups,
+      cleanUp,
+    );
   } catch (error) {
     await cleanUp();
     throwIfAborted(signal);
@@ -85,7 +98,10 @@ async function open(
     runReduce: reduceRunner(() => net.self.identity),
     beforeStart: (spec) => ensureDonors(spec),
   });
-  const timer = setTimeout(() => end(new LullError('unreachable', `Timed out joining the network at ${net.site}.`)), timeoutMs);
+  const timer = setTimeout(
+    () => end(new LullError('unreachable', `Timed out joining the network at ${net.site}.`)),
+    timeoutMs,
+  );
   const abort = () => end(new LullError('aborted', 'The connection was cancelled.'));
   signal?.addEventListener('abort', abort, { once: true });
   if (signal?.aborted) abort();
@@ -96,7 +112,9 @@ async function open(
 
   let local: Promise<LocalDonors> | undefined;
   const localDonors = () =>
-    (local ??= import('./local-donors.ts').then(({ LocalDonors }) => new LocalDonors(opened.address, net.self.identity, identity)));
+    (local ??= import('./local-donors.ts').then(
+      ({ LocalDonors }) => new LocalDonors(opened.address, net.self.identity, identity),
+    ));
   const stopAuditing = auditLocally(net, localDonors, options.onNotice ?? printNotice);
   cleanups.push(async () => {
     stopAuditing();
@@ -133,12 +151,17 @@ async function findSite(
   cleanups: Cleanups,
 ): Promise<OpenedSite & { readonly embedded: boolean }> {
   try {
-    return { ...(await openSite(parseSiteUrl(url ?? defaultSiteUrl), process.env, signal)), embedded: false };
+    return {
+      ...(await openSite(parseSiteUrl(url ?? defaultSiteUrl), process.env, signal)),
+      embedded: false,
+    };
   } catch (error) {
     if (url !== undefined || !embed || !(error instanceof NoSiteError)) throw error;
   }
   const cores = availableParallelism();
-  onNotice(`No site is named or running, so this machine computes alone, on ${cores} ${cores === 1 ? 'core' : 'cores'}.`);
+  onNotice(
+    `No site is named or running, so this machine computes alone, on ${cores} ${cores === 1 ? 'core' : 'cores'}.`,
+  );
   const site = await (await import('./embedded-site.ts')).startEmbeddedSite(process.env);
   cleanups.push(() => site.close());
   return { ...(await openSite(site.address, process.env, signal)), embedded: true };

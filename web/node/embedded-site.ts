@@ -1,4 +1,5 @@
-// Starts a site inside this process, for a user who has none. It listens on loopback, and its network key keeps other local users out.
+// Starts a site inside this process, for a user who has none. It listens on loopback, and its
+// network key keeps other local users out.
 import { randomBytes } from 'node:crypto';
 import { optionsFromEnvironment } from '../../signaling/environment.ts';
 import { startServer } from '../../signaling/server.ts';
@@ -23,9 +24,17 @@ export async function startEmbeddedSite(env: Environment): Promise<EmbeddedSite>
   });
   // For the loopback address: see chromium/site-args.ts.
   const allowedFeatures = isOffline() ? ['microphone'] : [];
-  const server = await startServer({ ...options, allowedFeatures, siteDirectory: builtFile('site'), report: () => undefined });
+  const server = await startServer({
+    ...options,
+    allowedFeatures,
+    siteDirectory: builtFile('site'),
+    report: () => undefined,
+  });
   return {
-    address: { origin: `http://127.0.0.1:${server.port}`, networkKey: randomBytes(networkKeyBytes).toString('hex') },
+    address: {
+      origin: `http://127.0.0.1:${server.port}`,
+      networkKey: randomBytes(networkKeyBytes).toString('hex'),
+    },
     close: () => server.close(),
   };
 }

@@ -1,9 +1,13 @@
-// Locks a folder for one process. LMDB's reader table relies on file locks, so unlike a PID file it is correct after a crash or a reboot.
+// Locks a folder for one process. LMDB's reader table relies on file locks, so unlike a PID file it
+// is correct after a crash or a reboot.
 import { join } from 'node:path';
 import { open } from 'lmdb';
 
 /** Returns the unlock function, or the id of the process that holds the lock. */
-export function lockFolder(folder: string): { readonly unlock?: () => void; readonly holder?: number } {
+export function lockFolder(folder: string): {
+  readonly unlock?: () => void;
+  readonly holder?: number;
+} {
   // A separate database, because an open reader keeps LMDB from reusing pages.
   const database = open({ path: join(folder, 'owner.mdb'), overlappingSync: false });
   database.readerCheck();

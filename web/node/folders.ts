@@ -17,9 +17,15 @@ export const dataFolder = (env: Environment): string =>
 
 /** Each network has its own folder, so that a private network's data is never served to another. */
 export function networkName({ origin, networkKey }: SiteAddress): string {
-  const network = networkKey === null ? '' : `-${createHash('sha256').update(networkKey).digest('hex').slice(0, 12)}`;
+  const network =
+    networkKey === null
+      ? ''
+      : `-${createHash('sha256').update(networkKey).digest('hex').slice(0, 12)}`;
   return new URL(origin).host.replaceAll(/[^\w.]/g, '-') + network;
 }
 
-export const networkFolder = (kind: 'stores' | 'donors', address: SiteAddress, env: Environment): string =>
-  join(dataFolder(env), kind, networkName(address));
+export const networkFolder = (
+  kind: 'stores' | 'donors',
+  address: SiteAddress,
+  env: Environment,
+): string => join(dataFolder(env), kind, networkName(address));

@@ -7,13 +7,18 @@ import { configFolder, type Environment } from './folders.ts';
 
 export const secretPattern = /^[0-9a-f]{64}$/;
 
-export const defaultIdentityFile = (env: Environment): string => env['LULL_IDENTITY'] || join(configFolder(env), 'identity');
+export const defaultIdentityFile = (env: Environment): string =>
+  env['LULL_IDENTITY'] || join(configFolder(env), 'identity');
 
-/** Creates the file if it is missing. @throws LullError 'bad-input' if it cannot be created, or has invalid content */
+/**
+ * Creates the file if it is missing.
+ * @throws LullError 'bad-input' if it cannot be created, or has invalid content
+ */
 export async function readOrCreateIdentity(file: string): Promise<string> {
   try {
     await mkdir(dirname(file), { recursive: true });
-    // link() is atomic and never overwrites, so processes that start together all read the same complete secret.
+    // link() is atomic and never overwrites, so processes that start together all read the same
+    // complete secret.
     const temporary = `${file}.${randomBytes(8).toString('hex')}`;
     await writeFile(temporary, `${randomBytes(32).toString('hex')}\n`, { flag: 'wx', mode: 0o600 });
     try {
@@ -23,9 +28,12 @@ export async function readOrCreateIdentity(file: string): Promise<string> {
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
-      throw badInput(`Cannot create the identity file ${file}: ${error instanceof Error ? error.message : String(error)}`);
+      throw badInput(
+        `Cannot create the identity file ${file}: ${error instanceof Error ? error.message : String(error)}`,
+      );
   }
   const secret = (await readFile(file, 'utf8')).trim();
-  if (!secretPattern.test(secret)) throw badInput(`${file} is not a valid identity file: it must contain 64 hex digits.`);
+  if (!secretPattern.test(secret))
+    throw badInput(`${file} is not a valid identity file: it must contain 64 hex digits.`);
   return secret;
 }

@@ -10,7 +10,11 @@ const unlimitedMiB = 2 ** 30;
 
 /** How many different donors a job needs. */
 export const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): number =>
-  typeof redundancy === 'number' ? Math.min(redundancy, redundancyMax) : redundancy === 'audited' ? 1 : 2;
+  typeof redundancy === 'number'
+    ? Math.min(redundancy, redundancyMax)
+    : redundancy === 'audited'
+      ? 1
+      : 2;
 
 export class LocalDonors {
   readonly #donors: Promise<HeadlessDonor>[] = [];
@@ -22,18 +26,32 @@ export class LocalDonors {
     private readonly secret: string,
   ) {}
 
-  /** The first donor takes all cores. Extra donors for a checked job share them with it. @throws LullError 'unreachable' */
+  /**
+   * The first donor takes all cores. Extra donors for a checked job share them with it.
+   * @throws LullError 'unreachable'
+   */
   async ensure(count: number): Promise<void> {
     while (this.#donors.length < count)
       this.#donors.push(
-        HeadlessDonor.start(this.address, this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count)))),
+        HeadlessDonor.start(
+          this.address,
+          this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count))),
+        ),
       );
     await Promise.all(this.#donors);
   }
 
-  /** Only the submitter's identity can audit, so this donor uses it. @throws LullError 'unreachable' */
+  /**
+   * Only the submitter's identity can audit, so this donor uses it.
+   * @throws LullError 'unreachable'
+   */
   auditor(): Promise<HeadlessDonor> {
-    return (this.#auditor ??= HeadlessDonor.start(this.address, this.#limits(availableParallelism()), undefined, this.secret));
+    return (this.#auditor ??= HeadlessDonor.start(
+      this.address,
+      this.#limits(availableParallelism()),
+      undefined,
+      this.secret,
+    ));
   }
 
   /** With `handsOver`, unfinished items are first handed over to other donors. */

@@ -1,4 +1,5 @@
-// The entry point of the thread that runs a reduce step. It provides the Web Worker globals that the browser's script expects.
+// The entry point of the thread that runs a reduce step. It provides the Web Worker globals that
+// the browser's script expects.
 import { parentPort } from 'node:worker_threads';
 import { reduceWorkerScript } from '../sdk/remote/reduce-worker.ts';
 import { messageReader, messageWriter } from './message-codec.ts';

@@ -1,4 +1,5 @@
-// Runs a reduce step in a worker thread. The thread is not sandboxed, so only the user's own code is ever run.
+// Runs a reduce step in a worker thread. The thread is not sandboxed, so only the user's own code
+// is ever run.
 import { Worker } from 'node:worker_threads';
 import { badInput, LullError } from '../sdk/errors.ts';
 import { reduceMsMax } from '../sdk/remote/reduce-worker.ts';
@@ -6,7 +7,9 @@ import type { ReduceRunner } from '../sdk/remote/remote-job.ts';
 import { builtFile } from './built-files.ts';
 import { messageReader, messageWriter } from './message-codec.ts';
 
-type ReduceResponse = { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
+type ReduceResponse =
+  | { readonly ok: true; readonly value: unknown }
+  | { readonly ok: false; readonly message: string };
 
 export const reduceRunner =
   (identity: () => string): ReduceRunner =>
@@ -21,9 +24,15 @@ export const reduceRunner =
     try {
       return await new Promise((resolve, reject) => {
         const fail = (why: string) => reject(badInput(`The reduce step failed: ${why}`));
-        timer = setTimeout(() => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')), reduceMsMax);
-        worker.once('error', (error) => fail(error.message)).once('exit', () => fail('its thread exited without a result.'));
-        const settle = (response: ReduceResponse) => (response.ok ? resolve(response.value) : fail(response.message));
+        timer = setTimeout(
+          () => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')),
+          reduceMsMax,
+        );
+        worker
+          .once('error', (error) => fail(error.message))
+          .once('exit', () => fail('its thread exited without a result.'));
+        const settle = (response: ReduceResponse) =>
+          response.ok ? resolve(response.value) : fail(response.message);
         worker.on(
           'message',
           messageReader((response) => settle(response as ReduceResponse)),

@@ -1,4 +1,5 @@
-// Parses site addresses and invite links, and makes requests that can trust a self-signed certificate.
+// Parses site addresses and invite links, and makes requests that can trust a self-signed
+// certificate.
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { parseInvite } from '../kernel/lib/identity/invite-link.ts';
@@ -20,14 +21,18 @@ export interface SiteAddress {
 export function parseSiteUrl(url: string | URL): SiteAddress {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (parsed?.protocol !== 'http:' && parsed?.protocol !== 'https:')
-    throw badInput(`"${String(url).slice(0, 200)}" is not a valid site URL. It must start with http:// or https://.`);
+    throw badInput(
+      `"${String(url).slice(0, 200)}" is not a valid site URL. It must start with http:// or https://.`,
+    );
   const invite = parseInvite(parsed.hash);
-  if (invite === 'damaged') throw badInput('The invite link is damaged: its key is incomplete. Copy the full link.');
+  if (invite === 'damaged')
+    throw badInput('The invite link is damaged: its key is incomplete. Copy the full link.');
   return { origin: parsed.origin, networkKey: invite?.key ?? null };
 }
 
 /** The link by which a browser joins the same network. */
-export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string => (networkKey === null ? origin : `${origin}/#join=${networkKey}`);
+export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string =>
+  networkKey === null ? origin : `${origin}/#join=${networkKey}`;
 
 /** GET requests for paths of the site. Node's own `fetch` cannot be given a certificate. */
 export function siteFetch({ origin, certificate }: SiteAddress) {

@@ -1,6 +1,7 @@
 /// <reference types="node" />
-// Joins a Python package into one module, as SQLite's amalgamation does: users download a single file and can still read it.
-// Modules must import each other as `from lull.x import name`, without cycles, and their top-level names must be unique.
+// Joins a Python package into one module, as SQLite's amalgamation does: users download a single
+// file and can still read it. Modules must import each other as `from lull.x import name`, without
+// cycles, and their top-level names must be unique.
 import { existsSync, readFileSync } from 'node:fs';
 
 const docstring = /^"""([\s\S]*?)"""\n/;
@@ -20,26 +21,43 @@ export function amalgamate(entry: 'lull' | 'lull_worker' | 'lull_terminal'): str
       .replaceAll(importStatement, (statement, from: string | undefined, names: string) => {
         if (from === undefined) plainImports.add(statement);
         else if (/^lull(?:_worker)?\b/.test(from)) include(from);
-        else fromImports.set(from, new Set([...(fromImports.get(from) ?? []), ...names.match(/\w+/g)!]));
+        else
+          fromImports.set(
+            from,
+            new Set([...(fromImports.get(from) ?? []), ...names.match(/\w+/g)!]),
+          );
         return '';
       });
     for (const [, declared, assigned] of body.matchAll(definition)) {
       const name = declared ?? assigned!;
-      if ((owners.get(name) ?? module) !== module) throw new Error(`${module} and ${owners.get(name)} both define ${name}.`);
+      if ((owners.get(name) ?? module) !== module)
+        throw new Error(`${module} and ${owners.get(name)} both define ${name}.`);
       owners.set(name, module);
     }
-    sections.set(module, `# ${`${module} `.padEnd(98, '-')}\n${body.replaceAll(/\n{4,}/g, '\n\n\n').trim()}\n`);
+    sections.set(
+      module,
+      `# ${`${module} `.padEnd(98, '-')}\n${body.replaceAll(/\n{4,}/g, '\n\n\n').trim()}\n`,
+    );
   }
 
   include(entry);
-  const [future, ...others] = [...fromImports].map(([from, names]) => `from ${from} import ${[...names].sort().join(', ')}\n`).sort();
+  const [future, ...others] = [...fromImports]
+    .map(([from, names]) => `from ${from} import ${[...names].sort().join(', ')}\n`)
+    .sort();
   const imports = [...[...plainImports].sort(), ...others].join('');
-  return [`${docstring.exec(sourceOf(entry))![0]}\n${future}\n${imports}`, ...sections.values()].join('\n\n');
+  return [
+    `${docstring.exec(sourceOf(entry))![0]}\n${future}\n${imports}`,
+    ...sections.values(),
+  ].join('\n\n');
 }
 
 function sourceOf(module: string): string {
   const path = `${import.meta.dirname}/${module.replaceAll('.', '/')}`;
-  return readFileSync(existsSync(`${path}.py`) ? `${path}.py` : `${path}/__init__.py`, 'utf8').replaceAll('\r\n', '\n');
+  return readFileSync(
+    existsSync(`${path}.py`) ? `${path}.py` : `${path}/__init__.py`,
+    'utf8',
+  ).replaceAll('\r\n', '\n');
 }
 
-const asComment = (text: string) => text.trim().replaceAll(/^.*/gm, (line) => `# ${line}`.trimEnd());
+const asComment = (text: string) =>
+  text.trim().replaceAll(/^.*/gm, (line) => `# ${line}`.trimEnd());

@@ -1,5 +1,6 @@
 /// <reference types="node" />
-// Generates the Python client that the site serves: a wheel, and public/lull.py, which scripts also import straight from a checkout.
+// Generates the Python client that the site serves: a wheel, and public/lull.py, which scripts also
+// import straight from a checkout.
 import { writeFile } from 'node:fs/promises';
 import type { Plugin } from 'vite';
 import { amalgamate } from './amalgamate.ts';
@@ -20,5 +21,8 @@ const terminalId = 'virtual:lull-terminal';
 export const pythonTerminal = (): Plugin => ({
   name: 'lull:python-terminal',
   resolveId: (id) => (id === terminalId ? `\0${id}` : undefined),
-  load: (id) => (id === `\0${terminalId}` ? `export const source = ${JSON.stringify(amalgamate('lull_terminal'))};` : undefined),
+  load: (id) =>
+    id === `\0${terminalId}`
+      ? `export const source = ${JSON.stringify(amalgamate('lull_terminal'))};`
+      : undefined,
 });

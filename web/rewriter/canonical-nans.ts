@@ -1,4 +1,6 @@
-// NaN canonicalisation. The bit pattern of a NaN depends on the processor, and a program can observe it in memory or by its sign. So a floating-point result is canonicalised wherever it goes anywhere but into the next floating-point operation.
+// NaN canonicalisation. The bit pattern of a NaN depends on the processor, and a program can
+// observe it in memory or by its sign. So a floating-point result is canonicalised wherever it goes
+// anywhere but into the next floating-point operation.
 import { op } from './instructions.ts';
 import type { WasmWriter } from './wasm-bytes.ts';
 
@@ -6,18 +8,27 @@ export type FloatType = 'f32' | 'f64' | 'f32x4' | 'f64x2';
 
 const f32 = { first: 0x8b, last: 0x98 };
 const f64 = { first: 0x99, last: 0xa6 };
-/** Offsets within a type's opcodes. abs and neg only change the sign, and copysign is not arithmetic. */
+/**
+ * Offsets within a type's opcodes. abs and neg only change the sign, and copysign is not
+ * arithmetic.
+ */
 const unary = 7;
 const copysign = 13;
 
 const vectors = new Map<number, readonly [operands: number, FloatType]>([
-  ...[0x5e, 0x67, 0x68, 0x69, 0x6a, 0xe0, 0xe1, 0xe3].map((code) => [0xfd00 + code, [1, 'f32x4']] as const),
-  ...[0x5f, 0x74, 0x75, 0x7a, 0x94, 0xec, 0xed, 0xef].map((code) => [0xfd00 + code, [1, 'f64x2']] as const),
+  ...[0x5e, 0x67, 0x68, 0x69, 0x6a, 0xe0, 0xe1, 0xe3].map(
+    (code) => [0xfd00 + code, [1, 'f32x4']] as const,
+  ),
+  ...[0x5f, 0x74, 0x75, 0x7a, 0x94, 0xec, 0xed, 0xef].map(
+    (code) => [0xfd00 + code, [1, 'f64x2']] as const,
+  ),
   ...[0xe4, 0xe5, 0xe6, 0xe7, 0xe8, 0xe9].map((code) => [0xfd00 + code, [2, 'f32x4']] as const),
   ...[0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5].map((code) => [0xfd00 + code, [2, 'f64x2']] as const),
 ]);
 
-/** Tracks the operand stack through straight-line code, to find the values that need canonicalising. */
+/**
+ * Tracks the operand stack through straight-line code, to find the values that need canonicalising.
+ */
 export class NanFinder {
   /** Keyed by the end offset of the instruction that produced the value. */
   readonly found = new Map<number, FloatType>();
@@ -30,9 +41,17 @@ export class NanFinder {
     if (type !== undefined) {
       const inputs = operands === 0 ? [] : stack.splice(-operands);
       // Lanes of another width would expose the bit pattern.
-      for (const value of inputs) if (value !== undefined && value[1] !== type && code >= 0xfd00) this.found.set(...value);
-      stack.push(isSign(code) && inputs.every((value) => value === undefined) ? undefined : [end, type]);
-    } else if (code === op.localGet || code === op.globalGet || (code >= op.i32Const && code <= op.f64Const)) stack.push(undefined);
+      for (const value of inputs)
+        if (value !== undefined && value[1] !== type && code >= 0xfd00) this.found.set(...value);
+      stack.push(
+        isSign(code) && inputs.every((value) => value === undefined) ? undefined : [end, type],
+      );
+    } else if (
+      code === op.localGet ||
+      code === op.globalGet ||
+      (code >= op.i32Const && code <= op.f64Const)
+    )
+      stack.push(undefined);
     // Comparisons, integer operations and conversions do not expose the bit pattern.
     else if (isUnaryWithoutNan(code)) this.drop(1, true);
     else if (isBinaryWithoutNan(code)) this.drop(2, true);
@@ -66,15 +85,24 @@ function computation(code: number): readonly [operands: number, type?: FloatType
 }
 const ofScalar = (opcodeOffset: number, type: FloatType): readonly [number, FloatType?] =>
   opcodeOffset === copysign ? [0] : [opcodeOffset < unary ? 1 : 2, type];
-const isSign = (code: number) => [0x8b, 0x8c, 0x99, 0x9a, 0xfde0, 0xfde1, 0xfdec, 0xfded].includes(code);
+const isSign = (code: number) =>
+  [0x8b, 0x8c, 0x99, 0x9a, 0xfde0, 0xfde1, 0xfdec, 0xfded].includes(code);
 
 const isUnaryWithoutNan = (code: number) =>
-  code === 0x45 || code === 0x50 || (code >= 0x67 && code <= 0x69) || (code >= 0x79 && code <= 0x7b) || isConversion(code);
+  code === 0x45 ||
+  code === 0x50 ||
+  (code >= 0x67 && code <= 0x69) ||
+  (code >= 0x79 && code <= 0x7b) ||
+  isConversion(code);
 /** Excludes the reinterpret instructions. */
 const isConversion = (code: number) =>
-  (code >= 0xa7 && code <= 0xba && code !== 0xb6) || (code >= 0xc0 && code <= 0xc4) || (code >= 0xfc00 && code <= 0xfc07);
+  (code >= 0xa7 && code <= 0xba && code !== 0xb6) ||
+  (code >= 0xc0 && code <= 0xc4) ||
+  (code >= 0xfc00 && code <= 0xfc07);
 const isBinaryWithoutNan = (code: number) =>
-  (code >= 0x46 && code <= 0x66 && code !== 0x50) || (code >= 0x6a && code <= 0x78) || (code >= 0x7c && code <= 0x8a);
+  (code >= 0x46 && code <= 0x66 && code !== 0x50) ||
+  (code >= 0x6a && code <= 0x78) ||
+  (code >= 0x7c && code <= 0x8a);
 
 const canonical: Readonly<Record<FloatType, readonly number[]>> = {
   f32: [op.f32Const, 0, 0, 0xc0, 0x7f],
@@ -89,7 +117,10 @@ const isEqual: Readonly<Record<FloatType, readonly number[]>> = {
   f64x2: [0xfd, 0x47, 0xfd, 0x52],
 };
 
-/** Replaces the top of the stack with the canonical NaN if it is a NaN. `local` is a scratch local of the same type. */
+/**
+ * Replaces the top of the stack with the canonical NaN if it is a NaN. `local` is a scratch local
+ * of the same type.
+ */
 export function writeCanonical(write: WasmWriter, type: FloatType, local: number): void {
   write.put(op.localTee);
   write.leb(local);

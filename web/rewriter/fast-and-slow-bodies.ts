@@ -1,4 +1,6 @@
-// After asyncify, every function repeatedly checks whether the stack is rewinding. So each gets two bodies: the fast one omits the checks, and delegates to the slow one during a rewind. It uses a tail call, so that a stack of maximum depth still fits when it is rewound.
+// After asyncify, every function repeatedly checks whether the stack is rewinding. So each gets two
+// bodies: the fast one omits the checks, and delegates to the slow one during a rewind. It uses a
+// tail call, so that a stack of maximum depth still fits when it is rewound.
 import { WasmReader, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
 import { InstructionReader, op } from './instructions.ts';
 import { readModule, section, type WasmModule } from './read-module.ts';
@@ -13,7 +15,11 @@ export function withFastAndSlowBodies(program: Uint8Array): Uint8Array {
   const module = readModule(program);
   const { bodies, functions, importedFunctions } = module;
   const state = stateOf(module);
-  const own = new Set([...module.exports].filter(([name]) => name.startsWith('asyncify_')).map(([, index]) => index - importedFunctions));
+  const own = new Set(
+    [...module.exports]
+      .filter(([name]) => name.startsWith('asyncify_'))
+      .map(([, index]) => index - importedFunctions),
+  );
   const doubled = [...bodies.keys()].flatMap((place) => {
     const reads = own.has(place) ? [] : readsOf(module, place, state);
     return reads.length > 0 ? [{ place, reads }] : [];
@@ -48,10 +54,14 @@ export function withFastAndSlowBodies(program: Uint8Array): Uint8Array {
 
 /** The index of asyncify's state global, found in the getter that asyncify adds. */
 function stateOf({ bytes, exports, bodies, importedFunctions }: WasmModule): number {
-  const read = new InstructionReader(bytes, bodies[exports.get('asyncify_get_state')! - importedFunctions]!.from);
+  const read = new InstructionReader(
+    bytes,
+    bodies[exports.get('asyncify_get_state')! - importedFunctions]!.from,
+  );
   read.skipLeb();
   read.next();
-  if (read.code !== op.globalGet) throw new Error('Unexpected asyncify output: asyncify_get_state does not read a global.');
+  if (read.code !== op.globalGet)
+    throw new Error('Unexpected asyncify output: asyncify_get_state does not read a global.');
   return read.index;
 }
 
@@ -69,7 +79,10 @@ function readsOf({ bytes, bodies }: WasmModule, place: number, state: number): S
   while (read.at < to) {
     read.next();
     if (read.code !== op.globalGet || read.index !== state) continue;
-    const isUnwinding = bytes[read.at] === op.i32Const && bytes[read.at + 1] === unwinding && bytes[read.at + 2] === op.i32Eq;
+    const isUnwinding =
+      bytes[read.at] === op.i32Const &&
+      bytes[read.at + 1] === unwinding &&
+      bytes[read.at + 2] === op.i32Eq;
     if (!isUnwinding) reads.push({ from: read.from, to: read.at });
   }
   return reads;
@@ -89,7 +102,11 @@ interface Doubled {
   readonly state: number;
 }
 
-function slowBody(write: WasmWriter, { bytes, bodies }: WasmModule, { place, reads }: Pick<Doubled, 'place' | 'reads'>): void {
+function slowBody(
+  write: WasmWriter,
+  { bytes, bodies }: WasmModule,
+  { place, reads }: Pick<Doubled, 'place' | 'reads'>,
+): void {
   const { from } = bodies[place]!;
   const read = new WasmReader(bytes, from);
   skipLocals(read);
@@ -97,7 +114,11 @@ function slowBody(write: WasmWriter, { bytes, bodies }: WasmModule, { place, rea
   writePeeled(write, bytes, read.at, new Set(reads.map((one) => one.from)));
 }
 
-function fastBody(write: WasmWriter, module: WasmModule, { place, reads, second, state }: Doubled): void {
+function fastBody(
+  write: WasmWriter,
+  module: WasmModule,
+  { place, reads, second, state }: Doubled,
+): void {
   const { bytes, bodies, functions, signatures, importedFunctions } = module;
   const { from, to } = bodies[place]!;
   const read = new WasmReader(bytes, from);

@@ -1,28 +1,55 @@
-// Decodes a program's instructions. Unsupported features are refused here, by name, because asyncify would abort without a message.
+// Decodes a program's instructions. Unsupported features are refused here, by name, because
+// asyncify would abort without a message.
 import { WasmReader } from './wasm-bytes.ts';
 
-/** Why a program cannot be made stoppable. The message continues a sentence that starts with the program's name. */
+/**
+ * Why a program cannot be made stoppable. The message continues a sentence that starts with the
+ * program's name.
+ */
 export class NotStoppable extends Error {
   override readonly name = 'NotStoppable';
 }
 
-/** The opcodes that the rewriter handles. A prefixed opcode is the prefix followed by its number. */
+/**
+ * The opcodes that the rewriter handles. A prefixed opcode is the prefix followed by its number.
+ */
 export const op = {
-  ...{ block: 0x02, loop: 0x03, if: 0x04, end: 0x0b, call: 0x10, callIndirect: 0x11, returnCall: 0x12, drop: 0x1a, select: 0x1b },
+  ...{
+    block: 0x02,
+    loop: 0x03,
+    if: 0x04,
+    end: 0x0b,
+    call: 0x10,
+    callIndirect: 0x11,
+    returnCall: 0x12,
+    drop: 0x1a,
+    select: 0x1b,
+  },
   ...{ br: 0x0c, brIf: 0x0d, brTable: 0x0e },
   ...{ localGet: 0x20, localSet: 0x21, localTee: 0x22, globalGet: 0x23, globalSet: 0x24 },
   ...{ memorySize: 0x3f, memoryGrow: 0x40, i32Const: 0x41, f32Const: 0x43, f64Const: 0x44 },
-  ...{ i32Eq: 0x46, i32LessSigned: 0x48, f32Equal: 0x5b, f64Equal: 0x61, i32Add: 0x6a, i32Sub: 0x6b, refNull: 0xd0, refFunc: 0xd2 },
+  ...{
+    i32Eq: 0x46,
+    i32LessSigned: 0x48,
+    f32Equal: 0x5b,
+    f64Equal: 0x61,
+    i32Add: 0x6a,
+    i32Sub: 0x6b,
+    refNull: 0xd0,
+    refFunc: 0xd2,
+  },
   ...{ notify: 0xfe00, wait32: 0xfe01, wait64: 0xfe02 },
 } as const;
 
 export const unsupportedFeatures = {
   tailCalls: 'uses tail calls. Build it without them: for clang, without -mtail-call.',
-  exceptions: 'catches exceptions. Build it without them: for clang, with -fno-exceptions; for Rust, with panic=abort.',
+  exceptions:
+    'catches exceptions. Build it without them: for clang, with -fno-exceptions; for Rust, with panic=abort.',
   references: 'uses reference types (funcref or externref).',
   collected: "uses the browser's garbage collector (WasmGC), as Kotlin, Dart and Java do.",
   tables: 'changes its function table at run time.',
-  relaxed: 'uses relaxed SIMD, whose results differ between machines. Build it without -mrelaxed-simd.',
+  relaxed:
+    'uses relaxed SIMD, whose results differ between machines. Build it without -mrelaxed-simd.',
   memories: 'has several memories.',
 } as const;
 

@@ -1,8 +1,20 @@
-// Instruments a program before asyncify: adds hidden pages at the end of its memory, makes shared memory private, and inserts polls into loops and recursive functions.
-import { hiddenPages, machineModule, type StoppableMetadata } from '../kernel/lib/wasi/stoppable-format.ts';
+// Instruments a program before asyncify: adds hidden pages at the end of its memory, makes shared
+// memory private, and inserts polls into loops and recursive functions.
+import {
+  hiddenPages,
+  machineModule,
+  type StoppableMetadata,
+} from '../kernel/lib/wasi/stoppable-format.ts';
 import { WasmReader, signedLeb, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
 import { InstructionReader, NotStoppable, op } from './instructions.ts';
-import { readElementSegment, readConstExpression, readNumberType, readModule, section, type WasmModule } from './read-module.ts';
+import {
+  readElementSegment,
+  readConstExpression,
+  readNumberType,
+  readModule,
+  section,
+  type WasmModule,
+} from './read-module.ts';
 import { NanFinder, writeCanonical, type FloatType } from './canonical-nans.ts';
 import { recursiveFunctions } from './recursion.ts';
 
@@ -14,7 +26,13 @@ export interface InstrumentedProgram {
 const i32 = 0x7f;
 const i64 = 0x7e;
 const none = 0x40;
-const signature = (params: readonly number[], results: readonly number[]) => [0x60, params.length, ...params, results.length, ...results];
+const signature = (params: readonly number[], results: readonly number[]) => [
+  0x60,
+  params.length,
+  ...params,
+  results.length,
+  ...results,
+];
 
 /** The functions that the program imports from the machine. */
 const machineImports = [
@@ -24,7 +42,10 @@ const machineImports = [
   { name: 'notify', type: signature([i32, i32], [i32]) },
 ] as const;
 
-/** An atomic instruction adds a static offset to its address, but the import takes the effective address. */
+/**
+ * An atomic instruction adds a static offset to its address, but the import takes the effective
+ * address.
+ */
 const withOffset = (importIndex: number, more: number): number[] => [
   ...[op.localGet, 0, op.localGet, more + 1, op.i32Add],
   ...Array.from({ length: more }, (_, at) => [op.localGet, at + 1]).flat(),
@@ -32,15 +53,39 @@ const withOffset = (importIndex: number, more: number): number[] => [
 ];
 /** Functions that replace instructions. `code` receives the index of the first machine import. */
 const helpers = [
-  { type: signature([i32, i32, i64, i32], [i32]), locals: [], code: (first: number) => withOffset(first + 1, 2) },
-  { type: signature([i32, i64, i64, i32], [i32]), locals: [], code: (first: number) => withOffset(first + 2, 2) },
-  { type: signature([i32, i32, i32], [i32]), locals: [], code: (first: number) => withOffset(first + 3, 1) },
+  {
+    type: signature([i32, i32, i64, i32], [i32]),
+    locals: [],
+    code: (first: number) => withOffset(first + 1, 2),
+  },
+  {
+    type: signature([i32, i64, i64, i32], [i32]),
+    locals: [],
+    code: (first: number) => withOffset(first + 2, 2),
+  },
+  {
+    type: signature([i32, i32, i32], [i32]),
+    locals: [],
+    code: (first: number) => withOffset(first + 3, 1),
+  },
   {
     // memory.grow: the previous size without the hidden pages, or -1 on failure.
     type: signature([i32], [i32]),
     locals: [1, i32],
     code: () => [
-      ...[op.localGet, 0, op.memoryGrow, 0, op.localTee, 1, op.localGet, 1, op.i32Const, hiddenPages, op.i32Sub],
+      ...[
+        op.localGet,
+        0,
+        op.memoryGrow,
+        0,
+        op.localTee,
+        1,
+        op.localGet,
+        1,
+        op.i32Const,
+        hiddenPages,
+        op.i32Sub,
+      ],
       ...[op.localGet, 1, op.i32Const, ...signedLeb(-1), op.i32Eq, op.select],
     ],
   },
@@ -61,7 +106,9 @@ export function instrumentProgram(program: Uint8Array): InstrumentedProgram {
   const moved = (index: number) => (index < first ? index : index + machineImports.length);
   const helper = (position: number) => module.functions.length + machineImports.length + position;
   const sites = analyseFunctions(module);
-  const names = module.globals.flatMap((changes, index) => (changes ? [{ name: `${machineModule}.${index}`, index }] : []));
+  const names = module.globals.flatMap((changes, index) =>
+    changes ? [{ name: `${machineModule}.${index}`, index }] : [],
+  );
   names.push({ name: `${machineModule}.counter`, index: counter });
   let memory: StoppableMetadata['memory'] = null;
 
@@ -94,10 +141,14 @@ export function instrumentProgram(program: Uint8Array): InstrumentedProgram {
   };
   const limits = () => {
     const flags = read.byte();
-    if ((flags & ~3) !== 0) throw new NotStoppable('has a memory with 64-bit addresses. Build it for wasm32.');
+    if ((flags & ~3) !== 0)
+      throw new NotStoppable('has a memory with 64-bit addresses. Build it for wasm32.');
     const min = read.leb() + hiddenPages;
     const max = (flags & 1) === 1 ? Math.min(read.leb() + hiddenPages, 65_536) : 65_536;
-    if (min > max) throw new NotStoppable('reserves all addressable memory, which leaves none to save its stack.');
+    if (min > max)
+      throw new NotStoppable(
+        'reserves all addressable memory, which leaves none to save its stack.',
+      );
     write.put(1);
     write.leb(min);
     write.leb(max);
@@ -140,7 +191,8 @@ export function instrumentProgram(program: Uint8Array): InstrumentedProgram {
           readConstExpression(read, withMoved);
         }),
       );
-      // The counter starts at its maximum, because a module may run code during instantiation, before the machine can respond.
+      // The counter starts at its maximum, because a module may run code during instantiation,
+      // before the machine can respond.
       write.put(i32, 1, op.i32Const, ...signedLeb(0x7f_ff_ff_ff), op.end);
     },
     [section.export]: () => {
@@ -163,8 +215,11 @@ export function instrumentProgram(program: Uint8Array): InstrumentedProgram {
     [section.code]: () => {
       write.leb(module.bodies.length + helpers.length);
       for (const [position, site] of sites.entries())
-        write.sized(() => writeBody(module, position, site, { write, moved, helper, first, counter }));
-      for (const { locals, code } of helpers) write.sized(() => write.put(locals.length / 2, ...locals, ...code(first), op.end));
+        write.sized(() =>
+          writeBody(module, position, site, { write, moved, helper, first, counter }),
+        );
+      for (const { locals, code } of helpers)
+        write.sized(() => write.put(locals.length / 2, ...locals, ...code(first), op.end));
     },
   };
 
@@ -177,7 +232,10 @@ export function instrumentProgram(program: Uint8Array): InstrumentedProgram {
     read.at = there?.from ?? 0;
     write.sized(() => (writer === undefined ? copyTo(there!.to) : writer(there?.to ?? 0)));
   }
-  return { program: write.finish(), facts: { globals: names.map(({ name }) => name), counter: names.at(-1)!.name, memory } };
+  return {
+    program: write.finish(),
+    facts: { globals: names.map(({ name }) => name), counter: names.at(-1)!.name, memory },
+  };
 }
 
 /** The required section order. Custom sections are dropped. */
@@ -190,8 +248,16 @@ interface FunctionInfo {
   readonly nans: ReadonlyMap<number, FloatType>;
 }
 
-function analyseFunctions({ bytes, bodies, functions, signatures, importedFunctions, inTables }: WasmModule): FunctionInfo[] {
-  // An indirect call may reach any table entry with its signature, so one extra node in the call graph stands for all of them.
+function analyseFunctions({
+  bytes,
+  bodies,
+  functions,
+  signatures,
+  importedFunctions,
+  inTables,
+}: WasmModule): FunctionInfo[] {
+  // An indirect call may reach any table entry with its signature, so one extra node in the call
+  // graph stands for all of them.
   const groups = new Map<string, number>();
   const calls: number[][] = bodies.map(() => []);
   const group = (type: number) => {
@@ -200,7 +266,9 @@ function analyseFunctions({ bytes, bodies, functions, signatures, importedFuncti
     if (position === undefined) groups.set(key, (position = calls.push([]) - 1));
     return position;
   };
-  for (const index of new Set(inTables)) if (index >= importedFunctions) calls[group(functions[index]!)]!.push(index - importedFunctions);
+  for (const index of new Set(inTables))
+    if (index >= importedFunctions)
+      calls[group(functions[index]!)]!.push(index - importedFunctions);
   const nans = bodies.map(({ from, to }, position) => {
     const read = new InstructionReader(bytes, from);
     for (let left = read.leb(); left > 0; left--) {
@@ -212,7 +280,8 @@ function analyseFunctions({ bytes, bodies, functions, signatures, importedFuncti
     while (read.at < to) {
       read.next();
       finder.visit(read.code, read.at);
-      if (read.code === op.call && read.index >= importedFunctions) called.add(read.index - importedFunctions);
+      if (read.code === op.call && read.index >= importedFunctions)
+        called.add(read.index - importedFunctions);
       if (read.code === op.callIndirect) called.add(group(read.index));
     }
     calls[position]!.push(...called);
@@ -246,8 +315,27 @@ function writeBody(
     copied = at;
   };
   const poll = () => {
-    write.put(op.globalGet, ...unsignedLeb(counter), op.i32Const, 1, op.i32Sub, op.globalSet, ...unsignedLeb(counter));
-    write.put(op.globalGet, ...unsignedLeb(counter), op.i32Const, 0, op.i32LessSigned, op.if, none, op.call, ...unsignedLeb(first), op.end);
+    write.put(
+      op.globalGet,
+      ...unsignedLeb(counter),
+      op.i32Const,
+      1,
+      op.i32Sub,
+      op.globalSet,
+      ...unsignedLeb(counter),
+    );
+    write.put(
+      op.globalGet,
+      ...unsignedLeb(counter),
+      op.i32Const,
+      0,
+      op.i32LessSigned,
+      op.if,
+      none,
+      op.call,
+      ...unsignedLeb(first),
+      op.end,
+    );
   };
 
   const groups = read.leb();

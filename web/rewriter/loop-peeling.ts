@@ -1,4 +1,6 @@
-// Loop peeling for the slow body, which rewinds the stack. Only the iteration in which a loop resumes needs the slow code; later ones run a fast copy. Otherwise a function that was running at a pause would stay slow until it returns.
+// Loop peeling for the slow body, which rewinds the stack. Only the iteration in which a loop
+// resumes needs the slow code; later ones run a fast copy. Otherwise a function that was running at
+// a pause would stay slow until it returns.
 //
 //   loop { slow }   becomes   block $exit { block $next { slow; br $exit } loop { fast } }
 import type { WasmWriter } from './wasm-bytes.ts';
@@ -7,10 +9,15 @@ import { InstructionReader, op } from './instructions.ts';
 const none = 0x40;
 
 /**
- * Copies the instructions of a function, which start at `from`. `rewindChecks`: where the code reads asyncify's state to ask whether it is
- * rewinding, which the fast copies never are.
+ * Copies the instructions of a function, which start at `from`. `rewindChecks`: where the code
+ * reads asyncify's state to ask whether it is rewinding, which the fast copies never are.
  */
-export function writePeeled(write: WasmWriter, bytes: Uint8Array, from: number, rewindChecks: ReadonlySet<number>): void {
+export function writePeeled(
+  write: WasmWriter,
+  bytes: Uint8Array,
+  from: number,
+  rewindChecks: ReadonlySet<number>,
+): void {
   const read = new InstructionReader(bytes, from);
   /** For each open label of the original, its nesting level in the copy. */
   const levels: number[] = [];

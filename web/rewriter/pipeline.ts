@@ -1,5 +1,6 @@
-// Makes a compiled program stoppable (web/kernel/lib/wasi/stoppable-format.ts says what that is). Binaryen's asyncify lets a program unwind its stack
-// and rewind it later; the stages before and after it are ours.
+// Makes a compiled program stoppable (web/kernel/lib/wasi/stoppable-format.ts says what that is).
+// Binaryen's asyncify lets a program unwind its stack and rewind it later; the stages before and
+// after it are ours.
 import { stoppableVersion, appendStoppableMetadata } from '../kernel/lib/wasi/stoppable-format.ts';
 import { instrumentProgram } from './instrument.ts';
 import { withFastAndSlowBodies } from './fast-and-slow-bodies.ts';
@@ -7,7 +8,9 @@ import { withFastAndSlowBodies } from './fast-and-slow-bodies.ts';
 /** Binaryen's passes: from its JavaScript build in a browser, from the native one in a terminal. */
 export interface BinaryenPasses {
   asyncify(program: Uint8Array): Uint8Array;
-  /** Must accept tail calls, and must not inline: that would merge each function's two bodies again. */
+  /**
+   * Must accept tail calls, and must not inline: that would merge each function's two bodies again.
+   */
   optimize(program: Uint8Array): Uint8Array;
 }
 
@@ -15,10 +18,17 @@ export interface BinaryenPasses {
  * `onProgress` receives the completed fraction.
  * @throws NotStoppable if the program uses an unsupported feature
  */
-export function rewriteWith(passes: BinaryenPasses, program: Uint8Array, onProgress?: (share: number) => void): Uint8Array<ArrayBuffer> {
+export function rewriteWith(
+  passes: BinaryenPasses,
+  program: Uint8Array,
+  onProgress?: (share: number) => void,
+): Uint8Array<ArrayBuffer> {
   const { program: prepared, facts } = instrumentProgram(program);
   onProgress?.(0.05);
   const stoppable = passes.asyncify(prepared);
   onProgress?.(0.6);
-  return appendStoppableMetadata(passes.optimize(withFastAndSlowBodies(stoppable)), { version: stoppableVersion, ...facts });
+  return appendStoppableMetadata(passes.optimize(withFastAndSlowBodies(stoppable)), {
+    version: stoppableVersion,
+    ...facts,
+  });
 }

@@ -3,7 +3,17 @@ import { WasmReader } from './wasm-bytes.ts';
 import { InstructionReader, unsupportedFeatures, NotStoppable, op } from './instructions.ts';
 
 export const section = {
-  ...{ type: 1, import: 2, function: 3, memory: 5, global: 6, export: 7, start: 8, element: 9, code: 10 },
+  ...{
+    type: 1,
+    import: 2,
+    function: 3,
+    memory: 5,
+    global: 6,
+    export: 7,
+    start: 8,
+    element: 9,
+    code: 10,
+  },
 } as const;
 
 export interface Section {
@@ -83,7 +93,17 @@ export function readModule(bytes: Uint8Array): WasmModule {
     readers[id]?.();
     read.at = to;
   }
-  return { bytes, sections, signatures, functions, importedFunctions, globals, exports, inTables, bodies };
+  return {
+    bytes,
+    sections,
+    signatures,
+    functions,
+    importedFunctions,
+    globals,
+    exports,
+    inTables,
+    bodies,
+  };
 }
 
 function signature(read: WasmReader): Signature {
@@ -128,7 +148,10 @@ function readGlobalMutability(read: WasmReader): boolean {
 }
 
 /** Reads a constant expression, and reports each function that it refers to. */
-export function readConstExpression(read: WasmReader, refersTo: (index: number, from: number, to: number) => void = () => undefined): void {
+export function readConstExpression(
+  read: WasmReader,
+  refersTo: (index: number, from: number, to: number) => void = () => undefined,
+): void {
   const code = new InstructionReader(read.bytes, read.at);
   code.initial = true;
   do {
@@ -139,7 +162,10 @@ export function readConstExpression(read: WasmReader, refersTo: (index: number, 
 }
 
 /** Reads an element segment, and reports each function index with its byte range. */
-export function readElementSegment(read: WasmReader, holds: (index: number, from: number, to: number) => void): void {
+export function readElementSegment(
+  read: WasmReader,
+  holds: (index: number, from: number, to: number) => void,
+): void {
   const kind = read.leb();
   const isActive = (kind & 1) === 0;
   const areExpressions = (kind & 4) === 4;

@@ -35,7 +35,8 @@ export function recursiveFunctions(calls: readonly (readonly number[])[]): Set<n
       if (lowest[at] !== order[at]) continue;
       const component = open.splice(open.lastIndexOf(at));
       for (const one of component) isOpen[one] = false;
-      if (component.length > 1 || calls[at]!.includes(at)) for (const one of component) found.add(one);
+      if (component.length > 1 || calls[at]!.includes(at))
+        for (const one of component) found.add(one);
     }
   }
   return found;

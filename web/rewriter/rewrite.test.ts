@@ -1,7 +1,11 @@
 import binaryen from 'binaryen';
 import { expect, test } from 'vitest';
 import { compiled } from '../../worker/machine/testing/programs.ts';
-import { readStoppableMetadata, hiddenPages, stoppableSection } from '../kernel/lib/wasi/stoppable-format.ts';
+import {
+  readStoppableMetadata,
+  hiddenPages,
+  stoppableSection,
+} from '../kernel/lib/wasi/stoppable-format.ts';
 import { NotStoppable } from './instructions.ts';
 import { rewrite } from './rewrite.ts';
 import { runWithStops } from './testing/run-with-stops.ts';
@@ -14,7 +18,9 @@ const fromText = (text: string): Uint8Array<ArrayBuffer> => {
   return bytes;
 };
 const factsOf = (bytes: Uint8Array<ArrayBuffer>) =>
-  readStoppableMetadata(WebAssembly.Module.customSections(new WebAssembly.Module(bytes), stoppableSection))!;
+  readStoppableMetadata(
+    WebAssembly.Module.customSections(new WebAssembly.Module(bytes), stoppableSection),
+  )!;
 
 test('a program resumes in a new instance after every stop, with the same result', async () => {
   const program = rewrite(
@@ -73,7 +79,9 @@ test('NaNs are canonical on every processor', async () => {
      write(1, reinterpret<u64>(none).toString(16) + ' ' + reinterpret<u32>(f32(zero) / f32(zero)).toString(16) + ' ' + Math.sqrt(zero - 1).toString()
        + ' ' + copysign<f64>(1, zero / zero).toString() + ' ' + reinterpret<u64>(none + 1).toString(16));`,
   );
-  expect(runWithStops(rewrite(program)).output).toBe('7ff8000000000000 7fc00000 NaN 1.0 7ff8000000000000');
+  expect(runWithStops(rewrite(program)).output).toBe(
+    '7ff8000000000000 7fc00000 NaN 1.0 7ff8000000000000',
+  );
 });
 
 test('threads share a private memory, and wait for each other in the machine', () => {
@@ -103,7 +111,12 @@ test('threads share a private memory, and wait for each other in the machine', (
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(program), {
     env: { memory: new WebAssembly.Memory({ initial: memory!.min, maximum: memory!.max }) },
     wasi: { 'thread-spawn': note('spawn') },
-    lull: { poll: note('poll'), wait32: note('wait32'), wait64: note('wait64'), notify: note('notify') },
+    lull: {
+      poll: note('poll'),
+      wait32: note('wait32'),
+      wait64: note('wait64'),
+      notify: note('notify'),
+    },
   }) as { exports: Record<string, (...args: number[]) => void> };
   exports['_start']!();
   exports['wasi_thread_start']!(1, 0);
@@ -116,20 +129,32 @@ test('threads share a private memory, and wait for each other in the machine', (
   expect((exports[globals[0]!] as unknown as WebAssembly.Global).value).toBe(512);
 });
 
-const start = (code: string, more = '') => `(module (memory (export "memory") 1) ${more} (func $start (export "_start") ${code}))`;
+const start = (code: string, more = '') =>
+  `(module (memory (export "memory") 1) ${more} (func $start (export "_start") ${code}))`;
 test.each([
   ['uses tail calls', start('(return_call $start)')],
-  ['changes its function table', start('(table.set $t (i32.const 0) (table.get $t (i32.const 1)))', '(table $t 2 funcref)')],
+  [
+    'changes its function table',
+    start('(table.set $t (i32.const 0) (table.get $t (i32.const 1)))', '(table $t 2 funcref)'),
+  ],
   ['uses reference types', start('(local funcref) (drop (ref.is_null (local.get 0)))')],
   ['uses reference types', start('(drop (ref.is_null (ref.null extern)))')],
-  ['garbage collector', start('(drop (struct.new $s (i32.const 1)))', '(type $s (struct (field i32)))')],
+  [
+    'garbage collector',
+    start('(drop (struct.new $s (i32.const 1)))', '(type $s (struct (field i32)))'),
+  ],
   ['catches exceptions', start('(block $b (try_table (catch_all $b) (call $start)))')],
-  ['relaxed SIMD', start('(drop (i8x16.relaxed_swizzle (v128.const i64x2 1 1) (v128.const i64x2 0 0)))')],
+  [
+    'relaxed SIMD',
+    start('(drop (i8x16.relaxed_swizzle (v128.const i64x2 1 1) (v128.const i64x2 0 0)))'),
+  ],
   ['several memories', start('(drop (i32.load $m (i32.const 0)))', '(memory $m 1)')],
   ['64-bit addresses', '(module (memory (export "memory") i64 1) (func (export "_start")))'],
   [
     'unsupported instruction (0xfc13)',
-    start('(drop (tuple.extract 2 0 (i64.add128 (i64.const 1) (i64.const 1) (i64.const 1) (i64.const 1))))'),
+    start(
+      '(drop (tuple.extract 2 0 (i64.add128 (i64.const 1) (i64.const 1) (i64.const 1) (i64.const 1))))',
+    ),
   ],
 ])('names the unsupported feature: %s', (why, text) => {
   const problem = (() => {

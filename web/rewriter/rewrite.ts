@@ -1,4 +1,5 @@
-// Runs the rewriter with Binaryen's JavaScript build. Use a dedicated Worker, because Binaryen may be unusable after an error.
+// Runs the rewriter with Binaryen's JavaScript build. Use a dedicated Worker, because Binaryen may
+// be unusable after an error.
 import binaryen from 'binaryen';
 import { rewriteWith, type BinaryenPasses } from './pipeline.ts';
 
@@ -19,13 +20,20 @@ const features =
 
 const inJavaScript: BinaryenPasses = {
   asyncify: (program) => passed(program, features, (module) => module.runPasses(['asyncify'])),
-  optimize: (program) => passed(program, features | Features.TailCall, (module) => module.optimize()),
+  optimize: (program) =>
+    passed(program, features | Features.TailCall, (module) => module.optimize()),
 };
 
-export const rewrite = (program: Uint8Array, onProgress?: (share: number) => void): Uint8Array<ArrayBuffer> =>
-  rewriteWith(inJavaScript, program, onProgress);
+export const rewrite = (
+  program: Uint8Array,
+  onProgress?: (share: number) => void,
+): Uint8Array<ArrayBuffer> => rewriteWith(inJavaScript, program, onProgress);
 
-function passed(bytes: Uint8Array, enabledFeatures: number, passes: (module: binaryen.Module) => void): Uint8Array {
+function passed(
+  bytes: Uint8Array,
+  enabledFeatures: number,
+  passes: (module: binaryen.Module) => void,
+): Uint8Array {
   const module = binaryen.readBinary(bytes);
   module.setFeatures(enabledFeatures);
   binaryen.setOptimizeLevel(2);

@@ -6,13 +6,20 @@ export type RewriteResult =
   /** `problem` continues a sentence that starts with the program's name. */
   | { readonly ok: false; readonly problem: string };
 
-export async function tryRewrite(program: Uint8Array, onProgress: (share: number) => void): Promise<RewriteResult> {
+export async function tryRewrite(
+  program: Uint8Array,
+  onProgress: (share: number) => void,
+): Promise<RewriteResult> {
   try {
-    // Imported lazily: Binaryen uses top-level await, and a Worker loses messages that arrive before it listens.
+    // Imported lazily: Binaryen uses top-level await, and a Worker loses messages that arrive
+    // before it listens.
     const { rewrite } = await import('./rewrite.ts');
     return { ok: true, program: rewrite(program, onProgress) };
   } catch (thrown) {
     if (thrown instanceof NotStoppable) return { ok: false, problem: thrown.message };
-    return { ok: false, problem: `could not be rewritten (${thrown instanceof Error ? thrown.message : String(thrown)}).` };
+    return {
+      ok: false,
+      problem: `could not be rewritten (${thrown instanceof Error ? thrown.message : String(thrown)}).`,
+    };
   }
 }

@@ -1,4 +1,5 @@
-// Reads and writes the primitives of the WebAssembly binary format: bytes, LEB128 integers and strings.
+// Reads and writes the primitives of the WebAssembly binary format: bytes, LEB128 integers and
+// strings.
 
 export class WasmReader {
   constructor(
@@ -58,7 +59,8 @@ export class WasmWriter {
     const from = this.length;
     write();
     let size = this.length - from;
-    for (let at = from - 5; at < from; at++, size = Math.floor(size / 128)) this.bytes[at] = (size % 128) + (at < from - 1 ? 128 : 0);
+    for (let at = from - 5; at < from; at++, size = Math.floor(size / 128))
+      this.bytes[at] = (size % 128) + (at < from - 1 ? 128 : 0);
   }
   private reserve(more: number): void {
     if (this.length + more <= this.bytes.length) return;

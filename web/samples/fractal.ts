@@ -1,7 +1,10 @@
 // A picture of the Mandelbrot set, one item a tile. The job page paints tiles as they arrive.
 import type { Sample } from './sample.ts';
 
-/** `task.args`. Sizes are in pixels; `centre` and `span` (the view's width) are on the complex plane. */
+/**
+ * `task.args`. Sizes are in pixels; `centre` and `span` (the view's width) are on the complex
+ * plane.
+ */
 export interface FractalArgs {
   readonly width: number;
   readonly height: number;
@@ -20,10 +23,18 @@ export interface Tile {
   readonly rgba: Uint8Array;
 }
 
-const args: FractalArgs = { width: 1536, height: 1024, tile: 128, centre: [-0.7454, 0.1131], span: 0.014, iterations: 1000 };
+const args: FractalArgs = {
+  width: 1536,
+  height: 1024,
+  tile: 128,
+  centre: [-0.7454, 0.1131],
+  span: 0.014,
+  iterations: 1000,
+};
 
 /** Tiles across times tiles down: the number of items. */
-export const tilesOf = ({ width, height, tile }: FractalArgs) => Math.ceil(width / tile) * Math.ceil(height / tile);
+export const tilesOf = ({ width, height, tile }: FractalArgs) =>
+  Math.ceil(width / tile) * Math.ceil(height / tile);
 
 const code = `// One item is the number of a tile, counted row by row.
 export default function drawTile(index, task) {

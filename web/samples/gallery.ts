@@ -1,4 +1,5 @@
-// Complete sample jobs, in the order shown to a newcomer: a quick picture first, then the most common uses.
+// Complete sample jobs, in the order shown to a newcomer: a quick picture first, then the most
+// common uses.
 import { fractal } from './fractal.ts';
 import { penguins } from './penguins.ts';
 import type { Sample } from './sample.ts';
@@ -7,4 +8,11 @@ import { trees } from './trees.ts';
 import { weatherTable } from './weather-table.ts';
 import { wordCount } from './word-count.ts';
 
-export const gallery: readonly Sample[] = [fractal, weatherTable, sweep, trees, penguins, wordCount];
+export const gallery: readonly Sample[] = [
+  fractal,
+  weatherTable,
+  sweep,
+  trees,
+  penguins,
+  wordCount,
+];

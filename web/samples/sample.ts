@@ -10,7 +10,10 @@ export interface Sample {
   readonly source?: string;
   /** Default: JavaScript. */
   readonly runtime?: 'python' | 'wasi';
-  /** An ES module, Python, or a command line; runs in the sandbox, so it sees nothing but its arguments and `shared`. */
+  /**
+   * An ES module, Python, or a command line; runs in the sandbox, so it sees nothing but its
+   * arguments and `shared`.
+   */
   readonly code: string;
   readonly reduce: string | null;
   readonly args: unknown;
@@ -25,7 +28,9 @@ export interface Sample {
         readonly kind: 'file';
         readonly path: string;
         readonly fileName: string;
-        /** The items are table rows, keyed by column. Without this or `chunkBytes` they are lines. */
+        /**
+         * The items are table rows, keyed by column. Without this or `chunkBytes` they are lines.
+         */
         readonly table?: true;
         readonly chunkBytes?: number;
       }

@@ -10,7 +10,10 @@ import { readText } from '../text/testing/read-text.ts';
 import { weatherTable } from './weather-table.ts';
 import { wordCount, type WordCounts } from './word-count.ts';
 
-const text = readFileSync(new URL('../../public/samples/genesis-to-samuel.txt', import.meta.url), 'utf8');
+const text = readFileSync(
+  new URL('../../public/samples/genesis-to-samuel.txt', import.meta.url),
+  'utf8',
+);
 
 describe('the word count', () => {
   it('ships at least 1 MB of text, in at least 20 000 lines', () => {
@@ -26,7 +29,9 @@ describe('the word count', () => {
 
     const plain: Record<string, number> = Object.create(null);
     for (const word of text.toLowerCase().split(/[^a-z0-9'-]+/))
-      if (word !== '') plain[word.replace(/^['-]+|['-]+$/g, '')] = (plain[word.replace(/^['-]+|['-]+$/g, '')] ?? 0) + 1;
+      if (word !== '')
+        plain[word.replace(/^['-]+|['-]+$/g, '')] =
+          (plain[word.replace(/^['-]+|['-]+$/g, '')] ?? 0) + 1;
     delete plain[''];
     expect(Object.fromEntries(counted.words)).toEqual({ ...plain });
     expect(counted.lines).toBe(lines.length);
@@ -36,7 +41,9 @@ describe('the word count', () => {
   });
 
   it('counts words that are names of properties, and none in an empty line', async () => {
-    const map = await load<(line: string) => { words: unknown[]; phrases: unknown[] }>(wordCount.code);
+    const map = await load<(line: string) => { words: unknown[]; phrases: unknown[] }>(
+      wordCount.code,
+    );
     expect(map('Constructor __proto__ constructor')).toEqual({
       words: [
         ['constructor', 2],
@@ -58,14 +65,21 @@ describe('the word count', () => {
 
 describe('the fractal', () => {
   it('draws tiles that cover the picture once', async () => {
-    const args: FractalArgs = { ...(fractal.args as FractalArgs), width: 70, height: 40, tile: 32, iterations: 50 };
+    const args: FractalArgs = {
+      ...(fractal.args as FractalArgs),
+      width: 70,
+      height: 40,
+      tile: 32,
+      iterations: 50,
+    };
     const draw = await load<(index: number, task: { args: FractalArgs }) => Tile>(fractal.code);
     const covered = new Uint8Array(args.width * args.height);
     for (let index = 0; index < tilesOf(args); index++) {
       const tile = draw(index, { args });
       expect(tile.rgba).toHaveLength(tile.width * tile.height * 4);
       for (let row = 0; row < tile.height; row++)
-        for (let column = 0; column < tile.width; column++) covered[(tile.y + row) * args.width + tile.x + column]!++;
+        for (let column = 0; column < tile.width; column++)
+          covered[(tile.y + row) * args.width + tile.x + column]!++;
     }
     expect(covered.every((times) => times === 1)).toBe(true);
   });
@@ -82,17 +96,24 @@ const taskOf = (args: unknown, index: number) => {
     progress: () => undefined,
   };
 };
-const shipped = (path: string) => readFileSync(new URL(`../../public${path}`, import.meta.url), 'utf8');
+const shipped = (path: string) =>
+  readFileSync(new URL(`../../public${path}`, import.meta.url), 'utf8');
 
 /** Runs the sample over `items` and reduces the results. */
-async function run(sample: Sample, items: readonly unknown[], changed: object = {}): Promise<Record<string, unknown>> {
+async function run(
+  sample: Sample,
+  items: readonly unknown[],
+  changed: object = {},
+): Promise<Record<string, unknown>> {
   const args = {
     ...(sample.args as object),
     ...(sample.argsFile && { [sample.argsFile.key]: shipped(sample.argsFile.path) }),
     ...changed,
   };
   const map = await load<(item: unknown, task: object) => unknown>(sample.code);
-  const reduce = await load<(values: unknown[], task: object) => Record<string, unknown>>(sample.reduce!);
+  const reduce = await load<(values: unknown[], task: object) => Record<string, unknown>>(
+    sample.reduce!,
+  );
   return reduce(
     items.map((item, index) => map(item, taskOf(args, index))),
     taskOf(args, 0),
@@ -143,7 +164,11 @@ describe('the table', () => {
   /** As the New job page reads the file. */
   const byMonth = async (text: string) => {
     const reduced = await run(weatherTable, readText(text).rows);
-    return reduced as { days: number; years: number; byMonth: { month: string; 'rain, mm': number }[] };
+    return reduced as {
+      days: number;
+      years: number;
+      byMonth: { month: string; 'rain, mm': number }[];
+    };
   };
 
   it('adds up to the rain of the whole table', async () => {
@@ -156,7 +181,9 @@ describe('the table', () => {
       .slice(1)
       .reduce((sum, line) => sum + Number(line.split(',')[1]), 0);
     // Each month is rounded to a millimetre a year.
-    expect(Math.abs(months.reduce((sum, month) => sum + month['rain, mm'], 0) - plain / 4)).toBeLessThan(6);
+    expect(
+      Math.abs(months.reduce((sum, month) => sum + month['rain, mm'], 0) - plain / 4),
+    ).toBeLessThan(6);
   });
 
   const header = 'date,precipitation,temp_max,temp_min,wind,weather';
@@ -165,19 +192,29 @@ describe('the table', () => {
     const lines = [header, ...days];
     const clean = await byMonth(lines.join('\n'));
     expect(clean.byMonth).toMatchObject([{ month: 'January', 'rain, mm': 12 }]);
-    expect(await byMonth(lines.map((line) => line.replaceAll(',', ';').replaceAll('.', ',')).join('\r\n'))).toEqual(clean);
+    expect(
+      await byMonth(
+        lines.map((line) => line.replaceAll(',', ';').replaceAll('.', ',')).join('\r\n'),
+      ),
+    ).toEqual(clean);
   });
 
-  it.each(['02/01/2024,0.9,11.6,3.8,,', '2024-01-03,,11.6,3.8,,'])('refuses the row %j, and names the expected columns', async (row) => {
-    await expect(byMonth([header, ...days, row].join('\n'))).rejects.toThrow(
-      'Not a day with date, precipitation, temp_max and temp_min: {"date"',
-    );
-  });
+  it.each(['02/01/2024,0.9,11.6,3.8,,', '2024-01-03,,11.6,3.8,,'])(
+    'refuses the row %j, and names the expected columns',
+    async (row) => {
+      await expect(byMonth([header, ...days, row].join('\n'))).rejects.toThrow(
+        'Not a day with date, precipitation, temp_max and temp_min: {"date"',
+      );
+    },
+  );
 });
 
 describe('the learning task', () => {
   it('classifies unseen penguins, and draws the decision map', async () => {
-    const { accuracyOfUnseenBirds, image } = (await run(penguins, upTo(3), { grid: [8, 6], epochs: 60 })) as {
+    const { accuracyOfUnseenBirds, image } = (await run(penguins, upTo(3), {
+      grid: [8, 6],
+      epochs: 60,
+    })) as {
       accuracyOfUnseenBirds: number;
       image: { width: number; height: number; rgba: Uint8Array };
     };

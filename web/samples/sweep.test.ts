@@ -13,14 +13,19 @@ interface Answer {
 let python: EngineInNode;
 let open: (code: string) => Promise<void>;
 beforeAll(async () => {
-  const [files, started] = await Promise.all([pythonAssets(), EngineInNode.start('engines/python.ts')]);
+  const [files, started] = await Promise.all([
+    pythonAssets(),
+    EngineInNode.start('engines/python.ts'),
+  ]);
   const assets = unpacked(files);
   python = started;
   open = (code) => python.open({ code, shared: [], assets });
 }, 60_000);
 afterAll(() => python.end());
 
-const rows = [0, 30, 60, 90].flatMap((vaccinated) => [1.5, 2, 4, 6].map((R0) => ({ R0, vaccinated })));
+const rows = [0, 30, 60, 90].flatMap((vaccinated) =>
+  [1.5, 2, 4, 6].map((R0) => ({ R0, vaccinated })),
+);
 
 describe('the sweep', () => {
   it('matches the theoretical final size of each epidemic, and draws them all', async () => {

@@ -47,7 +47,12 @@ export default function run(bytes, task) {
 `,
   reduce: null,
   args: null,
-  input: { kind: 'file', path: '/samples/genesis-to-samuel.txt', fileName: 'genesis-to-samuel.txt', chunkBytes: 64 * 1024 },
+  input: {
+    kind: 'file',
+    path: '/samples/genesis-to-samuel.txt',
+    fileName: 'genesis-to-samuel.txt',
+    chunkBytes: 64 * 1024,
+  },
 };
 
 const random: Sample = {
@@ -106,7 +111,10 @@ function measure(x, y) {
   };
 }
 `,
-  args: { a: Array.from({ length: 24 }, (_, i) => i / 2), b: Array.from({ length: 16 }, (_, i) => i / 4) },
+  args: {
+    a: Array.from({ length: 24 }, (_, i) => i / 2),
+    b: Array.from({ length: 16 }, (_, i) => i / 4),
+  },
   input: { kind: 'range', range: [0, 24 * 16] },
 };
 
@@ -158,4 +166,13 @@ export default function reduce(lines) {
   input: { kind: 'lines', text: 'the tide comes in\nthe tide goes out\nthe boats do not mind' },
 };
 
-export const templates: readonly Sample[] = [lines, range, chunks, random, monteCarlo, grid, tiles, mapReduce];
+export const templates: readonly Sample[] = [
+  lines,
+  range,
+  chunks,
+  random,
+  monteCarlo,
+  grid,
+  tiles,
+  mapReduce,
+];

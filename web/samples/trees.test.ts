@@ -27,7 +27,8 @@ beforeAll(async () => {
 afterAll(() => rmSync(own, { recursive: true }));
 
 /** The command line of the sample, for one item. */
-const replicate = (seed: number) => runWasi(program, trees.code.replace('{}', String(seed)).split(' '), shipped);
+const replicate = (seed: number) =>
+  runWasi(program, trees.code.replace('{}', String(seed)).split(' '), shipped);
 
 /** The names on the side of each branch where `Human` is not, with its length. */
 function branchesOf(newick: string): Record<string, number> {
@@ -56,7 +57,8 @@ describe('the neighbour-joining program', () => {
     // An unrooted tree of n species has 2n - 3 branches.
     expect(Object.keys(expected)).toHaveLength(21);
     expect(Object.keys(made).toSorted()).toEqual(Object.keys(expected).toSorted());
-    for (const [side, length] of Object.entries(expected)) expect(made[side]).toBeCloseTo(length, 4);
+    for (const [side, length] of Object.entries(expected))
+      expect(made[side]).toBeCloseTo(length, 4);
   });
 
   it('resamples columns deterministically by seed', async () => {
@@ -67,17 +69,35 @@ describe('the neighbour-joining program', () => {
 
   it.each([
     ['no FASTA', 'Human ACGT', 'nj: this is no FASTA of three sequences or more\n'],
-    ['sequences of several lengths', '>a\nACGT\n>b\nACG\n>c\nACGT', 'nj: not aligned: a has 4 columns, b has 3\n'],
-    ['sequences that have nothing in common', '>a\nAAAA\n>b\nCCCC\n>c\nACGT', 'nj: b and a are no more alike than chance\n'],
+    [
+      'sequences of several lengths',
+      '>a\nACGT\n>b\nACG\n>c\nACGT',
+      'nj: not aligned: a has 4 columns, b has 3\n',
+    ],
+    [
+      'sequences that have nothing in common',
+      '>a\nAAAA\n>b\nCCCC\n>c\nACGT',
+      'nj: b and a are no more alike than chance\n',
+    ],
   ])('reports what is wrong with %s', async (_, text, stderr) => {
     writeFileSync(join(own, 'wrong.fasta'), text);
-    expect(await runWasi(program, ['nj', 'wrong.fasta'], own)).toEqual({ exitCode: 1, stdout: '', stderr });
+    expect(await runWasi(program, ['nj', 'wrong.fasta'], own)).toEqual({
+      exitCode: 1,
+      stdout: '',
+      stderr,
+    });
   });
 
   it('reads Windows line endings, lower case and RNA', async () => {
     writeFileSync(join(own, 'dna.fasta'), '>a\nACGTACGTAC\n>b\nACGTACGTAA\n>c\nACGTACCTTC\n');
-    writeFileSync(join(own, 'rna.fasta'), '>a first\r\nacguacg\r\nuac\r\n>b\r\nacguacguaa\r\n>c\r\nacguaccuuc\r\n');
-    const [dna, rna] = [await runWasi(program, ['nj', 'dna.fasta'], own), await runWasi(program, ['nj', '/rna.fasta'], own)];
+    writeFileSync(
+      join(own, 'rna.fasta'),
+      '>a first\r\nacguacg\r\nuac\r\n>b\r\nacguacguaa\r\n>c\r\nacguaccuuc\r\n',
+    );
+    const [dna, rna] = [
+      await runWasi(program, ['nj', 'dna.fasta'], own),
+      await runWasi(program, ['nj', '/rna.fasta'], own),
+    ];
     expect(dna.exitCode).toBe(0);
     expect(rna).toEqual(dna);
   });
@@ -87,10 +107,16 @@ describe('the tree of the primates', () => {
   it('has as much support as PHYLIP finds, within the error of 100 replicates', async () => {
     const results = [];
     for (let seed = 1; seed <= 100; seed++) results.push(await replicate(seed));
-    const reduce = await load<(results: unknown[], task: object) => { trees: number; newick: string; tree: string }>(trees.reduce!);
+    const reduce = await load<
+      (results: unknown[], task: object) => { trees: number; newick: string; tree: string }
+    >(trees.reduce!);
     const { newick, tree } = reduce(results, { args: trees.args });
-    for (const [branch, percent] of supportOfPhylip) expect(Math.abs(Number(branch.exec(newick)![1]) - percent)).toBeLessThan(10);
-    expect(branchesOf(newick.replaceAll(/\)\d+/g, ')'))).toMatchObject({ 'Lemur Tarsier': expect.any(Number) as number });
-    for (const name of ['Human', 'Crab-eating macaque', 'Lemur']) expect(tree).toContain(`>${name}</text>`);
+    for (const [branch, percent] of supportOfPhylip)
+      expect(Math.abs(Number(branch.exec(newick)![1]) - percent)).toBeLessThan(10);
+    expect(branchesOf(newick.replaceAll(/\)\d+/g, ')'))).toMatchObject({
+      'Lemur Tarsier': expect.any(Number) as number,
+    });
+    for (const name of ['Human', 'Crab-eating macaque', 'Lemur'])
+      expect(tree).toContain(`>${name}</text>`);
   });
 });

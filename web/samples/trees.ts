@@ -1,4 +1,5 @@
-// Bootstrapping with a compiled program: a thousand phylogenetic trees of twelve primates, and the support for each branch.
+// Bootstrapping with a compiled program: a thousand phylogenetic trees of twelve primates, and the
+// support for each branch.
 import type { Sample } from './sample.ts';
 
 const reduce = `// Given the trees of all items: keeps the branches that more than half of them have, and draws the tree they make.

@@ -53,5 +53,10 @@ export const weatherTable: Sample = {
   code,
   reduce,
   args: null,
-  input: { kind: 'file', path: '/samples/seattle-weather.csv', fileName: 'seattle-weather.csv', table: true },
+  input: {
+    kind: 'file',
+    path: '/samples/seattle-weather.csv',
+    fileName: 'seattle-weather.csv',
+    table: true,
+  },
 };

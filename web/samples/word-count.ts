@@ -4,7 +4,9 @@ import type { Sample } from './sample.ts';
 /** One item of the reduced result: a word (or phrase) and how often it occurs. */
 export type Count = readonly [text: string, times: number];
 
-/** The reduce step's result. Lists are sorted by descending count, then by the text's code units. */
+/**
+ * The reduce step's result. Lists are sorted by descending count, then by the text's code units.
+ */
 export interface WordCounts {
   readonly lines: number;
   readonly totalWords: number;
@@ -63,5 +65,9 @@ export const wordCount: Sample = {
   code,
   reduce,
   args: null,
-  input: { kind: 'file', path: '/samples/genesis-to-samuel.txt', fileName: 'genesis-to-samuel.txt' },
+  input: {
+    kind: 'file',
+    path: '/samples/genesis-to-samuel.txt',
+    fileName: 'genesis-to-samuel.txt',
+  },
 };

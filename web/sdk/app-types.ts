@@ -19,9 +19,16 @@ export interface CallTask {
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any -- the state has the form that the app gives it
-export type OnCall<Call = any, Answer = unknown, State = any> = (call: Call, state: State, task: CallTask) => Answer;
+export type OnCall<Call = any, Answer = unknown, State = any> = (
+  call: Call,
+  state: State,
+  task: CallTask,
+) => Answer;
 
-/** `save` and `restore` handle state that is not plain data, such as a database in WebAssembly. They are sent as text, like `onCall`. */
+/**
+ * `save` and `restore` handle state that is not plain data, such as a database in WebAssembly. They
+ * are sent as text, like `onCall`.
+ */
 export interface AppCode {
   readonly onCall: OnCall;
   readonly save?: (state: never) => unknown;
@@ -29,16 +36,25 @@ export interface AppCode {
   readonly restore?: (saved: never, task: Omit<CallTask, 'caller'>) => unknown;
 }
 
-/** A function, an `AppCode` or the text of a module that exports `onCall`; with `programs`, a command line. */
+/**
+ * A function, an `AppCode` or the text of a module that exports `onCall`; with `programs`, a
+ * command line.
+ */
 export type AppSource = OnCall | AppCode | string | ObjectRef;
 
 export interface Upgraded {
   readonly version: number;
-  /** What the new version starts from. A compiled program cannot use the memory of the old one, so it gets only the files. */
+  /**
+   * What the new version starts from. A compiled program cannot use the memory of the old one, so
+   * it gets only the files.
+   */
   readonly from: 'state' | 'files';
 }
 
-/** Copies at the same `index` of the log have the same `hash`, unless the app depends on something that differs between machines. */
+/**
+ * Copies at the same `index` of the log have the same `hash`, unless the app depends on something
+ * that differs between machines.
+ */
 export interface AppCopy {
   readonly peer: string;
   readonly index: number;
@@ -85,7 +101,10 @@ export interface App extends AppMethods {
   readonly id: string;
   /** Undefined until this tab has learned of the app. */
   readonly info: AppInfo | undefined;
-  /** Sends the calls without waiting for each response, and yields the responses in order. Throws at the first failed call. */
+  /**
+   * Sends the calls without waiting for each response, and yields the responses in order. Throws at
+   * the first failed call.
+   */
   stream(calls: Iterable<unknown> | AsyncIterable<unknown>): AsyncIterable<unknown>;
 }
 
@@ -97,6 +116,8 @@ export interface Apps {
   apps(): AppInfo[];
   /** Like `apps`, after searching the whole network for your own. */
   findApps(): Promise<AppInfo[]>;
-  /** Calls the listener immediately and after each change, until the returned function is called. */
+  /**
+   * Calls the listener immediately and after each change, until the returned function is called.
+   */
   onApps(listener: (apps: AppInfo[]) => void): () => void;
 }

@@ -7,14 +7,21 @@ const isObject = (value: unknown): value is object => typeof value === 'object' 
 
 /** From any realm, because a frame has an AbortSignal of its own. */
 const isSignal = (value: unknown): value is AbortSignal =>
-  isObject(value) && 'aborted' in value && 'addEventListener' in value && typeof value.addEventListener === 'function';
+  isObject(value) &&
+  'aborted' in value &&
+  'addEventListener' in value &&
+  typeof value.addEventListener === 'function';
 
 /** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
 export function checkOptions(value: unknown): void {
   if (value === undefined) return;
   if (!isObject(value)) throw badInput('Options must be an object.');
-  const { signal, expiresAt } = value as { readonly signal?: unknown; readonly expiresAt?: unknown };
-  if (signal !== undefined && signal !== null && !isSignal(signal)) throw badInput('"signal" must be an AbortSignal.');
+  const { signal, expiresAt } = value as {
+    readonly signal?: unknown;
+    readonly expiresAt?: unknown;
+  };
+  if (signal !== undefined && signal !== null && !isSignal(signal))
+    throw badInput('"signal" must be an AbortSignal.');
   if (expiresAt !== undefined && Object.prototype.toString.call(expiresAt) !== '[object Date]')
     throw badInput('"expiresAt" must be a Date.');
 }
@@ -23,7 +30,8 @@ export function checkOptions(value: unknown): void {
 export function checkedExpiry(spec: Pick<JobSpec, 'expiresAt'>, now: number): number {
   const expires = spec.expiresAt?.getTime() ?? now + jobLifeMsDefault;
   if (!(expires > now)) throw badInput('"expiresAt" must be in the future.');
-  if (expires > now + jobLifeMsMax) throw badInput(`"expiresAt" must be at most ${jobLifeMsMax / 86_400_000} days from now.`);
+  if (expires > now + jobLifeMsMax)
+    throw badInput(`"expiresAt" must be at most ${jobLifeMsMax / 86_400_000} days from now.`);
   return expires;
 }
 
@@ -35,6 +43,10 @@ export function checkItemRange(from: number, max: number): void {
 
 /** @throws LullError 'bad-input' unless `indices` is undefined or a list of item indices */
 export function checkIndices(indices: readonly number[] | undefined): void {
-  if (indices === undefined || (Array.isArray(indices) && indices.every((index) => Number.isSafeInteger(index) && index >= 0))) return;
+  if (
+    indices === undefined ||
+    (Array.isArray(indices) && indices.every((index) => Number.isSafeInteger(index) && index >= 0))
+  )
+    return;
   throw badInput('Item indices must be a list of non-negative integers, such as [0, 7].');
 }

@@ -15,9 +15,13 @@ export class LullError extends Error {
   }
 }
 
-export const badInput = (message: string, options?: ErrorOptions): LullError => new LullError('bad-input', message, options);
+export const badInput = (message: string, options?: ErrorOptions): LullError =>
+  new LullError('bad-input', message, options);
 
-/** A permanently failed item. The message names the item, the stack comes from the donor, and the cause is the original failure. */
+/**
+ * A permanently failed item. The message names the item, the stack comes from the donor, and the
+ * cause is the original failure.
+ */
 export class ItemError extends Error {
   override readonly name = 'ItemError';
   declare readonly cause: ItemFailure;
@@ -30,7 +34,9 @@ export class ItemError extends Error {
   }
 }
 
-/** Unwraps an outcome, or throws a LullError with the fault's code. `context` prefixes the message. */
+/**
+ * Unwraps an outcome, or throws a LullError with the fault's code. `context` prefixes the message.
+ */
 export function valueOf<T>(outcome: Outcome<T>, context: string): T {
   if (outcome.ok) return unwrap(outcome);
   throw new LullError(outcome.fault.code, `${context}: ${outcome.fault.message}`);

@@ -1,4 +1,5 @@
-// An invalid argument of any type gives a LullError with a message; nothing is stored and nothing breaks.
+// An invalid argument of any type gives a LullError with a message; nothing is stored and nothing
+// breaks.
 import { describe, expect, it, vi } from 'vitest';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { bytesIn } from '../kernel/lib/bytes/buffer-views.ts';
@@ -7,10 +8,16 @@ import { lullOf } from './testing/lull-of.ts';
 import type { Lull } from './types.ts';
 
 /** The API as untyped code sees it. */
-type Untyped = Record<keyof Lull, (...given: unknown[]) => Promise<unknown> & { ready: Promise<void> }>;
+type Untyped = Record<
+  keyof Lull,
+  (...given: unknown[]) => Promise<unknown> & { ready: Promise<void> }
+>;
 
 async function alone() {
-  const group = new TestGroup({ seed: 'wrong arguments', script: (index) => ({ ms: 1, value: index }) });
+  const group = new TestGroup({
+    seed: 'wrong arguments',
+    script: (index) => ({ ms: 1, value: index }),
+  });
   const peer = await group.start('only');
   const lull = lullOf(group, peer);
   return { group, lull, untyped: lull as unknown as Untyped };
@@ -41,8 +48,11 @@ describe('invalid arguments are rejected', () => {
         name: 'LullError',
         message: expect.stringContaining(sentence),
       });
-    expect(() => untyped.map(fn, [1], { signal: new AbortController() })).toThrow('"signal" must be an AbortSignal');
-    for (const options of ['a name', null]) expect(() => untyped.map(fn, [1], options)).toThrow('Options must be an object');
+    expect(() => untyped.map(fn, [1], { signal: new AbortController() })).toThrow(
+      '"signal" must be an AbortSignal',
+    );
+    for (const options of ['a name', null])
+      expect(() => untyped.map(fn, [1], options)).toThrow('Options must be an object');
     expect(() => untyped.map(Math.sqrt, [1])).toThrow('A built-in function cannot be sent');
     expect(lull.jobs()).toEqual([]);
   });
@@ -73,7 +83,9 @@ describe('invalid arguments are rejected', () => {
 
   it('by the methods of a job', async () => {
     const { group, lull } = await alone();
-    const job = await group.clock.finish(lull.submit({ name: 'any', code: 'export default (n) => n', inputs: { range: [0, 5] } }));
+    const job = await group.clock.finish(
+      lull.submit({ name: 'any', code: 'export default (n) => n', inputs: { range: [0, 5] } }),
+    );
     const untyped = job as unknown as Record<string, (...given: unknown[]) => Promise<unknown>>;
     for (const asked of [
       untyped['peek']!('a', 1),
@@ -83,7 +95,10 @@ describe('invalid arguments are rejected', () => {
       untyped['retry']!(['first']),
       untyped['setPriority']!('high'),
     ])
-      await expect(group.clock.finish(asked)).rejects.toMatchObject({ name: 'LullError', code: 'bad-input' });
+      await expect(group.clock.finish(asked)).rejects.toMatchObject({
+        name: 'LullError',
+        code: 'bad-input',
+      });
     expect(() => untyped['subscribe']!('me')).toThrow('subscribe() takes a function.');
   });
 });
@@ -106,7 +121,9 @@ it('a listener that throws does not block the others', () => {
 it('a view yields only the bytes in its range, whatever its type', () => {
   const floats = new Float64Array([1.5, 2]).subarray(1);
   expect(bytesIn(floats)).toEqual(new Uint8Array(new Float64Array([2]).buffer));
-  expect(bytesIn(new DataView(new Uint8Array([1, 2, 3]).buffer, 1))).toEqual(new Uint8Array([2, 3]));
+  expect(bytesIn(new DataView(new Uint8Array([1, 2, 3]).buffer, 1))).toEqual(
+    new Uint8Array([2, 3]),
+  );
   expect(bytesIn(new Uint8Array([4]).buffer)).toEqual(new Uint8Array([4]));
   expect([bytesIn('text'), bytesIn(null)]).toEqual([undefined, undefined]);
 });

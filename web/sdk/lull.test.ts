@@ -9,7 +9,11 @@ import { lullOf } from './testing/lull-of.ts';
 import { withOutdatedPeer } from './testing/outdated-peer.ts';
 
 async function groupOf(seed: string, donors: number, delayMs = 1) {
-  const group = new TestGroup({ seed, network: { delayMs }, script: (index) => ({ ms: 20, value: index * 2 }) });
+  const group = new TestGroup({
+    seed,
+    network: { delayMs },
+    script: (index) => ({ ms: 20, value: index * 2 }),
+  });
   const submitter = await group.start('submitter');
   const givers: TestPeer[] = [];
   for (let i = 0; i < donors; i++) givers.push(await group.start(`donor ${i}`));
@@ -20,7 +24,11 @@ async function groupOf(seed: string, donors: number, delayMs = 1) {
   return { group, submitter, donors: givers, lull };
 }
 
-const spec = { name: 'doubles', code: 'export default (n) => 2 * n', inputs: { range: [0, 60] as [number, number] } };
+const spec = {
+  name: 'doubles',
+  code: 'export default (n) => 2 * n',
+  inputs: { range: [0, 60] as [number, number] },
+};
 
 describe('the public API', () => {
   it('runs a map on other peers, returns values in order, and becomes closable', async () => {
@@ -31,7 +39,12 @@ describe('the public API', () => {
     expect(job.closable).toBe(true);
     expect(await group.clock.finish(job.values())).toEqual([0, 2, 4, 6, 8]);
     expect(await job.done).toBe('done');
-    expect((await group.clock.finish(job.overview())).contributors.reduce((sum, { items }) => sum + items, 0)).toBeGreaterThanOrEqual(5);
+    expect(
+      (await group.clock.finish(job.overview())).contributors.reduce(
+        (sum, { items }) => sum + items,
+        0,
+      ),
+    ).toBeGreaterThanOrEqual(5);
   });
 
   it('responds once a new page has met its group, and immediately if the page is alone', async () => {
@@ -44,7 +57,11 @@ describe('the public API', () => {
     expect(newcomer.peers().length).toBeGreaterThan(1);
     expect(await group.clock.finish(text)).toBe('a text for others');
     expect((await group.clock.finish(job)).id).toBe(id);
-    const empty = new TestGroup({ seed: 'nobody', network: { delayMs: 250 }, script: () => ({ ms: 1, value: 0 }) });
+    const empty = new TestGroup({
+      seed: 'nobody',
+      network: { delayMs: 250 },
+      script: () => ({ ms: 1, value: 0 }),
+    });
     const alone = lullOf(empty, await empty.start('alone'));
     const before = empty.clock.now();
     await empty.clock.finish(alone.ready);
@@ -70,19 +87,36 @@ describe('the public API', () => {
 
   it('writes the lowest manifest version that fits while the only group has an older tab', async () => {
     const { group, submitter, donors } = await groupOf('versions', 1);
-    const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donors[0]!.kernel.self.peer));
-    const manifestOf = async (id: string) => (await group.summary(submitter, id as never))!.manifest;
+    const lull = lullOf(
+      group,
+      submitter,
+      withOutdatedPeer(submitter.kernel.bus, donors[0]!.kernel.self.peer),
+    );
+    const manifestOf = async (id: string) =>
+      (await group.summary(submitter, id as never))!.manifest;
     const plain = await manifestOf((await group.clock.finish(lull.submit(spec))).id);
     const fields =
       'v network submitter home nonce name createdAt expires code codeHash reduce args input runtime redundancy priority failuresMax itemMs';
     expect(Object.keys(plain).join(' ')).toBe(fields);
     expect(plain.v).toBe(1);
-    const purpose = { text: 'Finds out which numbers are even.', link: 'https://lull.example/even' };
-    expect(await manifestOf((await group.clock.finish(lull.submit({ ...spec, purpose }))).id)).toMatchObject({ v: 2, purpose });
+    const purpose = {
+      text: 'Finds out which numbers are even.',
+      link: 'https://lull.example/even',
+    };
+    expect(
+      await manifestOf((await group.clock.finish(lull.submit({ ...spec, purpose }))).id),
+    ).toMatchObject({ v: 2, purpose });
     const unsafe = { text: 'Look here', link: 'javascript:alert(1)' };
-    const submitted = async (table: string) => manifestOf((await group.clock.finish(lull.submit({ ...spec, inputs: { table } }))).id);
-    expect(await submitted('a,2020\nx,2\n')).toMatchObject({ v: 2, columns: ['a', '2020'], input: { kind: 'items', items: 1 } });
-    await expect(group.clock.finish(lull.submit({ ...spec, purpose: unsafe }))).rejects.toMatchObject({ code: 'bad-input' });
+    const submitted = async (table: string) =>
+      manifestOf((await group.clock.finish(lull.submit({ ...spec, inputs: { table } }))).id);
+    expect(await submitted('a,2020\nx,2\n')).toMatchObject({
+      v: 2,
+      columns: ['a', '2020'],
+      input: { kind: 'items', items: 1 },
+    });
+    await expect(
+      group.clock.finish(lull.submit({ ...spec, purpose: unsafe })),
+    ).rejects.toMatchObject({ code: 'bad-input' });
   });
 
   it('is no longer closable once all holders of the job have left', async () => {
@@ -111,11 +145,18 @@ describe('the public API', () => {
       ...bus,
       ask: ((...all: Parameters<Bus['ask']>) =>
         (all[0] as unknown) === schedulerContract && all[2] === 'submit'
-          ? Promise.resolve({ ok: false, fault: { code: 'unreachable', message: 'no store could be found' } })
+          ? Promise.resolve({
+              ok: false,
+              fault: { code: 'unreachable', message: 'no store could be found' },
+            })
           : bus.ask(...all)) as Bus['ask'],
     };
-    const job = lullOf(group, submitter, broken).map(((n: number) => n) as never, { range: [0, 40] });
-    await expect(group.clock.finish(job.ready)).rejects.toThrow('The job could not be queued: no store could be found');
+    const job = lullOf(group, submitter, broken).map(((n: number) => n) as never, {
+      range: [0, 40],
+    });
+    await expect(group.clock.finish(job.ready)).rejects.toThrow(
+      'The job could not be queued: no store could be found',
+    );
     expect((await group.summary(submitter, job.id as never))?.state).toBe('cancelled');
   });
 
@@ -126,19 +167,33 @@ describe('the public API', () => {
     const { bus } = stranger.kernel;
     const hidden: Bus = {
       ...bus,
-      watch: ((contract: { name: string }, publication: string, listener: (body: unknown) => void, options: never) =>
+      watch: ((
+        contract: { name: string },
+        publication: string,
+        listener: (body: unknown) => void,
+        options: never,
+      ) =>
         (bus.watch as (...all: unknown[]) => () => void)(
           contract,
           publication,
-          (body: unknown) => listener(asked || publication !== 'jobs' || contract.name !== 'ledger' ? body : { jobs: [] }),
+          (body: unknown) =>
+            listener(
+              asked || publication !== 'jobs' || contract.name !== 'ledger' ? body : { jobs: [] },
+            ),
           options,
         )) as Bus['watch'],
       ask: ((...all: Parameters<Bus['ask']>) => {
         const [contract, resource, verb] = all;
-        if (contract.name !== 'ledger' || resource !== 'jobs' || verb !== 'get') return bus.ask(...all);
+        if (contract.name !== 'ledger' || resource !== 'jobs' || verb !== 'get')
+          return bus.ask(...all);
         if (!asked) {
           asked = true;
-          return Promise.resolve(success({ body: { bytes: Uint8Array.of(1), signature: new Uint8Array(64) }, buffers: [] }));
+          return Promise.resolve(
+            success({
+              body: { bytes: Uint8Array.of(1), signature: new Uint8Array(64) },
+              buffers: [],
+            }),
+          );
         }
         return bus.ask(...all);
       }) as Bus['ask'],
@@ -162,7 +217,9 @@ describe('the public API', () => {
       const [contract, resource, , , options] = all;
       if (contract.name !== 'ledger' || resource !== 'clocks') return bus.ask(...all);
       gone ??= options?.peer;
-      return options?.peer === gone ? Promise.resolve({ ok: false, fault: { code: 'unreachable', message: 'gone' } }) : bus.ask(...all);
+      return options?.peer === gone
+        ? Promise.resolve({ ok: false, fault: { code: 'unreachable', message: 'gone' } })
+        : bus.ask(...all);
     }) as Bus['ask'];
     const found = await group.clock.finish(lullOf(group, submitter, { ...bus, ask }).find(id));
     expect(gone).toBeDefined();
@@ -176,7 +233,9 @@ describe('the public API', () => {
     expect(job.state).toBe('paused');
     await group.clock.finish(job.resume());
     expect(job.state).not.toBe('paused');
-    await expect(group.clock.finish(job.setPriority(1.5))).rejects.toMatchObject({ code: 'bad-input' });
+    await expect(group.clock.finish(job.setPriority(1.5))).rejects.toMatchObject({
+      code: 'bad-input',
+    });
     await group.clock.finish(job.setPriority(7));
     await group.clock.finish(job.cancel());
     expect(job.state).toBe('cancelled');
@@ -184,7 +243,9 @@ describe('the public API', () => {
 
   it('accepts a plain list in submit, as in map', async () => {
     const { group, lull } = await groupOf('list', 1);
-    const job = await group.clock.finish(lull.submit({ code: 'export default (n) => n;', inputs: [7, 8] }));
+    const job = await group.clock.finish(
+      lull.submit({ code: 'export default (n) => n;', inputs: [7, 8] }),
+    );
     expect(job.progress.items).toBe(2);
   });
 
@@ -224,7 +285,10 @@ describe('a function sent as a module', () => {
     ['an arrow', (n) => n + 1],
     // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
     ['an async arrow', async (n) => n + 1],
-    ['an arrow that destructures', ((n: number, { one } = { one: 1 }) => n + one) as (n: number) => unknown],
+    [
+      'an arrow that destructures',
+      ((n: number, { one } = { one: 1 }) => n + one) as (n: number) => unknown,
+    ],
     [
       'a function',
       function (n: number) {
@@ -244,12 +308,16 @@ describe('a function sent as a module', () => {
   ];
 
   it.each(functions)('%s behaves the same after serialisation', async (_, fn) => {
-    const module: unknown = await import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(moduleSourceOf(fn))}`);
+    const module: unknown = await import(
+      /* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(moduleSourceOf(fn))}`
+    );
     expect(await (module as { default: (n: number) => unknown }).default(41)).toBe(42);
   });
 
   it('rejects a built-in function', () => {
     expect(() => moduleSourceOf(Math.sqrt)).toThrow('A built-in function cannot be sent');
-    expect(() => moduleSourceOf(((n: number) => n).bind(null))).toThrow('A built-in function cannot be sent');
+    expect(() => moduleSourceOf(((n: number) => n).bind(null))).toThrow(
+      'A built-in function cannot be sent',
+    );
   });
 });

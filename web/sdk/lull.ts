@@ -1,4 +1,5 @@
-// Assembles the public API, `globalThis.lull`. It survives kernel restarts, such as when this tab becomes the leader tab.
+// Assembles the public API, `globalThis.lull`. It survives kernel restarts, such as when this tab
+// becomes the leader tab.
 import { isHex64, jobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
@@ -68,8 +69,12 @@ export function createLull(host: KernelHost): Lull {
     await waitForMembers();
     if (!isHex64(id)) throw badInput('A job id must be 64 hex digits.');
     // The job may be in the local store, which takes a while to load if it has very many jobs.
-    while (!jobs.isLoaded && host.clock.now() - createdAt < ledgerLoadMsMax) await jobs.nextChange(ledgerLoadPollMs);
-    const others = () => kernel.members.flatMap(({ peer, status }) => (peer !== bus().self.peer && status === 'alive' ? [peer] : []));
+    while (!jobs.isLoaded && host.clock.now() - createdAt < ledgerLoadMsMax)
+      await jobs.nextChange(ledgerLoadPollMs);
+    const others = () =>
+      kernel.members.flatMap(({ peer, status }) =>
+        peer !== bus().self.peer && status === 'alive' ? [peer] : [],
+      );
     const summary = await findJob({ bus, clock: host.clock, others, isNew: isNewPage }, jobId(id));
     // The ledger publishes the job only after a delay.
     jobs.addSummary(summary);
@@ -81,12 +86,21 @@ export function createLull(host: KernelHost): Lull {
     ready,
     get self() {
       const { peer, identity } = bus().self;
-      return { peer, identity, name: nameOf(identity), group: bus().self.group(), uri: makeUri(bus().self.group(), peer, 'kernel') };
+      return {
+        peer,
+        identity,
+        name: nameOf(identity),
+        group: bus().self.group(),
+        uri: makeUri(bus().self.group(), peer, 'kernel'),
+      };
     },
     async donate(on, limits, options) {
       await host.started;
       if (limits !== undefined)
-        valueOf(await bus().ask(resourcesContract, 'limits', 'update', limits, settingOptions), 'The limits could not be set');
+        valueOf(
+          await bus().ask(resourcesContract, 'limits', 'update', limits, settingOptions),
+          'The limits could not be set',
+        );
       valueOf(
         await bus().ask(
           resourcesContract,
@@ -99,7 +113,8 @@ export function createLull(host: KernelHost): Lull {
       );
     },
     ...jobStarters((spec) => submitter.start(spec)),
-    wrap: ((fn, options) => wrap(lull.map, () => host.clock.wall(), fn as () => unknown, options)) as Lull['wrap'],
+    wrap: ((fn, options) =>
+      wrap(lull.map, () => host.clock.wall(), fn as () => unknown, options)) as Lull['wrap'],
     async submit(options) {
       const spec = submitSpec(options);
       checkSpec(spec);
@@ -111,9 +126,17 @@ export function createLull(host: KernelHost): Lull {
     async findJobs() {
       await waitForMembers();
       const request = { submitter: bus().self.identity };
-      await Promise.all([catchUpAllJobs(bus()), bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs })]);
+      await Promise.all([
+        catchUpAllJobs(bus()),
+        bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs }),
+      ]);
       // The ledger publishes the jobs only after a delay.
-      jobs.replaceSummaries(valueOf(await bus().ask(ledgerContract, 'jobs', 'query', {}), 'The jobs could not be listed').body.jobs);
+      jobs.replaceSummaries(
+        valueOf(
+          await bus().ask(ledgerContract, 'jobs', 'query', {}),
+          'The jobs could not be listed',
+        ).body.jobs,
+      );
       return lull.jobs();
     },
     job: (id) => (isHex64(id) ? jobs.get(jobId(id)) : undefined),
@@ -121,9 +144,15 @@ export function createLull(host: KernelHost): Lull {
     async put(data, options) {
       await host.started;
       return puts.run(async () => {
-        const stored = await kernel.retryOnRestart(() => putObject(bus(), data, host.clock.wall(), options));
-        const isInStore = (await copyObjectToStores(bus(), host.clock, stored.object, stored.size)) === 'copied';
-        const isCopied = stored.copies === 0 && (isInStore || (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
+        const stored = await kernel.retryOnRestart(() =>
+          putObject(bus(), data, host.clock.wall(), options),
+        );
+        const isInStore =
+          (await copyObjectToStores(bus(), host.clock, stored.object, stored.size)) === 'copied';
+        const isCopied =
+          stored.copies === 0 &&
+          (isInStore ||
+            (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
         if (stored.copies === 0 && !isCopied) pendingCopies.add(objectIdOf(stored));
         return isCopied ? { ...stored, copies: 1 } : stored;
       });
@@ -138,7 +167,12 @@ export function createLull(host: KernelHost): Lull {
       if (isNew) await catchUpAllJobs(bus());
       return (await import('./status/usage.ts')).usageOf(bus(), host.rates ?? null, options);
     },
-    peers: () => kernel.members.map((member) => ({ ...member, name: nameOf(member.identity), self: member.peer === bus().self.peer })),
+    peers: () =>
+      kernel.members.map((member) => ({
+        ...member,
+        name: nameOf(member.identity),
+        self: member.peer === bus().self.peer,
+      })),
     groups: () => (kernel.group === undefined ? [] : groupInfos(kernel.group, kernel.groups)),
     metrics: () => kernel.metrics(),
   };

@@ -24,11 +24,24 @@ export interface Overview {
   readonly spans: readonly Span[];
   /** Most items first. */
   readonly contributors: readonly Contributor[];
-  /** Finished items whose donors have not been fetched from other groups yet. The next call fetches more. */
+  /**
+   * Finished items whose donors have not been fetched from other groups yet. The next call fetches
+   * more.
+   */
   readonly unattributed?: number;
-  /** In checked jobs: the donors caught returning wrong results, and how many items are recomputed because only they had computed them. */
-  readonly caught?: readonly { readonly identity: IdentityId; readonly name: string; readonly items: number }[];
-  /** How many parts have results that differ only in the last digits, as happens between browsers. `compare` can allow for that. */
+  /**
+   * In checked jobs: the donors caught returning wrong results, and how many items are recomputed
+   * because only they had computed them.
+   */
+  readonly caught?: readonly {
+    readonly identity: IdentityId;
+    readonly name: string;
+    readonly items: number;
+  }[];
+  /**
+   * How many parts have results that differ only in the last digits, as happens between browsers.
+   * `compare` can allow for that.
+   */
   readonly nearlyEqual?: number;
   /** Only in jobs with `redundancy`. */
   readonly checks?: {
@@ -36,9 +49,17 @@ export interface Overview {
     readonly price: number;
     /** How many parts have conflicting results and wait for another donor. */
     readonly disputed: number;
-    /** How many intervals were repeated. `faults` lists the first that ended in a different state. */
+    /**
+     * How many intervals were repeated. `faults` lists the first that ended in a different state.
+     */
     readonly intervals: number;
-    readonly faults: readonly { item: number; interval: number; intervals: number; by: IdentityId; foundBy: IdentityId }[];
+    readonly faults: readonly {
+      item: number;
+      interval: number;
+      intervals: number;
+      by: IdentityId;
+      foundBy: IdentityId;
+    }[];
     /** What `compare.module` has thrown, or ''. */
     readonly problem: string;
   };

@@ -16,13 +16,22 @@ export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
 export type { TableOptions } from '../text/table/options.ts';
 
-export type JobState = 'uploading' | 'queued' | 'running' | 'paused' | 'done' | 'failed' | 'cancelled';
+export type JobState =
+  | 'uploading'
+  | 'queued'
+  | 'running'
+  | 'paused'
+  | 'done'
+  | 'failed'
+  | 'cancelled';
 
 export interface Progress {
   /** For an open job, the items it has so far. */
   readonly items: number;
   readonly committed: number;
-  /** Items in parts that some member has claimed, or in shards that a group has not delivered yet. */
+  /**
+   * Items in parts that some member has claimed, or in shards that a group has not delivered yet.
+   */
   readonly running: number;
   readonly failed: number;
   readonly ratePerSecond: number;
@@ -40,10 +49,18 @@ export interface ItemFailure {
 interface Outcome {
   readonly index: number;
   readonly by: readonly string[];
-  /** Only in jobs with `redundancy`. 'agreed': all donors in `by` got this result. 'trusted': one donor with a good record did. 'intervals': another donor repeated samples of it. 'audited': a random sample of the results passed on the submitter's machine. 'pending': checks that may replace it are outstanding. 'disputed': all donors got different results. */
+  /**
+   * Only in jobs with `redundancy`. 'agreed': all donors in `by` got this result. 'trusted': one
+   * donor with a good record did. 'intervals': another donor repeated samples of it. 'audited': a
+   * random sample of the results passed on the submitter's machine. 'pending': checks that may
+   * replace it are outstanding. 'disputed': all donors got different results.
+   */
   readonly checked?: 'agreed' | 'trusted' | 'intervals' | 'audited' | 'pending' | 'disputed';
   readonly tookMs: number;
-  /** What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing was written. */
+  /**
+   * What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing
+   * was written.
+   */
   readonly logs?: readonly string[];
 }
 export type Result<Value = unknown> =
@@ -59,11 +76,17 @@ export interface MemberStanding {
   readonly self: boolean;
   /** False if the member did not respond in time. Nothing else is then known about it. */
   readonly answered: boolean;
-  /** Whether the job's steward has allocated this member to the job; null if no steward has decided. */
+  /**
+   * Whether the job's steward has allocated this member to the job; null if no steward has decided.
+   */
   readonly allocated: boolean | null;
   /** How many parts the member has claimed, including running ones. */
   readonly claimed: number;
-  readonly runs: readonly { readonly range: readonly [first: number, end: number]; readonly items: number; readonly finished: number }[];
+  readonly runs: readonly {
+    readonly range: readonly [first: number, end: number];
+    readonly items: number;
+    readonly finished: number;
+  }[];
   /** A message that says why the member does not work on the job; '' if it does. */
   readonly why: string;
 }
@@ -88,21 +111,31 @@ export interface Standing {
   readonly lentItems: number;
   /** The name of the group that coordinates the job, if it is not this page's. */
   readonly homeGroup?: string;
-  /** The history of each unfinished item that has a checkpoint, in item order. Absent if this browser knows of none. */
+  /**
+   * The history of each unfinished item that has a checkpoint, in item order. Absent if this
+   * browser knows of none.
+   */
   readonly journeys?: readonly Journey[];
 }
 
 /** Who has computed an unfinished item so far, and for how long. */
 export interface Journey {
   readonly item: number;
-  readonly stretches: readonly { readonly identity: IdentityId; readonly name: string; readonly ms: number }[];
+  readonly stretches: readonly {
+    readonly identity: IdentityId;
+    readonly name: string;
+    readonly ms: number;
+  }[];
   /** Live status from the donor that is computing the item. Absent while no donor is. */
   readonly now?: {
     readonly name: string;
     /** 0 to 1; null if the code reports none. */
     readonly progress: number | null;
     readonly moving: boolean;
-    /** The work that would be lost if that donor crashed now, and if it crashed just before its next checkpoint. */
+    /**
+     * The work that would be lost if that donor crashed now, and if it crashed just before its next
+     * checkpoint.
+     */
     readonly unsavedMs: number;
     readonly unsavedMsMax: number;
   };
@@ -112,9 +145,15 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
   readonly id: JobId | string;
   readonly name: string;
   readonly state: JobState;
-  /** A message that says why the job failed, what it is waiting for, or how far its programs are prepared; otherwise ''. */
+  /**
+   * A message that says why the job failed, what it is waiting for, or how far its programs are
+   * prepared; otherwise ''.
+   */
   readonly reason: string;
-  /** Whether the job accepts more input. An open job ends only when it is closed and all its items are done. */
+  /**
+   * Whether the job accepts more input. An open job ends only when it is closed and all its items
+   * are done.
+   */
   readonly open: boolean;
   readonly progress: Progress;
   /** Resolves when this tab may be closed. Rejects if the job could not be submitted. */
@@ -124,23 +163,36 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
   /** Resolves with the final state. Never rejects. */
   readonly done: Promise<JobState>;
   /**
-   * Results in input order, from the first one on. If the job failed without any result, for example because its code cannot be loaded, the
-   * loop throws with code 'job-ended' and the reason. So does `asCompleted`.
+   * Results in input order, from the first one on. If the job failed without any result, for
+   * example because its code cannot be loaded, the loop throws with code 'job-ended' and the
+   * reason. So does `asCompleted`.
    */
   [Symbol.asyncIterator](): AsyncIterator<Result<Value>>;
-  /** All results in input order, once the job has ended. An open job only ends after it is closed. */
+  /**
+   * All results in input order, once the job has ended. An open job only ends after it is closed.
+   */
   results(): Promise<Result<Value>[]>;
-  /** All values in input order. If items have failed, rejects with an AggregateError that lists them. */
+  /**
+   * All values in input order. If items have failed, rejects with an AggregateError that lists
+   * them.
+   */
   values(): Promise<Value[]>;
   asCompleted(): AsyncIterable<Result<Value>>;
-  /** For clients in Python: results with Python values left encoded as `{ 'lull:python': bytes }`. Default order: 'input'. */
+  /**
+   * For clients in Python: results with Python values left encoded as `{ 'lull:python': bytes }`.
+   * Default order: 'input'.
+   */
   encodedResults(order?: 'input' | 'completed'): AsyncIterable<Result>;
   /**
-   * Folds the values in input order as they come, so that they need not all be in memory: `step(before, value, index)`, starting with
-   * `initial`. Rejects with an ItemError at the first failed item, and with code 'job-ended' if the job ended early.
+   * Folds the values in input order as they come, so that they need not all be in memory:
+   * `step(before, value, index)`, starting with `initial`. Rejects with an ItemError at the first
+   * failed item, and with code 'job-ended' if the job ended early.
    */
   reduce<A>(step: (before: A, value: Value, index: number) => A, initial: A): Promise<A>;
-  /** Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on the page that submitted the job. */
+  /**
+   * Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on
+   * the page that submitted the job.
+   */
   readonly notes: readonly string[];
   /** The job's arguments: `task.args`. */
   readonly args: unknown;
@@ -159,7 +211,10 @@ export type RunOptions = Partial<Omit<JobSpec, 'code' | 'runtime' | 'packages' |
   readonly inputs: readonly unknown[] | Inputs;
 };
 
-/** The value of one item of a command line. A non-zero exit code fails the item, with the end of the program's output as the message. */
+/**
+ * The value of one item of a command line. A non-zero exit code fails the item, with the end of the
+ * program's output as the message.
+ */
 export interface CommandResult {
   /** Standard output, as bytes if it is not valid UTF-8. */
   readonly stdout: string | Uint8Array;
@@ -182,15 +237,18 @@ type Called<Args extends readonly unknown[]> = Args extends readonly [...infer G
 
 /** A function whose calls run in other people's tabs. */
 export interface Wrapped<Args extends readonly unknown[], Value> {
-  /** Rejects with an ItemError if the function threw, and with code 'job-ended' if the job was cancelled or failed. */
+  /**
+   * Rejects with an ItemError if the function threw, and with code 'job-ended' if the job was
+   * cancelled or failed.
+   */
   (...args: Args): Promise<Value>;
   /** Stops accepting calls. Pending calls still get their results. */
   close(): Promise<void>;
 }
 
 /**
- * The second argument of the code. `now` and `random` depend only on the job and the item, so they give the same values when an item runs
- * again.
+ * The second argument of the code. `now` and `random` depend only on the job and the item, so they
+ * give the same values when an item runs again.
  */
 export interface Task {
   /** The item’s index, from 0. */
@@ -233,7 +291,12 @@ export interface GroupInfo {
   /** Whether any bridge reaches the group. Always true for this page's own group. */
   readonly reachable: boolean;
   /** For a neighbouring group, as last reported by that group. */
-  readonly members: readonly { readonly peer: PeerId; readonly identity: IdentityId; readonly name: string; readonly state: MemberState }[];
+  readonly members: readonly {
+    readonly peer: PeerId;
+    readonly identity: IdentityId;
+    readonly name: string;
+    readonly state: MemberState;
+  }[];
   /** Links between this page's group and this one: which peers hold them, here and there. */
   readonly bridges: readonly { readonly here: PeerId; readonly there: PeerId }[];
   readonly spareWorkers: number;
@@ -243,22 +306,37 @@ export interface GroupInfo {
 export interface Metrics {
   readonly resources: ResourceState;
   readonly running: readonly Running[];
-  readonly given: { readonly parts: number; readonly items: number; readonly cpuMs: number; readonly itemsPerSecond: number };
-  /** The latest handover of items that were stopped here. Closing the tab while it is 'sending' loses work. */
+  readonly given: {
+    readonly parts: number;
+    readonly items: number;
+    readonly cpuMs: number;
+    readonly itemsPerSecond: number;
+  };
+  /**
+   * The latest handover of items that were stopped here. Closing the tab while it is 'sending'
+   * loses work.
+   */
   readonly handOver?: {
     readonly state: 'sending' | 'done' | 'failed';
     readonly ms: number;
     readonly bytes: number;
     readonly leftBytes: number;
   };
-  /** How many members of the group, this one included, cannot compute at all, by reason, the largest number first. This is what jobs usually wait for. For reasons specific to one job, such as its memory or a donor's choice, use `job.standing()`. */
+  /**
+   * How many members of the group, this one included, cannot compute at all, by reason, the largest
+   * number first. This is what jobs usually wait for. For reasons specific to one job, such as its
+   * memory or a donor's choice, use `job.standing()`.
+   */
   readonly constraints: readonly Constraint[];
   /** The constraints as a message; '' if there are none. */
   readonly sentence: string;
 }
 
 export interface ReduceOptions {
-  /** Called with the number of results read so far, and of all results. Once all are read, the step itself runs. */
+  /**
+   * Called with the number of results read so far, and of all results. Once all are read, the step
+   * itself runs.
+   */
   readonly onProgress?: (items: number, of: number) => void;
 }
 
@@ -284,23 +362,47 @@ export interface Lull extends Apps {
     readonly group: string;
     readonly uri: string;
   };
-  /** Starts or stops donating. With `on` false, `finish` lets the running parts end first; user input on the machine still stops them immediately. */
-  donate(on: boolean, limits?: Partial<Limits>, options?: { readonly finish?: boolean }): Promise<void>;
-  /** Runs `fn` for each input. `fn` is sent as text, so it cannot use variables from its enclosing scope. It may also be the source of a module, or a stored object that holds one. Returns immediately, with the job in state 'uploading'. */
+  /**
+   * Starts or stops donating. With `on` false, `finish` lets the running parts end first; user
+   * input on the machine still stops them immediately.
+   */
+  donate(
+    on: boolean,
+    limits?: Partial<Limits>,
+    options?: { readonly finish?: boolean },
+  ): Promise<void>;
+  /**
+   * Runs `fn` for each input. `fn` is sent as text, so it cannot use variables from its enclosing
+   * scope. It may also be the source of a module, or a stored object that holds one. Returns
+   * immediately, with the job in state 'uploading'.
+   */
   map<Item, Value = unknown>(
     fn: ((item: Item, task: Task) => Value) | string | ObjectRef,
     inputs: readonly Item[] | Inputs,
     options?: Partial<Omit<JobSpec, 'code' | 'inputs'>>,
   ): Job<Awaited<Value>>;
-  /** Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}` a column of a row; without either, the program reads the item from its standard input. `a | b`, `< file`, `> file` and `>> file` work as in a shell. Each value is a `CommandResult`. Returns immediately, as `map` does. */
+  /**
+   * Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}`
+   * a column of a row; without either, the program reads the item from its standard input. `a | b`,
+   * `< file`, `> file` and `>> file` work as in a shell. Each value is a `CommandResult`. Returns
+   * immediately, as `map` does.
+   */
   run(command: string, options: RunOptions): Job<CommandResult>;
   /**
-   * Makes a function whose calls run elsewhere. Each call is an item of an open job. `fn` gets the arguments of the call, followed by its
-   * `task`.
+   * Makes a function whose calls run elsewhere. Each call is an item of an open job. `fn` gets the
+   * arguments of the call, followed by its `task`.
    */
-  wrap<Args extends readonly unknown[], Value>(fn: (...args: Args) => Value, options?: WrapOptions): Wrapped<Called<Args>, Awaited<Value>>;
+  wrap<Args extends readonly unknown[], Value>(
+    fn: (...args: Args) => Value,
+    options?: WrapOptions,
+  ): Wrapped<Called<Args>, Awaited<Value>>;
   /** Resolves when this tab may be closed. */
-  submit(spec: Omit<JobSpec, 'name' | 'inputs'> & { readonly name?: string; readonly inputs: readonly unknown[] | Inputs }): Promise<Job>;
+  submit(
+    spec: Omit<JobSpec, 'name' | 'inputs'> & {
+      readonly name?: string;
+      readonly inputs: readonly unknown[] | Inputs;
+    },
+  ): Promise<Job>;
   /** Your jobs that this tab knows of so far. */
   jobs(): Job[];
   /** Like `jobs`, after searching the whole network for them. */
@@ -309,12 +411,17 @@ export interface Lull extends Apps {
   /** Finds a job by its id, searching the network if this tab does not know it. */
   find(id: string): Promise<Job>;
   /** `copies`: how many other stores had the data when the call returned. */
-  put(data: Uint8Array | Blob | string, options?: PutOptions): Promise<ObjectRef & { readonly copies?: number }>;
+  put(
+    data: Uint8Array | Blob | string,
+    options?: PutOptions,
+  ): Promise<ObjectRef & { readonly copies?: number }>;
   get(ref: ObjectRef | string, options?: GetOptions): Promise<Blob>;
   peers(): PeerInfo[];
   /** This page's own group first, then its neighbours. */
   groups(): GroupInfo[];
-  /** What jobs and apps have used. A page of another site gets only what its own identity has used. */
+  /**
+   * What jobs and apps have used. A page of another site gets only what its own identity has used.
+   */
   usage(options?: UsageOptions): Promise<Usage>;
   metrics(): Metrics;
 }

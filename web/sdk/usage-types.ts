@@ -3,7 +3,9 @@
 export interface UsageOptions {
   /** The id of one job or app. Default: all that this browser has known. */
   readonly of?: string | undefined;
-  /** What to group the rows by. Default: 'giver' with `of`, otherwise 'job', which includes apps. */
+  /**
+   * What to group the rows by. Default: 'giver' with `of`, otherwise 'job', which includes apps.
+   */
   readonly by?: 'job' | 'giver' | 'taker' | 'team' | 'month' | undefined;
   /** Only this month, in UTC: '2026-03'. */
   readonly month?: string | undefined;
@@ -42,7 +44,10 @@ export interface Amounts {
 }
 
 export interface UsageRow extends Amounts {
-  /** The id of the job, app or identity; the month; or the team's index in `teams`, and '' for everybody else. */
+  /**
+   * The id of the job, app or identity; the month; or the team's index in `teams`, and '' for
+   * everybody else.
+   */
   readonly id: string;
   readonly name: string;
 }
@@ -52,10 +57,18 @@ export interface Usage {
   readonly rows: readonly UsageRow[];
   readonly total: Amounts;
   /** Only with the option `files`. */
-  readonly files?: readonly { readonly path: string; readonly opened: number; readonly readBytes: number; readonly writtenBytes: number }[];
+  readonly files?: readonly {
+    readonly path: string;
+    readonly opened: number;
+    readonly readBytes: number;
+    readonly writtenBytes: number;
+  }[];
   /** The prices that the site's operator has set. */
   readonly rates: Readonly<
-    { unit: string } & Record<'cpuHour' | 'memoryGiBHour' | 'transferGiB' | 'fileGiB' | 'thousandCalls', number>
+    { unit: string } & Record<
+      'cpuHour' | 'memoryGiBHour' | 'transferGiB' | 'fileGiB' | 'thousandCalls',
+      number
+    >
   > | null;
   /** False if some measurements could not be fetched. A later call may get them. */
   readonly complete: boolean;
@@ -65,7 +78,10 @@ export interface Usage {
 export interface Finding {
   /** "14 items with quiet-otter take nine times as long as elsewhere." */
   readonly sentence: string;
-  /** The donor's identity. Null if several donors show the anomaly, which points to the program or its input. */
+  /**
+   * The donor's identity. Null if several donors show the anomaly, which points to the program or
+   * its input.
+   */
   readonly donor: string | null;
   readonly measure: 'time' | 'calls' | 'memory' | 'output';
   readonly than: 'elsewhere' | 'before';

@@ -1,4 +1,6 @@
-// Bundles the simulator into one file, which runs a quarter faster than through the development loader. The bundle is as deep below the repository root as this file, so relative paths resolve from both.
+// Bundles the simulator into one file, which runs a quarter faster than through the development
+// loader. The bundle is as deep below the repository root as this file, so relative paths resolve
+// from both.
 import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
@@ -24,7 +26,10 @@ export async function bundleSimulator(): Promise<SimulatorBundle> {
       emptyOutDir: false,
       copyPublicDir: false,
       target: 'node20',
-      rolldownOptions: { external: ['vite'], output: { entryFileNames: name, codeSplitting: false } },
+      rolldownOptions: {
+        external: ['vite'],
+        output: { entryFileNames: name, codeSplitting: false },
+      },
     },
     ssr: { noExternal: /^(?!vite$)/ },
   });

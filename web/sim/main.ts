@@ -1,4 +1,5 @@
-// `npm run sim`: runs many seeds, prints a replay command for each failure and a summary, and sets the exit status.
+// `npm run sim`: runs many seeds, prints a replay command for each failure and a summary, and sets
+// the exit status.
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -64,7 +65,9 @@ function parseOrExit<T>(parse: () => T): T {
   }
 }
 
-// Profile of a run: a third is kernel code, with no function above 4 %; then MessagePack, JIT compilation during the first thirty seeds, and garbage collection. Joins and faults cause two thirds of the messages. A newer Node is 10 to 20 % faster.
+// Profile of a run: a third is kernel code, with no function above 4 %; then MessagePack, JIT
+// compilation during the first thirty seeds, and garbage collection. Joins and faults cause two
+// thirds of the messages. A newer Node is 10 to 20 % faster.
 
 const plantPeers = 6;
 
@@ -76,14 +79,22 @@ interface SeedResult extends SimRunResult {
   readonly cpuMs: number;
 }
 
-const integerOption = (name: 'seeds' | 'first' | 'peers' | 'jobs' | 'groups', low: number, high: number): number => {
+const integerOption = (
+  name: 'seeds' | 'first' | 'peers' | 'jobs' | 'groups',
+  low: number,
+  high: number,
+): number => {
   const value = Number(values[name]);
   if (Number.isInteger(value) && value >= low && value <= high) return value;
   process.stderr.write(`--${name} must be an integer from ${low} to ${high}.\n\n${usage}\n`);
   process.exit(2);
 };
 
-async function runSeed(seed: string, peers: number, trace?: (line: string) => void): Promise<SeedResult> {
+async function runSeed(
+  seed: string,
+  peers: number,
+  trace?: (line: string) => void,
+): Promise<SeedResult> {
   const before = process.cpuUsage();
   const cpuMs = () => {
     const { user, system } = process.cpuUsage(before);
@@ -116,7 +127,12 @@ const failed = (result: SeedResult) => result.threw !== undefined || result.viol
 function printFailure(result: SeedResult, peers: number): void {
   const lines =
     result.threw === undefined
-      ? result.violations.slice(0, 5).map(({ invariant, atMs, what }) => `    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}`)
+      ? result.violations
+          .slice(0, 5)
+          .map(
+            ({ invariant, atMs, what }) =>
+              `    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}`,
+          )
       : [`    ${result.threw}`];
   process.stdout.write(
     `seed ${result.seed} FAILS (faults: ${result.faults.join(', ')}); replay: npm run sim -- --peers ${peers} --seed ${result.seed} --trace\n${lines.join('\n')}\n`,
@@ -124,7 +140,11 @@ function printFailure(result: SeedResult, peers: number): void {
 }
 
 async function runSingleSeed(seed: string, peers: number): Promise<number> {
-  const result = await runSeed(seed, peers, values.trace ? (line) => process.stdout.write(`${line}\n`) : undefined);
+  const result = await runSeed(
+    seed,
+    peers,
+    values.trace ? (line) => process.stdout.write(`${line}\n`) : undefined,
+  );
   if (failed(result)) printFailure(result, peers);
   const { virtualMs, events, items, claims, hash, faults } = result;
   process.stdout.write(
@@ -140,17 +160,27 @@ async function serveSeeds(peers: number): Promise<number> {
   return 0;
 }
 
-async function runSeedsInParallel(first: number, seeds: number, peers: number, processes: number): Promise<number> {
+async function runSeedsInParallel(
+  first: number,
+  seeds: number,
+  peers: number,
+  processes: number,
+): Promise<number> {
   const began = Date.now();
   const program = await bundleSimulator();
   const results: SeedResult[] = [];
   let next = 0;
   await Promise.all(
     Array.from({ length: Math.min(processes, seeds) }, async () => {
-      // A run creates much short-lived garbage. A larger young generation saves a tenth of its time.
-      const child = spawn(process.execPath, ['--max-semi-space-size=64', program.path, '--part', '--peers', String(peers)], {
-        stdio: ['pipe', 'pipe', 'inherit'],
-      });
+      // A run creates much short-lived garbage. A larger young generation saves a tenth of its
+      // time.
+      const child = spawn(
+        process.execPath,
+        ['--max-semi-space-size=64', program.path, '--part', '--peers', String(peers)],
+        {
+          stdio: ['pipe', 'pipe', 'inherit'],
+        },
+      );
       const sendNextSeed = () => {
         if (next < seeds) child.stdin.write(`${first + next++}\n`);
         else child.stdin.end();
@@ -165,7 +195,8 @@ async function runSeedsInParallel(first: number, seeds: number, peers: number, p
     }),
   );
   await program.drop();
-  const sum = (of: (result: SeedResult) => number) => results.reduce((total, result) => total + of(result), 0);
+  const sum = (of: (result: SeedResult) => number) =>
+    results.reduce((total, result) => total + of(result), 0);
   const bad = results.filter(failed).length;
   const slowest = Math.max(0, ...results.map(({ finishMs }) => finishMs));
   const seconds = (Date.now() - began) / 1_000;
@@ -189,27 +220,54 @@ async function reportPlantedBugs(seedsMax: number): Promise<number> {
     process.stdout.write(`${formatDetection(name, caught)}\n`);
     if (caught === undefined) missed++;
   }
-  process.stdout.write(`${Object.keys(plantedBugs).length - missed} of ${Object.keys(plantedBugs).length} planted bugs caught\n`);
+  process.stdout.write(
+    `${Object.keys(plantedBugs).length - missed} of ${Object.keys(plantedBugs).length} planted bugs caught\n`,
+  );
   return missed > 0 ? 1 : 0;
 }
 
 function reportLiars(): void {
   const [people, parts, share, jobs] = [30, 5_000, 0.2, 1];
   const printRow = (name: string, cells: readonly (string | number)[]) =>
-    process.stdout.write(`${name.padEnd(40)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`);
-  printRow('adaptive', [`wrong of ${jobs * parts}`, 'price', 'liars caught', 'honest caught', 'jobs done']);
+    process.stdout.write(
+      `${name.padEnd(40)}${cells.map((cell) => String(cell).padStart(16)).join('')}\n`,
+    );
+  printRow('adaptive', [
+    `wrong of ${jobs * parts}`,
+    'price',
+    'liars caught',
+    'honest caught',
+    'jobs done',
+  ]);
   for (const [name, some] of Object.entries(liarStrategies)) {
     const results = Array.from({ length: jobs }, (_, job) =>
-      runLiars({ seed: `${name} ${job}`, people, parts, share, liars: some, redundancy: 'adaptive' }),
+      runLiars({
+        seed: `${name} ${job}`,
+        people,
+        parts,
+        share,
+        liars: some,
+        redundancy: 'adaptive',
+      }),
     );
-    const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
-    printRow(name, [sum('wrong'), (sum('computed') / jobs / parts).toFixed(2), sum('caught'), sum('innocent'), sum('ended')]);
+    const sum = (field: keyof LiarsResult) =>
+      results.reduce((total, result) => total + Number(result[field]), 0);
+    printRow(name, [
+      sum('wrong'),
+      (sum('computed') / jobs / parts).toFixed(2),
+      sum('caught'),
+      sum('innocent'),
+      sum('ended'),
+    ]);
   }
   const audits = 20;
   printRow('audited', ['wrong in a job', 'price', 'jobs done', 'jobs failed']);
   for (const [name, sybil] of Object.entries(sybils)) {
-    const results = Array.from({ length: audits }, (_, job) => runAudited({ seed: `${name} ${job}`, people, parts, share }, sybil));
-    const sum = (field: keyof LiarsResult) => results.reduce((total, result) => total + Number(result[field]), 0);
+    const results = Array.from({ length: audits }, (_, job) =>
+      runAudited({ seed: `${name} ${job}`, people, parts, share }, sybil),
+    );
+    const sum = (field: keyof LiarsResult) =>
+      results.reduce((total, result) => total + Number(result[field]), 0);
     printRow(name, [
       (sum('wrong') / audits).toFixed(1),
       (sum('computed') / audits / parts).toFixed(2),
@@ -236,7 +294,9 @@ async function spawnScaleRun(): Promise<number> {
       stdio: 'inherit',
     },
   );
-  const status = await new Promise<number>((resolve) => child.on('exit', (code) => resolve(code ?? 1)));
+  const status = await new Promise<number>((resolve) =>
+    child.on('exit', (code) => resolve(code ?? 1)),
+  );
   await program.drop();
   return status;
 }
@@ -245,25 +305,42 @@ if (!isMainThread) await runShard();
 else if (values.help) process.stdout.write(`${usage}\n`);
 else if (values.apps) {
   const { reportAppSeeds } = await import('./apps/report.ts');
-  process.exitCode = await reportAppSeeds(integerOption('first', 0, 1e9), integerOption('seeds', 1, 1e6), values.plants);
+  process.exitCode = await reportAppSeeds(
+    integerOption('first', 0, 1e9),
+    integerOption('seeds', 1, 1e6),
+    values.plants,
+  );
 } else if (values.sharded || values.checked) {
-  const seeds = Array.from({ length: integerOption('seeds', 1, 1e6) }, (_, n) => String(integerOption('first', 0, 1e9) + n));
+  const seeds = Array.from({ length: integerOption('seeds', 1, 1e6) }, (_, n) =>
+    String(integerOption('first', 0, 1e9) + n),
+  );
   process.exitCode = await reportSeeds(
     values.seed === undefined ? seeds : [values.seed],
     values.trace,
     values.checked ? 'checked' : 'sharded',
   );
 } else if (values.groups !== undefined) {
-  const [peers, groups, churn] = [integerOption('peers', 10, 100_000), integerOption('groups', 1, 5_000), Number(values.churn)];
+  const [peers, groups, churn] = [
+    integerOption('peers', 10, 100_000),
+    integerOption('groups', 1, 5_000),
+    Number(values.churn),
+  ];
   if (!(churn >= 0 && churn <= 1)) throw new RangeError('--churn must be a number from 0 to 1.');
-  const options = { seed: values.seed ?? 'scale', peers, groups, churn, jobs: groups * scaleJobsPerGroup };
+  const options = {
+    seed: values.seed ?? 'scale',
+    peers,
+    groups,
+    churn,
+    jobs: groups * scaleJobsPerGroup,
+  };
   process.exitCode = values.part
     ? await reportScaleRun(options, integerOption('jobs', 1, 64), new URL(import.meta.url))
     : await spawnScaleRun();
 } else {
   const peers = integerOption('peers', 5, 30);
   if (values.liars) reportLiars();
-  else if (values.plants) process.exitCode = await reportPlantedBugs(integerOption('seeds', 1, 1e6));
+  else if (values.plants)
+    process.exitCode = await reportPlantedBugs(integerOption('seeds', 1, 1e6));
   else if (values.part) process.exitCode = await serveSeeds(peers);
   else if (values.seed !== undefined) process.exitCode = await runSingleSeed(values.seed, peers);
   else

@@ -1,4 +1,5 @@
-// Proves that the checkers catch planted bugs, and prints how many seeds each took. Covers the bugs that a few seeds expose; `npm run sim -- --plants` includes the rare ones.
+// Proves that the checkers catch planted bugs, and prints how many seeds each took. Covers the bugs
+// that a few seeds expose; `npm run sim -- --plants` includes the rare ones.
 import { describe, expect, it } from 'vitest';
 import { findPlantedBug, formatDetection } from './testing/find-planted-bug.ts';
 import { plantedBugs, rarePlantedBugs } from './testing/plants.ts';

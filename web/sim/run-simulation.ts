@@ -1,12 +1,27 @@
-// One deterministic run: a group of full kernels goes through the plan generated from the seed. Then the faults stop, and all work must finish.
-import { checkFinalState, awaitJobsEnded, checkCheckpointsSurvive, awaitFullMembership, awaitQuiescence } from './checkers/final-checks.ts';
+// One deterministic run: a group of full kernels goes through the plan generated from the seed.
+// Then the faults stop, and all work must finish.
+import {
+  checkFinalState,
+  awaitJobsEnded,
+  checkCheckpointsSurvive,
+  awaitFullMembership,
+  awaitQuiescence,
+} from './checkers/final-checks.ts';
 import { SeededRng } from './seeded-rng.ts';
 import { FaultInjector } from './scenario/fault-injector.ts';
 import { HistoryChecker } from './checkers/history-checker.ts';
 import { faultKindsOf, simPlanOf, type SimFaultKind } from './scenario/plan.ts';
 import type { Violation } from './checkers/violations.ts';
 import { sourceBytes, itemScriptOf } from './scenario/item-scripts.ts';
-import { appendRest, collectResults, putObject, putSource, submitSimJob, type SimJob, type SimObject } from './scenario/workload.ts';
+import {
+  appendRest,
+  collectResults,
+  putObject,
+  putSource,
+  submitSimJob,
+  type SimJob,
+  type SimObject,
+} from './scenario/workload.ts';
 import { SimWorld, type PlantedBug, type SimProcess, type SimTab } from './world/world.ts';
 import { checkUsage } from './checkers/usage-checker.ts';
 
@@ -55,7 +70,9 @@ export async function runSimulation(seed: string, options: SimRunOptions): Promi
   const history = new HistoryChecker(world.violations);
   const sampleLedgers = async () => {
     await history.sample(
-      world.tabs.flatMap(({ process, twin }) => [process, twin].filter((page) => page !== undefined)),
+      world.tabs.flatMap(({ process, twin }) =>
+        [process, twin].filter((page) => page !== undefined),
+      ),
       jobs.flatMap(({ id }) => id ?? []),
     );
     world.later(ledgersEveryMs, () => void sampleLedgers());
@@ -85,7 +102,10 @@ export async function runSimulation(seed: string, options: SimRunOptions): Promi
   };
   for (const job of jobs) world.later(job.plan.atMs, () => void submit(job));
   for (const put of plan.puts)
-    world.later(put.atMs, () => void putObject(world, tabOf(world, put.tab), put, (object) => objects.push(object)));
+    world.later(
+      put.atMs,
+      () => void putObject(world, tabOf(world, put.tab), put, (object) => objects.push(object)),
+    );
   for (const [atMs, fault] of plan.faults) world.later(atMs, () => faults.inject(fault));
   startCollectors();
   void sampleLedgers();
@@ -101,12 +121,19 @@ export async function runSimulation(seed: string, options: SimRunOptions): Promi
   const finishMs = clock.now() - calmAt;
   const isQuiescent = ended && (await awaitQuiescence(world, jobs));
   world.note('the group is quiescent');
-  if (isQuiescent) await clock.finish(checkFinalState(world, jobs, objects, new SeededRng(`${seed} end`)), endReadsMsMax);
-  if (isQuiescent && world.violations.list.length === 0) await clock.finish(checkUsage(world, jobs), endReadsMsMax);
+  if (isQuiescent)
+    await clock.finish(
+      checkFinalState(world, jobs, objects, new SeededRng(`${seed} end`)),
+      endReadsMsMax,
+    );
+  if (isQuiescent && world.violations.list.length === 0)
+    await clock.finish(checkUsage(world, jobs), endReadsMsMax);
   world.note('all results are read');
   await clock.advance(forgeryReportMs);
   world.queueChecker.finish();
-  world.forgeryChecker.finish((peer) => world.live.some(({ process }) => process?.kernel.self.peer === peer));
+  world.forgeryChecker.finish((peer) =>
+    world.live.some(({ process }) => process?.kernel.self.peer === peer),
+  );
   return {
     seed,
     violations: world.violations.list,

@@ -1,4 +1,5 @@
-// Measures how often each tab sends a shared file that all donors read. Needs about twice the file's size in memory for each donor.
+// Measures how often each tab sends a shared file that all donors read. Needs about twice the
+// file's size in memory for each donor.
 //   node e2e/run.mjs --plain ../web/sim/shared-file.ts --donors 300 --mib 12
 import { parseArgs } from 'node:util';
 import { groupPeersMax, segmentBytes } from '../kernel/limits.ts';
@@ -6,8 +7,12 @@ import { MultiGroupNetwork, groupOf } from '../kernel/testing/multi-group-networ
 import { seededRandom } from '../kernel/testing/seeded-random.ts';
 
 const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
-const { values } = parseArgs({ options: { donors: option(60), mib: option(12), group: option(groupPeersMax) } });
-const segments = Array.from({ length: Number(values.mib) }, (_, i) => seededRandom(`segment ${i}`).bytes(segmentBytes));
+const { values } = parseArgs({
+  options: { donors: option(60), mib: option(12), group: option(groupPeersMax) },
+});
+const segments = Array.from({ length: Number(values.mib) }, (_, i) =>
+  seededRandom(`segment ${i}`).bytes(segmentBytes),
+);
 
 const network = new MultiGroupNetwork(Number(values.group));
 const submitter = (await network.open(1, { donates: false }))[0]!;

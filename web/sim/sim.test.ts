@@ -1,4 +1,5 @@
-// Runs a few seeds of the simulator; `npm run sim` runs hundreds. Seeds that exposed a bug are regression tests, named after it.
+// Runs a few seeds of the simulator; `npm run sim` runs hundreds. Seeds that exposed a bug are
+// regression tests, named after it.
 import { describe, expect, it } from 'vitest';
 import { simPlanOf } from './scenario/plan.ts';
 import { runSimulation } from './run-simulation.ts';
@@ -23,7 +24,11 @@ describe('a group of tabs under faults', () => {
     ['a result is not announced while its only copy is in a store that is then lost', 'm463', 5],
     ['a holder that received a corrupt slice of a part is not treated as a forger', '11312', 6],
     ['a cancel that was lost in a crash is repeated', 'n2324', 7],
-    ['a record that its holder dropped in the same tick has no owner when another tab ends it', '419', 20],
+    [
+      'a record that its holder dropped in the same tick has no owner when another tab ends it',
+      '419',
+      20,
+    ],
   ])(
     '%s',
     async (_name, seed, peers) => {
@@ -35,14 +40,21 @@ describe('a group of tabs under faults', () => {
 
 describe('a run', () => {
   it('is deterministic for a seed', async () => {
-    const [first, second] = [await runSimulation('twice', { peers: 7 }), await runSimulation('twice', { peers: 7 })];
+    const [first, second] = [
+      await runSimulation('twice', { peers: 7 }),
+      await runSimulation('twice', { peers: 7 }),
+    ];
     expect(second).toEqual(first);
     expect(first.events).toBeGreaterThan(1_000);
     expect((await runSimulation('once', { peers: 7 })).hash).not.toBe(first.hash);
   }, 30_000);
 
   it('covers every kind of fault within a hundred seeds', () => {
-    const met = new Set(Array.from({ length: 100 }, (_, i) => simPlanOf(String(i), 10).faults.map(([, { kind }]) => kind)).flat());
+    const met = new Set(
+      Array.from({ length: 100 }, (_, i) =>
+        simPlanOf(String(i), 10).faults.map(([, { kind }]) => kind),
+      ).flat(),
+    );
     expect(met.size).toBe(23);
   });
 });

@@ -1,4 +1,5 @@
-// Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site renders its first page while this module loads.
+// Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site
+// renders its first page while this module loads.
 import { IceServers, type IceServersOptions } from '../adapters/webrtc/ice-servers.ts';
 import { createOperatorApi } from '../adapters/server/operator-api.ts';
 import { directoryUrlOf, peerDirectory } from '../adapters/server/directory-client.ts';
@@ -13,9 +14,15 @@ import { hexOf } from '../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../kernel/lib/ids.ts';
 import type { Outcome } from '../kernel/lib/outcome.ts';
 import type { Platform, Storage } from '../kernel/platform.ts';
-import { introductionProofBytes, introductionToken } from '../kernel/protocol/signaling/directory.ts';
+import {
+  introductionProofBytes,
+  introductionToken,
+} from '../kernel/protocol/signaling/directory.ts';
 
-export interface StarterOptions extends Pick<Platform, 'clock' | 'random' | 'coder' | 'signer' | 'machine'> {
+export interface StarterOptions extends Pick<
+  Platform,
+  'clock' | 'random' | 'coder' | 'signer' | 'machine'
+> {
   readonly site: Site;
   readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
   readonly relay: Pick<RelayOnly, 'isOn'>;
@@ -42,7 +49,17 @@ const toConsole: Platform['report'] = (level, message, detail) => {
 };
 
 export function kernelStarter(options: StarterOptions): KernelStarter {
-  const { site, joined, relay, sandbox, onSite, access = thisPagesSite(), report = toConsole, checkIceServer, ...ports } = options;
+  const {
+    site,
+    joined,
+    relay,
+    sandbox,
+    onSite,
+    access = thisPagesSite(),
+    report = toConsole,
+    checkIceServer,
+    ...ports
+  } = options;
   const { clock, random, signer } = ports;
   const operator = createOperatorApi(site.operator, access.fetch);
   const ice = new IceServers({
@@ -53,16 +70,27 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     ask: access.fetch,
     ...(checkIceServer && { tryOut: checkIceServer }),
   });
-  const tokenOf = async (self: PeerId) => introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
+  const tokenOf = async (self: PeerId) =>
+    introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
     // Only once, however often the start is retried, because counters are added to the stored ones.
     if (before !== undefined && !carried.has(before)) {
       carried.add(before);
       const outcome = await migrateStorage(before, storage);
-      if (!outcome.ok) report('warning', 'Could not save all of this page’s in-memory data to storage', outcome.fault);
+      if (!outcome.ok)
+        report(
+          'warning',
+          'Could not save all of this page’s in-memory data to storage',
+          outcome.fault,
+        );
     }
-    const directory = peerDirectory({ clock, random, url: directoryUrlOf(access.url), ...(onSite && { onSite }) });
+    const directory = peerDirectory({
+      clock,
+      random,
+      url: directoryUrlOf(access.url),
+      ...(onSite && { onSite }),
+    });
     const server = peerServerAt(access.url);
     const platform: Platform = {
       ...ports,
@@ -71,7 +99,16 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       ...(operator && { operator }),
       storage,
       profileRole,
-      transport: peerjsTransport({ clock, random, report, tokenOf, server, ice, relayOnly: relay.isOn(), after: directory.begun }),
+      transport: peerjsTransport({
+        clock,
+        random,
+        report,
+        tokenOf,
+        server,
+        ice,
+        relayOnly: relay.isOn(),
+        after: directory.begun,
+      }),
       directory,
       sandbox: sandbox(),
     };

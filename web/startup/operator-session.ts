@@ -1,4 +1,5 @@
-// Wires the operator's console to the key, the server and the network. The key stays in this page's memory.
+// Wires the operator's console to the key, the server and the network. The key stays in this page's
+// memory.
 import { OperatorClient } from '../adapters/server/operator-console-client.ts';
 import { identityOfSeed } from '../adapters/profile/web-crypto.ts';
 import type { OpenOperator } from '../dashboard/operator/operator-session.ts';
@@ -15,17 +16,28 @@ export const operatorSession =
   (bus: () => Bus, profile: ProfileSource): OpenOperator =>
   async (text, operator) => {
     const secret = text.trim();
-    if (secret === operator) throw new Error('This is the public key. The console needs operator.key, from the same directory.');
+    if (secret === operator)
+      throw new Error(
+        'This is the public key. The console needs operator.key, from the same directory.',
+      );
     if (!isHex64(secret)) throw new Error('Invalid key: operator.key contains 64 hex digits.');
     const { signer } = unwrap(await identityOfSeed(bytesOfHex(secret)));
-    if (signer.identity !== operator) throw new Error('This key does not belong to this site’s operator.');
+    if (signer.identity !== operator)
+      throw new Error('This key does not belong to this site’s operator.');
     const client = new OperatorClient(signer);
     let joining: Promise<Net> | undefined;
     const join = async () => {
-      const sdk = (await import(/* @vite-ignore */ `${location.origin}/sdk.js`)) as { connect: typeof connect };
-      return sdk.connect(profile.network === null ? location.origin : profile.linkOf(profile.network, '/', { inUse: false }), {
-        identity: secret,
-      });
+      const sdk = (await import(/* @vite-ignore */ `${location.origin}/sdk.js`)) as {
+        connect: typeof connect;
+      };
+      return sdk.connect(
+        profile.network === null
+          ? location.origin
+          : profile.linkOf(profile.network, '/', { inUse: false }),
+        {
+          identity: secret,
+        },
+      );
     };
     const fetchLists = () => bus().ask(abuseContract, 'lists', 'update', {});
     await fetchLists();

@@ -25,20 +25,30 @@ export interface ProfileSettings extends ProfileSource {
   readonly storeName: string;
   /** Resolves when no invite is pending. Until then the tab joins no network. */
   answered(): Promise<void>;
-  /** True once after the user has joined this network and agreed to compute while the machine is in use. */
+  /**
+   * True once after the user has joined this network and agreed to compute while the machine is in
+   * use.
+   */
   takeAgreed(): boolean;
 }
 
-const storeNameOf = (network: SavedNetwork | null) => (network === null ? 'lull' : `lull~${network.network}`);
+const storeNameOf = (network: SavedNetwork | null) =>
+  network === null ? 'lull' : `lull~${network.network}`;
 
-/** Removes an invite's key from the URL immediately, so that neither the address bar nor a copied link shows it. */
+/**
+ * Removes an invite's key from the URL immediately, so that neither the address bar nor a copied
+ * link shows it.
+ */
 function takeFragment(): string {
   const { hash, pathname, search } = location;
   if (parseInvite(hash) !== undefined) history.replaceState(history.state, '', pathname + search);
   return hash;
 }
 
-export function profileSettings(random: Random, identity: Promise<Outcome<Identity>>): ProfileSettings {
+export function profileSettings(
+  random: Random,
+  identity: Promise<Outcome<Identity>>,
+): ProfileSettings {
   const store = createNetworkStore(webDigest.sha256);
   const reloader = createProfileReloader();
   const network = store.current();
@@ -66,7 +76,10 @@ export function profileSettings(random: Random, identity: Promise<Outcome<Identi
 
   return {
     network,
-    joined: network === null ? { network: publicNetwork } : { network: network.network, networkKey: bytesOfHex(network.key) },
+    joined:
+      network === null
+        ? { network: publicNetwork }
+        : { network: network.network, networkKey: bytesOfHex(network.key) },
     storeName: storeNameOf(network),
     answered: async () => {
       await first;
@@ -83,7 +96,8 @@ export function profileSettings(random: Random, identity: Promise<Outcome<Identi
     networks: () => store.networks(),
     takeAgreed: () => store.takeAgreed(),
     linkOf: (of, path = '/', wish) => location.origin + path + inviteFragment(of, wish),
-    make: (name) => store.look({ key: hexOf(random.bytes(networkKeyBytes)), name: networkTitleOf(name) }),
+    make: (name) =>
+      store.look({ key: hexOf(random.bytes(networkKeyBytes)), name: networkTitleOf(name) }),
     moveTo: async (to, agreed = false) => {
       unwrap(store.moveTo(to));
       if (to !== null && agreed) store.agree(to.network);

@@ -1,10 +1,17 @@
-// Wires the profile's team to the Thanks page, to team invite links, and to the kernel, which marks contributions.
+// Wires the profile's team to the Thanks page, to team invite links, and to the kernel, which marks
+// contributions.
 import { onTeamChange, createTeamStore } from '../adapters/profile/team-store.ts';
 import type { TeamInvite, TeamSource, TeamState } from '../dashboard/usage/team-source.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
 import { networkTitleOf } from '../kernel/lib/identity/invite-link.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
-import { parseTeam, teamFragment, teamKeyBytes, teamMarkOf, type Team } from '../kernel/lib/identity/team.ts';
+import {
+  parseTeam,
+  teamFragment,
+  teamKeyBytes,
+  teamMarkOf,
+  type Team,
+} from '../kernel/lib/identity/team.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { Random } from '../kernel/platform.ts';
@@ -15,7 +22,10 @@ export interface TeamSettings extends TeamSource {
   serve(bus: Bus): void;
 }
 
-/** Removes the key from the URL immediately, so that neither the address bar nor a copied link shows it. */
+/**
+ * Removes the key from the URL immediately, so that neither the address bar nor a copied link shows
+ * it.
+ */
 function takeFragment(): string {
   const { hash, pathname, search } = location;
   if (parseTeam(hash) !== undefined) history.replaceState(history.state, '', pathname + search);
@@ -45,8 +55,12 @@ export function teamSettings(random: Random, network: string): TeamSettings {
   const read = (fragment: string) => {
     const team = parseTeam(fragment);
     if (team === undefined) return;
-    const invite: TeamInvite = team === 'damaged' ? { kind: 'damaged' } : { kind: 'invite', team, here: team.network === network };
-    const already = invite.kind === 'invite' && store.of(invite.team.network)?.key === invite.team.key;
+    const invite: TeamInvite =
+      team === 'damaged'
+        ? { kind: 'damaged' }
+        : { kind: 'invite', team, here: team.network === network };
+    const already =
+      invite.kind === 'invite' && store.of(invite.team.network)?.key === invite.team.key;
     update({ invite: already ? null : invite });
   };
   const join = (team: Team) => {
@@ -76,7 +90,9 @@ export function teamSettings(random: Random, network: string): TeamSettings {
     refuse: () => update({ invite: null }),
     async gifts(team) {
       if (bus === undefined) return [];
-      const { gifts } = unwrap(await bus.ask(usageContract, 'teams', 'query', {}, { timeoutMs: 60_000 })).body;
+      const { gifts } = unwrap(
+        await bus.ask(usageContract, 'teams', 'query', {}, { timeoutMs: 60_000 }),
+      ).body;
       const identities = [...new Set(gifts.map(({ identity }) => identity))];
       const marks = new Map(identities.map((each) => [each, markOf(team, each)]));
       return gifts.filter((gift) => gift.team === marks.get(gift.identity));

@@ -1,17 +1,26 @@
-// Hashes the build's inputs, to detect a stale build. Must be fast: every command in a checkout waits for it.
+// Hashes the build's inputs, to detect a stale build. Must be fast: every command in a checkout
+// waits for it.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 /** The site shows the examples of docs/sdk.md. */
-const singleFiles = ['package.json', 'package-lock.json', 'tsconfig.json', 'vite.config.ts', 'docs/sdk.md', 'web/python/pyproject.toml'];
+const singleFiles = [
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'vite.config.ts',
+  'docs/sdk.md',
+  'web/python/pyproject.toml',
+];
 const sourceFolders = ['web', 'worker', 'signaling'];
 const copiedFolders = ['public', 'web/build/licenses'];
 const sourceName = /(?<!\.test)\.(?:tsx?|mjs|css|html|py|svg)$|^tsconfig\.json$/;
 const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|sim)$/;
 
 /**
- * A SHA-256 of the paths and contents of the build's inputs. They are read only if a size or a timestamp has changed since the last call.
+ * A SHA-256 of the paths and contents of the build's inputs. They are read only if a size or a
+ * timestamp has changed since the last call.
  * @param {string} root
  */
 export function inputsHash(root) {
@@ -21,7 +30,10 @@ export function inputsHash(root) {
     const found = statSync(`${root}/${path}`, { throwIfNoEntry: false });
     return `${path}\0${found?.size}\0${found?.ctimeMs}`;
   });
-  const fingerprint = createHash('sha256').update(process.versions.node).update(stats.join('\0')).digest('hex');
+  const fingerprint = createHash('sha256')
+    .update(process.versions.node)
+    .update(stats.join('\0'))
+    .digest('hex');
   const [cachedFor, cached] = bytesOf(cachePath).toString().split(' ');
   if (cachedFor === fingerprint && cached?.length === fingerprint.length) return cached;
 
@@ -53,11 +65,15 @@ function inputsOf(root) {
   };
   for (const folder of sourceFolders) walk(folder, (name) => sourceName.test(name));
   // The build itself writes public/lull.py.
-  for (const folder of copiedFolders) walk(folder, (name) => name !== 'lull.py' && !name.startsWith('.'));
+  for (const folder of copiedFolders)
+    walk(folder, (name) => name !== 'lull.py' && !name.startsWith('.'));
   return paths.sort();
 }
 
-/** A file may vanish before it is read, for example while an editor saves it. @param {string} path */
+/**
+ * A file may vanish before it is read, for example while an editor saves it.
+ * @param {string} path
+ */
 function bytesOf(path) {
   try {
     return readFileSync(path);

@@ -1,4 +1,5 @@
-// The context that every command receives (streams, environment, signal), the exit codes, and helpers for connecting to a site.
+// The context that every command receives (streams, environment, signal), the exit codes, and
+// helpers for connecting to a site.
 import type { NodeConnectOptions, NodeNet } from '../node/connect.ts';
 import type { Environment } from '../node/folders.ts';
 import { readOrCreateIdentity } from '../node/identity-file.ts';
@@ -59,7 +60,11 @@ export async function connectFor(
 }
 
 /** Runs `use` until it returns an exit code or a signal arrives. */
-export async function withNet(command: SiteFlagValues, context: CommandContext, use: (net: NodeNet) => Promise<number>): Promise<number> {
+export async function withNet(
+  command: SiteFlagValues,
+  context: CommandContext,
+  use: (net: NodeNet) => Promise<number>,
+): Promise<number> {
   const net = await connectFor(command, context);
   try {
     return await Promise.race([untilInterrupted(context.signal), use(net)]);

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The entry point of npx lull, npm start and npm run donors. Plain JavaScript, because a fresh clone has no dependencies yet.
+// The entry point of npx lull, npm start and npm run donors. Plain JavaScript, because a fresh
+// clone has no dependencies yet.
 import { existsSync } from 'node:fs';
 import { checkNode } from './node-version.mjs';
 
@@ -9,5 +10,9 @@ const prepare = new URL('prepare.mjs', import.meta.url);
 if (existsSync(prepare)) await (await import(prepare.href)).ensureReady();
 const args = process.argv.slice(2);
 // `npm start -- operator` puts "start" first.
-const isForServer = args[args[0] === 'start' ? 1 : 0] === 'operator' && !args.some((arg) => arg === '--help' || arg === '-h');
-await import(new URL(`../../dist/${isForServer ? 'server' : 'terminal'}/main.js`, import.meta.url).href);
+const isForServer =
+  args[args[0] === 'start' ? 1 : 0] === 'operator' &&
+  !args.some((arg) => arg === '--help' || arg === '-h');
+await import(
+  new URL(`../../dist/${isForServer ? 'server' : 'terminal'}/main.js`, import.meta.url).href
+);

@@ -1,4 +1,5 @@
-// The command line's main module: handles signals, dispatches the command and sets the exit code. Built to dist/terminal/main.js, and started by lull.mjs.
+// The command line's main module: handles signals, dispatches the command and sets the exit code.
+// Built to dist/terminal/main.js, and started by lull.mjs.
 import { closeSync } from 'node:fs';
 import { LullError } from '../sdk/errors.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
@@ -6,13 +7,16 @@ import { UsageError } from './commands/definition.ts';
 import { StdoutWriter, OutputError } from './output/stdout-writer.ts';
 import { exitCodes, stderrReporter, type CommandContext } from './command-context.ts';
 
-/** One Ctrl-C may arrive twice: from the terminal, and forwarded by npm or another parent process. */
+/**
+ * One Ctrl-C may arrive twice: from the terminal, and forwarded by npm or another parent process.
+ */
 const sameInterruptMs = 500;
 const flushMsMax = 1_000;
 
 const shutdown = new AbortController();
 const exitCode = await main();
-// Flush standard output before exiting. After a signal, a stalled reader must not keep the process alive.
+// Flush standard output before exiting. After a signal, a stalled reader must not keep the process
+// alive.
 if (shutdown.signal.aborted) setTimeout(() => process.exit(exitCode), flushMsMax);
 await new Promise((resolve) => process.stdout.write('', resolve));
 process.exit(exitCode);
@@ -27,9 +31,11 @@ async function main(): Promise<number> {
   };
   process.on('SIGINT', () => interrupt(exitCodes.interrupted));
   process.on('SIGTERM', () => interrupt(exitCodes.terminated));
-  // Closing the terminal stops the command only if its output goes there. With a file or a pipe it continues, as under nohup.
+  // Closing the terminal stops the command only if its output goes there. With a file or a pipe it
+  // continues, as under nohup.
   process.on('SIGHUP', () => process.stdout.isTTY && shutdown.abort(exitCodes.hungUp));
-  // At exit Node restores the terminal's settings, and crashes if it has hung up. It skips descriptors that are closed.
+  // At exit Node restores the terminal's settings, and crashes if it has hung up. It skips
+  // descriptors that are closed.
   process.once('SIGHUP', () =>
     process.on('exit', () => {
       for (const descriptor of [0, 1, 2]) closeSync(descriptor);
@@ -39,18 +45,34 @@ async function main(): Promise<number> {
   process.stderr.on('error', () => undefined);
   const { stdin, stdout, stderr, env } = process;
   const report = stderrReporter(process);
-  const connect: CommandContext['connect'] = async (...args) => (await import('../node/connect.ts')).connect(...args);
+  const connect: CommandContext['connect'] = async (...args) =>
+    (await import('../node/connect.ts')).connect(...args);
   try {
-    const command = parseArguments(process.argv.slice(2), env, (message) => report(`warning: ${message}`));
-    if (env['npm_lifecycle_event'] === 'lull' && env['npm_config_loglevel'] !== 'silent' && !stdout.isTTY)
-      report('npm has added two lines of its own to standard output. To avoid that, use "npx lull", or "npm run -s lull --".');
+    const command = parseArguments(process.argv.slice(2), env, (message) =>
+      report(`warning: ${message}`),
+    );
+    if (
+      env['npm_lifecycle_event'] === 'lull' &&
+      env['npm_config_loglevel'] !== 'silent' &&
+      !stdout.isTTY
+    )
+      report(
+        'npm has added two lines of its own to standard output. To avoid that, use "npx lull", or "npm run -s lull --".',
+      );
     return (
-      (await dispatch(command, { stdin, stdout: new StdoutWriter(stdout), stderr, env, signal: shutdown.signal, connect })) ??
-      exitCodes.success
+      (await dispatch(command, {
+        stdin,
+        stdout: new StdoutWriter(stdout),
+        stderr,
+        env,
+        signal: shutdown.signal,
+        connect,
+      })) ?? exitCodes.success
     );
   } catch (error) {
     if (error instanceof OutputError && error.isBrokenPipe) return exitCodes.brokenPipe;
-    if (error instanceof LullError && shutdown.signal.aborted) return shutdown.signal.reason as number;
+    if (error instanceof LullError && shutdown.signal.aborted)
+      return shutdown.signal.reason as number;
     const code = exitCodeOf(error);
     if (code === undefined) throw error;
     report((error as Error).message);
@@ -64,7 +86,11 @@ function exitCodeOf(error: unknown): number | undefined {
   if (error instanceof OutputError) return exitCodes.outputFailed;
   if (error instanceof AggregateError) return exitCodes.failed;
   if (!(error instanceof LullError)) return undefined;
-  return error.code === 'unreachable' ? exitCodes.unreachable : error.code === 'bad-input' ? exitCodes.usage : exitCodes.failed;
+  return error.code === 'unreachable'
+    ? exitCodes.unreachable
+    : error.code === 'bad-input'
+      ? exitCodes.usage
+      : exitCodes.failed;
 }
 
 /** Each command loads only its own code, which keeps startup fast. */
@@ -81,7 +107,11 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
     case 'gateway':
       return (await import('./gateway/run-gateway.ts')).runGateway(command, context, process.stdin);
     case 'prepare':
-      return (await import('./handlers/prepare-program.ts')).prepareProgram(command, context.env, console.error);
+      return (await import('./handlers/prepare-program.ts')).prepareProgram(
+        command,
+        context.env,
+        console.error,
+      );
     case 'host':
     case 'call':
     case 'apps':

@@ -26,7 +26,9 @@ test.each([
 });
 
 test('a range may start below zero, and the path of --url is ignored', () => {
-  expect(parseArguments(['map', 'job.mjs', '--range=-3..4'], { LULL_URL: 'https://lull.example/jobs' })).toMatchObject({
+  expect(
+    parseArguments(['map', 'job.mjs', '--range=-3..4'], { LULL_URL: 'https://lull.example/jobs' }),
+  ).toMatchObject({
     input: { range: [-3, 4] },
     url: 'https://lull.example',
   });
@@ -50,7 +52,10 @@ test.each([
 });
 
 test('flags may precede the command, and the last value counts', () => {
-  const argv = '--url https://a.example --quiet --name=map map job.mjs --name b --shared x --shared y --no-formula-guard'.split(' ');
+  const argv =
+    '--url https://a.example --quiet --name=map map job.mjs --name b --shared x --shared y --no-formula-guard'.split(
+      ' ',
+    );
   expect(parseArguments(argv, {})).toMatchObject({
     url: 'https://a.example',
     quiet: true,
@@ -62,7 +67,17 @@ test('flags may precede the command, and the last value counts', () => {
 });
 
 test('lull donors takes the limits of a donor', () => {
-  const argv = ['donors', '2', '--memory', '256', '--no-on-battery', '--jobs', 'followed', '--follow', 'a'.repeat(64)];
+  const argv = [
+    'donors',
+    '2',
+    '--memory',
+    '256',
+    '--no-on-battery',
+    '--jobs',
+    'followed',
+    '--follow',
+    'a'.repeat(64),
+  ];
   expect(parseArguments(argv, {})).toMatchObject({
     count: 2,
     limits: { memoryMiB: 256, onBattery: false, jobs: 'followed', follow: ['a'.repeat(64)] },
@@ -82,9 +97,14 @@ test('each command has its own help, whose examples are valid', () => {
     const examples = textOf(name, '--help').split('Examples:\n')[1]!.trim().split('\n');
     for (const example of examples) {
       const line = example.replace(/ [<>|] .*/, '').replaceAll(/\$(JOB|APP)/g, 'f'.repeat(64));
-      const argv = [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word).slice(1);
+      const argv = [...line.matchAll(/'([^']*)'|\S+/g)]
+        .map(([word, quoted]) => quoted ?? word)
+        .slice(1);
       const warnings: string[] = [];
-      expect([parseArguments(argv, {}, (warning) => warnings.push(warning)).kind, warnings]).toEqual([name, []]);
+      expect([
+        parseArguments(argv, {}, (warning) => warnings.push(warning)).kind,
+        warnings,
+      ]).toEqual([name, []]);
     }
   }
 });

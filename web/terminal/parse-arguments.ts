@@ -42,7 +42,8 @@ Exit codes:
   141  broken pipe; the job is paused
   143  SIGTERM (129 if the terminal was closed); the job is paused`;
 
-const ownFlags = ({ flags }: CommandDefinition<unknown>) => Object.values(flags).flatMap((group) => Object.keys(group));
+const ownFlags = ({ flags }: CommandDefinition<unknown>) =>
+  Object.values(flags).flatMap((group) => Object.keys(group));
 
 /** The flags of all commands. Scripts may pass any of them to any command, even before its name. */
 const allFlags = new Map(definitions.flatMap(ownFlags).map((flag) => [flagName(flag), flag]));
@@ -75,19 +76,31 @@ export function parseArguments(
     for (const definition of section)
       define(program.commandsGroup(`${heading}:`), definition, (words, flagValues) => {
         if (lists.length > 0 && definition !== run)
-          throw new UsageError('::: works only with "lull run". To pass files to "lull map", use --files.');
+          throw new UsageError(
+            '::: works only with "lull run". To pass files to "lull map", use --files.',
+          );
         const ignore = (names: readonly string[], why: string) => {
-          for (const name of names) if (flagValues.delete(name)) warn(`--${name} has no effect ${why}.`);
+          for (const name of names)
+            if (flagValues.delete(name)) warn(`--${name} has no effect ${why}.`);
         };
         const own = ownFlags(definition).map(flagName);
         ignore(
           [...flagValues.keys()].filter((name) => !own.includes(name)),
           `on "lull ${definition.name}"`,
         );
-        const expand = (paths: readonly string[]) => paths.flatMap((path) => expandWildcards(path, platform));
+        const expand = (paths: readonly string[]) =>
+          paths.flatMap((path) => expandWildcards(path, platform));
         if (flagValues.has('shared')) flagValues.set('shared', expand(flagValues.get('shared')!));
-        const operands = flagValues.has('files') ? [...words.slice(0, 1), ...expand(words.slice(1))] : words;
-        command = definition.parse({ words: operands, flags: new Flags(flagValues), lists: expand(lists), env, ignore });
+        const operands = flagValues.has('files')
+          ? [...words.slice(0, 1), ...expand(words.slice(1))]
+          : words;
+        command = definition.parse({
+          words: operands,
+          flags: new Flags(flagValues),
+          lists: expand(lists),
+          env,
+          ignore,
+        });
       });
   try {
     program.parse(withCommandFirst(head), { from: 'user' });
@@ -95,8 +108,15 @@ export function parseArguments(
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     if (error.exitCode === 0) return { kind: 'print', text };
-    const message = error.code === 'commander.help' ? 'Missing or unknown command. Run "lull help" for a list.' : error.message;
-    throw new UsageError(message.replace(/^error: (.)/, (_, letter: string) => letter.toUpperCase()).replaceAll('\n', ' '));
+    const message =
+      error.code === 'commander.help'
+        ? 'Missing or unknown command. Run "lull help" for a list.'
+        : error.message;
+    throw new UsageError(
+      message
+        .replace(/^error: (.)/, (_, letter: string) => letter.toUpperCase())
+        .replaceAll('\n', ' '),
+    );
   }
 }
 
@@ -117,13 +137,16 @@ function define(
     .action(() => action(parser.args, flagValues));
   const add = (option: Option) => {
     const flag = flagName(option.flags);
-    const record = (value = '') => void flagValues.set(flag, [...(flagValues.get(flag) ?? []), value]);
+    const record = (value = '') =>
+      void flagValues.set(flag, [...(flagValues.get(flag) ?? []), value]);
     parser.addOption(option).on(`option:${option.name()}`, record);
   };
   for (const [heading, group] of Object.entries(flags))
-    for (const [flag, help] of Object.entries(group)) add(new Option(flag, help).helpGroup(`${heading}:`));
+    for (const [flag, help] of Object.entries(group))
+      add(new Option(flag, help).helpGroup(`${heading}:`));
   const own = ownFlags(definition).map(flagName);
-  for (const [flag, foreign] of allFlags) if (!own.includes(flag)) add(new Option(foreign).hideHelp());
+  for (const [flag, foreign] of allFlags)
+    if (!own.includes(flag)) add(new Option(foreign).hideHelp());
 }
 
 /** The parser expects a command's flags after its name. */

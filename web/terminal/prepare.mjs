@@ -1,4 +1,5 @@
-// Installs the dependencies and builds Lull, if either is missing or stale (judged by content, not by time). Plain JavaScript, because a fresh clone has no dependencies yet.
+// Installs the dependencies and builds Lull, if either is missing or stale (judged by content, not
+// by time). Plain JavaScript, because a fresh clone has no dependencies yet.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -34,9 +35,11 @@ export async function ensureInstalled() {
 }
 
 /**
- * Builds dist/site, dist/server and dist/terminal when they are missing or their sources have changed. Packages must be installed.
+ * Builds dist/site, dist/server and dist/terminal when they are missing or their sources have
+ * changed. Packages must be installed.
  * @returns {Promise<void>}
- * @throws {Error} with a one-line message for the user; the build has already printed its own output
+ * @throws {Error} with a one-line message for the user; the build has already printed its own
+ * output
  */
 export async function ensureBuilt() {
   const sources = inputsHash(root);
@@ -49,16 +52,25 @@ export async function ensureBuilt() {
     await rm(stampPath, { force: true });
     const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
     const build = (/** @type {string} */ config, /** @type {string} */ what) =>
-      run(process.execPath, [vite, 'build', '-c', config, '--logLevel', 'error'], `The ${what} could not be built.`);
+      run(
+        process.execPath,
+        [vite, 'build', '-c', config, '--logLevel', 'error'],
+        `The ${what} could not be built.`,
+      );
     await build('vite.config.ts', 'site');
-    await Promise.all([build('signaling/vite.config.ts', 'server'), build('web/terminal/vite.config.ts', 'command line')]);
+    await Promise.all([
+      build('signaling/vite.config.ts', 'server'),
+      build('web/terminal/vite.config.ts', 'command line'),
+    ]);
     await writeFile(stampPath, sources);
   });
 }
 
 /** @param {string} sources */
 async function isBuilt(sources) {
-  const outputs = ['dist/site/index.html', 'dist/server/main.js', 'dist/terminal/main.js'].every((path) => existsSync(join(root, path)));
+  const outputs = ['dist/site/index.html', 'dist/server/main.js', 'dist/terminal/main.js'].every(
+    (path) => existsSync(join(root, path)),
+  );
   return outputs && (await readFile(stampPath, 'utf8').catch(() => '')) === sources;
 }
 
@@ -66,13 +78,19 @@ async function isBuilt(sources) {
 async function isInstalled() {
   const packages = async (/** @type {string} */ path) => {
     const text = await readFile(join(root, path), 'utf8').catch(() => '{}');
-    return /** @type {Record<string, { version?: string; optional?: boolean; peer?: boolean }>} */ (JSON.parse(text).packages ?? {});
+    return (
+      /** @type {Record<string, { version?: string; optional?: boolean; peer?: boolean }>} */ (
+        JSON.parse(text).packages ?? {}
+      )
+    );
   };
   const required = await packages('package-lock.json');
   const present = await packages('node_modules/.package-lock.json');
   return Object.entries(required).every(
     ([path, { version, optional }]) =>
-      path === '' || optional === true || (present[path]?.version === version && existsSync(join(root, path))),
+      path === '' ||
+      optional === true ||
+      (present[path]?.version === version && existsSync(join(root, path))),
   );
 }
 
@@ -103,7 +121,8 @@ async function withLock(work) {
 }
 
 /**
- * Runs a command with its output on standard error, because standard output is reserved for results.
+ * Runs a command with its output on standard error, because standard output is reserved for
+ * results.
  * @param {string} command
  * @param {readonly string[]} args
  * @param {string} failed A one-line error message for the user.
@@ -139,7 +158,10 @@ export async function ensureReady() {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  // npm also runs "prepare" after every install in a checkout. It sets npm_package_resolved only when it builds a package.
-  const isCheckoutInstall = process.env['npm_lifecycle_event'] === 'prepare' && process.env['npm_package_resolved'] === undefined;
+  // npm also runs "prepare" after every install in a checkout. It sets npm_package_resolved only
+  // when it builds a package.
+  const isCheckoutInstall =
+    process.env['npm_lifecycle_event'] === 'prepare' &&
+    process.env['npm_package_resolved'] === undefined;
   if (!isCheckoutInstall) await ensureReady();
 }

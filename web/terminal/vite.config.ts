@@ -27,9 +27,12 @@ const entryTypes = (): Plugin => ({
 });
 
 // valibot is bundled, so that importing the entry loads no other package.
-const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter((name) => name !== 'valibot');
+const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter(
+  (name) => name !== 'valibot',
+);
 
-// Builds the command line and the package's Node entry point. Dependencies stay external; development dependencies are bundled.
+// Builds the command line and the package's Node entry point. Dependencies stay external;
+// development dependencies are bundled.
 export default defineConfig({
   root: fileURLToPath(new URL('../..', import.meta.url)),
   publicDir: false,

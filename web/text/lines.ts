@@ -1,4 +1,5 @@
-// Splits text into lines, for any encoding and line ending. The form, trial runs, jobs and the CLI all read lines through this file.
+// Splits text into lines, for any encoding and line ending. The form, trial runs, jobs and the CLI
+// all read lines through this file.
 import { concatBytes } from '../kernel/lib/bytes/bytes.ts';
 
 /** LF, CR LF, or CR alone, as spreadsheets save it for the Mac. */
@@ -70,17 +71,29 @@ export class LineReader {
         return '';
       }
       const encoding = this.encoding ?? encodingOf(bytes);
-      this.#decoders = { strict: new TextDecoder(encoding, { fatal: true }), lenient: new TextDecoder(encoding) };
+      this.#decoders = {
+        strict: new TextDecoder(encoding, { fatal: true }),
+        lenient: new TextDecoder(encoding),
+      };
     }
     // The strict decoder detects an error, and the lenient one locates it.
     const text = this.#decoders.lenient.decode(bytes, { stream: more });
     const nul = text.indexOf('\0');
-    if (nul >= 0) throw this.#errorAt(text, nul, 'contains a NUL byte, which suggests UTF-16 without a byte-order mark');
+    if (nul >= 0)
+      throw this.#errorAt(
+        text,
+        nul,
+        'contains a NUL byte, which suggests UTF-16 without a byte-order mark',
+      );
     try {
       this.#decoders.strict.decode(bytes, { stream: more });
     } catch {
       const encoding = this.#decoders.strict.encoding.toUpperCase();
-      throw this.#errorAt(text, text.indexOf('\uFFFD'), `is not valid ${encoding}, and may be Windows-1252`);
+      throw this.#errorAt(
+        text,
+        text.indexOf('\uFFFD'),
+        `is not valid ${encoding}, and may be Windows-1252`,
+      );
     }
     return text;
   }
@@ -93,7 +106,13 @@ export class LineReader {
 
 /** Detects the encoding from the byte-order mark. Default: UTF-8. */
 export const encodingOf = ([first, second]: Uint8Array) =>
-  first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
+  first === 0xff && second === 0xfe
+    ? 'utf-16le'
+    : first === 0xfe && second === 0xff
+      ? 'utf-16be'
+      : 'utf-8';
 
-/** Concatenated files have a byte-order mark at the start of each; donors drop it from every line. */
+/**
+ * Concatenated files have a byte-order mark at the start of each; donors drop it from every line.
+ */
 const withoutMark = (line: string) => (line.startsWith('\uFEFF') ? line.slice(1) : line);

@@ -1,6 +1,12 @@
-// The codec Worker: processes bulk input that would block the page. No untrusted code runs here, so it is safe to expose it with comlink.
+// The codec Worker: processes bulk input that would block the page. No untrusted code runs here, so
+// it is safe to expose it with comlink.
 import { expose, transfer } from 'comlink';
-import { ErasureCoder, type CodingResult, type CodingMethod, type CodingTask } from './erasure-coder.ts';
+import {
+  ErasureCoder,
+  type CodingResult,
+  type CodingMethod,
+  type CodingTask,
+} from './erasure-coder.ts';
 import { packPage } from './item-pages.ts';
 import { countLines } from './count-lines.ts';
 
@@ -10,7 +16,10 @@ const codec = {
   countLines,
   packPage,
 
-  /** Computes slices from other slices (lib/erasure). Both buffers of the result are transferred to the caller. */
+  /**
+   * Computes slices from other slices (lib/erasure). Both buffers of the result are transferred to
+   * the caller.
+   */
   codeSlices(task: CodingTask): CodingResult {
     const result = erasure.code(task);
     return transfer(result, [result.made, result.slices]);

@@ -3,7 +3,10 @@ import { initialLineScan, type LineScanState } from '../../web/kernel/lib/encodi
 import { countLines } from './count-lines.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
-/** Counts in chunks of `size`. Returns the total, whether all donors decode the lines alike, and whether the last character is truncated. */
+/**
+ * Counts in chunks of `size`. Returns the total, whether all donors decode the lines alike, and
+ * whether the last character is truncated.
+ */
 function inParts(bytes: Uint8Array, size: number) {
   let before: LineScanState = initialLineScan;
   let lines = 0;
@@ -35,13 +38,23 @@ describe('counting lines', () => {
     ['a NUL byte', [0]],
     ['a line end of CR alone', [0x0d]],
   ])('marks a text as not plain if it has %s', (_, odd) => {
-    const bytes = Uint8Array.from([...bytesOf('one\r\nzwö\r\n\r\nfour '), ...odd, ...bytesOf('more\r\nfive\r')]);
-    for (let size = 1; size <= bytes.length; size++) expect(inParts(bytes, size)).toMatchObject({ plain: false });
+    const bytes = Uint8Array.from([
+      ...bytesOf('one\r\nzwö\r\n\r\nfour '),
+      ...odd,
+      ...bytesOf('more\r\nfive\r'),
+    ]);
+    for (let size = 1; size <= bytes.length; size++)
+      expect(inParts(bytes, size)).toMatchObject({ plain: false });
     const without = bytesOf('one\r\nzwö\r\n\r\nfour more\r\nfive\r');
-    for (let size = 1; size <= without.length; size++) expect(inParts(without, size)).toMatchObject({ plain: true, lines: 5 });
+    for (let size = 1; size <= without.length; size++)
+      expect(inParts(without, size)).toMatchObject({ plain: true, lines: 5 });
   });
 
   it('returns a truncated last character for the caller to judge', () => {
-    expect(inParts(bytesOf('a\nb🦢').subarray(0, -1), 4)).toEqual({ lines: 2, plain: true, cutOff: true });
+    expect(inParts(bytesOf('a\nb🦢').subarray(0, -1), 4)).toEqual({
+      lines: 2,
+      plain: true,
+      cutOff: true,
+    });
   });
 });

@@ -1,4 +1,5 @@
-// Counts the lines of a text chunk by chunk, and checks whether donors would split and decode it as intended.
+// Counts the lines of a text chunk by chunk, and checks whether donors would split and decode it as
+// intended.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { LineCount, LineScanState } from '../../web/kernel/lib/encoding/line-count.ts';
 
@@ -21,7 +22,10 @@ export function countLines(bytes: Uint8Array, before: LineScanState): LineCount 
     atLineStart,
     afterReturn: bytes.at(-1) === carriageReturn,
     unfinished: joined.slice(end),
-    plain: !bytes.includes(0) && !hasLoneReturn(bytes, before.afterReturn) && isUtf8(joined.subarray(0, end)),
+    plain:
+      !bytes.includes(0) &&
+      !hasLoneReturn(bytes, before.afterReturn) &&
+      isUtf8(joined.subarray(0, end)),
   };
 }
 

@@ -1,4 +1,5 @@
-// The compiled code against plain arithmetic, byte for byte. Node runs the same modules as a browser.
+// The compiled code against plain arithmetic, byte for byte. Node runs the same modules as a
+// browser.
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
@@ -8,7 +9,8 @@ import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { subsets } from '../../web/kernel/testing/subsets.ts';
 import { ErasureCoder } from './erasure-coder.ts';
 
-const upTo = (count: number, from = 0) => Array.from({ length: count - from }, (_, at) => from + at);
+const upTo = (count: number, from = 0) =>
+  Array.from({ length: count - from }, (_, at) => from + at);
 
 function chained(slices: readonly Uint8Array[]): ArrayBuffer {
   const whole = new Uint8Array(slices.reduce((sum, slice) => sum + slice.length, 0));
@@ -21,16 +23,27 @@ function chained(slices: readonly Uint8Array[]): ArrayBuffer {
 }
 
 /** Computes `wanted` from `present`, and returns the slices that are wrong. */
-function wrongSlices(coder: ErasureCoder, k: number, n: number, slices: readonly Uint8Array[], present: readonly number[]): number[] {
+function wrongSlices(
+  coder: ErasureCoder,
+  k: number,
+  n: number,
+  slices: readonly Uint8Array[],
+  present: readonly number[],
+): number[] {
   const wanted = upTo(n).filter((index) => !present.includes(index));
   if (wanted.length === 0) return [];
   const given = chained(present.map((index) => slices[index]!));
   const { made } = coder.code({ k, n, present, wanted, slices: given });
   const length = slices[0]!.length;
-  return wanted.filter((index, at) => !equalBytes(new Uint8Array(made, at * length, length), slices[index]!));
+  return wanted.filter(
+    (index, at) => !equalBytes(new Uint8Array(made, at * length, length), slices[index]!),
+  );
 }
 
-/** 10 of 16 has 8 008 combinations, each compiled: `npm run soak` tries all, `npm test` every seventh of such large sets. */
+/**
+ * 10 of 16 has 8 008 combinations, each compiled: `npm run soak` tries all, `npm test` every
+ * seventh of such large sets.
+ */
 const everyChoice = process.env['SOAK'] !== undefined;
 
 describe.each([
@@ -48,7 +61,10 @@ describe.each([
     const choices = [...subsets(n, k)];
     const step = everyChoice || choices.length < 1_000 ? 1 : 7;
     for (let at = 0; at < choices.length; at += step)
-      expect(wrongSlices(coder, k, n, slices, choices[at]!), `from ${choices[at]!.join(' ')}`).toEqual([]);
+      expect(
+        wrongSlices(coder, k, n, slices, choices[at]!),
+        `from ${choices[at]!.join(' ')}`,
+      ).toEqual([]);
     expect(coder.method).toBe('simd');
   });
 });
@@ -61,12 +77,22 @@ test.each([
   [128, 255],
 ])('%i of %i is correct at every size around the block boundaries', (k, n) => {
   const coder = new ErasureCoder();
-  const sizes = [1, k - 1, k, k + 1, ...[64, 1_024, 16_384, 2 * 16_384].flatMap((length) => [-1, 0, 1].map((off) => k * length + off))];
+  const sizes = [
+    1,
+    k - 1,
+    k,
+    k + 1,
+    ...[64, 1_024, 16_384, 2 * 16_384].flatMap((length) =>
+      [-1, 0, 1].map((off) => k * length + off),
+    ),
+  ];
   for (const size of k > 20 ? sizes.slice(0, 7) : [...sizes, 2 ** 20 - 1, 2 ** 20, 2 ** 20 + 1]) {
     const slices = encodeScalar(seededRandom(`size ${size}`).bytes(size), k, n);
     expect(slices[0]!.length).toBe(sliceBytes(size, k));
     expect(wrongSlices(coder, k, n, slices, upTo(k)), `encoding ${size} bytes`).toEqual([]);
-    expect(wrongSlices(coder, k, n, slices, upTo(n, n - k)), `recovering ${size} bytes`).toEqual([]);
+    expect(wrongSlices(coder, k, n, slices, upTo(n, n - k)), `recovering ${size} bytes`).toEqual(
+      [],
+    );
   }
   expect(coder.method).toBe('simd');
 });
@@ -119,18 +145,23 @@ test('any code, size and choice of slices agrees with plain arithmetic', () => {
   const coder = new ErasureCoder();
   const code = fc.tuple(fc.integer({ min: 1, max: 24 }), fc.integer({ min: 1, max: 12 }));
   fc.assert(
-    fc.property(code, fc.integer({ min: 1, max: 5_000 }), fc.string(), ([k, parity], size, seed) => {
-      const n = k + parity;
-      const random = seededRandom(seed);
-      const padded = k === 1 ? Math.ceil(size / 64) * 64 : size;
-      const slices = encodeScalar(random.bytes(padded), k, n);
-      const present = upTo(n)
-        .map((index) => [random.fraction(), index] as const)
-        .toSorted(([a], [b]) => a - b)
-        .slice(0, k)
-        .map(([, index]) => index);
-      expect(wrongSlices(coder, k, n, slices, present)).toEqual([]);
-    }),
+    fc.property(
+      code,
+      fc.integer({ min: 1, max: 5_000 }),
+      fc.string(),
+      ([k, parity], size, seed) => {
+        const n = k + parity;
+        const random = seededRandom(seed);
+        const padded = k === 1 ? Math.ceil(size / 64) * 64 : size;
+        const slices = encodeScalar(random.bytes(padded), k, n);
+        const present = upTo(n)
+          .map((index) => [random.fraction(), index] as const)
+          .toSorted(([a], [b]) => a - b)
+          .slice(0, k)
+          .map(([, index]) => index);
+        expect(wrongSlices(coder, k, n, slices, present)).toEqual([]);
+      },
+    ),
     { seed: 11 },
   );
 });

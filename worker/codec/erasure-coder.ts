@@ -1,6 +1,10 @@
-// Runs the erasure code for a page, in the codec Worker. It is compiled to WebAssembly for each matrix; without SIMD it runs in plain
-// JavaScript.
-import { kernelFor, kernelMemoryPages, type SimdKernel } from '../../web/kernel/lib/erasure/simd-kernel.ts';
+// Runs the erasure code for a page, in the codec Worker. It is compiled to WebAssembly for each
+// matrix; without SIMD it runs in plain JavaScript.
+import {
+  kernelFor,
+  kernelMemoryPages,
+  type SimdKernel,
+} from '../../web/kernel/lib/erasure/simd-kernel.ts';
 import { fieldFor } from '../../web/kernel/lib/erasure/field.ts';
 import { productFor, type Product } from '../../web/kernel/lib/erasure/matrix.ts';
 import { multiplyScalar } from '../../web/kernel/lib/erasure/scalar.ts';
@@ -25,12 +29,18 @@ export interface CodingResult {
 
 export type CodingMethod = 'simd' | 'scalar';
 
-/** A kernel that is ready to run. It reads slices from `source` and writes slices to `target`, one after the other in both. */
+/**
+ * A kernel that is ready to run. It reads slices from `source` and writes slices to `target`, one
+ * after the other in both.
+ */
 export interface RunnableKernel {
   run(source: Uint8Array, target: Uint8Array): void;
 }
 
-/** An ordinary job needs a few kernels; repair after many peers have left needs a few dozen. Each is a few kilobytes of machine code. */
+/**
+ * An ordinary job needs a few kernels; repair after many peers have left needs a few dozen. Each is
+ * a few kilobytes of machine code.
+ */
 const kernelsMax = 64;
 
 export class ErasureCoder {
@@ -49,22 +59,32 @@ export class ErasureCoder {
     return { made, slices };
   }
 
-  runnable(k: number, n: number, present: readonly number[], wanted: readonly number[]): RunnableKernel {
+  runnable(
+    k: number,
+    n: number,
+    present: readonly number[],
+    wanted: readonly number[],
+  ): RunnableKernel {
     const key = [fieldFor(n).bits, k, ...present, 'to', ...wanted].join(' ');
     const runnable = this.#kernels.get(key) ?? this.#make(productFor(k, n, present, wanted));
     this.#kernels.delete(key);
     this.#kernels.set(key, runnable);
-    if (this.#kernels.size > kernelsMax) for (const oldest of this.#kernels.keys()) if (this.#kernels.delete(oldest)) break;
+    if (this.#kernels.size > kernelsMax)
+      for (const oldest of this.#kernels.keys()) if (this.#kernels.delete(oldest)) break;
     return runnable;
   }
 
   #make(product: Product): RunnableKernel {
     if (this.method === 'simd') {
       try {
-        this.#memory ??= new WebAssembly.Memory({ initial: kernelMemoryPages, maximum: kernelMemoryPages });
+        this.#memory ??= new WebAssembly.Memory({
+          initial: kernelMemoryPages,
+          maximum: kernelMemoryPages,
+        });
         return runnableOf(kernelFor(product), this.#memory);
       } catch (error) {
-        // This browser has no SIMD, or a policy forbids it. Plain JavaScript is slower but gives the same result.
+        // This browser has no SIMD, or a policy forbids it. Plain JavaScript is slower but gives
+        // the same result.
         if (!(error instanceof WebAssembly.CompileError)) throw error;
         this.method = 'scalar';
       }
@@ -73,8 +93,11 @@ export class ErasureCoder {
       run(source, target) {
         const inputs = product.rows[0]!.length;
         const length = source.length / inputs;
-        const slices = Array.from({ length: inputs }, (_, at) => source.subarray(at * length, (at + 1) * length));
-        for (const [at, slice] of multiplyScalar(product, slices).entries()) target.set(slice, at * length);
+        const slices = Array.from({ length: inputs }, (_, at) =>
+          source.subarray(at * length, (at + 1) * length),
+        );
+        for (const [at, slice] of multiplyScalar(product, slices).entries())
+          target.set(slice, at * length);
       },
     };
   }
@@ -82,7 +105,9 @@ export class ErasureCoder {
 
 /** @throws WebAssembly.CompileError if SIMD is missing or WebAssembly is not allowed */
 export function runnableOf(kernel: SimdKernel, memory: WebAssembly.Memory): RunnableKernel {
-  const { exports } = new WebAssembly.Instance(new WebAssembly.Module(kernel.module), { lull: { memory } });
+  const { exports } = new WebAssembly.Instance(new WebAssembly.Module(kernel.module), {
+    lull: { memory },
+  });
   const code = exports['run'] as (bytes: number) => void;
   const bytes = new Uint8Array(memory.buffer);
   const { blockBytes, slotBytes, firstSlot, tables, inputs } = kernel;

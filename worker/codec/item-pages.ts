@@ -8,10 +8,14 @@ export type PackedPage =
   | { readonly ok: false; readonly index: number; readonly message: string };
 
 /**
- * Packs values into one page of at most `bytesMax` bytes: as many as fit, but at least one. A value larger than `itemBytesMax` is
- * refused.
+ * Packs values into one page of at most `bytesMax` bytes: as many as fit, but at least one. A value
+ * larger than `itemBytesMax` is refused.
  */
-export async function packPage(values: readonly unknown[], bytesMax: number, itemBytesMax: number): Promise<PackedPage> {
+export async function packPage(
+  values: readonly unknown[],
+  bytesMax: number,
+  itemBytesMax: number,
+): Promise<PackedPage> {
   const parts: Uint8Array[] = [];
   let size = 4;
   for (const [index, value] of values.entries()) {
@@ -19,9 +23,18 @@ export async function packPage(values: readonly unknown[], bytesMax: number, ite
     try {
       bytes = await encodeWithFiles(value, itemBytesMax);
     } catch (error) {
-      return { ok: false, index, message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}` };
+      return {
+        ok: false,
+        index,
+        message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}`,
+      };
     }
-    if (bytes.length > itemBytesMax) return { ok: false, index, message: `has ${bytes.length} bytes; the limit is ${itemBytesMax}` };
+    if (bytes.length > itemBytesMax)
+      return {
+        ok: false,
+        index,
+        message: `has ${bytes.length} bytes; the limit is ${itemBytesMax}`,
+      };
     if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
     parts.push(bytes);
     size += 4 + bytes.length;

@@ -1,4 +1,5 @@
-// The Worker that parses tables. That may take seconds, so it is separate from the codec Worker, which transfers wait for.
+// The Worker that parses tables. That may take seconds, so it is separate from the codec Worker,
+// which transfers wait for.
 import { expose } from 'comlink';
 import { summarizeTable } from '../../web/text/table/summary.ts';
 import { packTable } from './table-pages.ts';

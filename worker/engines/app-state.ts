@@ -1,5 +1,6 @@
-// The state of a JavaScript app as a snapshot. Encoded values are trees, so a state with shared references, cycles or keys that the decoder
-// refuses is flattened into a table of nodes first. Older releases refuse that form, instead of restoring something else.
+// The state of a JavaScript app as a snapshot. Encoded values are trees, so a state with shared
+// references, cycles or keys that the decoder refuses is flattened into a table of nodes first.
+// Older releases refuse that form, instead of restoring something else.
 import { decode, ExtData } from '@msgpack/msgpack';
 import { unsendableKindOf } from '../../web/kernel/lib/encoding/unsendable-values.ts';
 import { decodeUnbounded, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
@@ -14,23 +15,34 @@ const treeDepthMax = 64;
 /** Listing the keys of a longer array would take seconds. */
 const listedKeysMax = 1_000_000;
 
-/** 'sparse': an array with holes or named properties. 'dictionary': an object without a prototype. 'view': bytes that overlap others. */
+/**
+ * 'sparse': an array with holes or named properties. 'dictionary': an object without a prototype.
+ * 'view': bytes that overlap others.
+ */
 type Kind = 'array' | 'sparse' | 'object' | 'dictionary' | 'map' | 'set' | 'view' | 'leaf';
 /** A child that is a list is the index of another node. */
 type Node = readonly [kind: Kind, children: readonly unknown[]];
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 const tagOf = (value: object) => Object.prototype.toString.call(value).slice(8, -1);
-const kinds: Readonly<Record<string, Kind>> = { Array: 'array', Object: 'object', Map: 'map', Set: 'set' };
+const kinds: Readonly<Record<string, Kind>> = {
+  Array: 'array',
+  Object: 'object',
+  Map: 'map',
+  Set: 'set',
+};
 
 function kindOf(value: object): Kind {
   const kind = kinds[tagOf(value)] ?? 'leaf';
   if (kind === 'object') return Object.getPrototypeOf(value) === null ? 'dictionary' : kind;
   if (kind !== 'array') return kind;
   const { length } = value as unknown[];
-  if (length > listedKeysMax && Object.isExtensible(value)) return isDense(value as unknown[]) ? kind : 'sparse';
+  if (length > listedKeysMax && Object.isExtensible(value))
+    return isDense(value as unknown[]) ? kind : 'sparse';
   const keys = Object.keys(value);
-  return keys.length === length && (length === 0 || keys.at(-1) === String(length - 1)) ? kind : 'sparse';
+  return keys.length === length && (length === 0 || keys.at(-1) === String(length - 1))
+    ? kind
+    : 'sparse';
 }
 
 /** Named properties can be listed cheaply only while the elements are taken out. */
@@ -52,8 +64,11 @@ function childrenOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'set') return [...(value as Set<unknown>)];
   if (kind === 'leaf') return [];
   const children: unknown[] = kind === 'sparse' ? ['length', (value as unknown[]).length] : [];
-  if (kind === 'map') for (const [key, child] of value as Map<unknown, unknown>) children.push(key, child);
-  else for (const key of Object.keys(value)) children.push(key, (value as Record<string, unknown>)[key]);
+  if (kind === 'map')
+    for (const [key, child] of value as Map<unknown, unknown>) children.push(key, child);
+  else
+    for (const key of Object.keys(value))
+      children.push(key, (value as Record<string, unknown>)[key]);
   return children;
 }
 
@@ -90,15 +105,21 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
       for (const value of siblings) {
         count++;
         if (typeof value === 'string') bytes += value.length;
-        else if (typeof value === 'function' || typeof value === 'symbol') return failed(`a ${typeof value}`);
+        else if (typeof value === 'function' || typeof value === 'symbol')
+          return failed(`a ${typeof value}`);
         else if (!isObject(value)) continue;
         else if (seen.has(value)) isTree = false;
         else {
           seen.add(value);
           const kind = kindOf(value);
           if (kind === 'object' && !revives && hasMethods(value))
-            return failed(`an instance of the class ${value.constructor.name}, which would lose its methods`);
-          const needsGraph = kind === 'sparse' || kind === 'dictionary' || (kind === 'object' && Object.hasOwn(value, '__proto__'));
+            return failed(
+              `an instance of the class ${value.constructor.name}, which would lose its methods`,
+            );
+          const needsGraph =
+            kind === 'sparse' ||
+            kind === 'dictionary' ||
+            (kind === 'object' && Object.hasOwn(value, '__proto__'));
           const refusal = needsGraph ? void (isTree = false) : unsendableKindOf(value);
           if (refusal !== undefined) return failed(refusal);
           if (kind !== 'leaf') next.push(childrenOf(value, kind));
@@ -115,7 +136,10 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
   };
 }
 
-/** A value whose encoding `decodeState` turns into `state` again. With `asText`, what cannot be saved is replaced by its text. */
+/**
+ * A value whose encoding `decodeState` turns into `state` again. With `asText`, what cannot be
+ * saved is replaced by its text.
+ */
 export function flattened(state: unknown, { binary }: Inspection, asText = false): unknown {
   const placements = placementsOf(overlapping(binary));
   const indexes = new Map<object, number>([[[state], 0]]);
@@ -130,14 +154,19 @@ export function flattened(state: unknown, { binary }: Inspection, asText = false
   for (const value of indexes.keys()) {
     const placement = placements.get(value);
     if (placement !== undefined) {
-      nodes.push(['view', [link(placement.span), tagOf(value), placement.offset, (value as Bytes).byteLength]]);
+      nodes.push([
+        'view',
+        [link(placement.span), tagOf(value), placement.offset, (value as Bytes).byteLength],
+      ]);
       continue;
     }
     const kind = kindOf(value);
     // The empty list stands for undefined, which would become null in a list.
     nodes.push([
       kind,
-      kind === 'leaf' ? [value] : Array.from(childrenOf(value, kind), (child) => (child === undefined ? [] : link(child))),
+      kind === 'leaf'
+        ? [value]
+        : Array.from(childrenOf(value, kind), (child) => (child === undefined ? [] : link(child))),
     ]);
   }
   return new ExtData(graphExtension, encodeValue([asText ? 'graph with text' : 'graph', nodes]));
@@ -149,7 +178,9 @@ export function decodeState(bytes: Uint8Array, revives: boolean): unknown {
   if (extension instanceof ExtData && extension.type === graphExtension) {
     const [kind, nodes] = decodeUnbounded(extension.data as Uint8Array) as [string, Node[]];
     if (kind === 'graph with text' && !revives)
-      throw new TypeError('The state contains values that cannot be saved. The new version must export restore, which gets them as text.');
+      throw new TypeError(
+        'The state contains values that cannot be saved. The new version must export restore, which gets them as text.',
+      );
     if (kind === 'graph' || kind === 'graph with text') return unflattened(nodes);
   }
   return decodeUnbounded(bytes);
@@ -166,24 +197,38 @@ function unflattened(nodes: readonly Node[]): unknown {
   };
   const buffers = new Map<number, ArrayBuffer>();
   const view = ([[span], type, offset, byteLength]: [[number], string, number, number]) => {
-    if (!buffers.has(span)) buffers.set(span, new Uint8Array(nodes[span]![1][0] as Uint8Array).buffer);
+    if (!buffers.has(span))
+      buffers.set(span, new Uint8Array(nodes[span]![1][0] as Uint8Array).buffer);
     return viewOn(buffers.get(span)!, type, offset, byteLength);
   };
   const values = nodes.map(([kind, links]) =>
-    kind === 'leaf' ? links[0] : kind === 'view' ? view(links as Parameters<typeof view>[0]) : empty[kind](),
+    kind === 'leaf'
+      ? links[0]
+      : kind === 'view'
+        ? view(links as Parameters<typeof view>[0])
+        : empty[kind](),
   );
   for (const [index, [kind, links]] of nodes.entries()) {
     if (kind === 'leaf' || kind === 'view') continue;
     const value = values[index];
-    const children = links.map((child) => (Array.isArray(child) ? values[child[0] as number] : child));
+    const children = links.map((child) =>
+      Array.isArray(child) ? values[child[0] as number] : child,
+    );
     if (kind === 'array') for (const child of children) (value as unknown[]).push(child);
     else if (value instanceof Set) for (const child of children) value.add(child);
     else
       for (let i = 0; i < children.length; i += 2) {
         const [key, child] = [children[i], children[i + 1]];
         if (value instanceof Map) value.set(key, child);
-        else if (kind === 'sparse' && key === 'length') (value as unknown[]).length = child as number;
-        else Object.defineProperty(value, key as string, { value: child, writable: true, enumerable: true, configurable: true });
+        else if (kind === 'sparse' && key === 'length')
+          (value as unknown[]).length = child as number;
+        else
+          Object.defineProperty(value, key as string, {
+            value: child,
+            writable: true,
+            enumerable: true,
+            configurable: true,
+          });
       }
   }
   return (values[0] as unknown[])[0];

@@ -1,7 +1,10 @@
 import { beforeAll, expect, test } from 'vitest';
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
-import { readStoppableMetadata, stoppableSection } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import {
+  readStoppableMetadata,
+  stoppableSection,
+} from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import type { MachineProgram } from '../machine/scheduler.ts';
@@ -10,20 +13,31 @@ import { contendersProgram, notesProgram } from './testing/line-programs.ts';
 
 const programs = new Map<string, MachineProgram>();
 beforeAll(async () => {
-  for (const [name, bytes] of Object.entries({ notes: await notesProgram(), contenders: contendersProgram() })) {
+  for (const [name, bytes] of Object.entries({
+    notes: await notesProgram(),
+    contenders: contendersProgram(),
+  })) {
     const module = new WebAssembly.Module(rewrite(bytes));
-    programs.set(name, { module, facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)) });
+    programs.set(name, {
+      module,
+      facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)),
+    });
   }
 }, 60_000);
 
 const moment = (n: number) => ({ at: 1_000 * n, chance: String(n).padEnd(64, 'a') });
 
 function opened(line: string) {
-  const around = { read: () => Promise.reject(new Error('It has no files.')), shared: [], memoryMiB: 64 };
+  const around = {
+    read: () => Promise.reject(new Error('It has no files.')),
+    shared: [],
+    memoryMiB: 64,
+  };
   const app = new CommandApp(around, parseCommandLine(line), programs, []);
   return {
     app,
-    call: (text: unknown, n = 0) => app.run({ kind: 'call', call: encodeValue(text), caller: '', place: 0, ...moment(n) }),
+    call: (text: unknown, n = 0) =>
+      app.run({ kind: 'call', call: encodeValue(text), caller: '', place: 0, ...moment(n) }),
     save: async () => encodeValue(await app.run({ kind: 'save' })),
   };
 }
@@ -38,14 +52,21 @@ test('replies with the output up to the next read, using the time of the call', 
 test('a failed program reports why, and restarts with its files', async () => {
   const { call } = opened('notes');
   await call('a');
-  await expect(call('crash')).rejects.toMatchObject({ name: 'Exit code 3', message: 'As you wish.' });
+  await expect(call('crash')).rejects.toMatchObject({
+    name: 'Exit code 3',
+    message: 'As you wish.',
+  });
   expect([await call('session'), await call('b')]).toEqual(['0', '2']);
 });
 
 test('a new version gets the files of the old one', async () => {
   const [old, next] = [opened('notes'), opened('notes --new')];
   await old.call('a');
-  await next.app.run({ kind: 'inherit', state: encodeValue(await old.app.run({ kind: 'retire', ...moment(1) })), ...moment(1) });
+  await next.app.run({
+    kind: 'inherit',
+    state: encodeValue(await old.app.run({ kind: 'retire', ...moment(1) })),
+    ...moment(1),
+  });
   expect([await next.call('session'), await next.call('b')]).toEqual(['0', '2']);
 });
 

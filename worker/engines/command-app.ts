@@ -1,10 +1,19 @@
-// Runs a command line as an app, as on a terminal: a call is written to the first program's standard input, and the reply is everything printed until it waits for input again. The machine is paused between calls, so its state depends only on the calls.
+// Runs a command line as an app, as on a terminal: a call is written to the first program's
+// standard input, and the reply is everything printed until it waits for input again. The machine
+// is paused between calls, so its state depends only on the calls.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
 import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app.ts';
 import { itemRandom } from '../item/random.ts';
-import { contentOf, entryAt, writeAt, writePipe, type Folder, type Pipe } from '../machine/files.ts';
+import {
+  contentOf,
+  entryAt,
+  writeAt,
+  writePipe,
+  type Folder,
+  type Pipe,
+} from '../machine/files.ts';
 import {
   addEntry,
   addFolder,
@@ -36,7 +45,9 @@ const inputPath = '/dev/calls';
 const millisecond = 1_000_000n;
 /** If nothing has been printed, sleeping threads get this much machine time to reply. */
 const quietNs = 1_000n * millisecond;
-/** How long a program may compute after the end of its input, to write its files before an upgrade. */
+/**
+ * How long a program may compute after the end of its input, to write its files before an upgrade.
+ */
 const retirePollsMax = 50_000_000;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
@@ -61,7 +72,8 @@ export class CommandApp implements Program {
       meter: this.meter,
       now: () => this.#clock++,
       random: () => this.#random(),
-      told: (_, said) => writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
+      told: (_, said) =>
+        writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
       shared: (file, from, end) => this.#bytes.get(file, from, end),
     };
   }
@@ -73,7 +85,12 @@ export class CommandApp implements Program {
       case 'call':
         return this.#call(decodeValue(item.call));
       case 'save':
-        return this.#scheduler && concatBytes(new Snapshots().take(this.#machine, this.#scheduler.memories(), this.#clock).parts);
+        return (
+          this.#scheduler &&
+          concatBytes(
+            new Snapshots().take(this.#machine, this.#scheduler.memories(), this.#clock).parts,
+          )
+        );
       case 'variables':
         return 'custom';
       case 'restore':
@@ -87,7 +104,12 @@ export class CommandApp implements Program {
 
   memoryBytes(): number {
     const scheduler = this.#scheduler;
-    return scheduler?.machine.processes.reduce((sum, process) => sum + scheduler.memoryBytes(process), scheduler.machine.room.held) ?? 0;
+    return (
+      scheduler?.machine.processes.reduce(
+        (sum, process) => sum + scheduler.memoryBytes(process),
+        scheduler.machine.room.held,
+      ) ?? 0
+    );
   }
 
   get #machine(): Machine {
@@ -98,7 +120,9 @@ export class CommandApp implements Program {
   get #input(): Pipe | undefined {
     if (this.#scheduler === undefined || this.#machine.processes.some(hasFailed)) return undefined;
     const input = entryAt(this.#machine.root, inputPath);
-    return typeof input === 'object' && input.kind === 'pipe' && input.readers > 0 ? input : undefined;
+    return typeof input === 'object' && input.kind === 'pipe' && input.readers > 0
+      ? input
+      : undefined;
   }
 
   #enter({ at, chance }: ClockAndSeed, place: number): void {
@@ -111,14 +135,16 @@ export class CommandApp implements Program {
   }
 
   async #call(text: unknown): Promise<string> {
-    if (typeof text !== 'string') throw new ProgramError('TypeError', 'A compiled app is called with a line of text.');
+    if (typeof text !== 'string')
+      throw new ProgramError('TypeError', 'A compiled app is called with a line of text.');
     // A program that has exited restarts, with its files.
     if (this.#input === undefined) await this.#boot(this.#files());
     const [machine, input] = [this.#machine, this.#input];
     if (input !== undefined) {
       const now = BigInt(this.#clock) * millisecond + machine.slept;
       for (const thread of machine.threads.values())
-        if (thread.until !== undefined && thread.until <= now) resumeThread(machine, thread, 'late');
+        if (thread.until !== undefined && thread.until <= now)
+          resumeThread(machine, thread, 'late');
       // A start-up banner is not part of the reply.
       machine.output.size = 0;
       writePipe(machine.room, input, encoder.encode(text.endsWith('\n') ? text : `${text}\n`));
@@ -130,7 +156,12 @@ export class CommandApp implements Program {
 
   async #boot(files: Files): Promise<void> {
     const options = { outputMax, filesMax: this.context.memoryMiB * 2 ** 20, sideBySide: true };
-    const machine = machineFor(this.line, await commandInputOf(this.line, ''), this.shared, options);
+    const machine = machineFor(
+      this.line,
+      await commandInputOf(this.line, ''),
+      this.shared,
+      options,
+    );
     for (const [path, content] of files) {
       // The new version's own files take precedence.
       if (typeof entryAt(machine.root, path) === 'object') continue;
@@ -154,7 +185,10 @@ export class CommandApp implements Program {
     this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#host, memories);
   }
 
-  /** Closes the input, as Ctrl-D does, and returns the files that remain, however the programs react. */
+  /**
+   * Closes the input, as Ctrl-D does, and returns the files that remain, however the programs
+   * react.
+   */
   async #retire(): Promise<Files> {
     const input = this.#input;
     if (input !== undefined) {
@@ -174,15 +208,21 @@ export class CommandApp implements Program {
   async #untilIdle(input: Pipe): Promise<void> {
     const machine = this.#machine;
     const quietAt = machine.slept + quietNs;
-    const waitsForInput = () => machine.waiting.some((id) => machine.threads.get(id)!.waitsFor === pipeKey(input));
-    const mayPassTime = (aheadNs: bigint) => !waitsForInput() || (machine.output.size === 0 && machine.slept + aheadNs <= quietAt);
+    const waitsForInput = () =>
+      machine.waiting.some((id) => machine.threads.get(id)!.waitsFor === pipeKey(input));
+    const mayPassTime = (aheadNs: bigint) =>
+      !waitsForInput() || (machine.output.size === 0 && machine.slept + aheadNs <= quietAt);
     while (this.#scheduler!.run({ mayPassTime }) === 'outside') await this.#bytes.fetchMissing();
     const failed = machine.processes.find(hasFailed);
-    if (failed !== undefined) throw errorOf(machine, failed, new StderrBuffer(() => undefined), this.context.memoryMiB);
+    if (failed !== undefined)
+      throw errorOf(machine, failed, new StderrBuffer(() => undefined), this.context.memoryMiB);
     if (machine.threads.size === 0 || waitsForInput()) return;
     // Makes the next call restart the programs.
     input.readers = 0;
-    throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
+    throw new ProgramError(
+      'Stopped',
+      'The programs wait for each other, and none of them can go on.',
+    );
   }
 }
 

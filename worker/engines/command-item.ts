@@ -1,14 +1,23 @@
-// Turns an item into a command line's input: arguments, standard input, and files in the working directory.
+// Turns an item into a command line's input: arguments, standard input, and files in the working
+// directory.
 import { bytesIn } from '../../web/kernel/lib/bytes/buffer-views.ts';
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { missingColumnMessage } from '../../web/kernel/lib/wasi/command-check.ts';
-import { expandWord, wordsIn, type CommandLine, type ShellWord } from '../../web/kernel/lib/wasi/command-line.ts';
+import {
+  expandWord,
+  wordsIn,
+  type CommandLine,
+  type ShellWord,
+} from '../../web/kernel/lib/wasi/command-line.ts';
 import { isFile } from '../../web/kernel/lib/encoding/file-values.ts';
 import type { TableCell } from '../../web/kernel/lib/encoding/table-cell.ts';
 import { cellsOf } from '../../web/kernel/lib/encoding/table-row.ts';
 
 export interface CommandInput {
-  readonly commands: readonly { readonly args: readonly string[]; readonly environment: readonly string[] }[];
+  readonly commands: readonly {
+    readonly args: readonly string[];
+    readonly environment: readonly string[];
+  }[];
   /** Redirection targets, as written in the command line. */
   readonly from: string | undefined;
   readonly to: { readonly file: string; readonly append: boolean } | undefined;
@@ -21,7 +30,11 @@ const encoder = new TextEncoder();
 const unnamed = 'item';
 
 /** @throws Error if the item lacks what the command line refers to */
-export async function commandInputOf(line: CommandLine, item: unknown, version?: number): Promise<CommandInput> {
+export async function commandInputOf(
+  line: CommandLine,
+  item: unknown,
+  version?: number,
+): Promise<CommandInput> {
   const { commands, from, to, takesItem } = line;
   const files = new Map<string, Uint8Array>();
   const texts = new Map<string | null, string>();
@@ -36,7 +49,10 @@ export async function commandInputOf(line: CommandLine, item: unknown, version?:
     })),
     from: from && text(from),
     to: to && { ...to, file: text(to.file) },
-    stdin: takesItem || from ? new Uint8Array(0) : ((await contentOf(item)) ?? lines(await textOf(item, files))),
+    stdin:
+      takesItem || from
+        ? new Uint8Array(0)
+        : ((await contentOf(item)) ?? lines(await textOf(item, files))),
     files,
   };
 }
@@ -47,28 +63,46 @@ function valueIn(item: unknown, column: string | null): unknown {
     throw new Error(
       `The command asks for {${column}}, and the item is no row of a table. Braces that are plain text stand in single quotes.`,
     );
-  if (!Object.hasOwn(item, column)) throw new Error(missingColumnMessage(column, Object.keys(item)));
+  if (!Object.hasOwn(item, column))
+    throw new Error(missingColumnMessage(column, Object.keys(item)));
   const cell = cellsOf(item)?.find((each) => each.column === column);
   return cell === undefined ? (item as Record<string, unknown>)[column] : argumentOf(cell);
 }
 
-/** As written, except for numbers in a local notation: programs run in the C locale, where "0,5" silently parses as 0. */
-const argumentOf = ({ value, text }: TableCell): string => (Number.isFinite(value) && Number(text) !== value ? String(value) : text);
+/**
+ * As written, except for numbers in a local notation: programs run in the C locale, where "0,5"
+ * silently parses as 0.
+ */
+const argumentOf = ({ value, text }: TableCell): string =>
+  Number.isFinite(value) && Number(text) !== value ? String(value) : text;
 
 /** A file is added to the working directory, and substituted by its name. */
-async function textOf(value: unknown, files: Map<string, Uint8Array>, version?: number): Promise<string> {
+async function textOf(
+  value: unknown,
+  files: Map<string, Uint8Array>,
+  version?: number,
+): Promise<string> {
   const bytes = await contentOf(value);
   if (bytes !== undefined) {
     const name = nameOf(value);
-    // From manifest version 3 on a file may occur twice, as on the diagonal of an all-against-all comparison.
+    // From manifest version 3 on a file may occur twice, as on the diagonal of an all-against-all
+    // comparison.
     if (files.has(name) && (version === undefined || !equalBytes(files.get(name)!, bytes)))
       throw new Error(`Two files of the item are called "${name}".`);
     files.set(name, bytes);
     // A name that begins with a dash would be taken for an option.
     return name.startsWith('-') ? `./${name}` : name;
   }
-  const text = value === undefined || value === null ? '' : typeof value === 'object' ? json(value) : String(value);
-  if (text.includes('\0')) throw new Error('The item contains a NUL character, which is not allowed in a program argument.');
+  const text =
+    value === undefined || value === null
+      ? ''
+      : typeof value === 'object'
+        ? json(value)
+        : String(value);
+  if (text.includes('\0'))
+    throw new Error(
+      'The item contains a NUL character, which is not allowed in a program argument.',
+    );
   return text;
 }
 

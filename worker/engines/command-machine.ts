@@ -1,4 +1,5 @@
-// Builds the machine that runs a command line on one item: its files, processes, pipes and redirections.
+// Builds the machine that runs a command line on one item: its files, processes, pipes and
+// redirections.
 import type { CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
 import { errors } from '../machine/calls.ts';
 import { entryAt, absolutePath } from '../machine/files.ts';
@@ -39,7 +40,8 @@ export function machineFor(
 ): Machine {
   const machine = makeMachine(options);
   addFolder(machine, resultFolder);
-  for (const { path, file, bytes } of shared) addEntry(machine, `/${path}`, { kind: 'shared', id: machine.nextId++, file, size: bytes });
+  for (const { path, file, bytes } of shared)
+    addEntry(machine, `/${path}`, { kind: 'shared', id: machine.nextId++, file, size: bytes });
   for (const [name, bytes] of files) {
     if (typeof entryAt(machine.root, `/${name}`) !== 'number')
       throw new ProgramError(
@@ -54,26 +56,50 @@ export function machineFor(
   const redirect = (name: string, how: { readonly append: boolean } | null) => {
     const entry = entryAt(machine.root, absolutePath(name));
     const isStream = machine.posix && typeof entry === 'object' && entry.kind === 'device';
-    return isStream ? [standardInput, standardOutput, standardError][entry.fd]!() : openedAt(machine, name, how);
+    return isStream
+      ? [standardInput, standardOutput, standardError][entry.fd]!()
+      : openedAt(machine, name, how);
   };
   let input = from === undefined ? standardInput() : redirect(from, null);
   const target = to === undefined ? standardOutput() : redirect(to.file, to);
   for (const [position, command] of commands.entries()) {
-    const pipe = position === commands.length - 1 ? undefined : newPipe(machine, machine.sideBySide ? pipeBytes : Infinity);
+    const pipe =
+      position === commands.length - 1
+        ? undefined
+        : newPipe(machine, machine.sideBySide ? pipeBytes : Infinity);
     const stdout = pipe === undefined ? target : openEntry(pipe, '/dev/stdout', { writes: true });
-    addProcess(machine, { ...command, program: line.commands[position]!.program, stdin: input, stdout });
+    addProcess(machine, {
+      ...command,
+      program: line.commands[position]!.program,
+      stdin: input,
+      stdout,
+    });
     if (pipe !== undefined) input = openEntry(pipe, '/dev/stdin');
   }
   return machine;
 }
 
 /** Opens the target of `<`, or with `to` that of `>` or `>>`. @throws ProgramError */
-function openedAt(machine: Machine, name: string, to: { readonly append: boolean } | null): OpenFile {
+function openedAt(
+  machine: Machine,
+  name: string,
+  to: { readonly append: boolean } | null,
+): OpenFile {
   const [write, append] = [to !== null, to?.append === true];
-  const how = { folder: false, exclusive: false, create: write, write, truncate: write && !append, append };
+  const how = {
+    folder: false,
+    exclusive: false,
+    create: write,
+    write,
+    truncate: write && !append,
+    append,
+  };
   const file = openAt(machine, [], { path: absolutePath(name), ...how });
   if (typeof file === 'number')
-    throw new ProgramError('Error', `"${name}" behind "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`);
+    throw new ProgramError(
+      'Error',
+      `"${name}" behind "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`,
+    );
   return file;
 }
 const problems: Readonly<Partial<Record<number, string>>> = {

@@ -15,7 +15,10 @@ export interface CommandResult {
   readonly exitCode: 0;
 }
 
-/** The error of an item whose program failed. It has no stack, because the engine's frames would not help. */
+/**
+ * The error of an item whose program failed. It has no stack, because the engine's frames would not
+ * help.
+ */
 export class ProgramError extends Error {
   override readonly stack = '';
   constructor(
@@ -34,26 +37,44 @@ export const outputMax = resultItemBytesMax - 64 * 1024;
 const decoder = new TextDecoder();
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-export function errorOf(machine: Machine, process: Process, stderr: StderrBuffer, memoryMiB: number): ProgramError {
+export function errorOf(
+  machine: Machine,
+  process: Process,
+  stderr: StderrBuffer,
+  memoryMiB: number,
+): ProgramError {
   const { exitCode, reason, memoryBytes } = process.ended!;
   const { length } = machine.processes;
-  const name = length === 1 ? '' : `${process.program}, program ${machine.processes.indexOf(process) + 1} of ${length}: `;
+  const name =
+    length === 1
+      ? ''
+      : `${process.program}, program ${machine.processes.indexOf(process) + 1} of ${length}: `;
   const ofMemory =
     memoryBytes > (memoryMiB / 2) * 2 ** 20
       ? `Its memory had grown to ${mebibytes(memoryBytes)} of the ${memoryMiB} MiB that limits.memoryMiB of the job lets it have.`
       : '';
   const end = [reason, ofMemory].filter((part) => part !== '').join(' ');
-  const output = stderr.end(errorMessageCharsMax - name.length - end.length - 1) || (reason === '' ? endOf(machine.output) : '');
-  return new ProgramError(exitCode === null ? 'Stopped' : `Exit code ${exitCode}`, name + `${output}\n${end}`.trim());
+  const output =
+    stderr.end(errorMessageCharsMax - name.length - end.length - 1) ||
+    (reason === '' ? endOf(machine.output) : '');
+  return new ProgramError(
+    exitCode === null ? 'Stopped' : `Exit code ${exitCode}`,
+    name + `${output}\n${end}`.trim(),
+  );
 }
 
-/** A program that wrote nothing to standard error may have reported its failure on standard output. */
+/**
+ * A program that wrote nothing to standard error may have reported its failure on standard output.
+ */
 const endOf = (output: MemoryFile) =>
-  decoder.decode(contentOf(output).slice(-errorMessageCharsMax / 4)).trim() || 'The program said nothing about it.';
+  decoder.decode(contentOf(output).slice(-errorMessageCharsMax / 4)).trim() ||
+  'The program said nothing about it.';
 
 /** @throws ProgramError if the output exceeds the size limit of a result */
 export function resultOf({ root, output, posix, memory: { recording } }: Machine): CommandResult {
-  const files = posix ? outputFiles(root, resultFolder) : filesBelow(entryAt(root, resultFolder) as Folder);
+  const files = posix
+    ? outputFiles(root, resultFolder)
+    : filesBelow(entryAt(root, resultFolder) as Folder);
   const bytes = files.reduce((sum, [, { size }]) => sum + size, output.size);
   if (bytes > outputMax)
     throw new ProgramError(
@@ -61,20 +82,34 @@ export function resultOf({ root, output, posix, memory: { recording } }: Machine
       `What the program printed and wrote into the folder out has ${mebibytes(bytes)} MiB, and one item may give at most ${mebibytes(resultItemBytesMax)} MiB.`,
     );
   const named = files.map(
-    ([path, file]) => [path, new File([contentOf(file) as Uint8Array<ArrayBuffer>], path.split('/').at(-1)!)] as const,
+    ([path, file]) =>
+      [
+        path,
+        new File([contentOf(file) as Uint8Array<ArrayBuffer>], path.split('/').at(-1)!),
+      ] as const,
   );
-  if (recording.length > 0) named.push([recordingName, new File([encodeRecording(recording)], recordingName)]);
+  if (recording.length > 0)
+    named.push([recordingName, new File([encodeRecording(recording)], recordingName)]);
   return { stdout: textIn(contentOf(output)), files: Object.fromEntries(named), exitCode: 0 };
 }
 
-/** A symbolic link is returned as a copy of its target. @throws ProgramError for anything that a result cannot hold */
+/**
+ * A symbolic link is returned as a copy of its target.
+ * @throws ProgramError for anything that a result cannot hold
+ */
 function outputFiles(root: Folder, path: string): [path: string, file: MemoryFile][] {
   const entry = entryAt(root, path);
   if (typeof entry === 'number') return [];
-  if (entry.kind === 'folder') return [...entry.entries.keys()].flatMap((name) => outputFiles(root, `${path}/${name}`));
-  if (path === resultFolder) throw new ProgramError('Error', 'The program replaced the folder "out". Write result files into that folder.');
+  if (entry.kind === 'folder')
+    return [...entry.entries.keys()].flatMap((name) => outputFiles(root, `${path}/${name}`));
+  if (path === resultFolder)
+    throw new ProgramError(
+      'Error',
+      'The program replaced the folder "out". Write result files into that folder.',
+    );
   const target = entry.kind === 'symlink' ? resolveIn(root, path) : entry;
-  if (typeof target === 'object' && target.kind === 'file') return [[path.slice(resultFolder.length + 1), target]];
+  if (typeof target === 'object' && target.kind === 'file')
+    return [[path.slice(resultFolder.length + 1), target]];
   throw new ProgramError(
     'Error',
     `"${path.slice(1)}" cannot be returned: it is a shared file, a device, a broken link or a link to a folder. Write a copy instead.`,
@@ -89,4 +124,5 @@ function textIn(bytes: Uint8Array): string | Uint8Array {
   }
 }
 
-const mebibytes = (bytes: number) => (bytes / 2 ** 20).toLocaleString('en', { maximumFractionDigits: 1 });
+const mebibytes = (bytes: number) =>
+  (bytes / 2 ** 20).toLocaleString('en', { maximumFractionDigits: 1 });

@@ -1,22 +1,45 @@
-// The interface between the task runtime and the engines, one for each runtime. The JavaScript engine is part of the sandbox page. The others are separate scripts, which a page fetches when a job needs them.
+// The interface between the task runtime and the engines, one for each runtime. The JavaScript
+// engine is part of the sandbox page. The others are separate scripts, which a page fetches when a
+// job needs them.
 import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
 import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import type { Meter } from '../item/usage-meter.ts';
 
 export interface Program {
-  /** Returns the item's result, or a promise of it, and throws what the code throws. `from`: a full state from `save`, followed by its increments. */
+  /**
+   * Returns the item's result, or a promise of it, and throws what the code throws. `from`: a full
+   * state from `save`, followed by its increments.
+   */
   run(item: unknown, task: object, from?: readonly Uint8Array[]): unknown;
-  /** Captures the running item's state between two instructions. With `stay`, the item does not continue. Resolves to undefined if the item has ended meanwhile. Absent if the code saves its own state (`task.checkpoint`). */
+  /**
+   * Captures the running item's state between two instructions. With `stay`, the item does not
+   * continue. Resolves to undefined if the item has ended meanwhile. Absent if the code saves its
+   * own state (`task.checkpoint`).
+   */
   save?(stay: boolean): Promise<EngineSnapshot | undefined>;
-  /** For stoppable programs: whether running from one saved state reaches the other. An empty `from` is the item's start. */
-  reaches?(item: unknown, task: object, from: readonly Uint8Array[], to: readonly Uint8Array[]): Promise<boolean>;
+  /**
+   * For stoppable programs: whether running from one saved state reaches the other. An empty `from`
+   * is the item's start.
+   */
+  reaches?(
+    item: unknown,
+    task: object,
+    from: readonly Uint8Array[],
+    to: readonly Uint8Array[],
+  ): Promise<boolean>;
   /** For compiled programs: replaces the system call layers. */
   setLayers?(layers: readonly Layer[]): void;
-  /** Replaces the default decoding of items and args. An engine is a bundle of its own, so it shares no module state with the runtime. */
+  /**
+   * Replaces the default decoding of items and args. An engine is a bundle of its own, so it shares
+   * no module state with the runtime.
+   */
   readonly decode?: (bytes: Uint8Array) => unknown;
   /** The code declares that random numbers drawn while it loads only become constants. */
   readonly allowRandomAtLoad?: boolean;
-  /** The language's own clock calls `task.now()`, so many readings do not mean that the code polls it. */
+  /**
+   * The language's own clock calls `task.now()`, so many readings do not mean that the code polls
+   * it.
+   */
   readonly clockReadsNow?: boolean;
   /** If absent, only `task.read` and `task.text` are metered. */
   readonly meter?: Meter;
@@ -30,7 +53,10 @@ export interface EngineSnapshot {
   readonly follows: boolean;
 }
 
-/** Everything available to an engine. It has no network, no storage, and none of the globals that `scrub-globals.ts` removes. */
+/**
+ * Everything available to an engine. It has no network, no storage, and none of the globals that
+ * `scrub-globals.ts` removes.
+ */
 export interface EngineContext extends Semantics {
   /** The URL from which a JavaScript job's module is imported. */
   readonly url: string;
@@ -39,7 +65,9 @@ export interface EngineContext extends Semantics {
   readonly shared: readonly ListedFile[];
   /** Where the job's layer modules can be imported from, by path. */
   readonly moduleUrls?: ReadonlyMap<string, string>;
-  /** Bytes [from, end) of a shared file, by its index in `shared`. The page fetches them from peers. */
+  /**
+   * Bytes [from, end) of a shared file, by its index in `shared`. The page fetches them from peers.
+   */
   read(file: number, from: number, end: number): Promise<Uint8Array<ArrayBuffer>>;
   /** Loads one of the engine's assets by name (engines-plugin.ts). */
   asset(name: string): Promise<ArrayBuffer>;
@@ -58,8 +86,13 @@ export interface EngineContext extends Semantics {
 }
 
 export interface Engine {
-  /** Does the part of `open` that does not depend on the job. The job must not be able to detect it. */
+  /**
+   * Does the part of `open` that does not depend on the job. The job must not be able to detect it.
+   */
   prestart?(context: Pick<EngineContext, 'asset' | 'log'>): Promise<void>;
-  /** Loads the code. @throws LoadError if it is not a valid program for this runtime, or whatever the code throws */
+  /**
+   * Loads the code.
+   * @throws LoadError if it is not a valid program for this runtime, or whatever the code throws
+   */
   open(context: EngineContext): Promise<Program>;
 }

@@ -1,4 +1,5 @@
-// Collects a program's standard error: logs it line by line, and retains the tail for a failed item's message.
+// Collects a program's standard error: logs it line by line, and retains the tail for a failed
+// item's message.
 import { logCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 
 const tailCharsMax = 4_000;

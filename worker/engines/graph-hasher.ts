@@ -1,4 +1,5 @@
-// Hashes everything that is reachable from a value, to detect changes. Objects count with their identity, so a replaced function or an equal copy is a change.
+// Hashes everything that is reachable from a value, to detect changes. Objects count with their
+// identity, so a replaced function or an equal copy is a change.
 
 export class GraphHasher {
   readonly #ids = new WeakMap<object, number>();
@@ -42,7 +43,10 @@ export class GraphHasher {
     return hash;
   }
 
-  /** Waits for the values of the settled promises met so far. False if there were no new ones, so that the last hashes are complete. */
+  /**
+   * Waits for the values of the settled promises met so far. False if there were no new ones, so
+   * that the last hashes are complete.
+   */
   async readPromises(): Promise<boolean> {
     const hadNew = this.#hasNewPromises;
     this.#hasNewPromises = false;
@@ -52,7 +56,8 @@ export class GraphHasher {
 
   /** Runs none of the app's getters. */
   #childrenOf(value: object): Iterable<unknown> {
-    if (value instanceof Map) return [...(value as Map<unknown, unknown>).keys(), ...value.values()];
+    if (value instanceof Map)
+      return [...(value as Map<unknown, unknown>).keys(), ...value.values()];
     if (value instanceof Set || Array.isArray(value)) return value as Iterable<unknown>;
     if (value instanceof Date) return [value.getTime()];
     if (value instanceof URL || value instanceof URLSearchParams) return [String(value)];
@@ -65,8 +70,13 @@ export class GraphHasher {
     // Its state cannot be read, so it counts as changed: a new object has a new identity.
     if (isNativeIterator(value)) return [{}];
     // The prototype of a generator function would pass for a generator.
-    const keys = Reflect.ownKeys(value).filter((key) => key !== 'prototype' || !tagOf(value).endsWith('GeneratorFunction'));
-    return keys.flatMap((key): unknown[] => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);
+    const keys = Reflect.ownKeys(value).filter(
+      (key) => key !== 'prototype' || !tagOf(value).endsWith('GeneratorFunction'),
+    );
+    return keys.flatMap((key): unknown[] => [
+      key,
+      Object.getOwnPropertyDescriptor(value, key)?.value,
+    ]);
   }
 
   #valueOf(promise: Promise<unknown>): unknown {
@@ -87,11 +97,17 @@ function wordsOf(value: object): Uint8Array | Uint32Array | undefined {
   if (!ArrayBuffer.isView(view)) return undefined;
   const { buffer, byteOffset, byteLength } = view;
   const isAligned = (byteOffset | byteLength) % 4 === 0;
-  return isAligned ? new Uint32Array(buffer, byteOffset, byteLength / 4) : new Uint8Array(buffer, byteOffset, byteLength);
+  return isAligned
+    ? new Uint32Array(buffer, byteOffset, byteLength / 4)
+    : new Uint8Array(buffer, byteOffset, byteLength);
 }
 
 const tagOf = (value: object) => Object.prototype.toString.call(value).slice(8, -1);
 
-/** Generators included. Their prototypes, which libraries hold on to, have the same tag but own properties. */
+/**
+ * Generators included. Their prototypes, which libraries hold on to, have the same tag but own
+ * properties.
+ */
 const isNativeIterator = (value: object) =>
-  /(?:Generator|Iterator|Iterator Helper)$/.test(tagOf(value)) && Reflect.ownKeys(value).length === 0;
+  /(?:Generator|Iterator|Iterator Helper)$/.test(tagOf(value)) &&
+  Reflect.ownKeys(value).length === 0;

@@ -32,7 +32,8 @@ test('every saved state follows from the one before it, and none with a flipped 
   });
   await program.run('', { index: 0 });
   expect(states.length).toBeGreaterThan(8);
-  const reaches = (from: Uint8Array[], to: Uint8Array[], item = '') => program.reaches!(item, { index: 0 }, from, to);
+  const reaches = (from: Uint8Array[], to: Uint8Array[], item = '') =>
+    program.reaches!(item, { index: 0 }, from, to);
   for (const [place, state] of states.slice(1).entries()) {
     expect(await reaches(states[place]!, state)).toBe(true);
     const flipped = state.map((piece) => piece.slice());

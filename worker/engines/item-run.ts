@@ -1,4 +1,5 @@
-// Drives one item's machine. The machine is synchronous, so between time slices this handles the page's messages and fetches shared files.
+// Drives one item's machine. The machine is synchronous, so between time slices this handles the
+// page's messages and fetches shared files.
 import { ItemClock, type ClockState } from '../item/clock.ts';
 import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
 import { canonicalBytes } from '../machine/canonical.ts';
@@ -12,7 +13,10 @@ import { StderrBuffer } from './error-text.ts';
 import type { SharedFileCache } from './shared-bytes.ts';
 import type { Meter } from '../item/usage-meter.ts';
 
-/** Bounds how long the page waits for a response, and how long a machine continues after a stop request. */
+/**
+ * Bounds how long the page waits for a response, and how long a machine continues after a stop
+ * request.
+ */
 const sliceMs = 40;
 
 export interface ItemTask {
@@ -85,27 +89,45 @@ export class ItemRun {
     for (const [id, text] of extra?.said ?? []) this.#textOf(id).add(encoder.encode(text));
   }
 
-  /** Returns the process that failed; undefined if all succeeded, or the machine has reached `polls`. */
+  /**
+   * Returns the process that failed; undefined if all succeeded, or the machine has reached
+   * `polls`.
+   */
   async runToEnd(polls = Infinity): Promise<Process | undefined> {
     const { context, bytes } = this.deps;
     for (;;) {
       const end = this.#runSlice(polls);
       if (end === 'done' || (end === 'paused' && this.machine.polls >= polls)) return undefined;
-      if (end === 'failed') return this.machine.processes.find(({ ended }) => ended !== undefined && ended.exitCode !== 0);
-      if (end === 'stuck') throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
+      if (end === 'failed')
+        return this.machine.processes.find(
+          ({ ended }) => ended !== undefined && ended.exitCode !== 0,
+        );
+      if (end === 'stuck')
+        throw new ProgramError(
+          'Stopped',
+          'The programs wait for each other, and none of them can go on.',
+        );
       await (end === 'outside' ? bytes.fetchMissing() : context.pause());
       // The page has taken the state, and will terminate this Worker.
       if (this.#stopped) await new Promise(() => undefined);
     }
   }
 
-  /** Runs until `polls`, and returns everything that determines what the machine does next. Equal states have equal bytes. */
+  /**
+   * Runs until `polls`, and returns everything that determines what the machine does next. Equal
+   * states have equal bytes.
+   */
   async stateAt(polls: number): Promise<Uint8Array> {
     await this.runToEnd(polls);
-    return canonicalBytes(this.machine, this.#scheduler.memories(), [this.#clock?.state() ?? this.#ticks, this.#random.state()]);
+    return canonicalBytes(this.machine, this.#scheduler.memories(), [
+      this.#clock?.state() ?? this.#ticks,
+      this.#random.state(),
+    ]);
   }
 
-  /** The machine is paused here, because the page's messages are only handled between time slices. */
+  /**
+   * The machine is paused here, because the page's messages are only handled between time slices.
+   */
   save(stay: boolean): EngineSnapshot {
     this.#stopped ||= stay;
     const extra: ExtraState = {

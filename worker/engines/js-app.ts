@@ -1,4 +1,5 @@
-// Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between calls.
+// Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between
+// calls.
 import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import {
   unsaveableStateError,
@@ -22,13 +23,19 @@ export interface AppModule {
   readonly restore?: (saved: unknown, task: object) => unknown;
 }
 
-/** A state with more values is inspected only when it is saved, because that would slow down every call. */
+/**
+ * A state with more values is inspected only when it is saved, because that would slow down every
+ * call.
+ */
 const inspectedValuesMax = 20_000;
 
 type TaskOfItem = Readonly<Record<'args' | 'read' | 'text' | 'log', unknown>>;
 
 /** `origin`: the clock and the random numbers outside of any call. */
-export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed): Promise<Program> {
+export async function appOf(
+  load: () => Promise<AppModule>,
+  origin: ClockAndSeed,
+): Promise<Program> {
   let current = sourcesOf(origin, 0);
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
@@ -36,10 +43,15 @@ export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed
   const recorded = new ModuleVariables();
   const { onCall, save, restore } = await recorded.record(load);
   if (typeof onCall !== 'function')
-    throw new LoadError('The code has no function onCall: it must have `export function onCall(call, state) { ... }`.');
+    throw new LoadError(
+      'The code has no function onCall: it must have `export function onCall(call, state) { ... }`.',
+    );
   let state: unknown = {};
   const inspect = (revives = false) => inspectState(state, revives || restore !== undefined);
-  /** The latest inspection, if still valid. For a state too large to inspect again, it is reused until the next save. */
+  /**
+   * The latest inspection, if still valid. For a state too large to inspect again, it is reused
+   * until the next save.
+   */
   let inspection: Inspection | undefined;
 
   // An app with `save` decides what its snapshot contains.
@@ -47,10 +59,15 @@ export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed
   await watched?.reset();
   const variables = (): Variables => {
     const name = watched?.changed();
-    return name === undefined ? { kind: watched ? 'unchanged' : 'custom' } : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
+    return name === undefined
+      ? { kind: watched ? 'unchanged' : 'custom' }
+      : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
   };
 
-  /** Refuses only the call that makes the state unsaveable, so that a call can still repair a state that already is. */
+  /**
+   * Refuses only the call that makes the state unsaveable, so that a call can still repair a state
+   * that already is.
+   */
   const guarded = async (isNew: boolean, call: () => unknown) => {
     const before = isNew && save === undefined ? (inspection ??= inspect()) : undefined;
     if (before !== undefined && before.count > inspectedValuesMax) return call();
@@ -60,12 +77,20 @@ export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed
     await reply.catch(() => undefined);
     inspection = inspect();
     if (inspection.problem === undefined) return reply;
-    throw Object.assign(new Error(`The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`), {
-      name: unsaveableStateError,
-    });
+    throw Object.assign(
+      new Error(
+        `The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`,
+      ),
+      {
+        name: unsaveableStateError,
+      },
+    );
   };
 
-  /** `revives`: at an upgrade, classes and whatever else cannot be saved are for the next version to restore. */
+  /**
+   * `revives`: at an upgrade, classes and whatever else cannot be saved are for the next version to
+   * restore.
+   */
   const snapshot = (revives: boolean) => {
     if (save !== undefined) return save(state);
     inspection = inspect(revives);
@@ -81,7 +106,9 @@ export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed
       const task = { args, read, text, log, ...sources };
       current = sourcesOf('at' in item ? item : origin, 'place' in item ? item.place : 0);
       if (item.kind === 'call')
-        return guarded(item.isNew === true, () => onCall(decodeValue(item.call), state, { ...task, caller: item.caller }));
+        return guarded(item.isNew === true, () =>
+          onCall(decodeValue(item.call), state, { ...task, caller: item.caller }),
+        );
       if (item.kind === 'save' || item.kind === 'retire') return snapshot(item.kind === 'retire');
       if (item.kind === 'variables') return variables();
       if (item.state === null) return undefined;
@@ -96,7 +123,8 @@ export async function appOf(load: () => Promise<AppModule>, origin: ClockAndSeed
   };
 }
 
-const advice = (problem: string) => `The state contains ${problem}. Keep plain data there, or export save and restore.`;
+const advice = (problem: string) =>
+  `The state contains ${problem}. Keep plain data there, or export save and restore.`;
 
 interface Sources {
   readonly now: () => number;
@@ -113,7 +141,8 @@ function replaceGlobals({ now, random }: Sources): void {
   seedGlobals(globalThis, random);
   Date.now = () => Math.floor(now());
   globalThis.Date = new Proxy(Date, {
-    construct: (date, given, target) => Reflect.construct(date, given.length === 0 ? [now()] : given, target) as Date,
+    construct: (date, given, target) =>
+      Reflect.construct(date, given.length === 0 ? [now()] : given, target) as Date,
     apply: (date) => new date(now()).toString(),
   });
 }

@@ -12,16 +12,19 @@ test.each([
   'let seed = 1;\nconst next = () => (seed = (seed * 16807) % 2147483647);',
   'let state = 123456789;\nfunction next() {\n  state ^= state << 13;\n  return state;\n}',
 ])('finds %s', (code) => {
-  expect(fixedSeedLine(`// A simulation.\n${code}\nexport default () => 1;`)).toBe(code.split('\n')[0]);
+  expect(fixedSeedLine(`// A simulation.\n${code}\nexport default () => 1;`)).toBe(
+    code.split('\n')[0],
+  );
 });
 
-test.each(['rng ??= mulberry32(42);', 'if (!rng) rng = seedrandom("x");', 'if (rng === undefined) {\n    rng = new Chance(SEED);\n  }'])(
-  'finds %s inside the function',
-  (code) => {
-    const line = fixedSeedLine(`let rng;\nexport default () => {\n  ${code}\n  return rng();\n};`);
-    expect(line?.trim()).toBe(code.split('\n').slice(0, 2).at(-1)!.trim());
-  },
-);
+test.each([
+  'rng ??= mulberry32(42);',
+  'if (!rng) rng = seedrandom("x");',
+  'if (rng === undefined) {\n    rng = new Chance(SEED);\n  }',
+])('finds %s inside the function', (code) => {
+  const line = fixedSeedLine(`let rng;\nexport default () => {\n  ${code}\n  return rng();\n};`);
+  expect(line?.trim()).toBe(code.split('\n').slice(0, 2).at(-1)!.trim());
+});
 
 test.each([
   'let table;\nexport default (n) => (table ??= primes(1000))[n];',

@@ -1,9 +1,12 @@
-// Detects a module-level generator with a fixed seed. Each worker loads the module again, so items would share numbers.
-// A closure's state cannot be observed, so this is a heuristic over the source, and only ever leads to a warning.
+// Detects a module-level generator with a fixed seed. Each worker loads the module again, so items
+// would share numbers. A closure's state cannot be observed, so this is a heuristic over the
+// source, and only ever leads to a warning.
 
-const generatorName = /rand|rng|seed|mulberry|xo(?:r|ro)?shi|alea|mersenne|twister|lcg|splitmix|sfc32|jsf32|pcg|chance/i;
+const generatorName =
+  /rand|rng|seed|mulberry|xo(?:r|ro)?shi|alea|mersenne|twister|lcg|splitmix|sfc32|jsf32|pcg|chance/i;
 /** `const rng = mulberry32(42)`, `faker.seed(SEED)`, and a bundler's `(0, lib.seedrandom)("x")`. */
-const seededCall = /^(?:(?:export )?(?:const|let|var) )?(?:[\w$.]+ ?= ?)?(?:new |\(0, )?([\w$.]+)\)?\( ?(?:\d|['"`]|\w*seed)/i;
+const seededCall =
+  /^(?:(?:export )?(?:const|let|var) )?(?:[\w$.]+ ?= ?)?(?:new |\(0, )?([\w$.]+)\)?\( ?(?:\d|['"`]|\w*seed)/i;
 /** `let seed = 42`, the state of a hand-written generator. */
 const seedVariable = /^(?:let|var) (\w*(?:seed|rng|rand)\w*|state) ?= ?\d/i;
 /** `rng ??= mulberry32(42)`, or `if (!rng) rng = mulberry32(42)` on one or two lines. */
@@ -18,8 +21,12 @@ export function fixedSeedLine(code: string): string | undefined {
     const start = line.slice(0, 200);
     if (generatorName.test(seededCall.exec(start)?.[1] ?? '')) return true;
     const variable = seedVariable.exec(start)?.[1];
-    return variable !== undefined && new RegExp(`\\b${variable} ?(?:[+*^]=|=[^=;\\n][^;\\n]{0,80}\\b${variable}\\b)`).test(code);
+    return (
+      variable !== undefined &&
+      new RegExp(`\\b${variable} ?(?:[+*^]=|=[^=;\\n][^;\\n]{0,80}\\b${variable}\\b)`).test(code)
+    );
   });
 }
 
-const lineAt = (code: string, index: number): string => code.slice(code.lastIndexOf('\n', index) + 1).split('\n', 1)[0]!;
+const lineAt = (code: string, index: number): string =>
+  code.slice(code.lastIndexOf('\n', index) + 1).split('\n', 1)[0]!;

@@ -1,4 +1,5 @@
-// The JavaScript engine. Calls an ES module's default export for each item, or an app's `onCall` for each call.
+// The JavaScript engine. Calls an ES module's default export for each item, or an app's `onCall`
+// for each call.
 import { LoadError } from '../item/errors.ts';
 import { appOf, type AppModule } from './js-app.ts';
 import { fixedSeedLine } from './js-fixed-seed.ts';
@@ -18,7 +19,10 @@ function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
   };
 }
 
-/** For the `fetch` that the command line bundles with a job (web/terminal/stand-ins). Unlike `task.read`, it works while the code loads. */
+/**
+ * For the `fetch` that the command line bundles with a job (web/terminal/stand-ins). Unlike
+ * `task.read`, it works while the code loads.
+ */
 function provideSharedFiles({ shared, read }: EngineContext): void {
   const readSharedFile = (path: unknown) => {
     const index = shared.findIndex((file) => file.role === 'data' && file.path === path);
@@ -26,21 +30,32 @@ function provideSharedFiles({ shared, read }: EngineContext): void {
     const { bytes } = shared[index]!;
     return bytes === 0 ? Promise.resolve(new Uint8Array(0)) : read(index, 0, bytes);
   };
-  Object.defineProperty(globalThis, Symbol.for('lull.readSharedFile'), { value: readSharedFile, configurable: true });
+  Object.defineProperty(globalThis, Symbol.for('lull.readSharedFile'), {
+    value: readSharedFile,
+    configurable: true,
+  });
 }
 
 export const js: Engine = {
   async open(context) {
     const { url, code, app, epochMs, seed, log } = context;
-    const load = () => import(/* @vite-ignore */ url) as Promise<{ default?: unknown; allowRandomAtLoad?: unknown } & AppModule>;
+    const load = () =>
+      import(/* @vite-ignore */ url) as Promise<
+        { default?: unknown; allowRandomAtLoad?: unknown } & AppModule
+      >;
     if (app) return appOf(load, { at: epochMs, chance: seed });
     provideSharedFiles(context);
     const module = await load();
     if (typeof module.default !== 'function')
-      throw new LoadError('The code has no default function: it must have `export default (item, task) => ...`.');
+      throw new LoadError(
+        'The code has no default function: it must have `export default (item, task) => ...`.',
+      );
     const run = module.default as Program['run'];
     const allowRandomAtLoad = module.allowRandomAtLoad === true;
     const suspect = allowRandomAtLoad ? undefined : fixedSeedLine(code);
-    return { run: suspect === undefined ? run : warningOnce(run, () => log(fixedSeedWarning(suspect))), allowRandomAtLoad };
+    return {
+      run: suspect === undefined ? run : warningOnce(run, () => log(fixedSeedWarning(suspect))),
+      allowRandomAtLoad,
+    };
   },
 };

@@ -22,9 +22,17 @@ beforeAll(async () => {
 const task = { index: 0 };
 const layer: Layer = { kind: 'module', path: 'own.js', options: { from: 1 } };
 
-async function opened(source: string, overrides: Partial<EngineContext> = {}, layers: Layer[] = [layer]) {
+async function opened(
+  source: string,
+  overrides: Partial<EngineContext> = {},
+  layers: Layer[] = [layer],
+) {
   const moduleUrls = new Map([['own.js', `data:text/javascript,${encodeURIComponent(source)}`]]);
-  const program = await openCommand(copier, { version: 3, checked: true, moduleUrls, ...overrides }, 'stoppable');
+  const program = await openCommand(
+    copier,
+    { version: 3, checked: true, moduleUrls, ...overrides },
+    'stoppable',
+  );
   program.setLayers!(layers);
   return program;
 }
@@ -39,7 +47,8 @@ const numbering = `export default (call, next, { state, options }) => {
 
 test('a module changes what a program reads, and its state starts over with each item', async () => {
   const program = await opened(numbering);
-  for (let item = 0; item < 2; item++) expect(await program.run('abc', task)).toMatchObject({ stdout: '1234' });
+  for (let item = 0; item < 2; item++)
+    expect(await program.run('abc', task)).toMatchObject({ stdout: '1234' });
 });
 
 test('module state resumes in another sandbox, and the interval can be replayed', async () => {
@@ -52,9 +61,15 @@ test('module state resumes in another sandbox, and the interval can be replayed'
     void first.run('abcdefgh', task);
   });
   const state = [concatBytes([...(await first.save!(true))!.parts])];
-  expect(await (await opened(numbering)).run('abcdefgh', task, state)).toMatchObject({ stdout: '123456789' });
+  expect(await (await opened(numbering)).run('abcdefgh', task, state)).toMatchObject({
+    stdout: '123456789',
+  });
   expect(await (await opened(numbering)).reaches!('abcdefgh', task, [], state)).toBe(true);
-  expect(await (await opened(numbering.replace('48', '49'))).reaches!('abcdefgh', task, [], state)).toBe(false);
+  expect(
+    await (
+      await opened(numbering.replace('48', '49'))
+    ).reaches!('abcdefgh', task, [], state),
+  ).toBe(false);
 });
 
 test('a call that waits for a shared file counts once', async () => {
@@ -63,7 +78,9 @@ test('a call that waits for a shared file counts once', async () => {
     { role: 'data', path: 'rows', bytes: 3 },
   ] as const;
   const read = async (file: number) => new Uint8Array(file === 0 ? copier : [1, 2, 3]);
-  expect(await (await opened(numbering, { code: 'tool < rows', shared, read })).run('', task)).toMatchObject({ stdout: '123' });
+  expect(
+    await (await opened(numbering, { code: 'tool < rows', shared, read })).run('', task),
+  ).toMatchObject({ stdout: '123' });
 });
 
 test.each([
@@ -72,15 +89,31 @@ test.each([
   ['is async', 'async (call, next) => next(call)', 'must not be async'],
   ['overruns the buffer', '() => ({ data: new Uint8Array(2) })', 'no valid answer to read'],
   ['makes the program wait for ever', '() => ({ waitsFor: "outside" })', 'no valid answer to read'],
-  ['passes a call on twice', '(call, next) => { next(call); try { next(call); } catch {} return 2; }', 'may call next() once'],
-  ['keeps a function', '(call, next, { state }) => { state.f = next; return next(call); }', 'cannot be saved'],
-  ['keeps too much', '(call, next, { state }) => { state.all = new Uint8Array(1e5); return next(call); }', 'more than 64 KiB'],
+  [
+    'passes a call on twice',
+    '(call, next) => { next(call); try { next(call); } catch {} return 2; }',
+    'may call next() once',
+  ],
+  [
+    'keeps a function',
+    '(call, next, { state }) => { state.f = next; return next(call); }',
+    'cannot be saved',
+  ],
+  [
+    'keeps too much',
+    '(call, next, { state }) => { state.all = new Uint8Array(1e5); return next(call); }',
+    'more than 64 KiB',
+  ],
 ])('the item fails if the module %s', async (_, source, message) => {
   await expect((await opened(`export default ${source};`)).run('a', task)).rejects.toThrow(message);
 });
 
 test('a module that does not load, or was not preloaded, is never skipped', async () => {
-  await expect(opened('throw new Error("broken");')).rejects.toThrow('"own.js" does not load: Error: broken');
+  await expect(opened('throw new Error("broken");')).rejects.toThrow(
+    '"own.js" does not load: Error: broken',
+  );
   await expect(opened('export const other = 1;')).rejects.toThrow('must have `export default');
-  await expect((await opened(numbering, {}, [{ kind: 'module', path: 'other.js' }])).run('a', task)).rejects.toThrow('not preloaded');
+  await expect(
+    (await opened(numbering, {}, [{ kind: 'module', path: 'other.js' }])).run('a', task),
+  ).rejects.toThrow('not preloaded');
 });

@@ -1,5 +1,6 @@
-// Notices when an app's calls change data that no snapshot contains: variables of its module, closures, private fields and new globals.
-// Whatever a call creates outlives it only if it is attached to one of these, so it is enough to record those that exist after loading.
+// Notices when an app's calls change data that no snapshot contains: variables of its module,
+// closures, private fields and new globals. Whatever a call creates outlives it only if it is
+// attached to one of these, so it is enough to record those that exist after loading.
 import { GraphHasher } from './graph-hasher.ts';
 import { scopeHook } from './instrument-scopes.ts';
 
@@ -16,7 +17,8 @@ export class ModuleVariables {
 
   /** Records the variables that instrumented code creates during `work`. */
   async record<T>(work: () => T | Promise<T>): Promise<T> {
-    const add = (variable: Variable) => this.#variables.length < variablesMax && this.#variables.push(variable);
+    const add = (variable: Variable) =>
+      this.#variables.length < variablesMax && this.#variables.push(variable);
     const { set } = WeakMap.prototype;
     // Compilers turn private fields into entries of a WeakMap, which cannot be listed.
     WeakMap.prototype.set = function (key, value) {
@@ -28,7 +30,8 @@ export class ModuleVariables {
       add(['the target of a bound function', () => bound]);
       return bind.apply(this, bound) as unknown;
     };
-    const hook = (getters: Record<string, () => unknown>) => Object.entries(getters).forEach(([name, read]) => add([`\`${name}\``, read]));
+    const hook = (getters: Record<string, () => unknown>) =>
+      Object.entries(getters).forEach(([name, read]) => add([`\`${name}\``, read]));
     Object.defineProperty(globalThis, scopeHook, { value: hook, configurable: true });
     try {
       return await work();
@@ -52,8 +55,14 @@ export class ModuleVariables {
 
   #hashes(): (readonly [name: string, hash: number])[] {
     const added = Object.keys(globalThis).filter((key) => !this.#builtIns.has(key));
-    const globals = added.map((key): Variable => [`\`${key}\``, () => Reflect.get(globalThis, key) as unknown]);
+    const globals = added.map((key): Variable => [
+      `\`${key}\``,
+      () => Reflect.get(globalThis, key) as unknown,
+    ]);
     const seen = new Set<unknown>([globalThis]);
-    return [...this.#variables, ...globals].map(([name, read]) => [name, this.#hasher.hash(read, seen)]);
+    return [...this.#variables, ...globals].map(([name, read]) => [
+      name,
+      this.#hasher.hash(read, seen),
+    ]);
   }
 }

@@ -1,5 +1,7 @@
 /// <reference types="node" />
-// Builds the Python engine's assets. A cold start takes four seconds on a donor, and a start from a memory snapshot less than one. The snapshot is made here, and cached for builds with the same Pyodide version and modules.
+// Builds the Python engine's assets. A cold start takes four seconds on a donor, and a start from a
+// memory snapshot less than one. The snapshot is made here, and cached for builds with the same
+// Pyodide version and modules.
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -21,14 +23,21 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
     lull_program: await readFile(new URL('python/program.py', import.meta.url), 'utf8'),
   });
   const [wasm, library, snapshot] = await Promise.all([
-    cachedOnDisk(version, async () => compressed(await readFile(resolve('pyodide/pyodide.asm.wasm')))),
+    cachedOnDisk(version, async () =>
+      compressed(await readFile(resolve('pyodide/pyodide.asm.wasm'))),
+    ),
     readFile(resolve('pyodide/python_stdlib.zip')),
-    cachedOnDisk(`${version}\0${modules}\0${JSON.stringify(pythonOptions)}`, async () => compressed(await snapshotWith(modules))),
+    cachedOnDisk(`${version}\0${modules}\0${JSON.stringify(pythonOptions)}`, async () =>
+      compressed(await snapshotWith(modules)),
+    ),
   ]);
   return { 'python.wasm.gz': wasm, 'python-library.zip': library, 'python.snapshot.gz': snapshot };
 }
 
-/** Lists the packages available for this Python. Their wheels are not part of the site (docs/operating.md). */
+/**
+ * Lists the packages available for this Python. Their wheels are not part of the site
+ * (docs/operating.md).
+ */
 export const pythonLockFile = async (): Promise<Record<string, Uint8Array>> => ({
   'packages/pyodide-lock.json': await readFile(resolve('pyodide/pyodide-lock.json')),
 });
@@ -51,7 +60,11 @@ async function cachedOnDisk(from: string, make: () => Promise<Uint8Array>): Prom
 /** `modules`: their sources by name, as JSON. */
 async function snapshotWith(modules: string): Promise<Uint8Array> {
   // Without `indexURL`, Pyodide infers its location from a stack trace, which test runners rewrite.
-  const python = await loadPyodide({ ...pythonOptions, indexURL: dirname(resolve('pyodide/pyodide.mjs')), _makeSnapshot: true });
+  const python = await loadPyodide({
+    ...pythonOptions,
+    indexURL: dirname(resolve('pyodide/pyodide.mjs')),
+    _makeSnapshot: true,
+  });
   python.globals.set('modules', modules);
   python.runPython(`
 import json, sys, types

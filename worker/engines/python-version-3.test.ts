@@ -1,22 +1,35 @@
-// What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are tested in web/python.
+// What manifest version 3 changes in the Python engine. Functions and values sent by lull.py are
+// tested in web/python.
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pack, unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
 import { parseJsonForPython } from '../../web/text/json/python-json.ts';
 import { roundValues } from '../../web/kernel/lib/verification/rounded-values.ts';
 import { encodeRow } from '../../web/kernel/lib/encoding/table-row.ts';
-import { decodeForPython, decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import {
+  decodeForPython,
+  decodeValue,
+  encodeValue,
+} from '../../web/kernel/lib/encoding/value-codec.ts';
 import { pythonAssets } from './python-assets.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 
 let assets: TestEngineJob['assets'];
 let python: EngineInNode;
 beforeAll(async () => {
-  [assets, python] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
+  [assets, python] = await Promise.all([
+    pythonAssets().then(unpacked),
+    EngineInNode.start('engines/python.ts'),
+  ]);
 }, 120_000);
 afterAll(() => python.end());
 
 const open = (code: string, semantics: TestEngineJob['semantics'] = {}) =>
-  python.open({ code, shared: [], assets, semantics: { version: 3, epochMs: Date.UTC(2026, 0), ...semantics } });
+  python.open({
+    code,
+    shared: [],
+    assets,
+    semantics: { version: 3, epochMs: Date.UTC(2026, 0), ...semantics },
+  });
 const evaluating = `
 from array import array
 from collections import *
@@ -39,7 +52,8 @@ const encoded = (expression: string) => python.runEncoded(encodeValue(expression
 
 test('strftime knows the GNU directives, and raises for one that it lacks', async () => {
   await open(evaluating);
-  const formatted = (pattern: string) => python.run(`datetime(2020, 1, 5, 15).strftime(${JSON.stringify(pattern)})`);
+  const formatted = (pattern: string) =>
+    python.run(`datetime(2020, 1, 5, 15).strftime(${JSON.stringify(pattern)})`);
   expect(await formatted('é %-d %e %P %k %l %%k %f%z')).toBe('é 5  5 pm 15  3 %k 000000');
   await expect(formatted('%Y %^a')).rejects.toThrow("does not support '%^a'");
 });
@@ -52,7 +66,13 @@ sys.left_behind = True
 def run(item):
     return [at_load, time.time(), random.random(), id([])]`;
   const observed = async (prestart: boolean) => {
-    await python.open({ code, shared: [], assets, prestart, semantics: { version: 3, epochMs: Date.UTC(2026, 0), checked: true } });
+    await python.open({
+      code,
+      shared: [],
+      assets,
+      prestart,
+      semantics: { version: 3, epochMs: Date.UTC(2026, 0), checked: true },
+    });
     return python.run(0);
   };
   expect(await observed(true)).toEqual(await observed(false));
@@ -85,7 +105,14 @@ test('a reduce step and table rows get exact types', async () => {
 
 test('JSON input arrives as json.loads reads it, and pages still read it', async () => {
   await open(evaluating);
-  for (const text of ['2.0', '1e+16', '1000000000000000000', '{"2": 1, "1": "é"}', `[${'0.5, '.repeat(99)}-0.0]`, '[1, 2.5]']) {
+  for (const text of [
+    '2.0',
+    '1e+16',
+    '1000000000000000000',
+    '{"2": 1, "1": "é"}',
+    `[${'0.5, '.repeat(99)}-0.0]`,
+    '[1, 2.5]',
+  ]) {
     const item = encodeValue(parseJsonForPython(text));
     expect(decodeValue(await python.runEncoded(item))).toBe(text.replaceAll('"', "'"));
     expect(decodeValue(item)).toEqual(JSON.parse(text));
@@ -94,7 +121,8 @@ test('JSON input arrives as json.loads reads it, and pages still read it', async
 
 test('checks with a tolerance round the floats inside Python values', async () => {
   await open(evaluating);
-  const near = async (x: string) => roundValues(unpack(pack([await encoded(`(${x}, [${x}] * 20, ${x}j)`)]))!, 1e-9).bytes;
+  const near = async (x: string) =>
+    roundValues(unpack(pack([await encoded(`(${x}, [${x}] * 20, ${x}j)`)]))!, 1e-9).bytes;
   expect(await near('3.0000000000000004')).toEqual(await near('3.0'));
   expect(await near('3.001')).not.toEqual(await near('3.0'));
 });
@@ -159,13 +187,30 @@ def run(item, task):
 
 test.each([
   { generator: 'left out', step: 'total += rng.random()', saved: 'None', resumes: false },
-  { generator: 'left out, in an object', step: 'total += model.rng.random()', saved: 'rng', resumes: false },
+  {
+    generator: 'left out, in an object',
+    step: 'total += model.rng.random()',
+    saved: 'rng',
+    resumes: false,
+  },
   { generator: 'saved', step: 'total += rng.random()', saved: 'rng', resumes: true },
-  { generator: 'pickled', step: 'total += rng.random()', saved: 'pickle.dumps(rng)', resumes: true },
+  {
+    generator: 'pickled',
+    step: 'total += rng.random()',
+    saved: 'pickle.dumps(rng)',
+    resumes: true,
+  },
   { generator: 'used only for the setup', step: 'total += setup', saved: 'None', resumes: true },
-  { generator: 'created for each step', step: 'rng = random.Random(at); total += rng.random()', saved: 'None', resumes: true },
-])('a move does not change the result if a local generator is $generator', async ({ step, saved, resumes }) => {
-  await open(`
+  {
+    generator: 'created for each step',
+    step: 'rng = random.Random(at); total += rng.random()',
+    saved: 'None',
+    resumes: true,
+  },
+])(
+  'a move does not change the result if a local generator is $generator',
+  async ({ step, saved, resumes }) => {
+    await open(`
 import pickle, random, types
 def save(task, *state): task.checkpoint(state)
 def run(item, task):
@@ -177,7 +222,10 @@ def run(item, task):
         ${step}
         if at < 3: save(task, at + 1, total, ${saved})
     return [first, total]`);
-  const [, total] = (await python.run(0)) as number[];
-  expect(python.logs.join()).toMatch(resumes ? /^$/ : /lack the random generator in '(rng|model)' of run/);
-  expect(await python.run(0)).toEqual([resumes ? 3 : 0, total]);
-});
+    const [, total] = (await python.run(0)) as number[];
+    expect(python.logs.join()).toMatch(
+      resumes ? /^$/ : /lack the random generator in '(rng|model)' of run/,
+    );
+    expect(await python.run(0)).toEqual([resumes ? 3 : 0, total]);
+  },
+);

@@ -1,4 +1,5 @@
-// Runs the engine's script in a Node Worker, with the same Pyodide, snapshot and shims as in a browser.
+// Runs the engine's script in a Node Worker, with the same Pyodide, snapshot and shims as in a
+// browser.
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { pythonAssets } from './python-assets.ts';
@@ -9,21 +10,28 @@ import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worke
 let assets: TestEngineJob['assets'];
 let python: EngineInNode;
 beforeAll(async () => {
-  [assets, python] = await Promise.all([pythonAssets().then(unpacked), EngineInNode.start('engines/python.ts')]);
+  [assets, python] = await Promise.all([
+    pythonAssets().then(unpacked),
+    EngineInNode.start('engines/python.ts'),
+  ]);
 }, 60_000);
 afterAll(() => python.end());
 
 const bytes = (text: string) => new TextEncoder().encode(text);
-const open = (code: string, more: Partial<Parameters<EngineInNode['open']>[0]> = {}) => python.open({ code, shared: [], assets, ...more });
+const open = (code: string, more: Partial<Parameters<EngineInNode['open']>[0]> = {}) =>
+  python.open({ code, shared: [], assets, ...more });
 const read = async (file: File) => {
   await readFiles([file]);
   return file;
 };
 /** What `run` gives for an item, where `run` is an expression. */
 async function valuesOf(expressions: readonly string[], before = ''): Promise<unknown[]> {
-  await open(`${before}\ndef run(item, task):\n    return [lambda: ${expressions.join(', lambda: ')}][item]()`);
+  await open(
+    `${before}\ndef run(item, task):\n    return [lambda: ${expressions.join(', lambda: ')}][item]()`,
+  );
   const values: unknown[] = [];
-  for (const index of expressions.keys()) values.push(await python.run(index).catch((error: Error) => `${error.name}: ${error.message}`));
+  for (const index of expressions.keys())
+    values.push(await python.run(index).catch((error: Error) => `${error.name}: ${error.message}`));
   return values;
 }
 
@@ -53,7 +61,9 @@ describe('values', () => {
         fc.bigInt64Array(),
         fc.array(tie('value')),
         fc.dictionary(key, tie('value'), { noNullPrototype: true }),
-        fc.array(fc.tuple(fc.integer(), tie('value')), { minLength: 1 }).map((entries) => new Map(entries)),
+        fc
+          .array(fc.tuple(fc.integer(), tie('value')), { minLength: 1 })
+          .map((entries) => new Map(entries)),
         fc.array(fc.oneof(fc.integer(), fc.string())).map((values) => new Set(values)),
       ),
     }));
@@ -100,7 +110,10 @@ describe('values', () => {
       ['Point(1, [2])', { x: 1, y: [2] }],
       ['Frame(), Scalar()', [[{ a: 1 }], 2.5]],
       ['{"fig": Figure()}', "ResultError: The result cannot be sent: result['fig'] is a Figure."],
-      ['[0, {"a": (x for x in ())}]', "ResultError: The result cannot be sent: result[1]['a'] is a generator (make it a list)."],
+      [
+        '[0, {"a": (x for x in ())}]',
+        "ResultError: The result cannot be sent: result[1]['a'] is a generator (make it a list).",
+      ],
       ['{"a": 1j}', "ResultError: The result cannot be sent: result['a'] is a complex."],
       ['loop', 'RecursionError: maximum recursion depth exceeded'],
     ];
@@ -154,18 +167,29 @@ async def run(item, task):
   });
 
   test('imports its wheels, compiled ones too', async () => {
-    const wheels = [compiledWheel(), fakeWheel('pure-1.0-py3-none-any.whl', { 'pure/__init__.py': 'def twice(x): return 2 * x' })];
+    const wheels = [
+      compiledWheel(),
+      fakeWheel('pure-1.0-py3-none-any.whl', { 'pure/__init__.py': 'def twice(x): return 2 * x' }),
+    ];
     const shared = await Promise.all(
-      wheels.map(async (wheel) => ({ role: 'package' as const, path: wheel.name, content: new Uint8Array(await wheel.arrayBuffer()) })),
+      wheels.map(async (wheel) => ({
+        role: 'package' as const,
+        path: wheel.name,
+        content: new Uint8Array(await wheel.arrayBuffer()),
+      })),
     );
-    await open('import fast, os, pure\ndef run(item, task):\n    return [pure.twice(fast.pi(item)), os.listdir()]', { shared });
+    await open(
+      'import fast, os, pure\ndef run(item, task):\n    return [pure.twice(fast.pi(item)), os.listdir()]',
+      { shared },
+    );
     expect(await python.run(10_000)).toEqual([expect.closeTo(2 * Math.PI, 3), []]);
   });
 
   test('draws with a headless backend, and starts a new figure after `plt.show()`', async () => {
     // What the backend uses of Matplotlib, whose wheel needs a download.
     const wheel = fakeWheel('matplotlib-3.10-py3-none-any.whl', {
-      'matplotlib/_pylab_helpers.py': 'figures = []\nclass Gcf: get_active, destroy_all = lambda: figures[-1], figures.clear',
+      'matplotlib/_pylab_helpers.py':
+        'figures = []\nclass Gcf: get_active, destroy_all = lambda: figures[-1], figures.clear',
       'matplotlib/backend_bases.py': 'class FigureManagerBase: pass',
       'matplotlib/backends/backend_agg.py': 'class FigureCanvasAgg: pass',
     });
@@ -176,15 +200,27 @@ def run(block):
     figures.append(manager())
     manager.pyplot_show(block=block)
     return len(figures)`;
-    await open(code, { shared: [{ role: 'package', path: wheel.name, content: new Uint8Array(await wheel.arrayBuffer()) }] });
+    await open(code, {
+      shared: [
+        { role: 'package', path: wheel.name, content: new Uint8Array(await wheel.arrayBuffer()) },
+      ],
+    });
     expect([await python.run(false), await python.run(null)]).toEqual([1, 0]);
     expect(python.logs).toEqual([expect.stringContaining('donors have no screen')]);
   });
 
   test('receives files', async () => {
-    await open('def run(item, task):\n    return [item.name, item.size, item.text(), item.bytes(), item]');
+    await open(
+      'def run(item, task):\n    return [item.name, item.size, item.text(), item.bytes(), item]',
+    );
     const file = new File(['ab'], 'a.txt', { type: 'text/plain' });
-    const [name, size, text, content, same] = (await python.run(await read(file))) as [string, number, string, Uint8Array, File];
+    const [name, size, text, content, same] = (await python.run(await read(file))) as [
+      string,
+      number,
+      string,
+      Uint8Array,
+      File,
+    ];
     expect([name, size, text, content]).toEqual(['a.txt', 2, 'ab', bytes('ab')]);
     expect([same.name, same.type, await same.text()]).toEqual(['a.txt', 'text/plain', 'ab']);
   });
@@ -223,10 +259,18 @@ ZeroDivisionError: division by zero`,
   });
 
   test.each([
-    ['def run(item, task):\n  return (1', 'SyntaxError', "'(' was never closed (line 2)\n    return (1\n           ^"],
+    [
+      'def run(item, task):\n  return (1',
+      'SyntaxError',
+      "'(' was never closed (line 2)\n    return (1\n           ^",
+    ],
     ['import nump', 'ModuleNotFoundError', "No module named 'nump'"],
     ['x = 1', 'LoadError', 'The code has no function called run: it needs `def run(item, task):`.'],
-    ['def run(): pass', 'LoadError', 'The function must take the item and the task: `def run(item, task):`.'],
+    [
+      'def run(): pass',
+      'LoadError',
+      'The function must take the item and the task: `def run(item, task):`.',
+    ],
   ])('are reported when loading %j', async (code, name, message) => {
     expect(await thrown(open(code))).toMatchObject({ name, message });
   });
@@ -236,7 +280,10 @@ ZeroDivisionError: division by zero`,
       'import ctypes, sys\ndef run(item, task):\n    if item == 1: sys.exit(3)\n    if item == 2: ctypes.CFUNCTYPE(None)(123456789)()\n    return item',
     );
     expect(await thrown(python.run(1))).toMatchObject({ name: 'SystemExit', message: '3' });
-    expect(await thrown(python.run(2))).toMatchObject({ name: 'PythonCrash', message: expect.stringContaining('Python itself crashed') });
+    expect(await thrown(python.run(2))).toMatchObject({
+      name: 'PythonCrash',
+      message: expect.stringContaining('Python itself crashed'),
+    });
     expect(await python.run(3)).toBe(3);
   });
 });
@@ -254,6 +301,10 @@ def run(item, task):
   const whole = (await python.run(0)) as { drawn: number[] };
   expect(whole).toMatchObject({ first: 0 });
   expect(await python.run(0)).toEqual({ first: 3, drawn: whole.drawn });
-  await open('async def run(item, task):\n    await task.checkpoint(item)\n    task.checkpoint({"open": open})');
-  await expect(python.run(0)).rejects.toThrow('The state cannot be saved: is a builtin_function_or_method');
+  await open(
+    'async def run(item, task):\n    await task.checkpoint(item)\n    task.checkpoint({"open": open})',
+  );
+  await expect(python.run(0)).rejects.toThrow(
+    'The state cannot be saved: is a builtin_function_or_method',
+  );
 });

@@ -1,4 +1,6 @@
-// The Python engine, for a module with `def run(item, task):`. It runs in Pyodide, which starts from a memory snapshot (python-assets.ts). One interpreter computes all items of a Worker, so globals persist between items, as in any Python process.
+// The Python engine, for a module with `def run(item, task):`. It runs in Pyodide, which starts
+// from a memory snapshot (python-assets.ts). One interpreter computes all items of a Worker, so
+// globals persist between items, as in any Python process.
 import { withShimmedFetch, filesUrl, removeShims } from './python/stand-ins.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide, type PyodideAPI } from 'pyodide';
@@ -12,7 +14,11 @@ redirectGlobals();
 
 async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
   const bytes = async (name: string) => new Uint8Array(await asset(name));
-  const [wasm, library, snapshot] = await Promise.all([bytes('python.wasm'), bytes('python-library.zip'), bytes('python.snapshot')]);
+  const [wasm, library, snapshot] = await Promise.all([
+    bytes('python.wasm'),
+    bytes('python-library.zip'),
+    bytes('python.snapshot'),
+  ]);
   return withShimmedFetch({ 'pyodide.asm.wasm': wasm, 'python_stdlib.zip': library }, () =>
     loadPyodide({
       ...pythonOptions,

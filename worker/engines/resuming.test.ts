@@ -1,4 +1,5 @@
-// Edge cases of resuming from a saved state: a program either resumes or is refused with the reason.
+// Edge cases of resuming from a saved state: a program either resumes or is refused with the
+// reason.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { stoppableVersion } from '../../web/kernel/lib/wasi/stoppable-format.ts';
@@ -9,7 +10,10 @@ import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';
 import type { Program } from './engine.ts';
 import engine from './wasi.ts';
 
-/** Takes all memory that it gets, then calls itself 1 500 times for each byte of its input line, and works at the bottom. */
+/**
+ * Takes all memory that it gets, then calls itself 1 500 times for each byte of its input line, and
+ * works at the bottom.
+ */
 let stoppable: Uint8Array;
 beforeAll(async () => {
   const down = `function down(depth: i32): i32 {
@@ -25,7 +29,11 @@ beforeAll(async () => {
 
 const task = { index: 0 };
 
-function opened({ program = stoppable, memoryMiB = 8, pause = async (): Promise<void> => undefined } = {}): Promise<Program> {
+function opened({
+  program = stoppable,
+  memoryMiB = 8,
+  pause = async (): Promise<void> => undefined,
+} = {}): Promise<Program> {
   const bytes = cappedModule(program, pagesOf(memoryMiB));
   let now = 0;
   return engine.open({
@@ -51,7 +59,9 @@ async function savedState(): Promise<Uint8Array[]> {
 }
 
 test('resumes 3 000 calls deep, and memory.grow fails as it did before', async () => {
-  expect(await (await opened()).run('', task, await savedState())).toMatchObject({ stdout: '3000 -1' });
+  expect(await (await opened()).run('', task, await savedState())).toMatchObject({
+    stdout: '3000 -1',
+  });
 });
 
 test('reports recursion that is too deep for the browser', async () => {
@@ -60,17 +70,25 @@ test('reports recursion that is too deep for the browser', async () => {
 
 test('a state that does not fit in memory is refused, and the item can restart', async () => {
   const small = await opened({ memoryMiB: 4 });
-  await expect(small.run('x', task, await savedState())).rejects.toThrow('The saved state needs 7 MiB');
+  await expect(small.run('x', task, await savedState())).rejects.toThrow(
+    'The saved state needs 7 MiB',
+  );
   expect(await small.run('x', task)).toMatchObject({ stdout: '3000 -1' });
 });
 
 test('a state of another version is refused', async () => {
   const head = encodeValue({ version: 0 });
   const piece = concatBytes([Uint8Array.of(head.length, 0, 0, 0), head]);
-  await expect((await opened()).run('x', task, [piece])).rejects.toThrow('The state is from another version of Lull.');
+  await expect((await opened()).run('x', task, [piece])).rejects.toThrow(
+    'The state is from another version of Lull.',
+  );
 });
 
 test('a program from another rewriter version is refused', async () => {
-  const text = Buffer.from(stoppable).toString('latin1').replace(`"version":${stoppableVersion}`, '"version":0');
-  await expect(opened({ program: Buffer.from(text, 'latin1') })).rejects.toThrow('made stoppable by another version');
+  const text = Buffer.from(stoppable)
+    .toString('latin1')
+    .replace(`"version":${stoppableVersion}`, '"version":0');
+  await expect(opened({ program: Buffer.from(text, 'latin1') })).rejects.toThrow(
+    'made stoppable by another version',
+  );
 });

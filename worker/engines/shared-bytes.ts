@@ -30,14 +30,21 @@ export class SharedFileCache {
     return parts.length === 1 ? parts[0] : concatBytes(parts);
   }
 
-  /** Fetches the chunk that `get` missed last. @throws Error with the page's message if it is unavailable */
+  /**
+   * Fetches the chunk that `get` missed last.
+   * @throws Error with the page's message if it is unavailable
+   */
   async fetchMissing(): Promise<void> {
     if (this.#missing !== undefined) await this.#fetch(this.#missing.file, this.#missing.piece);
   }
 
   async prefetch(files: readonly number[]): Promise<void> {
     for (const file of files)
-      await Promise.all(Array.from({ length: Math.ceil(this.files[file]!.bytes / chunkBytes) }, (_, piece) => this.#fetch(file, piece)));
+      await Promise.all(
+        Array.from({ length: Math.ceil(this.files[file]!.bytes / chunkBytes) }, (_, piece) =>
+          this.#fetch(file, piece),
+        ),
+      );
   }
 
   async #fetch(file: number, piece: number): Promise<void> {
@@ -45,6 +52,9 @@ export class SharedFileCache {
     this.#chunks.set(file, chunks);
     if (chunks.has(piece)) return;
     const from = piece * chunkBytes;
-    chunks.set(piece, await this.read(file, from, Math.min(this.files[file]!.bytes, from + chunkBytes)));
+    chunks.set(
+      piece,
+      await this.read(file, from, Math.min(this.files[file]!.bytes, from + chunkBytes)),
+    );
   }
 }

@@ -1,5 +1,6 @@
-// Old and new donors compare results and snapshots of version 2 jobs and of apps, so these must not change by a byte.
-// The hashes were recorded by running this file at commit f0c8a37. Record new ones only there.
+// Old and new donors compare results and snapshots of version 2 jobs and of apps, so these must not
+// change by a byte. The hashes were recorded by running this file at commit f0c8a37. Record new
+// ones only there.
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
@@ -9,8 +10,24 @@ import { itemRandom } from '../item/random.ts';
 import { assemble } from '../machine/testing/wat.ts';
 import { openCommand } from './testing/open-command.ts';
 
-const paths = ['a', 'b', 'a/b', 'a/', 'x/../b', '.', '', 'tmp', 'dev', 'dev/null', 'dev/stdout', 'dev/urandom'];
-/** Arguments are constants, or generated: `out` is a fresh address, `small` and `big` are integers of 32 and 64 bits. */
+const paths = [
+  'a',
+  'b',
+  'a/b',
+  'a/',
+  'x/../b',
+  '.',
+  '',
+  'tmp',
+  'dev',
+  'dev/null',
+  'dev/stdout',
+  'dev/urandom',
+];
+/**
+ * Arguments are constants, or generated: `out` is a fresh address, `small` and `big` are integers
+ * of 32 and 64 bits.
+ */
 const calls = [
   'path_open 3 1 path 1 big big 0 out',
   'path_open fd 1 path small big big small out',
@@ -53,7 +70,9 @@ function generatedProgram(): Uint8Array {
     const [name, ...words] = line.split(' ');
     const args = words.flatMap((word) => generators[word]?.() ?? Number(word));
     const types = args.map((arg) => (typeof arg === 'bigint' ? 'i64' : 'i32'));
-    imports.add(`(import "wasi_snapshot_preview1" "${name}" (func $${name} (param ${types.join(' ')}) (result i32)))`);
+    imports.add(
+      `(import "wasi_snapshot_preview1" "${name}" (func $${name} (param ${types.join(' ')}) (result i32)))`,
+    );
     return `(i32.store (i32.const ${(end += 128)}) (call $${name} ${args.map((arg, i) => `(${types[i]}.const ${arg})`).join(' ')}))`;
   };
   const body = Array.from({ length: 800 }, () => call(calls[below(calls.length)]!));
@@ -78,26 +97,32 @@ const sha256 = (value: unknown) => createHash('sha256').update(encodeValue(value
 
 test('the result and the system call count of a version 2 job are unchanged', async () => {
   const program = await openCommand(plain);
-  expect(sha256([await program.run('input', { index: 3 }), program.meter!.systemCalls])).toMatchInlineSnapshot(
-    `"36138d9cd88889e4bb4943d9b633aacabe9b51ae6b8eac67efe4a67c03428f82"`,
-  );
+  expect(
+    sha256([await program.run('input', { index: 3 }), program.meter!.systemCalls]),
+  ).toMatchInlineSnapshot(`"36138d9cd88889e4bb4943d9b633aacabe9b51ae6b8eac67efe4a67c03428f82"`);
 });
 
 test('its checkpoints are unchanged, and resume', async () => {
   const pieces: Uint8Array[] = [];
   let now = 0;
-  const pause = async (): Promise<void> => void pieces.push(concatBytes((await program.save!(false))!.parts));
+  const pause = async (): Promise<void> =>
+    void pieces.push(concatBytes((await program.save!(false))!.parts));
   const program = await openCommand(prepared, { elapsed: () => (now += 100), pause }, 'stoppable');
   const result = sha256(await program.run('input', { index: 3 }));
   expect(pieces.length).toBeGreaterThan(20);
-  expect(sha256([result, pieces])).toMatchInlineSnapshot(`"1bfcd561ac8012a0595a9cd73d38f5ab1d559fea3f9962a26c4a2ac9bf0115bb"`);
+  expect(sha256([result, pieces])).toMatchInlineSnapshot(
+    `"1bfcd561ac8012a0595a9cd73d38f5ab1d559fea3f9962a26c4a2ac9bf0115bb"`,
+  );
   const next = await openCommand(prepared, {}, 'stoppable');
   expect(sha256(await next.run('input', { index: 3 }, pieces.slice(0, 20)))).toBe(result);
 });
 
 test('the state of an app is unchanged', async () => {
   const app = await openCommand(prepared, { app: true }, 'stoppable');
-  await app.run({ kind: 'call', call: encodeValue('hi'), at: 1.8e12, chance: '9'.repeat(64), place: 1 }, {});
+  await app.run(
+    { kind: 'call', call: encodeValue('hi'), at: 1.8e12, chance: '9'.repeat(64), place: 1 },
+    {},
+  );
   expect(sha256(await app.run({ kind: 'save' }, {}))).toMatchInlineSnapshot(
     `"fdf61f97ae20718b64f3e4e8d5c7410b44ada20ee9f6d6e7417d871f80f8ccd4"`,
   );

@@ -10,9 +10,13 @@ import type { CommandResult } from './wasi.ts';
 
 let python: Program;
 beforeAll(async () => {
-  python = await openCommand(await pythonBytes(), { version: 3, code: 'tool -S -u -c {} > /dev/stdout' });
+  python = await openCommand(await pythonBytes(), {
+    version: 3,
+    code: 'tool -S -u -c {} > /dev/stdout',
+  });
 }, 60_000);
-const run = async (script: string, index = 0) => (await python.run(`import os, sys, time\n${script}`, { index })) as CommandResult;
+const run = async (script: string, index = 0) =>
+  (await python.run(`import os, sys, time\n${script}`, { index })) as CommandResult;
 
 test.each([
   [
@@ -20,8 +24,16 @@ test.each([
     'print("a")\nfor p in "stdout", "fd/1": open("/dev/" + p, "w").write("b\\n")',
     'a\nb\nb',
   ],
-  ['standard output is a pipe', 'print(sys.stdout.seekable(), sys.stderr.seekable(), os.isatty(1))', 'False False False'],
-  ['/dev/zero is endless and no terminal', 'f = open("/dev/zero", "rb"); print(f.read(99999).count(0), f.isatty())', '99999 False'],
+  [
+    'standard output is a pipe',
+    'print(sys.stdout.seekable(), sys.stderr.seekable(), os.isatty(1))',
+    'False False False',
+  ],
+  [
+    '/dev/zero is endless and no terminal',
+    'f = open("/dev/zero", "rb"); print(f.read(99999).count(0), f.isatty())',
+    '99999 False',
+  ],
   [
     'a sleep shows on the clocks and in timestamps',
     `open("a", "w"); t = time.monotonic(); time.sleep(3600); open("b", "w")
@@ -38,17 +50,25 @@ print((time.monotonic() - t) // 60, (os.stat("b").st_mtime - os.stat("a").st_mti
 
 test('/dev/urandom and the time differ between items', async () => {
   const words = async (index: number) =>
-    String((await run('print(open("/dev/urandom", "rb").read(8).hex(), int(time.time()))', index)).stdout).split(' ');
+    String(
+      (await run('print(open("/dev/urandom", "rb").read(8).hex(), int(time.time()))', index))
+        .stdout,
+    ).split(' ');
   expect(new Set([...(await words(0)), ...(await words(1))]).size).toBe(4);
 }, 30_000);
 
 test('a link in out returns its target, or fails the item', async () => {
-  const { files } = await run('open("tmp/a", "w").write("data"); os.symlink("../tmp/a", "out/soft"); os.link("tmp/a", "out/hard")');
+  const { files } = await run(
+    'open("tmp/a", "w").write("data"); os.symlink("../tmp/a", "out/soft"); os.link("tmp/a", "out/hard")',
+  );
   expect([await files['soft']!.text(), await files['hard']!.text()]).toEqual(['data', 'data']);
   await expect(run('os.symlink(".", "out/loop")')).rejects.toThrow('"out/loop" cannot be returned');
 }, 30_000);
 
-/** Spins until a second thread, after a timeout of `ms`, raises a flag. Then prints the monotonic clock from before and after. */
+/**
+ * Spins until a second thread, after a timeout of `ms`, raises a flag. Then prints the monotonic
+ * clock from before and after.
+ */
 const watchdog = (ms: number) =>
   rewrite(
     assemble(`(module
@@ -71,14 +91,23 @@ const watchdog = (ms: number) =>
   );
 
 /** On a donor whose clock advances `stepMs` per reading, with a checkpoint at every pause. */
-async function timed(bytes: Uint8Array, job: Partial<EngineContext>, stepMs: number, from?: Uint8Array[]) {
+async function timed(
+  bytes: Uint8Array,
+  job: Partial<EngineContext>,
+  stepMs: number,
+  from?: Uint8Array[],
+) {
   const states = [from ?? []];
   let now = 0;
   const pause = async (): Promise<void> => {
     const piece = await program.save!(false);
     if (piece) states.push([...(piece.follows ? states.at(-1)! : []), concatBytes(piece.parts)]);
   };
-  const program = await openCommand(bytes, { version: 3, ...job, elapsed: () => (now += stepMs), pause }, 'stoppable');
+  const program = await openCommand(
+    bytes,
+    { version: 3, ...job, elapsed: () => (now += stepMs), pause },
+    'stoppable',
+  );
   const { stdout } = (await program.run('', { index: 0 }, from)) as CommandResult;
   const [start, end] = new BigUint64Array((stdout as Uint8Array).buffer, 0, 2);
   return { program, states, measuredMs: Number(end! - start!) / 1e6, realMs: now };
@@ -88,13 +117,17 @@ test('a timeout fires after real time while another thread computes, also across
   const bytes = watchdog(1_000);
   const whole = await timed(bytes, {}, 3);
   const moved = await timed(bytes, {}, 4, whole.states[whole.states.length >> 1]);
-  for (const ms of [whole.realMs, whole.measuredMs, moved.measuredMs]) expect(Math.floor(ms / 100)).toBe(10);
+  for (const ms of [whole.realMs, whole.measuredMs, moved.measuredMs])
+    expect(Math.floor(ms / 100)).toBe(10);
   expect(moved.realMs).toBeLessThan(700);
 }, 30_000);
 
 test('in a checked job it fires at the same instant on every donor, and every interval can be verified', async () => {
   const bytes = watchdog(20);
-  const [fast, slow] = [await timed(bytes, { checked: true }, 0), await timed(bytes, { checked: true }, 15)];
+  const [fast, slow] = [
+    await timed(bytes, { checked: true }, 0),
+    await timed(bytes, { checked: true }, 15),
+  ];
   expect(slow.measuredMs).toBe(fast.measuredMs);
   expect(slow.states.length).toBeGreaterThan(4);
   for (const [i, state] of slow.states.slice(1).entries())

@@ -1,12 +1,21 @@
-// The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
+// The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh
+// processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an
+// item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { commandProblem } from '../../web/kernel/lib/wasi/command-check.ts';
 import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
-import { readStoppableMetadata, stoppableSection, stoppableVersion } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import {
+  readStoppableMetadata,
+  stoppableSection,
+  stoppableVersion,
+} from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
 import { decodeItem } from '../../web/kernel/lib/encoding/table-row.ts';
 import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { isThreaded, threadsNeedStoppableMessage } from '../../web/kernel/lib/wasi/program-check.ts';
+import {
+  isThreaded,
+  threadsNeedStoppableMessage,
+} from '../../web/kernel/lib/wasi/program-check.ts';
 import { LoadError } from '../item/errors.ts';
 import { absolutePath } from '../machine/files.ts';
 import { formatFileUsage } from '../machine/layers.ts';
@@ -30,21 +39,39 @@ const engine: Engine = {
     const programs = await Promise.all(
       context.shared.flatMap(({ role, path, bytes }, file) =>
         role === 'program' || role === 'stoppable'
-          ? [context.read(file, 0, bytes).then((content) => [path, content, role === 'program'] as const)]
+          ? [
+              context
+                .read(file, 0, bytes)
+                .then((content) => [path, content, role === 'program'] as const),
+            ]
           : [],
       ),
     );
     const unchecked = programs.map(([path, content, isPlain]) => [path, isPlain ? content : null]);
-    const problem = commandProblem(context.code, Object.fromEntries(unchecked) as Record<string, Uint8Array | null>);
+    const problem = commandProblem(
+      context.code,
+      Object.fromEntries(unchecked) as Record<string, Uint8Array | null>,
+    );
     if (problem !== undefined) throw new LoadError(problem);
     const threaded = programs.find(([, content, isPlain]) => isPlain && isThreaded(content));
-    if (threaded !== undefined) throw new LoadError(`${threaded[0]} ${threadsNeedStoppableMessage}`);
+    if (threaded !== undefined)
+      throw new LoadError(`${threaded[0]} ${threadsNeedStoppableMessage}`);
     const line = parseCommandLine(context.code);
     const used = programs.filter(([path]) => line.commands.some(({ program }) => program === path));
-    const compiled = await Promise.all(used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const));
-    const shared = context.shared.flatMap(({ role, path, bytes }, file) => (role === 'data' ? [{ path, file, bytes }] : []));
+    const compiled = await Promise.all(
+      used.map(async ([path, bytes]) => [path, await programOf(bytes)] as const),
+    );
+    const shared = context.shared.flatMap(({ role, path, bytes }, file) =>
+      role === 'data' ? [{ path, file, bytes }] : [],
+    );
     if (context.app) return new CommandApp(context, line, new Map(compiled), shared);
-    return new CommandProgram(context, line, new Map(compiled), shared, await loadInterceptors(context.moduleUrls));
+    return new CommandProgram(
+      context,
+      line,
+      new Map(compiled),
+      shared,
+      await loadInterceptors(context.moduleUrls),
+    );
   },
 };
 export default engine;
@@ -62,7 +89,8 @@ async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram
 class CommandProgram implements Program {
   readonly meter = new Meter({ files: true, memory: true, system: true });
   /** From manifest version 3 on, a table row keeps its cells as written. */
-  readonly decode = (bytes: Uint8Array) => (this.context.version === undefined ? decodeValue(bytes) : decodeItem(bytes));
+  readonly decode = (bytes: Uint8Array) =>
+    this.context.version === undefined ? decodeValue(bytes) : decodeItem(bytes);
   readonly #bytes: SharedFileCache;
   readonly #concurrent: boolean;
   #currentRun: ItemRun | undefined;
@@ -88,7 +116,8 @@ class CommandProgram implements Program {
     try {
       const failed = await run.runToEnd();
       const { machine } = run;
-      if (failed !== undefined) throw errorOf(machine, failed, run.stderrOf(failed), context.memoryMiB);
+      if (failed !== undefined)
+        throw errorOf(machine, failed, run.stderrOf(failed), context.memoryMiB);
       run.flushStderr();
       this.#logUnreturnedFiles(machine);
       if (machine.memory.used.size > 0) context.log(formatFileUsage(machine.memory.used));
@@ -98,9 +127,15 @@ class CommandProgram implements Program {
     }
   }
 
-  async reaches(item: unknown, task: object, from: readonly Uint8Array[], to: readonly Uint8Array[]): Promise<boolean> {
+  async reaches(
+    item: unknown,
+    task: object,
+    from: readonly Uint8Array[],
+    to: readonly Uint8Array[],
+  ): Promise<boolean> {
     const claimed = await this.#begin(item, task, to);
-    // A state may have been saved in a system call, between two polls. The next poll is an instant that both machines can stop at.
+    // A state may have been saved in a system call, between two polls. The next poll is an instant
+    // that both machines can stop at.
     const polls = claimed.machine.polls + 1;
     const expected = await claimed.stateAt(polls);
     const repeated = await this.#begin(item, task, from.length > 0 ? from : undefined);
@@ -116,14 +151,23 @@ class CommandProgram implements Program {
     if (this.#currentRun !== undefined) this.#currentRun.machine.layers = layers;
   }
 
-  async #begin(item: unknown, task: object, from: readonly Uint8Array[] | undefined): Promise<ItemRun> {
+  async #begin(
+    item: unknown,
+    task: object,
+    from: readonly Uint8Array[] | undefined,
+  ): Promise<ItemRun> {
     const { context, line } = this;
     // A program that is not stoppable cannot wait for a fetch.
     if (!this.#concurrent) await this.#bytes.prefetch(this.shared.map(({ file }) => file));
     const fresh = async () => {
       const recording = await this.#recording();
       return machineFor(line, await commandInputOf(line, item, context.version), this.shared, {
-        ...{ outputMax, filesMax: context.memoryMiB * 2 ** 20, sideBySide: this.#concurrent, layers: this.#layers },
+        ...{
+          outputMax,
+          filesMax: context.memoryMiB * 2 ** 20,
+          sideBySide: this.#concurrent,
+          layers: this.#layers,
+        },
         posix: context.version !== undefined,
         ...(recording && { recording }),
       });
@@ -144,15 +188,25 @@ class CommandProgram implements Program {
   async #recording(): Promise<Uint8Array | undefined> {
     const replay = this.#layers.find((layer) => layer.kind === 'replay');
     if (replay === undefined) return undefined;
-    const file = this.shared.find(({ path }) => absolutePath(path) === absolutePath(replay.recording));
-    if (file === undefined) throw new Error(`Cannot replay "${replay.recording}": the job has no shared file of that name.`);
+    const file = this.shared.find(
+      ({ path }) => absolutePath(path) === absolutePath(replay.recording),
+    );
+    if (file === undefined)
+      throw new Error(
+        `Cannot replay "${replay.recording}": the job has no shared file of that name.`,
+      );
     return this.context.read(file.file, 0, file.bytes);
   }
 
   #logUnreturnedFiles({ root, processes }: ItemRun['machine']): void {
     const given = (id: number) => id < processes[0]!.id;
-    const left = filesBelow(root).filter(([path, { id }]) => !given(id) && !/^(?:out|tmp|dev)\//.test(path));
+    const left = filesBelow(root).filter(
+      ([path, { id }]) => !given(id) && !/^(?:out|tmp|dev)\//.test(path),
+    );
     const names = left.slice(0, 5).map(([path]) => path);
-    if (left.length > 0) this.context.log(`Not in the result, because they are not in the folder out: ${names.join(', ')}`);
+    if (left.length > 0)
+      this.context.log(
+        `Not in the result, because they are not in the folder out: ${names.join(', ')}`,
+      );
   }
 }

@@ -6,7 +6,13 @@ const ms = 1_000_000n;
 
 function donor(job: Partial<ClockOptions> = {}, nowMs = 0) {
   const logs: string[] = [];
-  const options = { seed: 'a1'.repeat(32), epochMs: 1.8e12, elapsed: () => nowMs, log: (line: string) => void logs.push(line), ...job };
+  const options = {
+    seed: 'a1'.repeat(32),
+    epochMs: 1.8e12,
+    elapsed: () => nowMs,
+    log: (line: string) => void logs.push(line),
+    ...job,
+  };
   return {
     logs,
     compute: (duration: number) => (nowMs += duration),
@@ -15,9 +21,13 @@ function donor(job: Partial<ClockOptions> = {}, nowMs = 0) {
 }
 
 test('every item starts in its own second, and the next job in others', () => {
-  const seconds = (length: number, job = {}) => Array.from({ length }, (_, index) => donor(job).clock(index).read('wall') / (1_000n * ms));
+  const seconds = (length: number, job = {}) =>
+    Array.from({ length }, (_, index) => donor(job).clock(index).read('wall') / (1_000n * ms));
   expect(new Set(seconds(50_000)).size).toBe(50_000);
-  expect(new Set([...seconds(500), ...seconds(500, { seed: 'b2'.repeat(32), epochMs: 1.8e12 + 3_000 })]).size).toBe(1_000);
+  expect(
+    new Set([...seconds(500), ...seconds(500, { seed: 'b2'.repeat(32), epochMs: 1.8e12 + 3_000 })])
+      .size,
+  ).toBe(1_000);
 });
 
 test('the first reading of a clock does not depend on when it is taken', () => {
@@ -58,7 +68,9 @@ test('a seeded job repeats its early readings, then catches up with real time', 
   const [fast, slow] = [1, 20].map((step) => {
     const { clock, compute } = donor({ seeded: true });
     const item = clock();
-    const early = (['wall', 'wall', 'cpu'] as const).map((name) => (compute(step), item.read(name)));
+    const early = (['wall', 'wall', 'cpu'] as const).map(
+      (name) => (compute(step), item.read(name)),
+    );
     compute(2_000);
     expect(item.read('cpu') / ms).toBe(BigInt(2_000 + 3 * step));
     return early;
@@ -66,11 +78,14 @@ test('a seeded job repeats its early readings, then catches up with real time', 
   expect(fast).toEqual(slow);
 });
 
-test.each([{}, { seeded: true }, { checked: true }] as const)('clock() is near zero and differs between items: %j', (job) => {
-  const sinceStart = (item: ItemClock) => -item.read('monotonic') + item.read('monotonic');
-  for (const read of [sinceStart, (item: ItemClock) => item.read('cpu')]) {
-    const readings = Array.from({ length: 5_000 }, (_, index) => read(donor(job).clock(index)));
-    expect(new Set(readings).size).toBe(5_000);
-    expect(readings.filter((reading) => reading <= 0n || reading > 3n * ms)).toEqual([]);
-  }
-});
+test.each([{}, { seeded: true }, { checked: true }] as const)(
+  'clock() is near zero and differs between items: %j',
+  (job) => {
+    const sinceStart = (item: ItemClock) => -item.read('monotonic') + item.read('monotonic');
+    for (const read of [sinceStart, (item: ItemClock) => item.read('cpu')]) {
+      const readings = Array.from({ length: 5_000 }, (_, index) => read(donor(job).clock(index)));
+      expect(new Set(readings).size).toBe(5_000);
+      expect(readings.filter((reading) => reading <= 0n || reading > 3n * ms)).toEqual([]);
+    }
+  },
+);

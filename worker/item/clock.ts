@@ -1,7 +1,8 @@
 // The clocks of one item, from manifest version 3 on. Times are in nanoseconds.
 //
-// Programs seed random generators from the time, and many items start within a second. So the wall clock and the monotonic clock each start,
-// at their first reading, from an origin that is unique to the item. They then advance in real time, or in virtual time if the job is checked.
+// Programs seed random generators from the time, and many items start within a second. So the wall
+// clock and the monotonic clock each start, at their first reading, from an origin that is unique
+// to the item. They then advance in real time, or in virtual time if the job is checked.
 import { itemRandom } from './random.ts';
 
 export type ClockName = 'wall' | 'monotonic' | 'cpu';
@@ -33,7 +34,10 @@ export interface ClockState {
 const microsecond = 1_000n;
 const millisecond = 1_000_000n;
 const second = 1_000_000_000n;
-/** A seeded item starts in virtual time, until either limit is reached: a generator is not always seeded from the very first reading. */
+/**
+ * A seeded item starts in virtual time, until either limit is reached: a generator is not always
+ * seeded from the very first reading.
+ */
 const startup = { real: 100n * millisecond, virtual: millisecond };
 /** About a millisecond, the resolution that the clocks report. */
 const skewBits = 20;
@@ -41,7 +45,8 @@ const skewBits = 20;
 const notices = {
   date: 'Lull: the date is not the real one. Each item has its own, so that time-based seeds differ.',
   checked: 'Lull: checked jobs have a virtual clock. It advances 1 ms per reading, plus any sleep.',
-  seeded: 'Lull: with a seed, the clock is virtual for the first 0.1 s. Later readings are not repeatable.',
+  seeded:
+    'Lull: with a seed, the clock is virtual for the first 0.1 s. Later readings are not repeatable.',
 };
 
 export class ItemClock {
@@ -76,7 +81,10 @@ export class ItemClock {
     return reading;
   }
 
-  /** Time since the item began, including sleeps. Advances virtual time like a reading, but starts no clock and logs nothing. */
+  /**
+   * Time since the item began, including sleeps. Advances virtual time like a reading, but starts
+   * no clock and logs nothing.
+   */
   elapsed(): bigint {
     this.#advance(this.options.checked ? millisecond : microsecond);
     return this.#state.running + this.#state.slept;
@@ -85,10 +93,14 @@ export class ItemClock {
   /** How far a clock is ahead of `elapsed()`. Starts that clock. */
   offset(name: ClockName): bigint {
     const { running, slept } = this.#state;
-    return name === 'cpu' ? this.#skew - slept : (this.#state[name] ??= this.origin - running - slept);
+    return name === 'cpu'
+      ? this.#skew - slept
+      : (this.#state[name] ??= this.origin - running - slept);
   }
 
-  /** Advances the clocks and returns immediately: nothing outside an item can change while it waits. */
+  /**
+   * Advances the clocks and returns immediately: nothing outside an item can change while it waits.
+   */
   sleep(duration: bigint): void {
     // File timestamps must show the sleep even if the program has never read the wall clock.
     this.offset('wall');
@@ -120,7 +132,9 @@ export class ItemClock {
     const { options } = this;
     if (options.checked) return undefined;
     const real = BigInt(Math.round((options.elapsed() - this.#startedMs) * 1e6));
-    return options.seeded && real < startup.real && this.#state.running < startup.virtual ? undefined : real;
+    return options.seeded && real < startup.real && this.#state.running < startup.virtual
+      ? undefined
+      : real;
   }
 
   #notify(notice: keyof typeof notices): void {
@@ -144,7 +158,10 @@ function originOf({ seed, epochMs }: ClockOptions, index: number): bigint {
   return seconds * second + BigInt(Math.floor(itemRandom(seed, index, undefined, 'clock')() * 1e9));
 }
 
-/** A keyed permutation of the index's low bits. Evenly spaced seeds would correlate the streams of linear generators such as rand(). */
+/**
+ * A keyed permutation of the index's low bits. Evenly spaced seeds would correlate the streams of
+ * linear generators such as rand().
+ */
 function permuted(seed: string, index: number, bits: number): number {
   const size = 2 ** bits;
   const key = itemRandom(seed, -1, undefined, 'clock');

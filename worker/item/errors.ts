@@ -1,5 +1,10 @@
-// Describes an item's error in plain strings. The thrown value is untrusted: it can be anything, and even reading it may throw.
-import { errorMessageCharsMax, errorNameCharsMax, errorStackCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+// Describes an item's error in plain strings. The thrown value is untrusted: it can be anything,
+// and even reading it may throw.
+import {
+  errorMessageCharsMax,
+  errorNameCharsMax,
+  errorStackCharsMax,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import type { SandboxError } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 
 export class LoadError extends Error {
@@ -10,17 +15,21 @@ export class ResultError extends Error {
 }
 
 /**
- * `codeUrl` is the blob URL from which the code was loaded. In the stack it is shown as `code`, and lines from other blobs are left out.
+ * `codeUrl` is the blob URL from which the code was loaded. In the stack it is shown as `code`, and
+ * lines from other blobs are left out.
  */
 export function describeThrown(thrown: unknown, index: number, codeUrl: string): SandboxError {
   const ours = thrown instanceof LoadError || thrown instanceof ResultError;
   return {
     index,
-    name: part(() => (isObject(thrown) ? thrown['name'] : 'Error'), 'Error').slice(0, errorNameCharsMax),
-    message: part(() => (isObject(thrown) ? thrown['message'] : thrown), 'Something was thrown that cannot be shown.').slice(
+    name: part(() => (isObject(thrown) ? thrown['name'] : 'Error'), 'Error').slice(
       0,
-      errorMessageCharsMax,
+      errorNameCharsMax,
     ),
+    message: part(
+      () => (isObject(thrown) ? thrown['message'] : thrown),
+      'Something was thrown that cannot be shown.',
+    ).slice(0, errorMessageCharsMax),
     stack: ours
       ? ''
       : tidied(

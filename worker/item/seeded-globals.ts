@@ -5,7 +5,10 @@ interface Scope {
   readonly crypto: Pick<Crypto, 'getRandomValues'>;
 }
 
-/** Call before the job's code loads, as libraries keep references to these functions. Self-contained, like `itemRandom`. */
+/**
+ * Call before the job's code loads, as libraries keep references to these functions.
+ * Self-contained, like `itemRandom`.
+ */
 export function seedGlobals(scope: Scope, random: () => number): void {
   const nativeGetRandomValues = scope.crypto.getRandomValues.bind(scope.crypto);
   const below = (limit: number) => Math.floor(random() * limit);
@@ -19,6 +22,8 @@ export function seedGlobals(scope: Scope, random: () => number): void {
       return array;
     },
     randomUUID: () =>
-      'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (digit) => (digit === 'x' ? below(16) : 8 + below(4)).toString(16)),
+      'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replaceAll(/[xy]/g, (digit) =>
+        (digit === 'x' ? below(16) : 8 + below(4)).toString(16),
+      ),
   });
 }

@@ -10,7 +10,13 @@ export class Meter {
   #memoryPeakBytes = 0;
 
   /** `sees`: what the engine can measure. The rest is omitted from the measurements. */
-  constructor(private readonly sees: { readonly files?: true; readonly memory?: true; readonly system?: true }) {}
+  constructor(
+    private readonly sees: {
+      readonly files?: true;
+      readonly memory?: true;
+      readonly system?: true;
+    },
+  ) {}
 
   recordMemory(bytes: number, ms: number): void {
     this.#memoryMiBMs += (bytes / 2 ** 20) * ms;
@@ -21,10 +27,18 @@ export class Meter {
   take(): MeteredUsage {
     const { sees, systemCalls, processes } = this;
     const files = this.files.take();
-    const sum = (field: 'opened' | 'readBytes' | 'writtenBytes') => files.reduce((all, file) => all + file[field], 0);
+    const sum = (field: 'opened' | 'readBytes' | 'writtenBytes') =>
+      files.reduce((all, file) => all + file[field], 0);
     const used: ResourceUsage = {
-      ...(sees.files && { filesOpened: sum('opened'), readBytes: sum('readBytes'), writtenBytes: sum('writtenBytes') }),
-      ...(sees.memory && { memoryMiBMs: this.#memoryMiBMs, memoryPeakBytes: this.#memoryPeakBytes }),
+      ...(sees.files && {
+        filesOpened: sum('opened'),
+        readBytes: sum('readBytes'),
+        writtenBytes: sum('writtenBytes'),
+      }),
+      ...(sees.memory && {
+        memoryMiBMs: this.#memoryMiBMs,
+        memoryPeakBytes: this.#memoryPeakBytes,
+      }),
       ...(sees.system && { systemCalls, processes }),
     };
     this.systemCalls = this.processes = this.#memoryMiBMs = this.#memoryPeakBytes = 0;

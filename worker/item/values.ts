@@ -22,10 +22,22 @@ export function inputOf(
   return inputs.encoding === 'bytes' ? bytes : decode(bytes);
 }
 
-/** Also encodes checkpoint state. @throws ResultError if the value is too large or cannot be encoded */
-export function encodeResult(value: unknown, bytesMax: number, what: 'result' | 'state' = 'result'): Uint8Array<ArrayBuffer> {
+/**
+ * Also encodes checkpoint state.
+ * @throws ResultError if the value is too large or cannot be encoded
+ */
+export function encodeResult(
+  value: unknown,
+  bytesMax: number,
+  what: 'result' | 'state' = 'result',
+): Uint8Array<ArrayBuffer> {
   // Checked before encoding, because copying a huge value would crash the Worker.
-  const size = typeof value === 'string' ? value.length : ArrayBuffer.isView(value) || value instanceof ArrayBuffer ? value.byteLength : 0;
+  const size =
+    typeof value === 'string'
+      ? value.length
+      : ArrayBuffer.isView(value) || value instanceof ArrayBuffer
+        ? value.byteLength
+        : 0;
   if (size > bytesMax) throw tooLarge(what, size, bytesMax);
   let bytes: Uint8Array<ArrayBuffer>;
   try {
@@ -38,5 +50,7 @@ export function encodeResult(value: unknown, bytesMax: number, what: 'result' | 
 }
 
 const tooLarge = (what: string, bytes: number, bytesMax: number) =>
-  new ResultError(`The ${what} is too large: ${mebibytes(bytes)} MiB, and one item may give at most ${mebibytes(bytesMax)} MiB.`);
+  new ResultError(
+    `The ${what} is too large: ${mebibytes(bytes)} MiB, and one item may give at most ${mebibytes(bytesMax)} MiB.`,
+  );
 const mebibytes = (bytes: number) => (bytes / 2 ** 20).toFixed(1);

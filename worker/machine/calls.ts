@@ -1,4 +1,5 @@
-// The machine's system calls, as plain data without pointers. A layer, which observes, refuses or records calls, is a function from one `SyscallHandler` to another.
+// The machine's system calls, as plain data without pointers. A layer, which observes, refuses or
+// records calls, is a function from one `SyscallHandler` to another.
 import type { ClockName } from '../item/clock.ts';
 
 /** WASI's error numbers. */
@@ -45,7 +46,10 @@ interface ByDescriptor {
   readonly fd: number;
 }
 interface ByPath {
-  /** Absolute, without `.` and `..`. Only its last component may be a symbolic link, which is not followed. */
+  /**
+   * Absolute, without `.` and `..`. Only its last component may be a symbolic link, which is not
+   * followed.
+   */
   readonly path: string;
 }
 
@@ -82,10 +86,22 @@ interface Operations {
   close: [ByDescriptor, never];
   /** Moves an open file to another number. */
   renumber: [ByDescriptor & { readonly to: number }, never];
-  /** `at`: an offset that leaves the file position unchanged, or null to use the position. `data` is valid until the next call. */
-  read: [ByDescriptor & { readonly most: number; readonly at: number | null }, { readonly data: Uint8Array }];
-  write: [ByDescriptor & { readonly data: Uint8Array; readonly at: number | null }, { readonly written: number }];
-  seek: [ByDescriptor & { readonly by: number; readonly from: 'start' | 'here' | 'end' }, { readonly position: number }];
+  /**
+   * `at`: an offset that leaves the file position unchanged, or null to use the position. `data` is
+   * valid until the next call.
+   */
+  read: [
+    ByDescriptor & { readonly most: number; readonly at: number | null },
+    { readonly data: Uint8Array },
+  ];
+  write: [
+    ByDescriptor & { readonly data: Uint8Array; readonly at: number | null },
+    { readonly written: number },
+  ];
+  seek: [
+    ByDescriptor & { readonly by: number; readonly from: 'start' | 'here' | 'end' },
+    { readonly position: number },
+  ];
   /** With `atLeast`, the file may only grow. */
   resize: [ByDescriptor & { readonly size: number; readonly atLeast: boolean }, never];
   /** Sets or clears append mode. */
@@ -94,7 +110,14 @@ interface Operations {
   /** At most `most` entries from number `from` on. */
   list: [
     ByDescriptor & { readonly from: number; readonly most: number },
-    { readonly entries: readonly { readonly name: string; readonly id: number; readonly type: FileType; readonly next: number }[] },
+    {
+      readonly entries: readonly {
+        readonly name: string;
+        readonly id: number;
+        readonly type: FileType;
+        readonly next: number;
+      }[];
+    },
   ];
   stat: [ByPath, Stat];
   makeFolder: [ByPath, never];
@@ -114,7 +137,10 @@ interface Operations {
   /** Lets other threads run. */
   yield: [object, never];
   startThread: [{ readonly argument: number }, { readonly thread: number }];
-  /** Blocks until the address is notified. `expected`: whether it still holds the value that the program expects. */
+  /**
+   * Blocks until the address is notified. `expected`: whether it still holds the value that the
+   * program expects.
+   */
   wait: [
     { readonly address: number; readonly expected: boolean; readonly until: bigint | undefined },
     { readonly end: (typeof waitEnds)[keyof typeof waitEnds] },
@@ -123,7 +149,9 @@ interface Operations {
 }
 export type Operation = keyof Operations;
 
-export type Syscall<Op extends Operation = Operation> = { [One in Op]: { readonly op: One } & Operations[One][0] }[Op];
+export type Syscall<Op extends Operation = Operation> = {
+  [One in Op]: { readonly op: One } & Operations[One][0];
+}[Op];
 /** A number is one of `errors`, or `done`. */
 export type SyscallResult<Op extends Operation> = Operations[Op][1] | number | Blocked;
 export type Handlers = { readonly [Op in Operation]: (call: Syscall<Op>) => SyscallResult<Op> };
@@ -133,7 +161,8 @@ export type SyscallHandler = <Op extends Operation>(call: Syscall<Op>) => Syscal
 export const waitEnds = { woken: 0, changed: 1, late: 2 } as const;
 
 /** True for an error number, `done` or `Blocked`: there is no result to read. */
-export const isErrnoOrBlocked = (result: object | number): result is number | Blocked => typeof result === 'number' || 'waitsFor' in result;
+export const isErrnoOrBlocked = (result: object | number): result is number | Blocked =>
+  typeof result === 'number' || 'waitsFor' in result;
 
 /** Thrown to unwind a program that exits. */
 export class Exit {

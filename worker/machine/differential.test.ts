@@ -1,4 +1,5 @@
-// Generated sequences of file calls give the same results as on the real file system, with snapshots in between.
+// Generated sequences of file calls give the same results as on the real file system, with
+// snapshots in between.
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import fc from 'fast-check';
@@ -7,7 +8,8 @@ import { done, errors, fileTypes } from './calls.ts';
 import { rights } from './rights.ts';
 import { buffer, result, Syscalls } from './testing/syscalls.ts';
 
-const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_DIRECTORY, O_EXCL, O_TRUNC, O_APPEND, O_NOFOLLOW } = fs.constants;
+const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_DIRECTORY, O_EXCL, O_TRUNC, O_APPEND, O_NOFOLLOW } =
+  fs.constants;
 const errnos: Readonly<Record<string, number>> = {
   EBADF: errors.badFile,
   EEXIST: errors.exists,
@@ -19,7 +21,10 @@ const errnos: Readonly<Record<string, number>> = {
   ENOTEMPTY: errors.notEmpty,
   EPERM: errors.notPermitted,
 };
-/** Other systems disagree with Linux on error numbers, trailing slashes, hard links to symbolic links, and pwrite in append mode. */
+/**
+ * Other systems disagree with Linux on error numbers, trailing slashes, hard links to symbolic
+ * links, and pwrite in append mode.
+ */
 const isLinux = process.platform === 'linux';
 
 // Every path ends in a name below its starting point, so none leaves the temporary directory.
@@ -27,7 +32,16 @@ const paths = fc.oneof(
   { weight: 2, arbitrary: fc.constantFrom('a', 'b', 'é') },
   {
     weight: 1,
-    arbitrary: fc.constantFrom('a/a', 'a/b', 'b//a', 'a/b/a', './b', 'a/../b', 'b/./a', ...(isLinux ? ['a/', 'b/', 'a/b/'] : [])),
+    arbitrary: fc.constantFrom(
+      'a/a',
+      'a/b',
+      'b//a',
+      'a/b/a',
+      './b',
+      'a/../b',
+      'b/./a',
+      ...(isLinux ? ['a/', 'b/', 'a/b/'] : []),
+    ),
   },
 );
 const steps = fc.record({
@@ -53,7 +67,15 @@ const steps = fc.record({
   path: paths,
   other: paths,
   access: fc.constantFrom(O_RDONLY, O_WRONLY, O_RDWR),
-  flags: fc.constantFrom(0, O_CREAT, O_CREAT | O_TRUNC, O_CREAT | O_APPEND, O_CREAT | O_EXCL, O_DIRECTORY, O_NOFOLLOW),
+  flags: fc.constantFrom(
+    0,
+    O_CREAT,
+    O_CREAT | O_TRUNC,
+    O_CREAT | O_APPEND,
+    O_CREAT | O_EXCL,
+    O_DIRECTORY,
+    O_NOFOLLOW,
+  ),
   n: fc.nat(20),
 });
 type Step = typeof steps extends fc.Arbitrary<infer T> ? T : never;
@@ -68,11 +90,17 @@ function perform(
 ): Pair | undefined {
   const [real, realOther] = [`${directory}/${path}`, `${directory}/${other}`];
   const text = () => sys.bytes.toString('utf8', buffer, buffer + sys.value);
-  const stat = () => (sys.bytes[16] === fileTypes.folder ? 'folder' : [16, 24, 32].map((at) => sys.bytes.readUInt32LE(at)));
+  const stat = () =>
+    sys.bytes[16] === fileTypes.folder
+      ? 'folder'
+      : [16, 24, 32].map((at) => sys.bytes.readUInt32LE(at));
   const nativeStat = (stats: fs.Stats) =>
-    stats.isDirectory() ? 'folder' : [fileTypes[stats.isFile() ? 'file' : 'symlink'], stats.nlink, stats.size];
+    stats.isDirectory()
+      ? 'folder'
+      : [fileTypes[stats.isFile() ? 'file' : 'symlink'], stats.nlink, stats.size];
   const has = (flag: number) => Number((flags & flag) !== 0);
-  const onFile = (pair: (fd: number, nativeFd: number) => Pair) => (open.length > 0 ? pair(...open[n % open.length]!) : undefined);
+  const onFile = (pair: (fd: number, nativeFd: number) => Pair) =>
+    open.length > 0 ? pair(...open[n % open.length]!) : undefined;
   const data = String(n).repeat(3);
   const nativeRead = (fd: number, at: number | null) => {
     const bytes = Buffer.alloc(data.length);
@@ -81,9 +109,21 @@ function perform(
   switch (op) {
     case 'open': {
       const how = has(O_CREAT) + 2 * has(O_DIRECTORY) + 4 * has(O_EXCL) + 8 * has(O_TRUNC);
-      const requested = BigInt((access === O_WRONLY ? 0 : rights.read) | (access === O_RDONLY ? 0 : rights.write));
+      const requested = BigInt(
+        (access === O_WRONLY ? 0 : rights.read) | (access === O_RDONLY ? 0 : rights.write),
+      );
       return [
-        sys.call('path_open', 3, 1 - has(O_NOFOLLOW), path, how, requested, 0n, has(O_APPEND), result),
+        sys.call(
+          'path_open',
+          3,
+          1 - has(O_NOFOLLOW),
+          path,
+          how,
+          requested,
+          0n,
+          has(O_APPEND),
+          result,
+        ),
         () => open.push([sys.value, fs.openSync(real, access | flags)]),
       ];
     }
@@ -100,23 +140,56 @@ function perform(
     case 'symlink':
       return [sys.call('path_symlink', other, 3, path), () => fs.symlinkSync(other, real)];
     case 'readlink':
-      return [sys.call('path_readlink', 3, path, buffer, 100, result), () => fs.readlinkSync(real), text];
+      return [
+        sys.call('path_readlink', 3, path, buffer, 100, result),
+        () => fs.readlinkSync(real),
+        text,
+      ];
     case 'stat':
-      return [sys.call('path_filestat_get', 3, 1, path, result), () => nativeStat(fs.statSync(real)), stat];
+      return [
+        sys.call('path_filestat_get', 3, 1, path, result),
+        () => nativeStat(fs.statSync(real)),
+        stat,
+      ];
     case 'lstat':
-      return [sys.call('path_filestat_get', 3, 0, path, result), () => nativeStat(fs.lstatSync(real)), stat];
+      return [
+        sys.call('path_filestat_get', 3, 0, path, result),
+        () => nativeStat(fs.lstatSync(real)),
+        stat,
+      ];
     case 'fstat':
-      return onFile((fd, native) => [sys.call('fd_filestat_get', fd, result), () => nativeStat(fs.fstatSync(native)), stat]);
+      return onFile((fd, native) => [
+        sys.call('fd_filestat_get', fd, result),
+        () => nativeStat(fs.fstatSync(native)),
+        stat,
+      ]);
     case 'read':
-      return onFile((fd, native) => [sys.call('fd_read', fd, ...sys.io(data), result), () => nativeRead(native, null), text]);
+      return onFile((fd, native) => [
+        sys.call('fd_read', fd, ...sys.io(data), result),
+        () => nativeRead(native, null),
+        text,
+      ]);
     case 'pread':
-      return onFile((fd, native) => [sys.call('fd_pread', fd, ...sys.io(data), BigInt(n), result), () => nativeRead(native, n), text]);
+      return onFile((fd, native) => [
+        sys.call('fd_pread', fd, ...sys.io(data), BigInt(n), result),
+        () => nativeRead(native, n),
+        text,
+      ]);
     case 'write':
-      return onFile((fd, native) => [sys.call('fd_write', fd, ...sys.io(data), result), () => fs.writeSync(native, data)]);
+      return onFile((fd, native) => [
+        sys.call('fd_write', fd, ...sys.io(data), result),
+        () => fs.writeSync(native, data),
+      ]);
     case 'pwrite':
-      return onFile((fd, native) => [sys.call('fd_pwrite', fd, ...sys.io(data), BigInt(n), result), () => fs.writeSync(native, data, n)]);
+      return onFile((fd, native) => [
+        sys.call('fd_pwrite', fd, ...sys.io(data), BigInt(n), result),
+        () => fs.writeSync(native, data, n),
+      ]);
     case 'truncate':
-      return onFile((fd, native) => [sys.call('fd_filestat_set_size', fd, BigInt(n)), () => fs.ftruncateSync(native, n)]);
+      return onFile((fd, native) => [
+        sys.call('fd_filestat_set_size', fd, BigInt(n)),
+        () => fs.ftruncateSync(native, n),
+      ]);
     case 'close':
       return onFile((fd, native) => {
         open.splice(n % open.length, 1);
@@ -125,7 +198,10 @@ function perform(
   }
 }
 
-function attempt(native: () => unknown): { readonly errno: number | undefined; readonly value?: unknown } {
+function attempt(native: () => unknown): {
+  readonly errno: number | undefined;
+  readonly value?: unknown;
+} {
   try {
     return { errno: done, value: native() };
   } catch (error) {
@@ -146,8 +222,11 @@ test('file calls behave as on the real file system', () => {
         const expected = attempt(native);
         // POSIX does not say which error wins when several apply.
         const ambiguous =
-          (step.op === 'open' && (step.flags & O_CREAT) !== 0 && expected.errno === errors.isFolder) ||
-          ((step.op === 'rename' || step.op === 'link') && `${step.path}${step.other}`.includes('/'));
+          (step.op === 'open' &&
+            (step.flags & O_CREAT) !== 0 &&
+            expected.errno === errors.isFolder) ||
+          ((step.op === 'rename' || step.op === 'link') &&
+            `${step.path}${step.other}`.includes('/'));
         const outcome = isLinux && !ambiguous ? Number : (code: unknown) => code === done;
         expect(outcome(errno)).toBe(outcome(expected.errno));
         expect(errno === done ? value?.() : undefined).toEqual(value && expected.value);

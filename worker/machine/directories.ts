@@ -1,8 +1,26 @@
 // The kernel's operations on names: opening, listing, linking, renaming and removing.
 import type { ItemClock } from '../item/clock.ts';
 import { done, errors, type Syscall, type Handlers } from './calls.ts';
-import { entryAt, hasMetadata, isBelow, nameCost, locationOf, release, requireQuota, resize, type Entry, type Folder } from './files.ts';
-import { newFile, openEntry, setEntry, type Machine, type OpenFile, type Process } from './machine.ts';
+import {
+  entryAt,
+  hasMetadata,
+  isBelow,
+  nameCost,
+  locationOf,
+  release,
+  requireQuota,
+  resize,
+  type Entry,
+  type Folder,
+} from './files.ts';
+import {
+  newFile,
+  openEntry,
+  setEntry,
+  type Machine,
+  type OpenFile,
+  type Process,
+} from './machine.ts';
 import { setTimes, statOf, touch, typeOf } from './metadata.ts';
 
 interface Location {
@@ -11,14 +29,24 @@ interface Location {
 }
 
 /** @throws Stopped if the quota is exceeded */
-function attach(machine: Machine, { folder, name }: Location, entry: Entry, clock: ItemClock | undefined): void {
+function attach(
+  machine: Machine,
+  { folder, name }: Location,
+  entry: Entry,
+  clock: ItemClock | undefined,
+): void {
   if (machine.posix) requireQuota(machine.room, nameCost(name, entry));
   setEntry(machine, folder, name, entry);
   touch(folder, clock);
 }
 
 /** Accounts for a name that has been removed or replaced. */
-function detach(machine: Machine, { folder, name }: Location, entry: Entry, clock: ItemClock | undefined): void {
+function detach(
+  machine: Machine,
+  { folder, name }: Location,
+  entry: Entry,
+  clock: ItemClock | undefined,
+): void {
   if (machine.posix) machine.room.held -= nameCost(name, entry);
   countLinks(machine, entry, -1);
   release(machine.room, entry);
@@ -29,14 +57,23 @@ function countLinks({ posix }: Machine, entry: Entry, change: number): void {
   if (posix && hasMetadata(entry)) entry.links = (entry.links ?? 1) + change;
 }
 
-/** The entry at `path`, with `/dev/stdin` and the like resolved through the process's descriptors. */
+/**
+ * The entry at `path`, with `/dev/stdin` and the like resolved through the process's descriptors.
+ */
 function find({ root }: Machine, open: Process['open'], path: string): Entry | number {
   const entry = entryAt(root, path);
-  return typeof entry === 'object' && entry.kind === 'device' ? (open[entry.fd]?.entry ?? errors.noEntry) : entry;
+  return typeof entry === 'object' && entry.kind === 'device'
+    ? (open[entry.fd]?.entry ?? errors.noEntry)
+    : entry;
 }
 
 /** Returns one of `errors` on failure. */
-export function openAt(machine: Machine, open: Process['open'], how: Omit<Syscall<'open'>, 'op'>, clock?: ItemClock): OpenFile | number {
+export function openAt(
+  machine: Machine,
+  open: Process['open'],
+  how: Omit<Syscall<'open'>, 'op'>,
+  clock?: ItemClock,
+): OpenFile | number {
   const { path, folder, create, exclusive, truncate, append, write } = how;
   let entry = find(machine, open, path);
   if (entry === errors.noEntry && create) {
@@ -51,7 +88,8 @@ export function openAt(machine: Machine, open: Process['open'], how: Omit<Syscal
   else if (create && exclusive) return errors.exists;
   if (folder && entry.kind !== 'folder') return errors.notFolder;
   if (entry.kind === 'symlink') return errors.loop;
-  if (entry.kind === 'folder' && (write || create || (truncate && machine.posix))) return errors.isFolder;
+  if (entry.kind === 'folder' && (write || create || (truncate && machine.posix)))
+    return errors.isFolder;
   const readOnly = entry.kind === 'shared' || (entry.kind === 'file' && entry.readOnly);
   if (readOnly && (write || truncate)) return errors.access;
   if (truncate && entry.kind === 'file' && typeOf(machine, entry) === 'file') {
@@ -61,9 +99,14 @@ export function openAt(machine: Machine, open: Process['open'], how: Omit<Syscal
   return openEntry(entry, path, { append, writes: write });
 }
 
-export function directoryOperations(machine: Machine, { open }: Process, clock: ItemClock | undefined) {
+export function directoryOperations(
+  machine: Machine,
+  { open }: Process,
+  clock: ItemClock | undefined,
+) {
   const { root, posix } = machine;
-  const vacancy = (path: string) => (typeof entryAt(root, path) === 'number' ? locationOf(root, path) : errors.exists);
+  const vacancy = (path: string) =>
+    typeof entryAt(root, path) === 'number' ? locationOf(root, path) : errors.exists;
   const create = (path: string, make: (id: number) => Entry): number => {
     const parentEntry = vacancy(path);
     if (typeof parentEntry === 'number') return parentEntry;
@@ -93,7 +136,8 @@ export function directoryOperations(machine: Machine, { open }: Process, clock: 
         if (entries.length === most) break;
         const found = dots.get(name) ?? entry.entries.get(name) ?? (posix ? undefined : entry);
         next++;
-        if (found !== undefined) entries.push({ name, id: found.id, type: typeOf(machine, found), next });
+        if (found !== undefined)
+          entries.push({ name, id: found.id, type: typeOf(machine, found), next });
       }
       return { entries };
     },
@@ -104,10 +148,14 @@ export function directoryOperations(machine: Machine, { open }: Process, clock: 
     lookup({ path }) {
       const entry = entryAt(root, path);
       if (typeof entry === 'number') return entry;
-      return { type: typeOf(machine, entry), target: entry.kind === 'symlink' ? entry.target : undefined };
+      return {
+        type: typeOf(machine, entry),
+        target: entry.kind === 'symlink' ? entry.target : undefined,
+      };
     },
     setTimes(call) {
-      const entry = 'path' in call ? find(machine, open, call.path) : (open[call.fd]?.entry ?? errors.badFile);
+      const entry =
+        'path' in call ? find(machine, open, call.path) : (open[call.fd]?.entry ?? errors.badFile);
       if (typeof entry === 'number') return entry;
       setTimes(entry, call, clock);
       return done;
@@ -164,5 +212,6 @@ export function directoryOperations(machine: Machine, { open }: Process, clock: 
 /** Paths are resolved relative to open directories, which must follow a rename. */
 function moveOpenFolders({ processes }: Machine, from: string, to: string): void {
   for (const file of processes.flatMap(({ open }) => open))
-    if (file?.entry.kind === 'folder' && isBelow(file.path, from)) file.path = to + file.path.slice(from.length);
+    if (file?.entry.kind === 'folder' && isBelow(file.path, from))
+      file.path = to + file.path.slice(from.length);
 }

@@ -72,12 +72,19 @@ export interface Folder extends Metadata {
 export type Entry = MemoryFile | Sink | Folder | Pipe | SharedFile | Device | Source | Symlink;
 
 export const hasMetadata = (entry: Entry): entry is MemoryFile | SharedFile | Folder | Symlink =>
-  entry.kind === 'file' || entry.kind === 'shared' || entry.kind === 'folder' || entry.kind === 'symlink';
+  entry.kind === 'file' ||
+  entry.kind === 'shared' ||
+  entry.kind === 'folder' ||
+  entry.kind === 'symlink';
 
-/** What a directory entry counts against the quota, so that empty files and links are limited too. */
-export const nameCost = (name: string, entry: Entry): number => 256 + name.length + (entry.kind === 'symlink' ? entry.target.length : 0);
+/**
+ * What a directory entry counts against the quota, so that empty files and links are limited too.
+ */
+export const nameCost = (name: string, entry: Entry): number =>
+  256 + name.length + (entry.kind === 'symlink' ? entry.target.length : 0);
 
-export const isBelow = (path: string, folder: string) => path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`);
+export const isBelow = (path: string, folder: string) =>
+  path === folder || path.startsWith(folder === '/' ? '/' : `${folder}/`);
 
 /** The bytes that all files use together, and their limit. */
 export interface FileQuota {
@@ -111,7 +118,10 @@ export function entryAt(root: Folder, path: string): Entry | number {
 }
 
 /** The parent folder and the last component of `path`, which need not exist; or one of `errors`. */
-export function locationOf(root: Folder, path: string): { readonly folder: Folder; readonly name: string } | number {
+export function locationOf(
+  root: Folder,
+  path: string,
+): { readonly folder: Folder; readonly name: string } | number {
   const cut = path.lastIndexOf('/');
   const folder = entryAt(root, path.slice(0, cut));
   if (typeof folder === 'number') return folder;
@@ -150,8 +160,10 @@ export function writePipe(quota: FileQuota, pipe: Pipe, data: Uint8Array): numbe
   const written = Math.min(data.length, pipe.max - held);
   if (pipe.to + written > pipe.bytes.length) {
     const { length } = pipe.bytes;
-    // Compact in place only if that frees half the buffer, so that small writes do not move the rest each time.
-    const bytes = pipe.from > length / 2 ? pipe.bytes : new Uint8Array(Math.max(2 * (held + written), 4_096));
+    // Compact in place only if that frees half the buffer, so that small writes do not move the
+    // rest each time.
+    const bytes =
+      pipe.from > length / 2 ? pipe.bytes : new Uint8Array(Math.max(2 * (held + written), 4_096));
     if (bytes.length - length > quota.max - quota.held)
       throw quotaError(quota, 'What the program prints for the next one, together with all files,');
     quota.held += bytes.length - length;
@@ -179,7 +191,9 @@ function reserve(quota: FileQuota, file: MemoryFile, end: number): void {
   const { length } = file.bytes;
   if (end <= length) return;
   if (file.outputMax !== undefined && end > file.outputMax)
-    throw new Stopped(`The program printed more than ${mebibytes(file.outputMax)} MiB, which is the most that one item may give.`);
+    throw new Stopped(
+      `The program printed more than ${mebibytes(file.outputMax)} MiB, which is the most that one item may give.`,
+    );
   requireQuota(quota, end - length);
   const free = quota.max - quota.held;
   const bytes = new Uint8Array(Math.max(end, length + Math.min(length, free)));
@@ -189,6 +203,8 @@ function reserve(quota: FileQuota, file: MemoryFile, end: number): void {
 }
 
 const quotaError = ({ max }: FileQuota, what: string) =>
-  new Stopped(`${what} would have more than ${mebibytes(max)} MiB. There may be as much as its memory has: limits.memoryMiB of the job.`);
+  new Stopped(
+    `${what} would have more than ${mebibytes(max)} MiB. There may be as much as its memory has: limits.memoryMiB of the job.`,
+  );
 
 const mebibytes = (bytes: number) => (bytes / 2 ** 20).toLocaleString('en');

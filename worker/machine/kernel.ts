@@ -1,4 +1,5 @@
-// Implements the system calls: files, pipes, time, randomness and threads. All state is in `Machine`; a call that would block returns `Blocked`.
+// Implements the system calls: files, pipes, time, randomness and threads. All state is in
+// `Machine`; a call that would block returns `Blocked`.
 import {
   done,
   errors,
@@ -35,7 +36,12 @@ const nothing = new Uint8Array(0);
 const openFilesMax = 16_384;
 
 /** The system call handler for one thread. */
-export function kernel(machine: Machine, process: Process, thread: Thread, outside: MachineHost): SyscallHandler {
+export function kernel(
+  machine: Machine,
+  process: Process,
+  thread: Thread,
+  outside: MachineHost,
+): SyscallHandler {
   const { room, posix } = machine;
   const { clock } = outside;
   const { open } = process;
@@ -88,7 +94,11 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
         case 'shared': {
           const end = Math.min(entry.size, from + most);
           const data =
-            from >= end ? nothing : entry.kind === 'file' ? entry.bytes.subarray(from, end) : outside.shared(entry.file, from, end);
+            from >= end
+              ? nothing
+              : entry.kind === 'file'
+                ? entry.bytes.subarray(from, end)
+                : outside.shared(entry.file, from, end);
           if (data === undefined) return { waitsFor: sharedFileKey };
           if (at === null) file.position += data.length;
           return { data };
@@ -119,7 +129,8 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
         }
         case 'file': {
           if (entry.readOnly) return errors.badFile;
-          const from = file.append || entry.outputMax !== undefined ? entry.size : (at ?? file.position);
+          const from =
+            file.append || entry.outputMax !== undefined ? entry.size : (at ?? file.position);
           writeAt(room, entry, data, from);
           if (entry !== machine.output) touch(entry, clock);
           if (at === null) file.position = from + data.length;
@@ -140,7 +151,13 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       const file = open[fd];
       if (file === undefined) return errors.badFile;
       if (file.entry.kind === 'pipe') return errors.notSeekable;
-      const position = by + (from === 'start' ? 0 : from === 'here' ? file.position : statOf(machine, file.entry, clock).size);
+      const position =
+        by +
+        (from === 'start'
+          ? 0
+          : from === 'here'
+            ? file.position
+            : statOf(machine, file.entry, clock).size);
       if (position < 0 || (posix && !Number.isSafeInteger(position))) return errors.invalid;
       file.position = position;
       return { position };
@@ -163,7 +180,11 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       const file = open[fd];
       return file === undefined
         ? errors.badFile
-        : { ...statOf(machine, file.entry, clock), append: file.append, terminal: fd === 1 && outside.terminal === true };
+        : {
+            ...statOf(machine, file.entry, clock),
+            append: file.append,
+            terminal: fd === 1 && outside.terminal === true,
+          };
     },
     clock: ({ name }) => ({ now: clock && name ? clock.read(name) : now() }),
     deadline: ({ name, time }) => ({ until: time - (clock?.offset(name) ?? 0n) }),
@@ -180,14 +201,21 @@ export function kernel(machine: Machine, process: Process, thread: Thread, outsi
       for (let i = 0; i < bytes; i++) data[i] = Math.floor(outside.random() * 256);
       return { data };
     },
-    yield: () => (thread.woken === undefined && machine.ready.length > 0 && machine.sideBySide ? { waitsFor: yieldKey } : done),
-    startThread: ({ argument }) => ({ thread: addThread(machine, process, 'wasi_thread_start', [argument]).id }),
+    yield: () =>
+      thread.woken === undefined && machine.ready.length > 0 && machine.sideBySide
+        ? { waitsFor: yieldKey }
+        : done,
+    startThread: ({ argument }) => ({
+      thread: addThread(machine, process, 'wasi_thread_start', [argument]).id,
+    }),
     wait({ address, expected, until }) {
-      if (thread.woken !== undefined) return { end: thread.woken === 'late' ? waitEnds.late : waitEnds.woken };
+      if (thread.woken !== undefined)
+        return { end: thread.woken === 'late' ? waitEnds.late : waitEnds.woken };
       if (!expected) return { end: waitEnds.changed };
       return { waitsFor: addressKey(process, address), ...(until !== undefined && { until }) };
     },
     notify: ({ address, most }) => ({ woken: wake(machine, addressKey(process, address), most) }),
   };
-  return <Op extends Operation>(call: Syscall<Op>) => (operations[call.op] as (call: Syscall<Op>) => SyscallResult<Op>)(call);
+  return <Op extends Operation>(call: Syscall<Op>) =>
+    (operations[call.op] as (call: Syscall<Op>) => SyscallResult<Op>)(call);
 }

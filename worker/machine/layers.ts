@@ -1,4 +1,5 @@
-// System call layers. Each sees a call before those below it, and may change or refuse it. Their state is part of the machine's.
+// System call layers. Each sees a call before those below it, and may change or refuse it. Their
+// state is part of the machine's.
 import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
 import {
@@ -20,7 +21,10 @@ export interface FileUsage {
   read: number;
   written: number;
 }
-/** The clock readings and random bytes of each program, in order, by its position in the command line. */
+/**
+ * The clock readings and random bytes of each program, in order, by its position in the command
+ * line.
+ */
 export type Recording = (bigint | Uint8Array)[][];
 
 /** The state of all of a machine's layers. */
@@ -29,7 +33,10 @@ export interface LayerState {
   readonly recording: Recording;
   /** The recording being replayed, and each program's position in it. */
   readonly replays: { readonly recording: Recording; readonly at: number[] } | undefined;
-  /** The encoded state of each layer module. Absent until one has any, so that other jobs' snapshots stay as they were. */
+  /**
+   * The encoded state of each layer module. Absent until one has any, so that other jobs' snapshots
+   * stay as they were.
+   */
   moduleStates?: Map<string, Uint8Array>;
 }
 export const emptyLayerState = (replayed?: Uint8Array): LayerState => ({
@@ -37,20 +44,33 @@ export const emptyLayerState = (replayed?: Uint8Array): LayerState => ({
   recording: [],
   replays: replayed && { recording: decodeValue(replayed) as Recording, at: [] },
 });
-export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> => encodeValue(recording);
+export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> =>
+  encodeValue(recording);
 
 type AnyHost = (call: Syscall) => SyscallResult<Operation>;
-type Wrap<L> = (layer: L, next: AnyHost, machine: Machine, process: Process, interceptors: Interceptors) => AnyHost;
+type Wrap<L> = (
+  layer: L,
+  next: AnyHost,
+  machine: Machine,
+  process: Process,
+  interceptors: Interceptors,
+) => AnyHost;
 
 /** Routes a process's calls through the layers that the machine has at the time of each call. */
-export function layered(machine: Machine, process: Process, inner: SyscallHandler, interceptors: Interceptors = new Map()): SyscallHandler {
+export function layered(
+  machine: Machine,
+  process: Process,
+  inner: SyscallHandler,
+  interceptors: Interceptors = new Map(),
+): SyscallHandler {
   let layers: readonly Layer[] = [];
   let outer = inner as AnyHost;
   return (<Op extends Operation>(call: Syscall<Op>) => {
     if (machine.layers !== layers) {
       layers = machine.layers;
       outer = layers.reduceRight(
-        (next, layer) => (wraps[layer.kind] as Wrap<Layer>)(layer, next, machine, process, interceptors),
+        (next, layer) =>
+          (wraps[layer.kind] as Wrap<Layer>)(layer, next, machine, process, interceptors),
         inner as AnyHost,
       );
     }
@@ -65,8 +85,18 @@ function pathsOf(call: Syscall, { open }: Process): string[] {
   return path === undefined ? [] : [path];
 }
 
-const writing: ReadonlySet<Operation> = new Set(['write', 'resize', 'makeFolder', 'remove', 'rename', 'link', 'symlink', 'setTimes']);
-const writes = (call: Syscall) => writing.has(call.op) || (call.op === 'open' && (call.write || call.truncate));
+const writing: ReadonlySet<Operation> = new Set([
+  'write',
+  'resize',
+  'makeFolder',
+  'remove',
+  'rename',
+  'link',
+  'symlink',
+  'setTimes',
+]);
+const writes = (call: Syscall) =>
+  writing.has(call.op) || (call.op === 'open' && (call.write || call.truncate));
 /** Closing, and calls on the standard streams, are never denied. */
 const isOwn = (call: Syscall) => call.op === 'close' || ('fd' in call && call.fd < 3);
 
@@ -75,16 +105,28 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
   deny: ({ path, only }, next, _, process) => {
     const denied = absolutePath(path);
     return (call) => {
-      const refuses = (only === undefined || writes(call)) && !isOwn(call) && pathsOf(call, process).some((one) => isBelow(one, denied));
+      const refuses =
+        (only === undefined || writes(call)) &&
+        !isOwn(call) &&
+        pathsOf(call, process).some((one) => isBelow(one, denied));
       return refuses ? errors.access : next(call);
     };
   },
   map: ({ path, to }, next) => {
     const [from, there] = [absolutePath(path), absolutePath(to)];
-    const mapped = (one: string) => (isBelow(one, from) ? absolutePath(`${there}/${one.slice(from.length)}`) : one);
+    const mapped = (one: string) =>
+      isBelow(one, from) ? absolutePath(`${there}/${one.slice(from.length)}`) : one;
     return (call) => {
-      if (!('path' in call) || !(isBelow(call.path, from) || ('to' in call && isBelow(call.to, from)))) return next(call);
-      return next({ ...call, path: mapped(call.path), ...('to' in call && { to: mapped(call.to) }) });
+      if (
+        !('path' in call) ||
+        !(isBelow(call.path, from) || ('to' in call && isBelow(call.to, from)))
+      )
+        return next(call);
+      return next({
+        ...call,
+        path: mapped(call.path),
+        ...('to' in call && { to: mapped(call.to) }),
+      });
     };
   },
   meter: (_, next, { memory: { used } }, process) => {
@@ -96,7 +138,10 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
     return (call) => {
       const result = next(call);
       if (isErrnoOrBlocked(result as object)) return result;
-      const [path] = call.op === 'open' ? [process.open[(result as Success<'open'>).fd]!.path] : pathsOf(call, process);
+      const [path] =
+        call.op === 'open'
+          ? [process.open[(result as Success<'open'>).fd]!.path]
+          : pathsOf(call, process);
       if (path === undefined) return result;
       if (call.op === 'open') usedAt(path).opened++;
       if (call.op === 'read') usedAt(path).read += (result as Success<'read'>).data.length;
@@ -108,8 +153,12 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
     const position = machine.processes.indexOf(process);
     return (call) => {
       const result = next(call);
-      if (call.op === 'clock') (machine.memory.recording[position] ??= []).push((result as Success<'clock'>).now);
-      if (call.op === 'random') (machine.memory.recording[position] ??= []).push((result as Success<'random'>).data.slice());
+      if (call.op === 'clock')
+        (machine.memory.recording[position] ??= []).push((result as Success<'clock'>).now);
+      if (call.op === 'random')
+        (machine.memory.recording[position] ??= []).push(
+          (result as Success<'random'>).data.slice(),
+        );
       return result;
     };
   },
@@ -119,9 +168,14 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
     return (call) => {
       if (call.op !== 'clock' && call.op !== 'random') return next(call);
       const recorded = recording[position]?.[(at[position] = (at[position] ?? -1) + 1)];
-      const fits = call.op === 'clock' ? typeof recorded === 'bigint' : typeof recorded === 'object' && recorded.length === call.bytes;
+      const fits =
+        call.op === 'clock'
+          ? typeof recorded === 'bigint'
+          : typeof recorded === 'object' && recorded.length === call.bytes;
       if (recorded === undefined || !fits)
-        throw new Stopped('The program does not do what it did when it was recorded: it is another one, or has other input.');
+        throw new Stopped(
+          'The program does not do what it did when it was recorded: it is another one, or has other input.',
+        );
       return typeof recorded === 'bigint' ? { now: recorded } : { data: recorded };
     };
   },
@@ -130,10 +184,14 @@ type Success<Op extends Operation> = Exclude<SyscallResult<Op>, number | Blocked
 
 /** Formats file usage for the item's log, most bytes first. */
 export function formatFileUsage(used: ReadonlyMap<string, FileUsage>): string {
-  const bytes = (count: number) => `${count.toLocaleString('en')} ${count === 1 ? 'byte' : 'bytes'}`;
+  const bytes = (count: number) =>
+    `${count.toLocaleString('en')} ${count === 1 ? 'byte' : 'bytes'}`;
   const files = [...used].toSorted(([, a], [, b]) => b.read + b.written - a.read - a.written);
   const descriptions = files.slice(0, filesNamedMax).map(([path, { opened, read, written }]) => {
-    const done = [read > 0 && `${bytes(read)} read`, written > 0 && `${bytes(written)} written`].filter((part) => part !== false);
+    const done = [
+      read > 0 && `${bytes(read)} read`,
+      written > 0 && `${bytes(written)} written`,
+    ].filter((part) => part !== false);
     return `${path}: ${done.length > 0 ? done.join(', ') : opened > 0 ? 'opened' : 'nothing'}`;
   });
   const more = files.length - descriptions.length;

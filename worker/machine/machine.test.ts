@@ -73,26 +73,50 @@ test('time and randomness are deterministic, and sleeping skips ahead', () => {
 });
 
 test('shared files are read-only, and exceeding a limit stops the program with a reason', () => {
-  const run = (script: string) => runInMachine(python, ['python', '-c', script], { files: { 'data.txt': 'shared' } });
-  expect(run('open("data.txt", "a")')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('Permission denied') as string });
-  expect(run('while True: print("more" * 1000)').reason).toContain('The program printed more than 1 MiB');
-  expect(run('f = open("/tmp/x", "w")\nwhile True: f.write("more" * 1000)').reason).toContain('more than 1 MiB');
+  const run = (script: string) =>
+    runInMachine(python, ['python', '-c', script], { files: { 'data.txt': 'shared' } });
+  expect(run('open("data.txt", "a")')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('Permission denied') as string,
+  });
+  expect(run('while True: print("more" * 1000)').reason).toContain(
+    'The program printed more than 1 MiB',
+  );
+  expect(run('f = open("/tmp/x", "w")\nwhile True: f.write("more" * 1000)').reason).toContain(
+    'more than 1 MiB',
+  );
   expect(run('open("/tmp/x", "w").truncate(10 ** 12)').reason).toContain('more than 1 MiB');
   // Freed quota can be used again.
-  expect(run('import os\nfor n in range(5):\n  open("/tmp/x", "w").write("x" * 800_000); os.remove("/tmp/x")\nprint("done")').stdout).toBe(
-    'done\n',
-  );
-  expect(run('open("/dev/null", "w").write("x" * 5_000_000); print(open("/dev/null").read(), open("/dev/stdin").read())').stdout).toBe(
-    ' \n',
-  );
+  expect(
+    run(
+      'import os\nfor n in range(5):\n  open("/tmp/x", "w").write("x" * 800_000); os.remove("/tmp/x")\nprint("done")',
+    ).stdout,
+  ).toBe('done\n');
+  expect(
+    run(
+      'open("/dev/null", "w").write("x" * 5_000_000); print(open("/dev/null").read(), open("/dev/stdin").read())',
+    ).stdout,
+  ).toBe(' \n');
 });
 
 test.each([
   ['unreachable();', '', 'gave up'],
   ['store<u32>(0xfffffff0, 1);', '', 'outside of its memory'],
-  ['deep(1);', 'function deep(n: i32): i32 { return deep(n + 1) + n; }', 'called itself too deeply'],
-  ['proc_exit(1 / zero);', 'let zero: i32 = 0;\nexport function set(n: i32): void { zero = n; }', 'by zero'],
-  ['proc_exit(call_indirect<i32>(place, 1));', 'let place: i32 = 77;\nexport function set(n: i32): void { place = n; }', 'wrong pointer'],
+  [
+    'deep(1);',
+    'function deep(n: i32): i32 { return deep(n + 1) + n; }',
+    'called itself too deeply',
+  ],
+  [
+    'proc_exit(1 / zero);',
+    'let zero: i32 = 0;\nexport function set(n: i32): void { zero = n; }',
+    'by zero',
+  ],
+  [
+    'proc_exit(call_indirect<i32>(place, 1));',
+    'let place: i32 = 77;\nexport function set(n: i32): void { place = n; }',
+    'wrong pointer',
+  ],
   ['sock_accept(3, 0, piece);', '', 'uses the network'],
 ])('explains a trap: %s', async (body, before, meaning) => {
   const module = await WebAssembly.compile(await compiled(body, before));
@@ -106,5 +130,7 @@ test('many small writes take linear time', async () => {
       'store<usize>(piece, 16); store<u32>(piece + 4, 4);',
     ),
   );
-  expect(runInMachine(module, ['small'], { outputMax: 2 ** 23, filesMax: 2 ** 23 }).stdout).toHaveLength(4_000_000);
+  expect(
+    runInMachine(module, ['small'], { outputMax: 2 ** 23, filesMax: 2 ** 23 }).stdout,
+  ).toHaveLength(4_000_000);
 });

@@ -1,8 +1,18 @@
-// The complete state of a machine as plain data: files, processes and threads. Only the processes' memories are held separately. Between time slices it can be saved, and resumed on another donor.
+// The complete state of a machine as plain data: files, processes and threads. Only the processes'
+// memories are held separately. Between time slices it can be saved, and resumed on another donor.
 import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
 import { emptyLayerState, type LayerState } from './layers.ts';
 import type { Interceptors } from './module-layer.ts';
-import { nameCost, release, type Device, type Entry, type Folder, type MemoryFile, type Pipe, type FileQuota } from './files.ts';
+import {
+  nameCost,
+  release,
+  type Device,
+  type Entry,
+  type Folder,
+  type MemoryFile,
+  type Pipe,
+  type FileQuota,
+} from './files.ts';
 import type { ItemClock } from '../item/clock.ts';
 import type { Meter } from '../item/usage-meter.ts';
 
@@ -14,9 +24,14 @@ export interface OpenFile {
   readonly writes: boolean;
   position: number;
   append: boolean;
-  /** A folder's names when the listing began, because a program may remove files while it iterates. */
+  /**
+   * A folder's names when the listing began, because a program may remove files while it iterates.
+   */
   listed: readonly string[];
-  /** WASI's view of the descriptor (rights.ts). Absent until it changes, and always before manifest version 3. */
+  /**
+   * WASI's view of the descriptor (rights.ts). Absent until it changes, and always before manifest
+   * version 3.
+   */
   rights?: { readonly base: number; readonly inheriting: number };
   flags?: number;
 }
@@ -52,7 +67,10 @@ export interface Thread {
   globals: readonly (number | bigint)[];
   /** The polls left in its time slice. */
   left: number;
-  /** The blocked call, which is repeated on resuming: its arguments, the bytes written so far, and what ended the wait. */
+  /**
+   * The blocked call, which is repeated on resuming: its arguments, the bytes written so far, and
+   * what ended the wait.
+   */
   call: readonly (number | bigint)[] | undefined;
   written: number;
   waitsFor: string | undefined;
@@ -61,7 +79,10 @@ export interface Thread {
 }
 
 export interface Machine {
-  /** Links, timestamps, rights and devices, from manifest version 3 on. Older jobs and apps must keep their results and snapshots byte for byte. */
+  /**
+   * Links, timestamps, rights and devices, from manifest version 3 on. Older jobs and apps must
+   * keep their results and snapshots byte for byte.
+   */
   readonly posix?: true;
   readonly root: Folder;
   readonly room: FileQuota;
@@ -87,7 +108,10 @@ export interface Machine {
 
 /** What the host provides to a machine. All of it is synchronous. */
 export interface MachineHost {
-  /** Standard output looks like a terminal, so that programs print line by line instead of filling a buffer first. */
+  /**
+   * Standard output looks like a terminal, so that programs print line by line instead of filling a
+   * buffer first.
+   */
   readonly terminal?: boolean;
   /** From manifest version 3 on. */
   readonly clock?: ItemClock | undefined;
@@ -97,7 +121,9 @@ export interface MachineHost {
   random(): number;
   /** Receives what a program writes to standard error. */
   told(process: Process, bytes: Uint8Array): void;
-  /** Bytes of a shared file from `from` up to at most `end`; undefined if they are not fetched yet. */
+  /**
+   * Bytes of a shared file from `from` up to at most `end`; undefined if they are not fetched yet.
+   */
   shared(file: number, from: number, end: number): Uint8Array | undefined;
   readonly meter?: Meter | undefined;
   readonly interceptors?: Interceptors | undefined;
@@ -118,19 +144,45 @@ export interface MachineOptions {
   readonly recording?: Uint8Array;
 }
 
-export function makeMachine({ posix = false, outputMax, filesMax, sideBySide, layers = [], recording }: MachineOptions): Machine {
+export function makeMachine({
+  posix = false,
+  outputMax,
+  filesMax,
+  sideBySide,
+  layers = [],
+  recording,
+}: MachineOptions): Machine {
   const root: Folder = { kind: 'folder', id: 1, entries: new Map() };
-  const output: MemoryFile = { kind: 'file', id: 7, bytes: nothing, size: 0, uses: 1, readOnly: false, outputMax };
+  const output: MemoryFile = {
+    kind: 'file',
+    id: 7,
+    bytes: nothing,
+    size: 0,
+    uses: 1,
+    readOnly: false,
+    outputMax,
+  };
   const machine: Machine = {
-    ...{ root, room: { held: 0, max: filesMax }, output, processes: [], threads: new Map(), ready: [], waiting: [], sideBySide },
+    ...{
+      root,
+      room: { held: 0, max: filesMax },
+      output,
+      processes: [],
+      threads: new Map(),
+      ready: [],
+      waiting: [],
+      sideBySide,
+    },
     ...{ polls: 0, slept: 0n, nextId: 10, layers, memory: emptyLayerState(recording) },
     ...(posix && { posix }),
   };
   addFolder(machine, '/tmp');
   addEntry(machine, '/dev/null', { kind: 'sink', id: 3, told: false });
-  for (const [fd, name] of standard.entries()) addEntry(machine, `/dev/${name}`, { kind: 'device', id: 4 + fd, fd } satisfies Device);
+  for (const [fd, name] of standard.entries())
+    addEntry(machine, `/dev/${name}`, { kind: 'device', id: 4 + fd, fd } satisfies Device);
   if (posix) {
-    for (const fd of standard.keys()) addEntry(machine, `/dev/fd/${fd}`, { kind: 'device', id: 4 + fd, fd });
+    for (const fd of standard.keys())
+      addEntry(machine, `/dev/fd/${fd}`, { kind: 'device', id: 4 + fd, fd });
     for (const [name, device] of Object.entries(sources))
       addEntry(machine, `/dev/${name}`, { kind: 'source', id: machine.nextId++, device });
   }
@@ -146,12 +198,20 @@ export function skipTime(machine: Machine, { clock }: MachineHost, duration: big
   clock?.sleep(duration);
 }
 
-export const standardError = (): OpenFile => openEntry({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
+export const standardError = (): OpenFile =>
+  openEntry({ kind: 'sink', id: errorSinkId, told: true }, '/dev/stderr');
 
 /** Starts a program, at the end of the run queue. */
 export function addProcess(
   machine: Machine,
-  { stdin, stdout, ...given }: Pick<Process, 'program' | 'args' | 'environment'> & { readonly stdin: OpenFile; readonly stdout: OpenFile },
+  {
+    stdin,
+    stdout,
+    ...given
+  }: Pick<Process, 'program' | 'args' | 'environment'> & {
+    readonly stdin: OpenFile;
+    readonly stdout: OpenFile;
+  },
 ): Process {
   const stderr = standardError();
   const process: Process = {
@@ -165,7 +225,12 @@ export function addProcess(
   return process;
 }
 
-export function addThread(machine: Machine, process: Process, entry: string, args: readonly number[]): Thread {
+export function addThread(
+  machine: Machine,
+  process: Process,
+  entry: string,
+  args: readonly number[],
+): Thread {
   const id = machine.nextId++;
   const thread: Thread = {
     ...{
@@ -204,7 +269,11 @@ export function resumeThread(machine: Machine, thread: Thread, woken: Thread['wo
   machine.ready.push(thread.id);
 }
 
-export function openEntry(entry: Entry, path: string, { append = false, writes = false } = {}): OpenFile {
+export function openEntry(
+  entry: Entry,
+  path: string,
+  { append = false, writes = false } = {},
+): OpenFile {
   if (entry.kind === 'file') entry.uses++;
   if (entry.kind === 'pipe') entry[writes ? 'writers' : 'readers']++;
   return { entry, path, writes, position: 0, append, listed: [] };
@@ -223,7 +292,16 @@ export function close(machine: Machine, { entry, writes }: OpenFile): void {
 export const pipeKey = ({ id }: Pipe) => `pipe ${id}`;
 
 export function newPipe(machine: Machine, max: number): Pipe {
-  return { kind: 'pipe', id: machine.nextId++, bytes: nothing, from: 0, to: 0, max, readers: 0, writers: 0 };
+  return {
+    kind: 'pipe',
+    id: machine.nextId++,
+    bytes: nothing,
+    from: 0,
+    to: 0,
+    max,
+    readers: 0,
+    writers: 0,
+  };
 }
 
 /** The machine takes ownership of `bytes`, unless they are read-only. */
@@ -238,7 +316,13 @@ export function addFolder(machine: Machine, path: string): Folder {
   for (const name of path.split('/')) {
     if (name === '') continue;
     let next = folder.entries.get(name);
-    if (next?.kind !== 'folder') setEntry(machine, folder, name, (next = { kind: 'folder', id: machine.nextId++, entries: new Map() }));
+    if (next?.kind !== 'folder')
+      setEntry(
+        machine,
+        folder,
+        name,
+        (next = { kind: 'folder', id: machine.nextId++, entries: new Map() }),
+      );
     folder = next;
   }
   return folder;
@@ -247,11 +331,21 @@ export function addFolder(machine: Machine, path: string): Folder {
 /** Adds an entry, and creates its parent folders. */
 export function addEntry(machine: Machine, path: string, entry: Entry): void {
   const cut = path.lastIndexOf('/');
-  setEntry(machine, addFolder(machine, path.slice(0, Math.max(cut, 0))), path.slice(cut + 1), entry);
+  setEntry(
+    machine,
+    addFolder(machine, path.slice(0, Math.max(cut, 0))),
+    path.slice(cut + 1),
+    entry,
+  );
 }
 
 /** Counts against the quota without enforcing it. */
-export function setEntry({ posix, room }: Machine, folder: Folder, name: string, entry: Entry): void {
+export function setEntry(
+  { posix, room }: Machine,
+  folder: Folder,
+  name: string,
+  entry: Entry,
+): void {
   if (entry.kind === 'file') entry.uses++;
   if (posix) room.held += nameCost(name, entry);
   folder.entries.set(name, entry);

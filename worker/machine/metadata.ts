@@ -5,7 +5,8 @@ import { hasMetadata, type Entry } from './files.ts';
 import type { Machine } from './machine.ts';
 
 export function typeOf({ posix, output }: Machine, entry: Entry): FileType {
-  if (entry.kind === 'folder' || entry.kind === 'pipe' || entry.kind === 'symlink') return entry.kind;
+  if (entry.kind === 'folder' || entry.kind === 'pipe' || entry.kind === 'symlink')
+    return entry.kind;
   if (!posix) return 'file';
   // Standard output and error can be neither rewound nor truncated.
   if (entry === output || (entry.kind === 'sink' && entry.told)) return 'pipe';
@@ -15,18 +16,29 @@ export function typeOf({ posix, output }: Machine, entry: Entry): FileType {
 export function statOf(machine: Machine, entry: Entry, clock: ItemClock | undefined): Stat {
   const type = typeOf(machine, entry);
   const links = hasMetadata(entry) ? (entry.links ?? 1) : 1;
-  return { id: entry.id, type, size: type === 'pipe' ? 0 : sizeOf(entry), links, times: timesOf(entry, clock) };
+  return {
+    id: entry.id,
+    type,
+    size: type === 'pipe' ? 0 : sizeOf(entry),
+    links,
+    times: timesOf(entry, clock),
+  };
 }
 
 export function setTimes(entry: Entry, times: NewTimes, clock: ItemClock | undefined): void {
   if (clock === undefined || !hasMetadata(entry)) return;
   const [before, now] = [timesOf(entry, clock), clock.timestamp()];
   const { accessed = before.accessed, modified = before.modified } = times;
-  entry.times = { accessed: accessed === 'now' ? now : accessed, modified: modified === 'now' ? now : modified, changed: now };
+  entry.times = {
+    accessed: accessed === 'now' ? now : accessed,
+    modified: modified === 'now' ? now : modified,
+    changed: now,
+  };
 }
 
 /** Records a modification. Reads leave no trace, as on a disk mounted with noatime. */
-export const touch = (entry: Entry, clock: ItemClock | undefined): void => setTimes(entry, { accessed: undefined, modified: 'now' }, clock);
+export const touch = (entry: Entry, clock: ItemClock | undefined): void =>
+  setTimes(entry, { accessed: undefined, modified: 'now' }, clock);
 
 function sizeOf(entry: Entry): number {
   if (entry.kind === 'symlink') return new TextEncoder().encode(entry.target).length;
@@ -35,5 +47,11 @@ function sizeOf(entry: Entry): number {
 
 function timesOf(entry: Entry, clock: ItemClock | undefined): FileTimes {
   const origin = clock?.origin ?? 0n;
-  return (hasMetadata(entry) ? entry.times : undefined) ?? { accessed: origin, modified: origin, changed: origin };
+  return (
+    (hasMetadata(entry) ? entry.times : undefined) ?? {
+      accessed: origin,
+      modified: origin,
+      changed: origin,
+    }
+  );
 }

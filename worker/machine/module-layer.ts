@@ -1,8 +1,17 @@
-// Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept encoded in the machine: so checkpoints
-// include it, and a call that blocks, and is therefore made again, leaves no trace.
+// Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept
+// encoded in the machine: so checkpoints include it, and a call that blocks, and is therefore made
+// again, leaves no trace.
 import type { Layer, LayerOptions } from '../../web/kernel/lib/wasi/layer.ts';
 import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { errors, Exit, Stopped, type SyscallResult, type Blocked, type Syscall, type Operation } from './calls.ts';
+import {
+  errors,
+  Exit,
+  Stopped,
+  type SyscallResult,
+  type Blocked,
+  type Syscall,
+  type Operation,
+} from './calls.ts';
 import type { Machine, Process } from './machine.ts';
 
 type Next = (call: Syscall) => SyscallResult<Operation>;
@@ -24,7 +33,8 @@ const errnoMax = errors.notCapable;
 /** Unwinds the module from a call that has to wait. */
 const blocking = new Error('The call has to wait, and will be made again.');
 
-export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown));
+export const messageOf = (thrown: unknown): string =>
+  thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
 
 export function moduleLayer(
   { path: name, options = {} }: Extract<Layer, { kind: 'module' }>,
@@ -44,7 +54,8 @@ export function moduleLayer(
     let misuse: Stopped | undefined;
     const pass: Next = (changed) => {
       // A second call could block after the first had its effect, which the retry would repeat.
-      if (passed !== undefined || changed?.op !== call.op) throw (misuse = fail('may call next() once, and with a call of the same op.'));
+      if (passed !== undefined || changed?.op !== call.op)
+        throw (misuse = fail('may call next() once, and with a call of the same op.'));
       passed = { answer: next(changed) };
       if (typeof passed.answer === 'number' || !('waitsFor' in passed.answer)) return passed.answer;
       blocked = passed.answer;
@@ -56,7 +67,8 @@ export function moduleLayer(
       path: 'path' in call ? call.path : 'fd' in call ? open[call.fd]?.path : undefined,
       get state() {
         const saved = memory.moduleStates?.get(name);
-        return (state ??= saved === undefined ? {} : (decodeValue(saved.slice()) as LayerContext['state']));
+        return (state ??=
+          saved === undefined ? {} : (decodeValue(saved.slice()) as LayerContext['state']));
       },
     };
 
@@ -71,8 +83,11 @@ export function moduleLayer(
     if (answer instanceof Promise) throw fail('must not be async.');
     if (blocked !== undefined) return blocked;
     if (!fits(call, answer, passed?.answer))
-      throw fail(`gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`);
-    if (state !== undefined) (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
+      throw fail(
+        `gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`,
+      );
+    if (state !== undefined)
+      (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
     return answer as SyscallResult<Operation>;
   };
 }
@@ -84,22 +99,45 @@ function encodeState(state: object, fail: (problem: string) => Stopped): Uint8Ar
   } catch (thrown) {
     throw fail(`has a state that cannot be saved: ${messageOf(thrown)}`);
   }
-  if (bytes.length > stateBytesMax) throw fail(`has a state of more than ${stateBytesMax / 1024} KiB.`);
+  if (bytes.length > stateBytesMax)
+    throw fail(`has a state of more than ${stateBytesMax / 1024} KiB.`);
   return bytes;
 }
 
-/** Whether the program can receive this result without overrunning its buffers or blocking forever. */
-function fits(call: Syscall, answer: unknown, below: SyscallResult<Operation> | undefined): boolean {
+/**
+ * Whether the program can receive this result without overrunning its buffers or blocking forever.
+ */
+function fits(
+  call: Syscall,
+  answer: unknown,
+  below: SyscallResult<Operation> | undefined,
+): boolean {
   if (typeof answer === 'number')
-    return Number.isInteger(answer) && answer <= errnoMax && (answer > 0 || answer === below || (answer === 0 && !hasResult(call)));
-  if (typeof answer !== 'object' || answer === null || 'waitsFor' in answer || !hasResult(call)) return false;
+    return (
+      Number.isInteger(answer) &&
+      answer <= errnoMax &&
+      (answer > 0 || answer === below || (answer === 0 && !hasResult(call)))
+    );
+  if (typeof answer !== 'object' || answer === null || 'waitsFor' in answer || !hasResult(call))
+    return false;
   const { data, written, now } = answer as Readonly<Record<string, unknown>>;
   if (call.op === 'read') return data instanceof Uint8Array && data.length <= call.most;
   if (call.op === 'random') return data instanceof Uint8Array && data.length === call.bytes;
-  if (call.op === 'write') return typeof written === 'number' && Number.isInteger(written) && written >= 0 && written <= call.data.length;
+  if (call.op === 'write')
+    return (
+      typeof written === 'number' &&
+      Number.isInteger(written) &&
+      written >= 0 &&
+      written <= call.data.length
+    );
   if (call.op === 'clock') return typeof now === 'bigint';
   // Descriptors, threads and the like can only come from the machine.
-  return typeof below === 'object' && Object.entries(below).every(([field, value]) => typeof Reflect.get(answer, field) === typeof value);
+  return (
+    typeof below === 'object' &&
+    Object.entries(below).every(
+      ([field, value]) => typeof Reflect.get(answer, field) === typeof value,
+    )
+  );
 }
 
 const withoutResult: ReadonlySet<Operation> = new Set([

@@ -1,4 +1,5 @@
-// POSIX path resolution. It happens above the layers, so that a symbolic link cannot lead around one of them.
+// POSIX path resolution. It happens above the layers, so that a symbolic link cannot lead around
+// one of them.
 import { errors } from './calls.ts';
 import { entryAt, type Entry, type Folder } from './files.ts';
 
@@ -10,7 +11,9 @@ const symlinksMax = 40;
 const encoder = new TextEncoder();
 
 /** What is at a canonical path, or one of `errors`. */
-type Lookup = (path: string) => { readonly type: string; readonly target: string | undefined } | number;
+type Lookup = (
+  path: string,
+) => { readonly type: string; readonly target: string | undefined } | number;
 
 export interface Resolved {
   /** Canonical. Nothing need exist there. */
@@ -24,8 +27,16 @@ export interface Resolved {
 
 const componentsOf = (path: string) => path.split('/').filter((name) => name !== '');
 
-/** `follow`: whether a symbolic link in the last component is followed. Returns one of `errors` on failure. */
-export function resolve(lookup: Lookup, base: string, relative: string, follow: boolean): Resolved | number {
+/**
+ * `follow`: whether a symbolic link in the last component is followed. Returns one of `errors` on
+ * failure.
+ */
+export function resolve(
+  lookup: Lookup,
+  base: string,
+  relative: string,
+  follow: boolean,
+): Resolved | number {
   const pending = componentsOf(relative).toReversed();
   let path = base === '/' ? '' : base;
   let trailingSlash = relative.endsWith('/');
@@ -35,13 +46,18 @@ export function resolve(lookup: Lookup, base: string, relative: string, follow: 
     last = pending.pop()!;
     const isDots = last === '.' || last === '..';
     const next = isDots ? path : `${path}/${last}`;
-    if (next.length > pathBytesMax || encoder.encode(last).length > nameBytesMax) return errors.nameTooLong;
+    if (next.length > pathBytesMax || encoder.encode(last).length > nameBytesMax)
+      return errors.nameTooLong;
     const found = lookup(next || '/');
     if (isDots) {
       if (typeof found === 'number') return found;
       if (found.type !== 'folder') return errors.notFolder;
       if (last === '..') path = path.slice(0, path.lastIndexOf('/'));
-    } else if (typeof found === 'object' && found.target !== undefined && (follow || pending.length > 0)) {
+    } else if (
+      typeof found === 'object' &&
+      found.target !== undefined &&
+      (follow || pending.length > 0)
+    ) {
       if (++followed > symlinksMax) return errors.loop;
       trailingSlash ||= pending.length === 0 && found.target.endsWith('/');
       pending.push(...componentsOf(found.target).toReversed());
@@ -58,7 +74,9 @@ export function resolve(lookup: Lookup, base: string, relative: string, follow: 
 export function resolveIn(root: Folder, path: string): Entry | number {
   const lookup: Lookup = (at) => {
     const entry = entryAt(root, at);
-    return typeof entry === 'number' ? entry : { type: entry.kind, target: entry.kind === 'symlink' ? entry.target : undefined };
+    return typeof entry === 'number'
+      ? entry
+      : { type: entry.kind, target: entry.kind === 'symlink' ? entry.target : undefined };
   };
   const resolved = resolve(lookup, '/', path, true);
   return typeof resolved === 'number' ? resolved : entryAt(root, resolved.path);
@@ -67,5 +85,8 @@ export function resolveIn(root: Folder, path: string): Entry | number {
 /** Whether a path, as written, leaves the directory that it starts from. */
 export function escapes(path: string): boolean {
   let depth = 0;
-  return path.startsWith('/') || componentsOf(path).some((name) => name !== '.' && (depth += name === '..' ? -1 : 1) < 0);
+  return (
+    path.startsWith('/') ||
+    componentsOf(path).some((name) => name !== '.' && (depth += name === '..' ? -1 : 1) < 0)
+  );
 }

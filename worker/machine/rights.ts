@@ -1,4 +1,5 @@
-// WASI's rights. As in POSIX, a descriptor starts with all that its file type and access mode allow; the program can then drop some.
+// WASI's rights. As in POSIX, a descriptor starts with all that its file type and access mode
+// allow; the program can then drop some.
 import { errors, type FileType } from './calls.ts';
 import type { Machine, OpenFile } from './machine.ts';
 import { typeOf } from './metadata.ts';
@@ -37,7 +38,8 @@ export const rights = {
 export const allRights = 0x1fff_ffff;
 export const writeRights = rights.write | rights.allocate | rights.resize;
 
-const common = rights.datasync | rights.sync | rights.setFlags | rights.stat | rights.setTimes | rights.poll;
+const common =
+  rights.datasync | rights.sync | rights.setFlags | rights.stat | rights.setTimes | rights.poll;
 const stream = rights.read | rights.write;
 const seekable = rights.seek | rights.tell | rights.advise | rights.allocate;
 const rightsByType: Readonly<Record<FileType, number>> = {
@@ -56,8 +58,16 @@ export function rightsOf(machine: Machine, file: OpenFile): NonNullable<OpenFile
   return initialRights(machine, file, allRights & ~(writes ? rights.read : writeRights), allRights);
 }
 
-export function initialRights(machine: Machine, { entry }: OpenFile, base: number, inheriting: number): NonNullable<OpenFile['rights']> {
-  return { base: base & rightsByType[typeOf(machine, entry)], inheriting: entry.kind === 'folder' ? inheriting : 0 };
+export function initialRights(
+  machine: Machine,
+  { entry }: OpenFile,
+  base: number,
+  inheriting: number,
+): NonNullable<OpenFile['rights']> {
+  return {
+    base: base & rightsByType[typeOf(machine, entry)],
+    inheriting: entry.kind === 'folder' ? inheriting : 0,
+  };
 }
 
 /** The error for missing rights: that of POSIX, where it has one. */

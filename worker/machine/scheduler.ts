@@ -1,11 +1,26 @@
 // Runs a machine's threads in time slices, in one Worker.
 //
-// An unmodified program runs from `main` to its end in one slice. A stoppable one (stoppable.ts) polls in every loop and may block in any call: its stack is then unwound, and rewound in its next slice.
+// An unmodified program runs from `main` to its end in one slice. A stoppable one (stoppable.ts)
+// polls in every loop and may block in any call: its stack is then unwound, and rewound in its next
+// slice.
 //
-// Each thread is a separate instance over its process's memory. Between calls of `run` all threads are suspended, so the state is consistent.
-import { hiddenPages, machineModule, type StoppableMetadata } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+// Each thread is a separate instance over its process's memory. Between calls of `run` all threads
+// are suspended, so the state is consistent.
+import {
+  hiddenPages,
+  machineModule,
+  type StoppableMetadata,
+} from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import { wasiModule } from '../../web/kernel/lib/wasi/program-check.ts';
-import { Exit, isErrnoOrBlocked, Stopped, type SyscallResult, type Blocked, type SyscallHandler, type Operation } from './calls.ts';
+import {
+  Exit,
+  isErrnoOrBlocked,
+  Stopped,
+  type SyscallResult,
+  type Blocked,
+  type SyscallHandler,
+  type Operation,
+} from './calls.ts';
 import { kernel, sharedFileKey, yieldKey } from './kernel.ts';
 import { layered } from './layers.ts';
 import {
@@ -43,7 +58,12 @@ interface Instance {
   armed: number;
 }
 
-/** 'done': all programs have exited. 'failed': one has failed, and the others are suspended. 'paused': time is up, or `polls` is reached. 'outside': a thread needs bytes that are not fetched yet; the whole machine waits, so that execution does not depend on when they arrive. 'stuck': deadlock. */
+/**
+ * 'done': all programs have exited. 'failed': one has failed, and the others are suspended.
+ * 'paused': time is up, or `polls` is reached. 'outside': a thread needs bytes that are not fetched
+ * yet; the whole machine waits, so that execution does not depend on when they arrive. 'stuck':
+ * deadlock.
+ */
 export type RunEnd = 'done' | 'failed' | 'paused' | 'outside' | 'stuck';
 
 export interface RunLimits {
@@ -51,7 +71,10 @@ export interface RunLimits {
   readonly mayGoOn?: () => boolean;
   /** Stops as soon as `Machine.polls` reaches this, even within a time slice. */
   readonly polls?: number;
-  /** Called when all threads are blocked, before the clock jumps by `ahead` nanoseconds. If it returns false, the run ends as 'stuck'. */
+  /**
+   * Called when all threads are blocked, before the clock jumps by `ahead` nanoseconds. If it
+   * returns false, the run ends as 'stuck'.
+   */
   readonly mayPassTime?: (ahead: bigint) => boolean;
 }
 
@@ -79,7 +102,8 @@ export class Scheduler {
     this.#pollsMax = polls;
     const { machine } = this;
     while (machine.polls < polls) {
-      if (machine.ready.length === 0 && !this.#passTime(mayPassTime)) return machine.threads.size === 0 ? 'done' : 'stuck';
+      if (machine.ready.length === 0 && !this.#passTime(mayPassTime))
+        return machine.threads.size === 0 ? 'done' : 'stuck';
       const thread = machine.threads.get(machine.ready.shift()!)!;
       const process = this.#processOf(thread);
       if (thread.left === 0) this.#newTimeSlice(thread);
@@ -100,9 +124,15 @@ export class Scheduler {
   memories(): Map<number, Uint8Array> {
     for (const thread of this.machine.threads.values()) {
       const instance = this.#instances.get(thread.id);
-      if (instance !== undefined) thread.globals = instance.globals.map((global) => global.value as number | bigint);
+      if (instance !== undefined)
+        thread.globals = instance.globals.map((global) => global.value as number | bigint);
     }
-    return new Map([...this.#memories].map(([id, { buffer }]) => [id, new Uint8Array(buffer, 0, buffer.byteLength - hiddenBytes)]));
+    return new Map(
+      [...this.#memories].map(([id, { buffer }]) => [
+        id,
+        new Uint8Array(buffer, 0, buffer.byteLength - hiddenBytes),
+      ]),
+    );
   }
 
   /** How large the program's memory is, or was when it ended. */
@@ -121,7 +151,8 @@ export class Scheduler {
     if (clock === undefined) return;
     // Timers must fire while other threads compute, not only when all of them wait.
     let now: bigint | undefined;
-    for (const sleeper of this.#sleepers()) if (sleeper.until! <= (now ??= clock.elapsed())) resumeThread(this.machine, sleeper, 'late');
+    for (const sleeper of this.#sleepers())
+      if (sleeper.until! <= (now ??= clock.elapsed())) resumeThread(this.machine, sleeper, 'late');
   }
 
   /** Threads with a deadline, earliest first. */
@@ -133,7 +164,10 @@ export class Scheduler {
       .toSorted((a, b) => Number(a.until! - b.until!));
   }
 
-  /** When all threads are blocked, advances the clock to the earliest deadline. Returns false if it cannot. */
+  /**
+   * When all threads are blocked, advances the clock to the earliest deadline. Returns false if it
+   * cannot.
+   */
   #passTime(may: RunLimits['mayPassTime']): boolean {
     const { machine } = this;
     const [first] = this.#sleepers();
@@ -156,12 +190,21 @@ export class Scheduler {
       (instance.exports[thread.entry] as (...args: readonly number[]) => void)(...thread.args);
       if (this.#stack === 'leaves') return this.#finishUnwind(thread, instance);
       this.#count(thread, instance);
-      return this.#end(thread, process, thread.entry === '_start' ? { exitCode: 0, reason: '' } : undefined);
+      return this.#end(
+        thread,
+        process,
+        thread.entry === '_start' ? { exitCode: 0, reason: '' } : undefined,
+      );
     } catch (thrown) {
       const tooDeep = this.#stack !== 'stays';
       this.#stack = 'stays';
-      if (thrown instanceof Exit) return this.#end(thread, process, { exitCode: thrown.code, reason: '' });
-      const reason = tooDeep ? tooDeepToStop : thrown instanceof Stopped ? thrown.message : describeTrap(thrown);
+      if (thrown instanceof Exit)
+        return this.#end(thread, process, { exitCode: thrown.code, reason: '' });
+      const reason = tooDeep
+        ? tooDeepToStop
+        : thrown instanceof Stopped
+          ? thrown.message
+          : describeTrap(thrown);
       return this.#end(thread, process, { exitCode: null, reason });
     }
   }
@@ -169,10 +212,13 @@ export class Scheduler {
   /** Ends a thread, and with `ended` its whole process. */
   #end(thread: Thread, process: Process, ended: Omit<ExitStatus, 'memoryBytes'> | undefined): void {
     const { machine } = this;
-    for (const { id } of [...machine.threads.values()].filter((one) => one === thread || (ended && one.process === process.id))) {
+    for (const { id } of [...machine.threads.values()].filter(
+      (one) => one === thread || (ended && one.process === process.id),
+    )) {
       machine.threads.delete(id);
       this.#instances.delete(id);
-      for (const list of [machine.ready, machine.waiting]) if (list.includes(id)) list.splice(list.indexOf(id), 1);
+      for (const list of [machine.ready, machine.waiting])
+        if (list.includes(id)) list.splice(list.indexOf(id), 1);
     }
     if (ended === undefined) return;
     process.ended = { ...ended, memoryBytes: this.memoryBytes(process) };
@@ -200,7 +246,10 @@ export class Scheduler {
       [wasiModule]: this.machine.posix
         ? posixFunctions(this.machine, process, thread, host, memory)
         : wasiFunctions(process, thread, host, memory),
-      ...(facts !== undefined && { [machineModule]: threadFunctions(host, memory), wasi: { 'thread-spawn': startThread(host) } }),
+      ...(facts !== undefined && {
+        [machineModule]: threadFunctions(host, memory),
+        wasi: { 'thread-spawn': startThread(host) },
+      }),
     };
     const imports: Record<string, Record<string, WebAssembly.ImportValue>> = {};
     for (const { module: from, name, kind } of WebAssembly.Module.imports(module))
@@ -213,7 +262,8 @@ export class Scheduler {
     this.#starting = true;
     const { exports } = new WebAssembly.Instance(module, imports);
     this.#starting = false;
-    if (!this.#memories.has(process.id)) this.#memories.set(process.id, exports['memory'] as WebAssembly.Memory);
+    if (!this.#memories.has(process.id))
+      this.#memories.set(process.id, exports['memory'] as WebAssembly.Memory);
     const globals = (facts?.globals ?? []).map((name) => exports[name] as WebAssembly.Global);
     const counter = facts && (exports[facts.counter] as WebAssembly.Global);
     const instance = { exports, globals, counter, armed: 0 };
@@ -223,7 +273,9 @@ export class Scheduler {
 
   /** The memory that a process's threads share. */
   #sharedMemory({ id }: Process, { memory }: StoppableMetadata): WebAssembly.Memory {
-    const existing = this.#memories.get(id) ?? new WebAssembly.Memory({ initial: memory!.min, maximum: memory!.max });
+    const existing =
+      this.#memories.get(id) ??
+      new WebAssembly.Memory({ initial: memory!.min, maximum: memory!.max });
     this.#memories.set(id, existing);
     return existing;
   }
@@ -231,7 +283,8 @@ export class Scheduler {
   #import(thread: Thread, facts: StoppableMetadata | undefined, run: Import): Import {
     if (facts === undefined) return run;
     return (...given) => {
-      // A module's start function runs again on every resume, and the memory is restored afterwards.
+      // A module's start function runs again on every resume, and the memory is restored
+      // afterwards.
       if (this.#starting) return 0;
       if (this.#stack === 'returns') this.#finishRewind(thread);
       const args = thread.call ?? given;
@@ -284,7 +337,8 @@ export class Scheduler {
     this.#count(thread);
     const { machine } = this;
     if (thread.left > 0) machine.ready.unshift(thread.id);
-    else if (machine.ready.length > 0 || machine.polls >= this.#pollsMax || !this.#mayContinue()) machine.ready.push(thread.id);
+    else if (machine.ready.length > 0 || machine.polls >= this.#pollsMax || !this.#mayContinue())
+      machine.ready.push(thread.id);
     else {
       // No other thread is ready.
       this.#newTimeSlice(thread);
@@ -345,7 +399,10 @@ export class Scheduler {
 
   // ---- resuming from a snapshot
 
-  /** Instantiates first, because start functions change memory; then restores the memories and the globals. */
+  /**
+   * Instantiates first, because start functions change memory; then restores the memories and the
+   * globals.
+   */
   #restore(memories: ReadonlyMap<number, Uint8Array>): void {
     const begun = [...this.machine.threads.values()].filter(({ began }) => began);
     for (const thread of begun) this.#instance(thread, this.#processOf(thread));
@@ -362,7 +419,8 @@ export class Scheduler {
       new Uint8Array(memory.buffer).set(bytes);
     }
     for (const thread of begun)
-      for (const [position, global] of this.#instances.get(thread.id)!.globals.entries()) global.value = thread.globals[position];
+      for (const [position, global] of this.#instances.get(thread.id)!.globals.entries())
+        global.value = thread.globals[position];
   }
 }
 
@@ -372,18 +430,40 @@ const noStack = new Uint8Array(0);
 const tooDeepToStop =
   'The program calls itself too deeply to be stopped and moved. Submit the job with checkpoints: false: then it runs as it is, and begins anew if its donor leaves.';
 
-/** Replacements for the atomic wait and notify instructions, which need shared memory that a page may not have. */
-function threadFunctions(host: SyscallHandler, memory: () => WebAssembly.Memory): Record<string, Import> {
+/**
+ * Replacements for the atomic wait and notify instructions, which need shared memory that a page
+ * may not have.
+ */
+function threadFunctions(
+  host: SyscallHandler,
+  memory: () => WebAssembly.Memory,
+): Record<string, Import> {
   const wait = (address: number, expected: boolean, timeout: bigint) => {
-    const now = () => (host({ op: 'clock' }) as Exclude<SyscallResult<'clock'>, number | Blocked>).now;
-    const result = host({ op: 'wait', address, expected, until: timeout < 0n ? undefined : now() + timeout });
+    const now = () =>
+      (host({ op: 'clock' }) as Exclude<SyscallResult<'clock'>, number | Blocked>).now;
+    const result = host({
+      op: 'wait',
+      address,
+      expected,
+      until: timeout < 0n ? undefined : now() + timeout,
+    });
     return isErrnoOrBlocked(result) ? result : result.end;
   };
   const at = (address: number) => new DataView(memory().buffer, address >>> 0);
   return {
-    wait32: (address, value, timeout) => wait(address as number, at(address as number).getInt32(0, true) === value, timeout as bigint),
-    wait64: (address, value, timeout) => wait(address as number, at(address as number).getBigInt64(0, true) === value, timeout as bigint),
-    notify: (address, most) => numberOf(host({ op: 'notify', address: address as number, most: (most as number) >>> 0 }), 'woken'),
+    wait32: (address, value, timeout) =>
+      wait(address as number, at(address as number).getInt32(0, true) === value, timeout as bigint),
+    wait64: (address, value, timeout) =>
+      wait(
+        address as number,
+        at(address as number).getBigInt64(0, true) === value,
+        timeout as bigint,
+      ),
+    notify: (address, most) =>
+      numberOf(
+        host({ op: 'notify', address: address as number, most: (most as number) >>> 0 }),
+        'woken',
+      ),
   };
 }
 
@@ -392,6 +472,11 @@ const startThread =
   (argument) =>
     numberOf(host({ op: 'startThread', argument: argument as number }), 'thread');
 
-function numberOf<Op extends Operation, Name extends string>(result: SyscallResult<Op>, name: Name): number | Blocked {
-  return isErrnoOrBlocked(result as object) ? (result as number) : (result as Readonly<Record<Name, number>>)[name];
+function numberOf<Op extends Operation, Name extends string>(
+  result: SyscallResult<Op>,
+  name: Name,
+): number | Blocked {
+  return isErrnoOrBlocked(result as object)
+    ? (result as number)
+    : (result as Readonly<Record<Name, number>>)[name];
 }

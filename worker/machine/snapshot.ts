@@ -1,4 +1,5 @@
-// Serialises a machine, as a full snapshot or an increment. Memories and files are compared page by page with a copy.
+// Serialises a machine, as a full snapshot or an increment. Memories and files are compared page by
+// page with a copy.
 //
 //   snapshot = header length, header (all plain data, and the list of pages), pages
 import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
@@ -12,7 +13,10 @@ const version = 1;
 const pageBytes = 4_096;
 const lengthBytes = 4;
 
-/** Bytes that are compared page by page: a program's memory or a file's content, by the id of either. */
+/**
+ * Bytes that are compared page by page: a program's memory or a file's content, by the id of
+ * either.
+ */
 type Spaces = ReadonlyMap<number, Uint8Array>;
 
 /** Entries refer to each other by id. */
@@ -37,7 +41,11 @@ interface Head {
   readonly entries: readonly PackedEntry[];
   /** The caller's extra state. */
   readonly beside: unknown;
-  readonly spaces: readonly { readonly id: number; readonly size: number; readonly pages: Uint32Array }[];
+  readonly spaces: readonly {
+    readonly id: number;
+    readonly size: number;
+    readonly pages: Uint32Array;
+  }[];
 }
 
 interface Base {
@@ -52,7 +60,9 @@ export class Snapshots {
   #incrementBytes = Infinity;
   #chainLength = 0;
 
-  /** `base`: what the machine was restored from. The first snapshot is then an increment on that. */
+  /**
+   * `base`: what the machine was restored from. The first snapshot is then an increment on that.
+   */
   constructor(base?: Base) {
     if (base === undefined) return;
     const [full, ...increments] = base.pieceBytes;
@@ -62,7 +72,11 @@ export class Snapshots {
     this.#chainLength = base.pieceBytes.length;
   }
 
-  /** Takes a full snapshot the first time, and once the increments are too many or together as large as the full one. The `last` one is an increment if at all possible, because a donor waits for it. The parts are valid until the next call. */
+  /**
+   * Takes a full snapshot the first time, and once the increments are too many or together as large
+   * as the full one. The `last` one is an increment if at all possible, because a donor waits for
+   * it. The parts are valid until the next call.
+   */
   take(machine: Machine, memories: Spaces, extra: unknown, last = false): EngineSnapshot {
     const follows = last
       ? this.#incrementBytes < 2 * this.#fullBytes && this.#chainLength < checkpointChainMax
@@ -80,7 +94,14 @@ export class Snapshots {
       data.push(...(isNew ? runsOf(this.#before.get(id)!, changed) : [pagesOf(now, changed)]));
       return { id, size: now.length, pages: Uint32Array.from(changed) };
     });
-    const head = encodeValue({ version, follows, machine: packed, entries, beside: extra, spaces: changes } satisfies Head);
+    const head = encodeValue({
+      version,
+      follows,
+      machine: packed,
+      entries,
+      beside: extra,
+      spaces: changes,
+    } satisfies Head);
     const length = new Uint8Array(lengthBytes);
     new DataView(length.buffer).setUint32(0, head.length, true);
     const parts = [length, head, ...data];
@@ -95,11 +116,14 @@ export class Snapshots {
     const copy = new Uint8Array(now);
     this.#before.set(id, copy);
     const words = new Int32Array(copy.buffer, 0, Math.floor(copy.length / 4));
-    return Array.from({ length: Math.ceil(copy.length / pageBytes) }, (_, page) => page).filter((page) => {
-      const end = Math.min((page + 1) * pageBytes, copy.length);
-      for (let i = (page * pageBytes) / 4; i < Math.floor(end / 4); i++) if (words[i] !== 0) return true;
-      return copy.subarray(end - (end % 4), end).some((byte) => byte !== 0);
-    });
+    return Array.from({ length: Math.ceil(copy.length / pageBytes) }, (_, page) => page).filter(
+      (page) => {
+        const end = Math.min((page + 1) * pageBytes, copy.length);
+        for (let i = (page * pageBytes) / 4; i < Math.floor(end / 4); i++)
+          if (words[i] !== 0) return true;
+        return copy.subarray(end - (end % 4), end).some((byte) => byte !== 0);
+      },
+    );
   }
 
   /** Returns the pages that differ from the copy, and updates it. */
@@ -112,7 +136,11 @@ export class Snapshots {
     const [ours, theirs] = [wordsOf(now), wordsOf(before)];
     for (let from = 0; from < now.length; from += pageBytes) {
       const end = Math.min(from + pageBytes, now.length);
-      if (isSame(ours, theirs, from, end) && (end % 4 === 0 || isSame(now, before, end - (end % 4), end))) continue;
+      if (
+        isSame(ours, theirs, from, end) &&
+        (end % 4 === 0 || isSame(now, before, end - (end % 4), end))
+      )
+        continue;
       changed.push(from / pageBytes);
       before.set(now.subarray(from, end), from);
     }
@@ -123,7 +151,10 @@ export class Snapshots {
 }
 
 /** Views of the pages, with consecutive pages merged. */
-function runsOf(bytes: Uint8Array<ArrayBuffer>, pages: readonly number[]): Uint8Array<ArrayBuffer>[] {
+function runsOf(
+  bytes: Uint8Array<ArrayBuffer>,
+  pages: readonly number[],
+): Uint8Array<ArrayBuffer>[] {
   const runs: Uint8Array<ArrayBuffer>[] = [];
   for (let first = 0, i = 1; i <= pages.length; i++) {
     if (pages[i] === pages[i - 1]! + 1) continue;
@@ -146,13 +177,21 @@ function pagesOf(bytes: Uint8Array, pages: readonly number[]): Uint8Array<ArrayB
 
 /** Compares four bytes at a time if the alignment allows it. */
 const wordsOf = ({ buffer, byteOffset, length }: Uint8Array): Int32Array | Uint8Array =>
-  byteOffset % 4 === 0 ? new Int32Array(buffer, byteOffset, Math.floor(length / 4)) : new Uint8Array(buffer, byteOffset, length);
+  byteOffset % 4 === 0
+    ? new Int32Array(buffer, byteOffset, Math.floor(length / 4))
+    : new Uint8Array(buffer, byteOffset, length);
 
-function isSame(a: Int32Array | Uint8Array, b: Int32Array | Uint8Array, from: number, end: number): boolean {
+function isSame(
+  a: Int32Array | Uint8Array,
+  b: Int32Array | Uint8Array,
+  from: number,
+  end: number,
+): boolean {
   const size = a.BYTES_PER_ELEMENT;
   if (size !== b.BYTES_PER_ELEMENT) return false;
   // `| 0` keeps the loop in integer arithmetic.
-  for (let i = (from / size) | 0, stop = (end / size) | 0; i < stop; i++) if (a[i] !== b[i]) return false;
+  for (let i = (from / size) | 0, stop = (end / size) | 0; i < stop; i++)
+    if (a[i] !== b[i]) return false;
   return true;
 }
 
@@ -165,7 +204,10 @@ export interface RestoredSnapshot {
   readonly base: Base;
 }
 
-/** Restores a full snapshot followed by its increments. @throws Error if they have another format version */
+/**
+ * Restores a full snapshot followed by its increments.
+ * @throws Error if they have another format version
+ */
 export function restoreSnapshot(pieces: readonly Uint8Array[]): RestoredSnapshot {
   let spaces = new Map<number, Uint8Array<ArrayBuffer>>();
   let last: Head | undefined;
@@ -191,11 +233,22 @@ export function restoreSnapshot(pieces: readonly Uint8Array[]): RestoredSnapshot
     last = head;
   }
   const machine = unpack(last!, spaces);
-  const memories = new Map(machine.processes.flatMap(({ id }) => (spaces.has(id) ? [[id, spaces.get(id)!] as const] : [])));
-  return { machine, memories, beside: last!.beside, base: { spaces, pieceBytes: pieces.map(({ length }) => length) } };
+  const memories = new Map(
+    machine.processes.flatMap(({ id }) => (spaces.has(id) ? [[id, spaces.get(id)!] as const] : [])),
+  );
+  return {
+    machine,
+    memories,
+    beside: last!.beside,
+    base: { spaces, pieceBytes: pieces.map(({ length }) => length) },
+  };
 }
 
-function pack(machine: Machine): { readonly packed: Packed; readonly entries: readonly PackedEntry[]; readonly contents: Spaces } {
+function pack(machine: Machine): {
+  readonly packed: Packed;
+  readonly entries: readonly PackedEntry[];
+  readonly contents: Spaces;
+} {
   const entries = new Map<number, PackedEntry | undefined>();
   const contents = new Map<number, Uint8Array>();
   const idOf = (entry: Entry): number => {
@@ -203,13 +256,21 @@ function pack(machine: Machine): { readonly packed: Packed; readonly entries: re
     if (entries.has(id)) return id;
     entries.set(id, undefined);
     if (entry.kind === 'folder') {
-      entries.set(id, { kind: 'folder', id, entries: new Map([...entry.entries].map(([name, one]) => [name, idOf(one)])) });
+      entries.set(id, {
+        kind: 'folder',
+        id,
+        entries: new Map([...entry.entries].map(([name, one]) => [name, idOf(one)])),
+      });
     } else if (entry.kind === 'file') {
       const { bytes, ...rest } = entry;
       contents.set(id, bytes.subarray(0, entry.size));
       entries.set(id, { ...rest, length: bytes.length });
     } else if (entry.kind === 'pipe') {
-      entries.set(id, { ...entry, bytes: entry.bytes.slice(entry.from, entry.to), length: entry.bytes.length });
+      entries.set(id, {
+        ...entry,
+        bytes: entry.bytes.slice(entry.from, entry.to),
+        length: entry.bytes.length,
+      });
     } else entries.set(id, entry);
     return id;
   };
@@ -252,7 +313,9 @@ function unpack({ machine, entries: packed }: Head, contents: Spaces): Machine {
     processes: machine.processes.map((process) => ({
       ...process,
       // An empty array slot decodes as null.
-      open: process.open.map((file) => (file ? { ...file, entry: entryOf(file.entry) } : undefined)),
+      open: process.open.map((file) =>
+        file ? { ...file, entry: entryOf(file.entry) } : undefined,
+      ),
     })),
   };
 }

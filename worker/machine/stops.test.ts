@@ -1,8 +1,12 @@
-// Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had never been stopped.
+// Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had
+// never been stopped.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
-import { readStoppableMetadata, stoppableSection } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import {
+  readStoppableMetadata,
+  stoppableSection,
+} from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { commandInputOf } from '../engines/command-item.ts';
 import { machineFor } from '../engines/command-machine.ts';
@@ -33,7 +37,10 @@ const reading = `
 const programs = new Map<string, MachineProgram>();
 const add = (name: string, bytes: Uint8Array<ArrayBuffer>) => {
   const module = new WebAssembly.Module(rewrite(bytes));
-  programs.set(name, { module, facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)) });
+  programs.set(name, {
+    module,
+    facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)),
+  });
 };
 beforeAll(async () => {
   add('threads', twoThreads());
@@ -43,7 +50,13 @@ beforeAll(async () => {
       `let n: u32 = 7; for (let i = 0; i < 12_000; i++) { n = n * 1664525 + 1013904223; write(1, (n >> 8).toString() + '\\n'); }`,
     ),
   );
-  add('sorted', await compiled(`const lines = readAll().split('\\n'); lines.sort(); write(1, lines.join('\\n'));`, reading));
+  add(
+    'sorted',
+    await compiled(
+      `const lines = readAll().split('\\n'); lines.sort(); write(1, lines.join('\\n'));`,
+      reading,
+    ),
+  );
   add(
     'digest',
     await compiled(
@@ -55,9 +68,18 @@ beforeAll(async () => {
 
 const made = async (text: string): Promise<Machine> => {
   const line = parseCommandLine(text);
-  return machineFor(line, await commandInputOf(line, '01'.repeat(200)), [], { outputMax: 2 ** 20, filesMax: 2 ** 22, sideBySide: true });
+  return machineFor(line, await commandInputOf(line, '01'.repeat(200)), [], {
+    outputMax: 2 ** 20,
+    filesMax: 2 ** 22,
+    sideBySide: true,
+  });
 };
-const outside: MachineHost = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
+const outside: MachineHost = {
+  now: () => 0,
+  random: () => 0.5,
+  told: () => undefined,
+  shared: () => undefined,
+};
 const endOf = (scheduler: Scheduler) => {
   const { machine } = scheduler;
   return {
@@ -80,7 +102,9 @@ test.each([
   let snapshots = new Snapshots();
   let pieces: Uint8Array[] = [];
   for (let stop = 1; stop <= 10; stop++) {
-    expect(scheduler.run({ polls: Math.floor((expected.polls * (stop - 0.37)) / 10) })).toBe('paused');
+    expect(scheduler.run({ polls: Math.floor((expected.polls * (stop - 0.37)) / 10) })).toBe(
+      'paused',
+    );
     const piece = snapshots.take(scheduler.machine, scheduler.memories(), null);
     pieces = [...(piece.follows ? pieces : []), concatBytes(piece.parts as Uint8Array[])];
     // Every other time, only an increment is saved and the same machine continues.
@@ -94,7 +118,12 @@ test.each([
 });
 
 test('writing to a pipe without readers exits quietly, and a deadlock is reported', async () => {
-  add('first', await compiled(`store<usize>(piece, piece); store<u32>(piece + 4, 1); fd_read(0, piece, 1, piece + 8); write(1, 'one');`));
+  add(
+    'first',
+    await compiled(
+      `store<usize>(piece, piece); store<u32>(piece + 4, 1); fd_read(0, piece, 1, piece + 8); write(1, 'one');`,
+    ),
+  );
   const scheduler = new Scheduler(await made('numbers | first'), programs, outside);
   expect([scheduler.run(), endOf(scheduler).output]).toEqual(['done', 'one']);
 });

@@ -3,7 +3,10 @@
 /** Browsers word the same trap differently, so each pattern has alternatives. */
 const traps: readonly (readonly [RegExp, string])[] = [
   [/unreachable/i, 'The program gave up: an abort, a failed assertion or a panic.'],
-  [/call stack|too much recursion/i, 'The program called itself too deeply: its recursion has no end, or its input is too deep for it.'],
+  [
+    /call stack|too much recursion/i,
+    'The program called itself too deeply: its recursion has no end, or its input is too deep for it.',
+  ],
   [
     /table index|signature|indirect call|null function|index out of bounds.*table/i,
     'The program called a function through a wrong pointer.',
@@ -13,7 +16,10 @@ const traps: readonly (readonly [RegExp, string])[] = [
     'The program read or wrote outside of its memory. Often its stack is too small: with clang, build it with -Wl,-z,stack-size=8388608 -Wl,--stack-first.',
   ],
   [/divi(?:de|sion) by zero|remainder by zero/i, 'The program divided a whole number by zero.'],
-  [/integer overflow|unrepresentable|invalid conversion/i, 'The program turned a number into a whole number that cannot hold it.'],
+  [
+    /integer overflow|unrepresentable|invalid conversion/i,
+    'The program turned a number into a whole number that cannot hold it.',
+  ],
 ];
 
 export function describeTrap(thrown: unknown): string {

@@ -4,12 +4,34 @@ import { rights } from './rights.ts';
 import { buffer, result, Syscalls } from './testing/syscalls.ts';
 
 const open = (sys: Syscalls, path: string, { from = 3, create = false } = {}) =>
-  sys.call('path_open', from, 1, path, Number(create), BigInt(create ? rights.read | rights.write : rights.read), 0n, 0, result);
+  sys.call(
+    'path_open',
+    from,
+    1,
+    path,
+    Number(create),
+    BigInt(create ? rights.read | rights.write : rights.read),
+    0n,
+    0,
+    result,
+  );
 
 test('a directory can be reopened with the rights that it reports', () => {
   const sys = new Syscalls();
   sys.call('fd_fdstat_get', 3, result);
-  expect(sys.call('path_open', 3, 0, '.', 2, sys.bytes.readBigUInt64LE(8), sys.bytes.readBigUInt64LE(16), 0, result)).toBe(done);
+  expect(
+    sys.call(
+      'path_open',
+      3,
+      0,
+      '.',
+      2,
+      sys.bytes.readBigUInt64LE(8),
+      sys.bytes.readBigUInt64LE(16),
+      0,
+      result,
+    ),
+  ).toBe(done);
 });
 
 test('dropped rights and timestamps survive a snapshot', () => {
@@ -41,7 +63,10 @@ test('a listing has the dot entries, and skips files removed meanwhile', () => {
   open(sys, 'tmp');
   for (const name of 'abc') open(sys, name, { from: 4, create: true });
   const names = [];
-  for (let cookie = 0n; sys.call('fd_readdir', 4, buffer, 26, cookie, result) === done && sys.value > 0;) {
+  for (
+    let cookie = 0n;
+    sys.call('fd_readdir', 4, buffer, 26, cookie, result) === done && sys.value > 0;
+  ) {
     names.push(sys.bytes.toString('utf8', buffer + 24, buffer + 24 + sys.bytes[buffer + 16]!));
     cookie = sys.bytes.readBigUInt64LE(buffer);
     for (const name of 'ab') sys.call('path_unlink_file', 4, name);
@@ -65,7 +90,8 @@ test('links do not lead around a layer', () => {
 
 test('symbolic links that expand exponentially fail with ELOOP', () => {
   const sys = new Syscalls();
-  for (let i = 0; i < 30; i++) sys.call('path_symlink', i === 0 ? '.' : `${i - 1}/`.repeat(100), 3, String(i));
+  for (let i = 0; i < 30; i++)
+    sys.call('path_symlink', i === 0 ? '.' : `${i - 1}/`.repeat(100), 3, String(i));
   expect(open(sys, '29')).toBe(errors.loop);
 });
 
@@ -87,14 +113,24 @@ test.each<[string, (sys: Syscalls, name: string) => number]>([
 
 test('open descriptors are limited', () => {
   const sys = new Syscalls();
-  expect(Array.from({ length: 16_384 }, () => open(sys, 'tmp')).at(-1)).toBe(errors.tooManyOpenFiles);
+  expect(Array.from({ length: 16_384 }, () => open(sys, 'tmp')).at(-1)).toBe(
+    errors.tooManyOpenFiles,
+  );
 });
 
 test('a poll timeout advances the wall and monotonic clocks, but not the CPU clocks', () => {
   const sys = new Syscalls();
-  const read = () => [0, 1, 2, 3].map((clock) => (sys.call('clock_time_get', clock, 0n, result), sys.bytes.readBigUInt64LE(result)));
+  const read = () =>
+    [0, 1, 2, 3].map(
+      (clock) => (sys.call('clock_time_get', clock, 0n, result), sys.bytes.readBigUInt64LE(result)),
+    );
   const before = read();
   sys.bytes.writeBigUInt64LE(5_000_000_000n, buffer + 24);
   sys.call('poll_oneoff', buffer, buffer + 48, 1, result);
-  expect(read().map((time, clock) => (time - before[clock]!) / 1_000_000n)).toEqual([5_000n, 5_000n, 0n, 0n]);
+  expect(read().map((time, clock) => (time - before[clock]!) / 1_000_000n)).toEqual([
+    5_000n,
+    5_000n,
+    0n,
+    0n,
+  ]);
 });

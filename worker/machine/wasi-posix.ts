@@ -1,7 +1,15 @@
-// WASI preview 1 from manifest version 3 on: adds rights, links, timestamps and POSIX path resolution to the functions of wasi.ts.
-// Where WASI leaves an error open, it is that of Linux.
+// WASI preview 1 from manifest version 3 on: adds rights, links, timestamps and POSIX path
+// resolution to the functions of wasi.ts. Where WASI leaves an error open, it is that of Linux.
 import type { WasiFunction } from '../../web/kernel/lib/wasi/program-check.ts';
-import { done, errors, isErrnoOrBlocked, type SyscallResult, type Blocked, type SyscallHandler, type NewTimes } from './calls.ts';
+import {
+  done,
+  errors,
+  isErrnoOrBlocked,
+  type SyscallResult,
+  type Blocked,
+  type SyscallHandler,
+  type NewTimes,
+} from './calls.ts';
 import { entryAt, absolutePath } from './files.ts';
 import { GuestMemory, type Pointer } from './guest.ts';
 import type { Machine, OpenFile, Process, Thread } from './machine.ts';
@@ -16,7 +24,10 @@ const timeFlags = { given: 1, now: 2 } as const;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Ends a call with one of `errors`. Not an Error, because programs probe for files often and stack traces are slow. */
+/**
+ * Ends a call with one of `errors`. Not an Error, because programs probe for files often and stack
+ * traces are slow.
+ */
 class Errno {
   constructor(readonly code: number) {}
 }
@@ -60,26 +71,40 @@ export function posixFunctions(
       return fail(errors.illegalSequence);
     }
   };
-  const lookup = (path: string) => host({ op: 'lookup', path }) as Exclude<SyscallResult<'lookup'>, Blocked>;
-  /** Without `lookupFlags` the call is about the name itself, and not even a trailing slash follows a link. */
-  const resolveAt = (fd: number, required: number, at: Pointer, length: number, lookupFlags?: number): Resolved => {
+  const lookup = (path: string) =>
+    host({ op: 'lookup', path }) as Exclude<SyscallResult<'lookup'>, Blocked>;
+  /**
+   * Without `lookupFlags` the call is about the name itself, and not even a trailing slash follows
+   * a link.
+   */
+  const resolveAt = (
+    fd: number,
+    required: number,
+    at: Pointer,
+    length: number,
+    lookupFlags?: number,
+  ): Resolved => {
     const folder = descriptor(fd, required);
     const path = readPath(at, length);
     // WASI confines a path to its directory. The root is its own parent, as on any disk.
     if (folder.entry !== machine.root && escapes(path)) fail(errors.notCapable);
     if (entryAt(machine.root, folder.path) !== folder.entry) fail(errors.noEntry);
-    const follow = lookupFlags !== undefined && ((lookupFlags & followSymlinks) !== 0 || path.endsWith('/'));
+    const follow =
+      lookupFlags !== undefined && ((lookupFlags & followSymlinks) !== 0 || path.endsWith('/'));
     const resolved = resolve(lookup, folder.path, path, follow);
     return typeof resolved === 'number' ? fail(resolved) : resolved;
   };
 
   return returningErrno({
     ...base,
-    clock_res_get: (clock: number, at: Pointer) => (clock in clockNames ? base.clock_res_get(clock, at) : errors.invalid),
+    clock_res_get: (clock: number, at: Pointer) =>
+      clock in clockNames ? base.clock_res_get(clock, at) : errors.invalid,
     clock_time_get: (clock: number, precision: number, at: Pointer) =>
       clock in clockNames ? base.clock_time_get(clock, precision, at) : errors.invalid,
     fd_advise: requiring(rights.advise, base.fd_advise),
-    fd_allocate: requiring(rights.allocate, (fd, from: bigint, length: bigint) => base.fd_allocate(fd, offset(from), offset(length))),
+    fd_allocate: requiring(rights.allocate, (fd, from: bigint, length: bigint) =>
+      base.fd_allocate(fd, offset(from), offset(length)),
+    ),
     fd_datasync: requiring(rights.datasync, base.fd_datasync),
     fd_fdstat_get(fd: number, at: Pointer) {
       const file = descriptor(fd);
@@ -100,25 +125,35 @@ export function posixFunctions(
     fd_fdstat_set_rights(fd: number, own: bigint, inheriting: bigint) {
       const file = descriptor(fd);
       const before = rightsOf(machine, file);
-      if ((own & ~BigInt(before.base)) !== 0n || (inheriting & ~BigInt(before.inheriting)) !== 0n) return errors.notCapable;
+      if ((own & ~BigInt(before.base)) !== 0n || (inheriting & ~BigInt(before.inheriting)) !== 0n)
+        return errors.notCapable;
       file.rights = { base: Number(own), inheriting: Number(inheriting) };
       return done;
     },
     fd_filestat_get: requiring(rights.stat, base.fd_filestat_get),
-    fd_filestat_set_size: requiring(rights.resize, (fd, size: bigint) => base.fd_filestat_set_size(fd, offset(size))),
-    fd_filestat_set_times: requiring(rights.setTimes, (fd, accessed: bigint, modified: bigint, flags: number) =>
-      host({ op: 'setTimes', fd, ...newTimes(accessed, modified, flags) }),
+    fd_filestat_set_size: requiring(rights.resize, (fd, size: bigint) =>
+      base.fd_filestat_set_size(fd, offset(size)),
     ),
-    fd_pread: requiring(rights.read | rights.seek, (fd, list: Pointer, count: number, at: bigint, read: Pointer) =>
-      base.fd_pread(fd, list, count, offset(at), read),
+    fd_filestat_set_times: requiring(
+      rights.setTimes,
+      (fd, accessed: bigint, modified: bigint, flags: number) =>
+        host({ op: 'setTimes', fd, ...newTimes(accessed, modified, flags) }),
     ),
-    fd_prestat_get: (fd: number, at: Pointer) => (isPreopen(fd) ? base.fd_prestat_get(fd, at) : errors.badFile),
+    fd_pread: requiring(
+      rights.read | rights.seek,
+      (fd, list: Pointer, count: number, at: bigint, read: Pointer) =>
+        base.fd_pread(fd, list, count, offset(at), read),
+    ),
+    fd_prestat_get: (fd: number, at: Pointer) =>
+      isPreopen(fd) ? base.fd_prestat_get(fd, at) : errors.badFile,
     fd_prestat_dir_name(fd: number, at: Pointer, length: number) {
       if (!isPreopen(fd)) return errors.badFile;
       return length === 0 ? errors.nameTooLong : base.fd_prestat_dir_name(fd, at);
     },
-    fd_pwrite: requiring(rights.write | rights.seek, (fd, list: Pointer, count: number, at: bigint, written: Pointer) =>
-      base.fd_pwrite(fd, list, count, offset(at), written),
+    fd_pwrite: requiring(
+      rights.write | rights.seek,
+      (fd, list: Pointer, count: number, at: bigint, written: Pointer) =>
+        base.fd_pwrite(fd, list, count, offset(at), written),
     ),
     fd_read: requiring(rights.read, base.fd_read),
     fd_readdir: requiring(rights.list, base.fd_readdir),
@@ -128,8 +163,21 @@ export function posixFunctions(
     fd_write: requiring(rights.write, base.fd_write),
     path_create_directory: (fd: number, at: Pointer, length: number) =>
       host({ op: 'makeFolder', path: resolveAt(fd, rights.createFolder, at, length).path }),
-    path_filestat_get: (fd: number, lookupFlags: number, at: Pointer, length: number, stat: Pointer) =>
-      putStat(guest, stat, host({ op: 'stat', path: existingPath(resolveAt(fd, rights.statPath, at, length, lookupFlags)) })),
+    path_filestat_get: (
+      fd: number,
+      lookupFlags: number,
+      at: Pointer,
+      length: number,
+      stat: Pointer,
+    ) =>
+      putStat(
+        guest,
+        stat,
+        host({
+          op: 'stat',
+          path: existingPath(resolveAt(fd, rights.statPath, at, length, lookupFlags)),
+        }),
+      ),
     path_filestat_set_times(
       fd: number,
       lookupFlags: number,
@@ -142,9 +190,21 @@ export function posixFunctions(
       const path = existingPath(resolveAt(fd, rights.setPathTimes, at, length, lookupFlags));
       return host({ op: 'setTimes', path, ...newTimes(accessed, modified, flags) });
     },
-    path_link(fd: number, lookupFlags: number, at: Pointer, length: number, toFd: number, toAt: Pointer, toLength: number) {
+    path_link(
+      fd: number,
+      lookupFlags: number,
+      at: Pointer,
+      length: number,
+      toFd: number,
+      toAt: Pointer,
+      toLength: number,
+    ) {
       const path = existingPath(resolveAt(fd, rights.linkSource, at, length, lookupFlags));
-      return host({ op: 'link', path, to: newLinkPath(resolveAt(toFd, rights.linkTarget, toAt, toLength)) });
+      return host({
+        op: 'link',
+        path,
+        to: newLinkPath(resolveAt(toFd, rights.linkTarget, toAt, toLength)),
+      });
     },
     path_open(
       fd: number,
@@ -159,8 +219,17 @@ export function posixFunctions(
     ) {
       const mode = openMode(how, requested, flags);
       if (mode.create && mode.folder) return errors.invalid;
-      const required = rights.open | (mode.create ? rights.createFile : 0) | (mode.truncate ? rights.truncatePath : 0);
-      const resolved = resolveAt(fd, required, at, length, mode.create && mode.exclusive ? undefined : lookupFlags);
+      const required =
+        rights.open |
+        (mode.create ? rights.createFile : 0) |
+        (mode.truncate ? rights.truncatePath : 0);
+      const resolved = resolveAt(
+        fd,
+        required,
+        at,
+        length,
+        mode.create && mode.exclusive ? undefined : lookupFlags,
+      );
       if (mode.create && resolved.trailingSlash) {
         const parent = lookup(absolutePath(`${resolved.path}/..`));
         if (typeof parent === 'number') return parent;
@@ -176,10 +245,19 @@ export function posixFunctions(
       guest.putU32(opened, result.fd);
       return done;
     },
-    path_readlink(fd: number, at: Pointer, length: number, buffer: Pointer, capacity: number, used: Pointer) {
+    path_readlink(
+      fd: number,
+      at: Pointer,
+      length: number,
+      buffer: Pointer,
+      capacity: number,
+      used: Pointer,
+    ) {
       const found = lookup(existingPath(resolveAt(fd, rights.readLink, at, length, 0)));
       if (typeof found === 'number') return found;
-      const target = encoder.encode(found.target ?? fail(errors.invalid)).subarray(0, capacity >>> 0);
+      const target = encoder
+        .encode(found.target ?? fail(errors.invalid))
+        .subarray(0, capacity >>> 0);
       guest.put(buffer, target);
       guest.putU32(used, target.length);
       return done;
@@ -189,25 +267,46 @@ export function posixFunctions(
       if (last === '..') return errors.notEmpty;
       return last === '.' ? errors.invalid : host({ op: 'remove', path, folder: true });
     },
-    path_rename(fd: number, at: Pointer, length: number, toFd: number, toAt: Pointer, toLength: number) {
+    path_rename(
+      fd: number,
+      at: Pointer,
+      length: number,
+      toFd: number,
+      toAt: Pointer,
+      toLength: number,
+    ) {
       const from = resolveAt(fd, rights.renameSource, at, length);
       const to = resolveAt(toFd, rights.renameTarget, toAt, toLength);
       if ([from, to].some(({ last }) => last === '.' || last === '..')) return errors.busy;
-      return host({ op: 'rename', path: existingPath({ ...from, trailingSlash: from.trailingSlash || to.trailingSlash }), to: to.path });
+      return host({
+        op: 'rename',
+        path: existingPath({ ...from, trailingSlash: from.trailingSlash || to.trailingSlash }),
+        to: to.path,
+      });
     },
     path_symlink(targetAt: Pointer, targetLength: number, fd: number, at: Pointer, length: number) {
       const target = readPath(targetAt, targetLength);
       // WASI has no absolute paths.
       if (target.startsWith('/')) return errors.notPermitted;
-      return host({ op: 'symlink', path: newLinkPath(resolveAt(fd, rights.symlink, at, length)), target });
+      return host({
+        op: 'symlink',
+        path: newLinkPath(resolveAt(fd, rights.symlink, at, length)),
+        target,
+      });
     },
     path_unlink_file: (fd: number, at: Pointer, length: number) =>
-      host({ op: 'remove', path: existingPath(resolveAt(fd, rights.unlink, at, length)), folder: false }),
+      host({
+        op: 'remove',
+        path: existingPath(resolveAt(fd, rights.unlink, at, length)),
+        folder: false,
+      }),
     sock_shutdown: requiring(0, () => errors.notSocket),
   });
 }
 
-function returningErrno<Functions extends Record<WasiFunction, (...args: never[]) => WasiResult>>(functions: Functions): Functions {
+function returningErrno<Functions extends Record<WasiFunction, (...args: never[]) => WasiResult>>(
+  functions: Functions,
+): Functions {
   const wrapped = Object.entries(functions).map(([name, call]) => [
     name,
     (...args: never[]) => {
@@ -223,9 +322,12 @@ function returningErrno<Functions extends Record<WasiFunction, (...args: never[]
 }
 
 const existingPath = ({ path, found, trailingSlash }: Resolved): string =>
-  trailingSlash && typeof found === 'object' && found.type !== 'folder' ? fail(errors.notFolder) : path;
+  trailingSlash && typeof found === 'object' && found.type !== 'folder'
+    ? fail(errors.notFolder)
+    : path;
 
-const newLinkPath = ({ path, found, trailingSlash }: Resolved): string => (trailingSlash && typeof found === 'number' ? fail(found) : path);
+const newLinkPath = ({ path, found, trailingSlash }: Resolved): string =>
+  trailingSlash && typeof found === 'number' ? fail(found) : path;
 
 const offset = (value: bigint): bigint => (value < 0n ? fail(errors.invalid) : value);
 

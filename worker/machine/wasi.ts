@@ -1,8 +1,19 @@
-// WASI preview 1: the functions that a compiled program imports. They translate pointers into system calls, and write results to the program's memory.
-// Apps and jobs before manifest version 3 use them as they are; wasi-posix.ts builds on them for newer jobs.
+// WASI preview 1: the functions that a compiled program imports. They translate pointers into
+// system calls, and write results to the program's memory. Apps and jobs before manifest version 3
+// use them as they are; wasi-posix.ts builds on them for newer jobs.
 import type { WasiFunction } from '../../web/kernel/lib/wasi/program-check.ts';
 import type { ClockName } from '../item/clock.ts';
-import { done, errors, Exit, fileTypes, isErrnoOrBlocked, Stopped, type Blocked, type SyscallHandler, type Stat } from './calls.ts';
+import {
+  done,
+  errors,
+  Exit,
+  fileTypes,
+  isErrnoOrBlocked,
+  Stopped,
+  type Blocked,
+  type SyscallHandler,
+  type Stat,
+} from './calls.ts';
 import { absolutePath } from './files.ts';
 import { GuestMemory, type Pointer } from './guest.ts';
 import type { Process, Thread } from './machine.ts';
@@ -33,7 +44,15 @@ export function putStat(guest: GuestMemory, at: Pointer, result: Stat | WasiResu
   if (isErrnoOrBlocked(result)) return result;
   const { id, type, links, size, times } = result;
   guest.bytes(at, statBytes).fill(0);
-  for (const [i, field] of [id, fileTypes[type], links, size, times.accessed, times.modified, times.changed].entries())
+  for (const [i, field] of [
+    id,
+    fileTypes[type],
+    links,
+    size,
+    times.accessed,
+    times.modified,
+    times.changed,
+  ].entries())
     guest.putU64(at + 8 + 8 * i, BigInt(field));
   return done;
 }
@@ -47,7 +66,10 @@ export const openMode = (how: number, requested: bigint, flags: number) => ({
   write: (requested & BigInt(rights.write)) > 0n,
 });
 
-/** For one thread. @param memory returns the program's exported `memory`, once it is instantiated */
+/**
+ * For one thread.
+ * @param memory returns the program's exported `memory`, once it is instantiated
+ */
 export function wasiFunctions(
   { args, environment, open }: Process,
   thread: Pick<Thread, 'written'>,
@@ -56,7 +78,8 @@ export function wasiFunctions(
 ) {
   const guest = new GuestMemory(memory);
 
-  const pathIn = (folder: number, at: Pointer, length: number) => absolutePath(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
+  const pathIn = (folder: number, at: Pointer, length: number) =>
+    absolutePath(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
 
   const sizesOf = (texts: readonly string[], count: Pointer, size: Pointer): number => {
     guest.putU32(count, texts.length);
@@ -77,14 +100,23 @@ export function wasiFunctions(
   };
 
   /** `list` points to `count` I/O vectors, each a pointer and a length. */
-  const read = (fd: number, list: Pointer, count: number, at: number | null, readBytes: Pointer): WasiResult => {
+  const read = (
+    fd: number,
+    list: Pointer,
+    count: number,
+    at: number | null,
+    readBytes: Pointer,
+  ): WasiResult => {
     let most = 0;
     for (let i = 0; i < count; i++) most += guest.u32(list + 8 * i + 4);
     const entry = open[fd]?.entry;
     const device = entry?.kind === 'source' ? entry.device : undefined;
     if (device !== undefined) most = Math.min(most, deviceReadMax);
     // The layers record and replay /dev/urandom like any other randomness.
-    const result = device === 'random' ? host({ op: 'random', bytes: most }) : host({ op: 'read', fd, most, at });
+    const result =
+      device === 'random'
+        ? host({ op: 'random', bytes: most })
+        : host({ op: 'read', fd, most, at });
     if (isErrnoOrBlocked(result)) return result;
     const { data } = result;
     for (let i = 0, from = 0; from < data.length; i++) {
@@ -96,13 +128,28 @@ export function wasiFunctions(
     return done;
   };
   /** Programs expect complete writes, so one that blocks midway resumes at `thread.written`. */
-  const write = (fd: number, list: Pointer, count: number, at: number | null, written: Pointer): WasiResult => {
+  const write = (
+    fd: number,
+    list: Pointer,
+    count: number,
+    at: number | null,
+    written: Pointer,
+  ): WasiResult => {
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const length = guest.u32(list + 8 * i + 4);
-      for (let from = Math.max(0, thread.written - sum); from < length; from = thread.written - sum) {
+      for (
+        let from = Math.max(0, thread.written - sum);
+        from < length;
+        from = thread.written - sum
+      ) {
         const data = guest.bytes(guest.u32(list + 8 * i) + from, length - from);
-        const result = host({ op: 'write', fd, data, at: at === null ? null : at + thread.written });
+        const result = host({
+          op: 'write',
+          fd,
+          data,
+          at: at === null ? null : at + thread.written,
+        });
         if (isErrnoOrBlocked(result)) {
           if (typeof result === 'number') thread.written = 0;
           return result;
@@ -116,7 +163,12 @@ export function wasiFunctions(
     return done;
   };
 
-  const seek = (fd: number, by: number, from: 'start' | 'here' | 'end' | undefined, position: Pointer): WasiResult => {
+  const seek = (
+    fd: number,
+    by: number,
+    from: 'start' | 'here' | 'end' | undefined,
+    position: Pointer,
+  ): WasiResult => {
     if (from === undefined) return errors.invalid;
     const result = host({ op: 'seek', fd, by, from });
     if (isErrnoOrBlocked(result)) return result;
@@ -125,16 +177,32 @@ export function wasiFunctions(
   };
   const now = (name?: ClockName) => (host({ op: 'clock', name }) as { readonly now: bigint }).now;
   const deadline = (clock: number, time: bigint) =>
-    (host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as { readonly until: bigint }).until;
+    (
+      host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as {
+        readonly until: bigint;
+      }
+    ).until;
 
   /** Only clocks can block: files are always ready. */
-  const poll = (subscriptions: Pointer, events: Pointer, count: number, happened: Pointer): WasiResult => {
+  const poll = (
+    subscriptions: Pointer,
+    events: Pointer,
+    count: number,
+    happened: Pointer,
+  ): WasiResult => {
     const subscribed = Array.from({ length: count }, (_, i) => {
       const at = (subscriptions + subscriptionBytes * i) >>> 0;
       const type = guest.view.getUint8(at + 8);
       if (type !== 0) return { at, type, until: 0n };
       const time = guest.view.getBigUint64(at + 24, true);
-      return { at, type, until: (guest.view.getUint16(at + 40, true) & 1) === 1 ? deadline(guest.u32(at + 16), time) : now() + time };
+      return {
+        at,
+        type,
+        until:
+          (guest.view.getUint16(at + 40, true) & 1) === 1
+            ? deadline(guest.u32(at + 16), time)
+            : now() + time,
+      };
     });
     let first = subscribed[0]?.until;
     if (first === undefined) return errors.invalid;
@@ -162,10 +230,17 @@ export function wasiFunctions(
     args_sizes_get: (count: number, size: number) => sizesOf(args, count, size),
     environ_get: (list: number, at: number) => putTexts(environment, list, at),
     environ_sizes_get: (count: number, size: number) => sizesOf(environment, count, size),
-    clock_res_get: (_clock: number, resolution: number) => (guest.putU64(resolution, millisecond), done),
-    clock_time_get: (clock: number, _precision: number, time: number) => (guest.putU64(time, now(clockNames[clock])), done),
+    clock_res_get: (_clock: number, resolution: number) => (
+      guest.putU64(resolution, millisecond),
+      done
+    ),
+    clock_time_get: (clock: number, _precision: number, time: number) => (
+      guest.putU64(time, now(clockNames[clock])),
+      done
+    ),
     fd_advise: () => done,
-    fd_allocate: (fd: number, from: bigint, length: bigint) => host({ op: 'resize', fd, size: Number(from + length), atLeast: true }),
+    fd_allocate: (fd: number, from: bigint, length: bigint) =>
+      host({ op: 'resize', fd, size: Number(from + length), atLeast: true }),
     fd_close: (fd: number) => host({ op: 'close', fd }),
     fd_datasync: () => done,
     fd_fdstat_get(fd: number, at: number) {
@@ -178,12 +253,15 @@ export function wasiFunctions(
       guest.putU64(at + 16, BigInt(allRights));
       return done;
     },
-    fd_fdstat_set_flags: (fd: number, flags: number) => host({ op: 'append', fd, on: (flags & appending) === appending }),
+    fd_fdstat_set_flags: (fd: number, flags: number) =>
+      host({ op: 'append', fd, on: (flags & appending) === appending }),
     fd_fdstat_set_rights: () => done,
     fd_filestat_get: (fd: number, at: number) => putStat(guest, at, host({ op: 'describe', fd })),
-    fd_filestat_set_size: (fd: number, size: bigint) => host({ op: 'resize', fd, size: Number(size), atLeast: false }),
+    fd_filestat_set_size: (fd: number, size: bigint) =>
+      host({ op: 'resize', fd, size: Number(size), atLeast: false }),
     fd_filestat_set_times: () => done,
-    fd_pread: (fd: number, list: number, count: number, at: bigint, readBytes: number) => read(fd, list, count, Number(at), readBytes),
+    fd_pread: (fd: number, list: number, count: number, at: bigint, readBytes: number) =>
+      read(fd, list, count, Number(at), readBytes),
     fd_prestat_get(fd: number, at: number) {
       if (fd !== rootFd) return errors.badFile;
       guest.putU32(at, 0);
@@ -191,8 +269,10 @@ export function wasiFunctions(
       return done;
     },
     fd_prestat_dir_name: (_fd: number, at: number) => (guest.put(at, encoder.encode('/')), done),
-    fd_pwrite: (fd: number, list: number, count: number, at: bigint, written: number) => write(fd, list, count, Number(at), written),
-    fd_read: (fd: number, list: number, count: number, readBytes: number) => read(fd, list, count, null, readBytes),
+    fd_pwrite: (fd: number, list: number, count: number, at: bigint, written: number) =>
+      write(fd, list, count, Number(at), written),
+    fd_read: (fd: number, list: number, count: number, readBytes: number) =>
+      read(fd, list, count, null, readBytes),
     fd_readdir(fd: number, at: number, length: number, cookie: bigint, used: number) {
       const from = Number(cookie);
       const result = host({ op: 'list', fd, from, most: Math.ceil((length >>> 0) / entryBytes) });
@@ -221,10 +301,17 @@ export function wasiFunctions(
       seek(fd, Number(by), (['start', 'here', 'end'] as const)[from], position),
     fd_sync: () => done,
     fd_tell: (fd: number, position: number) => seek(fd, 0, 'here', position),
-    fd_write: (fd: number, list: number, count: number, written: number) => write(fd, list, count, null, written),
-    path_create_directory: (folder: number, at: number, length: number) => host({ op: 'makeFolder', path: pathIn(folder, at, length) }),
-    path_filestat_get: (folder: number, _follow: number, at: number, length: number, stat: number) =>
-      putStat(guest, stat, host({ op: 'stat', path: pathIn(folder, at, length) })),
+    fd_write: (fd: number, list: number, count: number, written: number) =>
+      write(fd, list, count, null, written),
+    path_create_directory: (folder: number, at: number, length: number) =>
+      host({ op: 'makeFolder', path: pathIn(folder, at, length) }),
+    path_filestat_get: (
+      folder: number,
+      _follow: number,
+      at: number,
+      length: number,
+      stat: number,
+    ) => putStat(guest, stat, host({ op: 'stat', path: pathIn(folder, at, length) })),
     path_filestat_set_times: () => done,
     path_link: () => errors.notSupported,
     path_open(
@@ -238,7 +325,11 @@ export function wasiFunctions(
       flags: number,
       fd: number,
     ) {
-      const result = host({ op: 'open', path: pathIn(folder, at, length), ...openMode(how, requested, flags) });
+      const result = host({
+        op: 'open',
+        path: pathIn(folder, at, length),
+        ...openMode(how, requested, flags),
+      });
       if (isErrnoOrBlocked(result)) return result;
       guest.putU32(fd, result.fd);
       return done;
@@ -247,8 +338,19 @@ export function wasiFunctions(
     path_readlink: () => errors.invalid,
     path_remove_directory: (folder: number, at: number, length: number) =>
       host({ op: 'remove', path: pathIn(folder, at, length), folder: true }),
-    path_rename: (folder: number, at: number, length: number, toFolder: number, toAt: number, toLength: number) =>
-      host({ op: 'rename', path: pathIn(folder, at, length), to: pathIn(toFolder, toAt, toLength) }),
+    path_rename: (
+      folder: number,
+      at: number,
+      length: number,
+      toFolder: number,
+      toAt: number,
+      toLength: number,
+    ) =>
+      host({
+        op: 'rename',
+        path: pathIn(folder, at, length),
+        to: pathIn(toFolder, toAt, toLength),
+      }),
     path_symlink: () => errors.notSupported,
     path_unlink_file: (folder: number, at: number, length: number) =>
       host({ op: 'remove', path: pathIn(folder, at, length), folder: false }),

@@ -1,4 +1,5 @@
-// Encodes a `task.checkpoint`: the code's own state, plus the item's clock and random generators, so that a resumed item gives the same result.
+// Encodes a `task.checkpoint`: the code's own state, plus the item's clock and random generators,
+// so that a resumed item gives the same result.
 import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import type { RandomState } from '../item/random.ts';
 
@@ -14,11 +15,23 @@ export interface ItemCheckpoint {
   readonly state: Uint8Array;
 }
 
-export const encodeItemCheckpoint = ({ ticks, chance, state, globals }: ItemCheckpoint): Uint8Array<ArrayBuffer> =>
+export const encodeItemCheckpoint = ({
+  ticks,
+  chance,
+  state,
+  globals,
+}: ItemCheckpoint): Uint8Array<ArrayBuffer> =>
   encodeValue([ticks, chance, state, ...(globals ? [globals] : [])]);
 
 /** @throws if the bytes are not a checkpoint */
-export function decodeItemCheckpoint(bytes: Uint8Array): Omit<ItemCheckpoint, 'state'> & { readonly state: unknown } {
-  const [ticks, chance, state, globals] = decodeValue(bytes) as [number, RandomState, Uint8Array, RandomState?];
+export function decodeItemCheckpoint(
+  bytes: Uint8Array,
+): Omit<ItemCheckpoint, 'state'> & { readonly state: unknown } {
+  const [ticks, chance, state, globals] = decodeValue(bytes) as [
+    number,
+    RandomState,
+    Uint8Array,
+    RandomState?,
+  ];
   return { ticks, chance, globals, state: decodeValue(state) };
 }

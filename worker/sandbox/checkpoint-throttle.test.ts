@@ -2,7 +2,12 @@ import { expect, test } from 'vitest';
 import { VirtualClock } from '../../web/kernel/testing/virtual-clock.ts';
 import { CheckpointThrottle, type CheckpointRequest } from './checkpoint-throttle.ts';
 
-const keep = (id: number, bytes = 1): CheckpointRequest => ({ t: 'keep', id, index: 0, state: new Uint8Array(bytes) });
+const keep = (id: number, bytes = 1): CheckpointRequest => ({
+  t: 'keep',
+  id,
+  index: 0,
+  state: new Uint8Array(bytes),
+});
 
 function relay() {
   const clock = new VirtualClock();

@@ -1,4 +1,5 @@
-// Throttles checkpoints on their way to the page: one in flight at a time, at a limited byte rate. A queued checkpoint is replaced by the next, and the Worker does not wait for it.
+// Throttles checkpoints on their way to the page: one in flight at a time, at a limited byte rate.
+// A queued checkpoint is replaced by the next, and the Worker does not wait for it.
 import type { WorkerRequest } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 
 export type CheckpointRequest = Extract<WorkerRequest, { t: 'keep' }>;
@@ -18,7 +19,10 @@ export class CheckpointThrottle {
     private readonly send: (state: CheckpointRequest) => void,
   ) {}
 
-  /** Sends the checkpoint immediately if possible. Returns false if it was queued; the caller need not wait then. */
+  /**
+   * Sends the checkpoint immediately if possible. Returns false if it was queued; the caller need
+   * not wait then.
+   */
   offer(state: CheckpointRequest): boolean {
     if (this.#inFlight === undefined && this.now() >= this.#freeAt) {
       this.#send(state);

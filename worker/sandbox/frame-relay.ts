@@ -1,4 +1,7 @@
-// The relay in the sandbox's frame. It is the only script that the frame's policy allows, pinned by hash, and it never runs untrusted code. It starts the Worker, grants it credits, validates every message, and forwards plain bytes to the page. It makes no decisions by timer, because timers stop in hidden frames. Instead the page sends 'ping' and decides.
+// The relay in the sandbox's frame. It is the only script that the frame's policy allows, pinned by
+// hash, and it never runs untrusted code. It starts the Worker, grants it credits, validates every
+// message, and forwards plain bytes to the page. It makes no decisions by timer, because timers
+// stop in hidden frames. Instead the page sends 'ping' and decides.
 import { taskRuntime } from 'virtual:task-runtime';
 import {
   chatterBurstMax,
@@ -28,14 +31,21 @@ function relay(host: MessagePort): void {
   let engineUrl: string | undefined;
   let running: { next: number; readonly end: number } | undefined;
   let loading = false;
-  /** The earliest time at which the current item can have begun: at the last result, or at the end of the last wait for credits. */
+  /**
+   * The earliest time at which the current item can have begun: at the last result, or at the end
+   * of the last wait for credits.
+   */
   let sinceMs = 0;
   let creditsOut = 0;
   /** Save requests from the page that have no response yet. */
   let pendingSaves = 0;
   /** The Worker's pending read requests. */
   const pendingReads = new Set<number>();
-  /** The pending reads whose wait does not count as the Worker's time, and since when there have been any. Each byte of the job's files may be awaited once; otherwise code that keeps reading would never time out. */
+  /**
+   * The pending reads whose wait does not count as the Worker's time, and since when there have
+   * been any. Each byte of the job's files may be awaited once; otherwise code that keeps reading
+   * would never time out.
+   */
   const awaited = new Set<number>();
   let awaitedSince = 0;
   let unreadBytes = 0;
@@ -43,11 +53,15 @@ function relay(host: MessagePort): void {
   let refilledAt = performance.now();
   let dead = false;
 
-  const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) => host.postMessage(message, transfer);
+  const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) =>
+    host.postMessage(message, transfer);
   const emit = (event: SandboxEvent) => sendToPage({ t: 'event', event });
   const sendToWorker = (message: FrameToWorker) => worker.postMessage(message);
   // One URL, so that a job gets the module that was prestarted.
-  const importable = ({ script, assets }: EngineFiles) => ({ url: (engineUrl ??= blobUrl([script as Blob])), assets });
+  const importable = ({ script, assets }: EngineFiles) => ({
+    url: (engineUrl ??= blobUrl([script as Blob])),
+    assets,
+  });
   const die = (cause: 'flood' | 'garbled', message: string) => {
     if (dead) return;
     dead = true;
@@ -71,7 +85,8 @@ function relay(host: MessagePort): void {
   const fromWorker = (data: unknown) => {
     if (dead) return;
     const request = parseWorkerRequest(data, job);
-    if (request === 'wrong') return die('garbled', 'The code sent a request that is not valid for its job.');
+    if (request === 'wrong')
+      return die('garbled', 'The code sent a request that is not valid for its job.');
     if (request?.t === 'keep') {
       if (!checkpoints.offer(request)) sendToWorker({ t: 'answer', id: request.id, message: '' });
       return undefined;
@@ -87,14 +102,17 @@ function relay(host: MessagePort): void {
       }
       return sendToPage(request);
     }
-    if (pendingSaves > 0 && isPausedMessage(data, job)) return host.postMessage({ t: 'still' } satisfies PausedMessage);
+    if (pendingSaves > 0 && isPausedMessage(data, job))
+      return host.postMessage({ t: 'still' } satisfies PausedMessage);
     const saved = parseSavedState(data, running, pendingSaves > 0);
-    if (saved === 'wrong') return die('garbled', 'The code sent a saved state that was not requested.');
+    if (saved === 'wrong')
+      return die('garbled', 'The code sent a saved state that was not requested.');
     if (saved !== undefined) {
       pendingSaves--;
       return sendToPage(saved);
     }
-    const expected = running && job && { next: running.next, end: running.end, resultItemBytesMax: job.resultItemBytesMax };
+    const expected = running &&
+      job && { next: running.next, end: running.end, resultItemBytesMax: job.resultItemBytesMax };
     const message = parseWorkerMessage(data, expected);
     if (message === undefined) return die('garbled', 'The code sent an invalid message.');
     switch (message.t) {
@@ -104,9 +122,12 @@ function relay(host: MessagePort): void {
         loading = false;
         for (const url of urls) URL.revokeObjectURL(url);
         urls = [];
-        return emit(message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error });
+        return emit(
+          message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error },
+        );
       case 'results': {
-        if (++creditsOut > sandboxCreditsMax) return die('flood', 'The code sent too many messages.');
+        if (++creditsOut > sandboxCreditsMax)
+          return die('flood', 'The code sent too many messages.');
         const { results } = message;
         running!.next += results.ends.length;
         sinceMs = performance.now();
@@ -134,7 +155,9 @@ function relay(host: MessagePort): void {
     }
   };
   worker.addEventListener('message', (event) => fromWorker(event.data));
-  worker.addEventListener('messageerror', () => die('garbled', 'The code sent an invalid message.'));
+  worker.addEventListener('messageerror', () =>
+    die('garbled', 'The code sent an invalid message.'),
+  );
   worker.addEventListener('error', (event) => {
     event.preventDefault();
     if (dead) return;
@@ -165,7 +188,8 @@ function relay(host: MessagePort): void {
       case 'answer':
         if (checkpoints.acknowledge(message.id)) return sendToWorker(message);
         if (!pendingReads.delete(message.id)) return undefined;
-        if (awaited.delete(message.id) && awaited.size === 0) sinceMs += performance.now() - Math.max(awaitedSince, sinceMs);
+        if (awaited.delete(message.id) && awaited.size === 0)
+          sinceMs += performance.now() - Math.max(awaitedSince, sinceMs);
         return sendToWorker(message);
       case 'layers':
       case 'restore':
@@ -178,14 +202,19 @@ function relay(host: MessagePort): void {
         sinceMs = performance.now();
         return sendToWorker({ t: 'run', span: message.span });
       case 'taken':
-        // A Worker without credits has to wait for the page, so that time does not count as its own.
+        // A Worker without credits has to wait for the page, so that time does not count as its
+        // own.
         if (creditsOut >= sandboxCreditsMax) sinceMs = performance.now();
         creditsOut -= message.messages;
         return sendToWorker({ t: 'credits', messages: message.messages });
       case 'ping': {
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
         const now = awaited.size > 0 ? awaitedSince : performance.now();
-        return sendToPage({ t: 'pong', n: message.n, stalledMs: busy ? Math.max(0, now - sinceMs) : 0 });
+        return sendToPage({
+          t: 'pong',
+          n: message.n,
+          stalledMs: busy ? Math.max(0, now - sinceMs) : 0,
+        });
       }
     }
   });
@@ -193,13 +222,15 @@ function relay(host: MessagePort): void {
   sendToPage({ t: 'up' });
 }
 
-const blobUrl = (parts: BlobPart[]) => URL.createObjectURL(new Blob(parts, { type: 'text/javascript' }));
+const blobUrl = (parts: BlobPart[]) =>
+  URL.createObjectURL(new Blob(parts, { type: 'text/javascript' }));
 
 // Accepts one port, once, and only from the page that created this frame.
 function takePort(event: MessageEvent): void {
   const port = event.ports[0];
   if (event.source !== window.parent || window.parent === window || port === undefined) return;
-  // Refuse to run with the site's own origin: then the sandbox that should have removed it is missing.
+  // Refuse to run with the site's own origin: then the sandbox that should have removed it is
+  // missing.
   if (window.origin !== 'null') return;
   window.removeEventListener('message', takePort);
   relay(port);

@@ -1,5 +1,11 @@
-// Replacements for Blob and File inside the sandbox. Native Blobs store their bytes outside the Worker, where they are not accounted for. These store them in the Worker, and are freed with it. They have no streams and no object URLs.
-import { fileBytes, cacheFileBytes, type FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+// Replacements for Blob and File inside the sandbox. Native Blobs store their bytes outside the
+// Worker, where they are not accounted for. These store them in the Worker, and are freed with it.
+// They have no streams and no object URLs.
+import {
+  fileBytes,
+  cacheFileBytes,
+  type FileLike,
+} from '../../web/kernel/lib/encoding/file-values.ts';
 import { bytesIn } from '../../web/kernel/lib/bytes/buffer-views.ts';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 
@@ -10,7 +16,9 @@ class HeldBlob implements FileLike {
   readonly size: number;
 
   constructor(parts: Iterable<unknown> = [], { type = '' }: { readonly type?: string } = {}) {
-    const bytes = concatBytes([...parts].map((part) => held(part) ?? bytesIn(part) ?? encoder.encode(String(part))));
+    const bytes = concatBytes(
+      [...parts].map((part) => held(part) ?? bytesIn(part) ?? encoder.encode(String(part))),
+    );
     cacheFileBytes(this, bytes);
     this.type = String(type).toLowerCase();
     this.size = bytes.length;
@@ -37,7 +45,11 @@ class HeldFile extends HeldBlob {
   readonly name: string;
   readonly lastModified: number;
 
-  constructor(parts: Iterable<unknown>, name: string, options: { readonly type?: string; readonly lastModified?: number } = {}) {
+  constructor(
+    parts: Iterable<unknown>,
+    name: string,
+    options: { readonly type?: string; readonly lastModified?: number } = {},
+  ) {
     super(parts, options);
     this.name = String(name);
     // A fixed default, so that the result is the same on every donor.

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { readBytesMax, pendingRequestsMax, type WorkerRequest } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import {
+  readBytesMax,
+  pendingRequestsMax,
+  type WorkerRequest,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
 import { PageRequests } from './page-requests.ts';
 
@@ -29,12 +33,15 @@ test('reads a large file in chunks, within the limit of the relay, and joins the
   const whole = await reading;
   expect(mostOpen).toBe(pendingRequestsMax);
   expect(whole.length).toBe(size);
-  expect(Array.from({ length: pieces }, (_, i) => whole[i * readBytesMax])).toEqual(Array.from({ length: pieces }, (_, i) => i));
+  expect(Array.from({ length: pieces }, (_, i) => whole[i * readBytesMax])).toEqual(
+    Array.from({ length: pieces }, (_, i) => i),
+  );
 });
 
 test('a failed read throws the message from the page', async () => {
   const questions: PageRequests = new PageRequests(
-    ({ id }) => queueMicrotask(() => questions.onResponse({ t: 'answer', id, message: 'Nobody has it.' })),
+    ({ id }) =>
+      queueMicrotask(() => questions.onResponse({ t: 'answer', id, message: 'Nobody has it.' })),
     bytesOf,
   );
   await expect(questions.read(0, 0, 10)).rejects.toThrow('Nobody has it.');

@@ -1,4 +1,5 @@
-// The Worker's requests to the page: reading chunks of shared files, within the relay's concurrency limit, and storing checkpoints.
+// The Worker's requests to the page: reading chunks of shared files, within the relay's concurrency
+// limit, and storing checkpoints.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
 import {
@@ -18,14 +19,21 @@ export class PageRequests {
     private readonly bytesOf: (file: FileLike) => Promise<ArrayBuffer>,
   ) {}
 
-  /** Bytes [from, end) of a shared file. @throws Error with the page's message if they are unavailable */
+  /**
+   * Bytes [from, end) of a shared file.
+   * @throws Error with the page's message if they are unavailable
+   */
   async read(file: number, from: number, end: number): Promise<Uint8Array<ArrayBuffer>> {
     const chunks: Promise<Uint8Array>[] = [];
-    for (let at = from; at < end; at += readBytesMax) chunks.push(this.#readChunk(file, at, Math.min(end, at + readBytesMax)));
+    for (let at = from; at < end; at += readBytesMax)
+      chunks.push(this.#readChunk(file, at, Math.min(end, at + readBytesMax)));
     return concatBytes(await Promise.all(chunks));
   }
 
-  /** Posts synchronously, so that code which never awaits can checkpoint too. Resolves when the page has received the state. */
+  /**
+   * Posts synchronously, so that code which never awaits can checkpoint too. Resolves when the page
+   * has received the state.
+   */
   async storeCheckpoint(index: number, state: Uint8Array<ArrayBuffer>): Promise<void> {
     const id = this.#nextId++;
     const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
@@ -40,7 +48,8 @@ export class PageRequests {
   }
 
   async #readChunk(file: number, from: number, end: number): Promise<Uint8Array> {
-    while (this.#pending.size >= pendingRequestsMax) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    while (this.#pending.size >= pendingRequestsMax)
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const id = this.#nextId++;
     const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
     this.post({ t: 'ask', id, range: { file, from, end } });

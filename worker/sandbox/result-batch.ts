@@ -1,5 +1,8 @@
 // Batches results, because a message per item would cost more than most items do.
-import type { SandboxError, SandboxResults } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type {
+  SandboxError,
+  SandboxResults,
+} from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 
 export class ResultBatch {
   readonly #values: Uint8Array[] = [];
@@ -30,7 +33,13 @@ export class ResultBatch {
     for (let i = 0; i < this.count; i++) ends[i] = size += this.#values[i]!.length;
     const bytes = new Uint8Array(size);
     for (let i = 0; i < this.count; i++) bytes.set(this.#values[i]!, i === 0 ? 0 : ends[i - 1]!);
-    const results = { first: this.#first, bytes, ends, tookMs: Float32Array.from(this.#tookMs), errors: this.#errors };
+    const results = {
+      first: this.#first,
+      bytes,
+      ends,
+      tookMs: Float32Array.from(this.#tookMs),
+      errors: this.#errors,
+    };
     this.#values.length = this.#tookMs.length = this.bytes = 0;
     this.#errors = [];
     return results;

@@ -17,11 +17,17 @@ test('removes every unlisted name from the scope and its prototypes', () => {
   expect(scope['Math']).toBe(Math);
   expect(typeof scope['setTimeout']).toBe('function');
   expect(typeof scope['addEventListener']).toBe('function');
-  expect([scope['fetch'], scope['somethingNew'], scope['locked']]).toEqual([undefined, undefined, undefined]);
+  expect([scope['fetch'], scope['somethingNew'], scope['locked']]).toEqual([
+    undefined,
+    undefined,
+    undefined,
+  ]);
   expect(scope.constructor).toBe(EventTarget);
 });
 
 test('reports names that cannot be removed', () => {
-  const scope = Object.create(EventTarget.prototype, { fetch: { value: () => 1, configurable: false, writable: false } }) as object;
+  const scope = Object.create(EventTarget.prototype, {
+    fetch: { value: () => 1, configurable: false, writable: false },
+  }) as object;
   expect(scrub(scope)).toEqual(['fetch']);
 });

@@ -1,7 +1,11 @@
-// Removes from the Worker's global scope everything that a computation does not need. This is only a second line of defence and keeps
-// things tidy. The actual boundary is the opaque origin with its content security policy.
+// Removes from the Worker's global scope everything that a computation does not need. This is only
+// a second line of defence and keeps things tidy. The actual boundary is the opaque origin with its
+// content security policy.
 
-/** ECMAScript's own names, and others that reach nothing outside. Everything else is removed, including what browsers add in future. */
+/**
+ * ECMAScript's own names, and others that reach nothing outside. Everything else is removed,
+ * including what browsers add in future.
+ */
 export const allowedGlobals: ReadonlySet<PropertyKey> = new Set(
   (
     'Object Function Array Number parseFloat parseInt Infinity NaN undefined Boolean String Symbol Date Promise RegExp Error ' +
@@ -14,13 +18,18 @@ export const allowedGlobals: ReadonlySet<PropertyKey> = new Set(
   ).split(' '),
 );
 
-/** For allowed classes that can also reach outside, or hold unaccounted memory: the members to keep. */
+/**
+ * For allowed classes that can also reach outside, or hold unaccounted memory: the members to keep.
+ */
 const allowedMembers: Readonly<Record<string, readonly string[]>> = {
   Performance: ['now', 'timeOrigin', 'toJSON'],
   Crypto: ['getRandomValues', 'randomUUID'],
 };
 
-/** Returns the names that could be neither deleted nor overwritten. In known browsers there are none. */
+/**
+ * Returns the names that could be neither deleted nor overwritten. In known browsers there are
+ * none.
+ */
 export function scrub(scope: object): string[] {
   const unremovable: string[] = [];
   const outside = scope as Record<string, unknown>;
@@ -36,7 +45,8 @@ export function scrub(scope: object): string[] {
   ] as const) {
     if (owner !== undefined && owner !== null) remove(owner, name, unremovable);
   }
-  // Goes through the scope, DedicatedWorkerGlobalScope.prototype and WorkerGlobalScope.prototype. EventTarget.prototype stays as it is.
+  // Goes through the scope, DedicatedWorkerGlobalScope.prototype and WorkerGlobalScope.prototype.
+  // EventTarget.prototype stays as it is.
   for (
     let object: object | null = scope;
     object !== null && object !== EventTarget.prototype;
@@ -48,7 +58,11 @@ export function scrub(scope: object): string[] {
   return unremovable;
 }
 
-function removeAllBut(object: object, names: ReadonlySet<PropertyKey>, unremovable: string[]): void {
+function removeAllBut(
+  object: object,
+  names: ReadonlySet<PropertyKey>,
+  unremovable: string[],
+): void {
   for (const key of Reflect.ownKeys(object)) {
     if (typeof key === 'string' && !names.has(key)) remove(object, key, unremovable);
   }
@@ -59,5 +73,6 @@ function remove(object: object, key: string, unremovable: string[]): void {
   // Constants such as TEMPORARY cannot be deleted, but they are harmless.
   const left = Reflect.getOwnPropertyDescriptor(object, key);
   if (left !== undefined && 'value' in left && Object(left.value) !== left.value) return;
-  if (!Reflect.defineProperty(object, key, { value: undefined, writable: false })) unremovable.push(key);
+  if (!Reflect.defineProperty(object, key, { value: undefined, writable: false }))
+    unremovable.push(key);
 }

@@ -34,5 +34,7 @@ test('a range of a large file is fetched without the rest', async () => {
 
 test('the error for an unknown path lists the shared files, but not the programs', async () => {
   const { reader } = shared();
-  await expect(reader.read('tool')).rejects.toThrow('The job has no shared file "tool": it has "in/table.csv", "empty".');
+  await expect(reader.read('tool')).rejects.toThrow(
+    'The job has no shared file "tool": it has "in/table.csv", "empty".',
+  );
 });

@@ -1,4 +1,5 @@
-// Implements `task.read` and `task.text`. A file that was read completely is cached for later items.
+// Implements `task.read` and `task.text`. A file that was read completely is cached for later
+// items.
 import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { FileUses } from '../../web/kernel/lib/usage/sandbox-metering.ts';
 
@@ -10,7 +11,11 @@ export class SharedFiles {
 
   constructor(
     private readonly files: readonly ListedFile[],
-    private readonly fetchRange: (file: number, from: number, end: number) => Promise<Uint8Array<ArrayBuffer>>,
+    private readonly fetchRange: (
+      file: number,
+      from: number,
+      end: number,
+    ) => Promise<Uint8Array<ArrayBuffer>>,
     private readonly uses = new FileUses(),
   ) {}
 
@@ -21,14 +26,16 @@ export class SharedFiles {
     const [first, last] = [Math.min(Math.max(0, from), bytes), Math.min(Math.max(0, end), bytes)];
     this.#count(file, last > first ? last - first : 0);
     if (last <= first) return new Uint8Array(0);
-    if (last - first === bytes || this.#bytes.has(file)) return (await this.#readAll(file)).slice(first, last);
+    if (last - first === bytes || this.#bytes.has(file))
+      return (await this.#readAll(file)).slice(first, last);
     return this.fetchRange(file, first, last);
   }
 
   text(path: unknown): Promise<string> {
     const file = this.#indexOf(path);
     this.#count(file, this.files[file]!.bytes);
-    const cached = this.#texts.get(file) ?? this.#readAll(file).then((bytes) => decoder.decode(bytes));
+    const cached =
+      this.#texts.get(file) ?? this.#readAll(file).then((bytes) => decoder.decode(bytes));
     this.#texts.set(file, cached);
     cached.catch(() => this.#texts.delete(file));
     return cached;
@@ -52,7 +59,10 @@ export class SharedFiles {
     const index = this.files.findIndex((file) => file.role === 'data' && file.path === path);
     if (index >= 0) return index;
     const paths = this.files.filter(({ role }) => role === 'data').map((file) => `"${file.path}"`);
-    const there = paths.length === 0 ? 'it has none' : `it has ${paths.slice(0, 10).join(', ')}${paths.length > 10 ? ' and more' : ''}`;
+    const there =
+      paths.length === 0
+        ? 'it has none'
+        : `it has ${paths.slice(0, 10).join(', ')}${paths.length > 10 ? ' and more' : ''}`;
     throw new Error(`The job has no shared file "${String(path).slice(0, 200)}": ${there}.`);
   }
 }

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { logCharsMax, logEveryMs, logLinesMax, progressEveryMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import {
+  logCharsMax,
+  logEveryMs,
+  logLinesMax,
+  progressEveryMs,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { logBytesPerPartMax } from '../../web/kernel/limits.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 
@@ -40,7 +45,9 @@ test('each span has its own log quota, and dropped lines are counted', () => {
     const written = [...sent.splice(0).flat(), ...rest()];
     expect(written.every((line) => line.length <= logCharsMax + 3)).toBe(true);
     expect(written.join('').replaceAll(/[^x]/g, '').length).toBe(logBytesPerPartMax);
-    expect(written.at(-1)).toBe(`0: (${200 - Math.ceil(logBytesPerPartMax / logCharsMax)} more lines: too many to keep)`);
+    expect(written.at(-1)).toBe(
+      `0: (${200 - Math.ceil(logBytesPerPartMax / logCharsMax)} more lines: too many to keep)`,
+    );
   };
   write();
   log.newSpan();
@@ -50,26 +57,33 @@ test('each span has its own log quota, and dropped lines are counted', () => {
   expect([...sent.flat(), ...rest()].at(-1)).toBe('0: (7 more lines: too many to keep)');
 });
 
-test.each([5, 1_500])('verbose items keep their last lines, and leave room for later items (%i characters a line)', (chars) => {
-  const { sent, rest, item, log } = setUp();
-  for (; item.index < 8; item.index++) {
-    log.beginItem(8 - item.index);
-    for (let i = 0; i < 3_000; i++) log.line(['x'.repeat(chars)]);
-    log.line(['no convergence']);
-    log.endItem();
-  }
-  const lines = [...sent.flat(), ...rest()];
-  expect(lines.filter((line) => line.endsWith('no convergence'))).toEqual(Array.from({ length: 8 }, (_, i) => `${i}: no convergence`));
-  expect(lines.filter((line) => line.includes('more lines'))).toHaveLength(8);
-  expect(lines.length).toBeLessThanOrEqual(logLinesMax);
-});
+test.each([5, 1_500])(
+  'verbose items keep their last lines, and leave room for later items (%i characters a line)',
+  (chars) => {
+    const { sent, rest, item, log } = setUp();
+    for (; item.index < 8; item.index++) {
+      log.beginItem(8 - item.index);
+      for (let i = 0; i < 3_000; i++) log.line(['x'.repeat(chars)]);
+      log.line(['no convergence']);
+      log.endItem();
+    }
+    const lines = [...sent.flat(), ...rest()];
+    expect(lines.filter((line) => line.endsWith('no convergence'))).toEqual(
+      Array.from({ length: 8 }, (_, i) => `${i}: no convergence`),
+    );
+    expect(lines.filter((line) => line.includes('more lines'))).toHaveLength(8);
+    expect(lines.length).toBeLessThanOrEqual(logLinesMax);
+  },
+);
 
 test('any value can be logged', () => {
   const { sent, log } = setUp();
   const cyclic: Record<string, unknown> = {};
   cyclic['self'] = cyclic;
   log.line(['a', 1, { b: [2] }, new RangeError('no'), undefined, cyclic, Symbol('s'), 10n]);
-  expect(sent.flat()).toEqual(['0: a 1 {"b":[2]} RangeError: no undefined (something that cannot be shown) Symbol(s) 10']);
+  expect(sent.flat()).toEqual([
+    '0: a 1 {"b":[2]} RangeError: no undefined (something that cannot be shown) Symbol(s) 10',
+  ]);
 });
 
 test('the console writes to the log, and its formatting methods do nothing', () => {

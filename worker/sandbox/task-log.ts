@@ -1,9 +1,17 @@
-// Handles task.log, console and task.progress. Lines are sent in batches, a few times a second, so that they never delay results.
+// Handles task.log, console and task.progress. Lines are sent in batches, a few times a second, so
+// that they never delay results.
 import { logBytesPerPartMax } from '../../web/kernel/limits.ts';
-import { logCharsMax, logEveryMs, logLinesMax, progressEveryMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import {
+  logCharsMax,
+  logEveryMs,
+  logLinesMax,
+  progressEveryMs,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import type { LogLine } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 
-/** A verbose item keeps its first lines and these last ones, where a program's warnings tend to be. */
+/**
+ * A verbose item keeps its first lines and these last ones, where a program's warnings tend to be.
+ */
 const tailLines = 3;
 const tailLineChars = 300;
 
@@ -29,11 +37,15 @@ export class TaskLog {
     this.#left = { lines: logLinesMax, chars: logBytesPerPartMax };
   }
 
-  /** An item may use an equal share of what is left, or a quarter if that is more: most items write nothing. */
+  /**
+   * An item may use an equal share of what is left, or a quarter if that is more: most items write
+   * nothing.
+   */
   beginItem(itemsLeft: number): void {
     const others = 1 - 1 / Math.min(itemsLeft, 4);
     this.#reserved.lines = others * this.#left.lines + tailLines + 1;
-    this.#reserved.chars = others * this.#left.chars + logCharsMax + (tailLines + 1) * tailLineChars;
+    this.#reserved.chars =
+      others * this.#left.chars + logCharsMax + (tailLines + 1) * tailLineChars;
   }
 
   endItem(): void {
@@ -46,7 +58,8 @@ export class TaskLog {
 
   line(parts: readonly unknown[]): void {
     const [left, reserved] = [this.#left, this.#reserved];
-    if (reserved.lines === 0 || (left.lines > reserved.lines && left.chars > reserved.chars)) return this.#add(parts);
+    if (reserved.lines === 0 || (left.lines > reserved.lines && left.chars > reserved.chars))
+      return this.#add(parts);
     if (this.#tail.push(parts) <= tailLines) return;
     this.#tail.shift();
     this.#omitted++;
@@ -64,9 +77,13 @@ export class TaskLog {
     this.sendDue();
   }
 
-  /** A line from Lull itself. Thousands of short items may repeat it, so it only ever uses the first quarter of a part's log. */
+  /**
+   * A line from Lull itself. Thousands of short items may repeat it, so it only ever uses the first
+   * quarter of a part's log.
+   */
   notice(text: string): void {
-    if (this.#left.lines > 0.75 * logLinesMax && this.#left.chars > 0.75 * logBytesPerPartMax) this.line([text]);
+    if (this.#left.lines > 0.75 * logLinesMax && this.#left.chars > 0.75 * logBytesPerPartMax)
+      this.line([text]);
   }
 
   /** Sends the queued lines, unless the last batch was sent too recently. */
@@ -76,7 +93,11 @@ export class TaskLog {
 
   /** Removes the queued lines, to be sent with the results. */
   take(): readonly LogLine[] {
-    if (this.#dropped > 0) this.#waiting.push({ index: this.item(), text: `(${this.#dropped} more lines: too many to keep)` });
+    if (this.#dropped > 0)
+      this.#waiting.push({
+        index: this.item(),
+        text: `(${this.#dropped} more lines: too many to keep)`,
+      });
     this.#dropped = 0;
     const lines = this.#waiting;
     this.#waiting = [];
@@ -109,8 +130,20 @@ export function quietConsole(log: TaskLog): Record<string, (...parts: unknown[])
   const write = (...parts: unknown[]) => log.line(parts);
   const silent = () => undefined;
   const console: Record<string, (...parts: unknown[]) => void> = {};
-  for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'dir', 'table']) console[name] = write;
-  for (const name of ['group', 'groupCollapsed', 'groupEnd', 'time', 'timeEnd', 'timeLog', 'count', 'countReset', 'clear', 'timeStamp'])
+  for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'dir', 'table'])
+    console[name] = write;
+  for (const name of [
+    'group',
+    'groupCollapsed',
+    'groupEnd',
+    'time',
+    'timeEnd',
+    'timeLog',
+    'count',
+    'countReset',
+    'clear',
+    'timeStamp',
+  ])
     console[name] = silent;
   console['assert'] = (holds, ...parts) => {
     if (holds !== true) log.line(['Assertion failed:', ...parts]);

@@ -1,4 +1,7 @@
-// The entry point of the sandbox's Worker. It captures the built-ins that it needs, scrubs the global scope, has the job's engine load the code, and runs items in sequence. Untrusted code shares this realm and may break whatever it reaches here. That only breaks its own results, because the relay (frame-relay.ts) refuses invalid messages.
+// The entry point of the sandbox's Worker. It captures the built-ins that it needs, scrubs the
+// global scope, has the job's engine load the code, and runs items in sequence. Untrusted code
+// shares this realm and may break whatever it reaches here. That only breaks its own results,
+// because the relay (frame-relay.ts) refuses invalid messages.
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
 import { pinLocaleAndTimeZone } from '../../web/kernel/lib/jobs/pin-locale.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
@@ -28,7 +31,11 @@ import { encodeResult, inputOf } from '../item/values.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests } from './page-requests.ts';
 import { runCheck } from './run-check.ts';
-import { decodeItemCheckpoint, checkpointOverheadBytes, encodeItemCheckpoint } from './checkpoint-codec.ts';
+import {
+  decodeItemCheckpoint,
+  checkpointOverheadBytes,
+  encodeItemCheckpoint,
+} from './checkpoint-codec.ts';
 import { SharedFiles } from './shared-files.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 import { scrub } from './scrub-globals.ts';
@@ -38,8 +45,14 @@ import { capWebAssembly } from './wasm-memory-limit.ts';
 import { TimerGate } from './timer-gate.ts';
 import { Meter } from '../item/usage-meter.ts';
 
-const scope = globalThis as unknown as DedicatedWorkerGlobalScope & { console: unknown; AbortSignal: typeof AbortSignal };
-const post = scope.postMessage.bind(scope) as (message: WorkerToFrame | PausedMessage, transfer?: Transferable[]) => void;
+const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
+  console: unknown;
+  AbortSignal: typeof AbortSignal;
+};
+const post = scope.postMessage.bind(scope) as (
+  message: WorkerToFrame | PausedMessage,
+  transfer?: Transferable[],
+) => void;
 const clockNow = performance.now.bind(performance);
 const nativeSetTimeout = setTimeout.bind(scope);
 const nativeClearTimeout = clearTimeout.bind(scope);
@@ -60,10 +73,19 @@ const randomAtLoadRefusal =
   'The module draws random numbers while it loads. With a seed, a generator created there would repeat in every worker: create it inside ' +
   "the function. If they are only constants or a library's id, add `export const allowRandomAtLoad = true`.";
 
-/** The code's random blob URL. It is replaced in stacks, so that the same error reads the same on every donor. */
+/**
+ * The code's random blob URL. It is replaced in stacks, so that the same error reads the same on
+ * every donor.
+ */
 let codeUrl = '';
 let task:
-  | { readonly program: Program; readonly args: unknown; readonly files: SharedFiles; readonly job: SandboxJob; readonly meter: Meter }
+  | {
+      readonly program: Program;
+      readonly args: unknown;
+      readonly files: SharedFiles;
+      readonly job: SandboxJob;
+      readonly meter: Meter;
+    }
   | undefined;
 
 /** The engine that was started before its job arrived. */
@@ -73,7 +95,10 @@ let timers: TimerGate | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
-/** Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module loads, then one per item. */
+/**
+ * Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module
+ * loads, then one per item.
+ */
 let globalRandom: ItemRandom | undefined;
 /** Serialises save requests. */
 let saving = Promise.resolve();
@@ -122,7 +147,8 @@ scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
   }
 });
 scope.addEventListener('unhandledrejection', (event) => {
-  // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there would slow the page.
+  // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there
+  // would slow the page.
   event.preventDefault();
   taskLog.line(['A promise was rejected and nobody handled it:', event.reason]);
 });
@@ -130,22 +156,42 @@ scope.addEventListener('unhandledrejection', (event) => {
 const unremovable = scrub(scope);
 pinLocaleAndTimeZone(globalThis);
 Object.assign(scope, heldFiles);
-Object.defineProperty(scope, 'console', { value: quietConsole(taskLog), configurable: true, writable: true });
+Object.defineProperty(scope, 'console', {
+  value: quietConsole(taskLog),
+  configurable: true,
+  writable: true,
+});
 
 /** Once per Worker: the memory limit cannot be lifted again. */
-async function loadEngine({ memoryMiB = wasmMiBDefault }: EngineKind, engine: ImportableEngine | undefined): Promise<Engine> {
-  if (unremovable.length > 0) throw new LoadError(`The sandbox cannot remove these globals in this browser: ${unremovable.join(', ')}.`);
+async function loadEngine(
+  { memoryMiB = wasmMiBDefault }: EngineKind,
+  engine: ImportableEngine | undefined,
+): Promise<Engine> {
+  if (unremovable.length > 0)
+    throw new LoadError(
+      `The sandbox cannot remove these globals in this browser: ${unremovable.join(', ')}.`,
+    );
   if (typeof WebAssembly !== 'undefined') capWebAssembly(WebAssembly, memoryMiB);
-  return engine === undefined ? js : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
+  return engine === undefined
+    ? js
+    : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
 }
 
-async function prestart({ kind, engine }: Extract<FrameToWorker, { t: 'prestart' }>): Promise<Engine> {
+async function prestart({
+  kind,
+  engine,
+}: Extract<FrameToWorker, { t: 'prestart' }>): Promise<Engine> {
   const loaded = await loadEngine(kind, engine);
   await loaded.prestart?.({ asset: assetsOf(engine.assets), log });
   return loaded;
 }
 
-async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
+async function open({
+  url,
+  job,
+  engine,
+  moduleUrls,
+}: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
   try {
     codeUrl = url;
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
@@ -153,7 +199,10 @@ async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t
     const shared = job.shared ?? [];
     const { open: start } = await (prestarted ?? loadEngine(job, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
-    if (job.app && engine === undefined) codeUrl = createObjectURL(new BrowserBlob([instrumentScopes(code)], { type: 'text/javascript' }));
+    if (job.app && engine === undefined)
+      codeUrl = createObjectURL(
+        new BrowserBlob([instrumentScopes(code)], { type: 'text/javascript' }),
+      );
     const { epochMs, seed, version, checked, seeded } = job;
     const engineContext = {
       url: codeUrl,
@@ -183,13 +232,22 @@ async function open({ url, job, engine, moduleUrls }: Extract<FrameToWorker, { t
         return globalRandom!();
       });
     }
-    if (engine === undefined) timers = new TimerGate(scope, (thrown) => taskLog.line(['A timer threw:', thrown]));
+    if (engine === undefined)
+      timers = new TimerGate(scope, (thrown) => taskLog.line(['A timer threw:', thrown]));
     const program = await start(engineContext);
     timers?.close();
-    // Whether a number became a constant or the seed of a generator cannot be observed, so the author has to say.
-    if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce) throw new LoadError(randomAtLoadRefusal);
+    // Whether a number became a constant or the seed of a generator cannot be observed, so the
+    // author has to say.
+    if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce)
+      throw new LoadError(randomAtLoadRefusal);
     const meter = program.meter ?? new Meter({ files: true });
-    task = { program, args: (program.decode ?? decodeValue)(job.args), files: new SharedFiles(shared, read, meter.files), job, meter };
+    task = {
+      program,
+      args: (program.decode ?? decodeValue)(job.args),
+      files: new SharedFiles(shared, read, meter.files),
+      job,
+      meter,
+    };
     post({ t: 'ready' });
   } catch (thrown) {
     post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
@@ -216,7 +274,8 @@ async function save(stay: boolean): Promise<void> {
   let follows = false;
   try {
     const piece = await task?.program.save?.(stay);
-    if (piece && piece.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax) state = new BrowserBlob([...piece.parts]);
+    if (piece && piece.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax)
+      state = new BrowserBlob([...piece.parts]);
     follows = piece?.follows === true;
   } catch (thrown) {
     taskLog.line(['The state of this item could not be saved:', thrown]);
@@ -237,7 +296,11 @@ async function runSpan(span: SentSpan): Promise<void> {
     const lines = taskLog.take();
     const results = { ...finished.take(), metered: meter.take() };
     credits--;
-    post({ t: 'results', results, lines }, [results.bytes.buffer, results.ends.buffer, results.tookMs.buffer]);
+    post({ t: 'results', results, lines }, [
+      results.bytes.buffer,
+      results.ends.buffer,
+      results.tookMs.buffer,
+    ]);
     flushedAt = clockNow();
   };
   // Flush finished results while a later item is awaiting.
@@ -282,7 +345,12 @@ async function runSpan(span: SentSpan): Promise<void> {
     finished.add(index, value, tookMs, error);
     if (program.memoryBytes) meter.recordMemory(program.memoryBytes(), tookMs);
     owedMs += tookMs * restRatio;
-    if (span.careful || endedAt - flushedAt >= flushEveryMs || finished.bytes >= flushBytes || finished.count >= flushItems) {
+    if (
+      span.careful ||
+      endedAt - flushedAt >= flushEveryMs ||
+      finished.bytes >= flushBytes ||
+      finished.count >= flushItems
+    ) {
       while (credits <= 0) await nextCredit();
       if (finished.count > 0) flush();
       startedAt = flushedAt;
@@ -317,7 +385,9 @@ const nextCredit = () =>
     whenCredited = resolve;
   });
 
-/** Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works. */
+/**
+ * Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works.
+ */
 function itemContext(
   index: number,
   job: SandboxJob,
@@ -330,7 +400,10 @@ function itemContext(
   globalRandom &&= itemRandom(job.seed, index, before?.globals, 'globals');
   let abort: AbortController | undefined;
   return {
-    timeUp: () => abort?.abort(new DOMException(`The item took longer than ${job.itemMs / 1000} s.`, 'TimeoutError')),
+    timeUp: () =>
+      abort?.abort(
+        new DOMException(`The item took longer than ${job.itemMs / 1000} s.`, 'TimeoutError'),
+      ),
     task: {
       index,
       args: task!.args,
@@ -338,24 +411,36 @@ function itemContext(
         return (abort ??= new AbortController()).signal;
       },
       progress: (fraction: number) => {
-        if (taskLog.mayReport()) post({ t: 'progress', index, fraction: Math.min(1, Math.max(0, Number(fraction) || 0)) });
+        if (taskLog.mayReport())
+          post({ t: 'progress', index, fraction: Math.min(1, Math.max(0, Number(fraction) || 0)) });
       },
       log: (...parts: unknown[]) => taskLog.line(parts),
       read: async (path: unknown, from?: number, end?: number) => task!.files.read(path, from, end),
       text: async (path: unknown) => task!.files.text(path),
       now: () => {
         if (ticks === pollingReadings && task!.program.clockReadsNow !== true)
-          taskLog.notice('Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.');
+          taskLog.notice(
+            'Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.',
+          );
         return job.epochMs + ticks++;
       },
       random: () => generator()(),
       restored: before?.state,
       checkpoint: (value: unknown) => {
-        const state = encodeResult(value, job.resultItemBytesMax - checkpointOverheadBytes, 'state');
+        const state = encodeResult(
+          value,
+          job.resultItemBytesMax - checkpointOverheadBytes,
+          'state',
+        );
         return job.checkpoints === true
           ? pageRequests.storeCheckpoint(
               index,
-              encodeItemCheckpoint({ ticks, chance: generator().state(), globals: globalRandom?.state(), state }),
+              encodeItemCheckpoint({
+                ticks,
+                chance: generator().state(),
+                globals: globalRandom?.state(),
+                state,
+              }),
             )
           : nothingToWaitFor;
       },
@@ -364,4 +449,6 @@ function itemContext(
 }
 
 const isThenable = (value: unknown): value is PromiseLike<unknown> =>
-  typeof value === 'object' && value !== null && typeof (value as { then?: unknown }).then === 'function';
+  typeof value === 'object' &&
+  value !== null &&
+  typeof (value as { then?: unknown }).then === 'function';

@@ -1,4 +1,5 @@
-// Untrusted code may use a core only while an item or a call runs. Timers that come due at other times are deferred until the next one.
+// Untrusted code may use a core only while an item or a call runs. Timers that come due at other
+// times are deferred until the next one.
 type Callback = (...args: unknown[]) => unknown;
 
 export interface Timers {

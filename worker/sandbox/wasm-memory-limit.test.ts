@@ -3,15 +3,22 @@ import { capWebAssembly, cappedModule, pagesOf } from './wasm-memory-limit.ts';
 
 const magic = [0, 97, 115, 109, 1, 0, 0, 0];
 /** (module (memory <limits>) (export "m" (memory 0))) */
-const withMemory = (...limits: number[]) => Uint8Array.from([...magic, 5, 1 + limits.length, 1, ...limits, 7, 5, 1, 1, 109, 2, 0]);
+const withMemory = (...limits: number[]) =>
+  Uint8Array.from([...magic, 5, 1 + limits.length, 1, ...limits, 7, 5, 1, 1, 109, 2, 0]);
 const memoryOf = (bytes: Uint8Array) =>
-  new WebAssembly.Instance(new WebAssembly.Module(Uint8Array.from(bytes))).exports['m'] as WebAssembly.Memory;
+  new WebAssembly.Instance(new WebAssembly.Module(Uint8Array.from(bytes))).exports[
+    'm'
+  ] as WebAssembly.Memory;
 
 /** A copy of the WebAssembly namespace, so that the test's own stays unpatched. */
 function capped(mebibytes: number) {
   const wasm = Object.create(null) as typeof WebAssembly;
-  for (const name of ['compile', 'instantiate', 'validate', 'Instance'] as const) Object.assign(wasm, { [name]: WebAssembly[name] });
-  Object.assign(wasm, { Module: class extends WebAssembly.Module {}, Memory: class extends WebAssembly.Memory {} });
+  for (const name of ['compile', 'instantiate', 'validate', 'Instance'] as const)
+    Object.assign(wasm, { [name]: WebAssembly[name] });
+  Object.assign(wasm, {
+    Module: class extends WebAssembly.Module {},
+    Memory: class extends WebAssembly.Memory {},
+  });
   capWebAssembly(wasm, mebibytes);
   return wasm;
 }
@@ -60,11 +67,20 @@ test('every way to create a memory respects the limit, even with disguised bytes
   const made = new wasm.Module(bytes);
   expect(made).toBeInstanceOf(wasm.Module);
   expect(grows(new wasm.Instance(made).exports['m'] as WebAssembly.Memory)).toBe(false);
-  expect(grows(new wasm.Instance(await wasm.compile(bytes)).exports['m'] as WebAssembly.Memory)).toBe(false);
-  expect(grows((await wasm.instantiate(bytes)).instance.exports['m'] as WebAssembly.Memory)).toBe(false);
-  expect(grows((await wasm.instantiate(bytes.buffer)).instance.exports['m'] as WebAssembly.Memory)).toBe(false);
+  expect(
+    grows(new wasm.Instance(await wasm.compile(bytes)).exports['m'] as WebAssembly.Memory),
+  ).toBe(false);
+  expect(grows((await wasm.instantiate(bytes)).instance.exports['m'] as WebAssembly.Memory)).toBe(
+    false,
+  );
+  expect(
+    grows((await wasm.instantiate(bytes.buffer)).instance.exports['m'] as WebAssembly.Memory),
+  ).toBe(false);
   // With another prototype a view hides its length, so the copy that is passed on is empty.
-  const pretender = Object.setPrototypeOf(withMemory(0, 1), wasm.Module.prototype) as Uint8Array<ArrayBuffer>;
+  const pretender = Object.setPrototypeOf(
+    withMemory(0, 1),
+    wasm.Module.prototype,
+  ) as Uint8Array<ArrayBuffer>;
   await expect(wasm.instantiate(pretender)).rejects.toThrow(WebAssembly.CompileError);
   // Nothing leads back to the unlimited constructors.
   expect(Object.getPrototypeOf(made).constructor).toBe(wasm.Module);

@@ -1,4 +1,7 @@
-// Enforces a hard limit on WebAssembly memory, by patching every way to create a memory so that it has a maximum. JavaScript's heap has no such limit; the page watches for jobs that fill it. Untrusted code shares this realm and could replace methods, so this code calls only functions that it captured beforehand, and otherwise reads and writes by index.
+// Enforces a hard limit on WebAssembly memory, by patching every way to create a memory so that it
+// has a maximum. JavaScript's heap has no such limit; the page watches for jobs that fill it.
+// Untrusted code shares this realm and could replace methods, so this code calls only functions
+// that it captured beforehand, and otherwise reads and writes by index.
 
 const pageBytes = 65_536;
 const { apply, construct, defineProperty } = Reflect;
@@ -7,14 +10,18 @@ const bigint = BigInt;
 const { isView } = ArrayBuffer;
 const RangeFault = RangeError;
 
-/** The section in which a module declares its own memories. Imported memories were made through the functions limited here. */
+/**
+ * The section in which a module declares its own memories. Imported memories were made through the
+ * functions limited here.
+ */
 const memorySection = 5;
 
-export const pagesOf = (mebibytes: number): number => Math.min(65_536, mebibytes * (2 ** 20 / pageBytes));
+export const pagesOf = (mebibytes: number): number =>
+  Math.min(65_536, mebibytes * (2 ** 20 / pageBytes));
 
 /**
- * The module, with every memory of its own limited to `pages`. Bytes that are not a module are returned unchanged, and the browser refuses
- * them.
+ * The module, with every memory of its own limited to `pages`. Bytes that are not a module are
+ * returned unchanged, and the browser refuses them.
  * @throws RangeError if a memory begins with more than `pages`
  */
 export function cappedModule(bytes: Uint8Array, pages: number): Uint8Array {
@@ -35,7 +42,13 @@ export function cappedModule(bytes: Uint8Array, pages: number): Uint8Array {
 }
 
 /** Copies everything but the memory section. There, every maximum becomes at most `pages`. */
-function withMemories(bytes: Uint8Array, began: number, from: number, end: number, pages: number): Uint8Array {
+function withMemories(
+  bytes: Uint8Array,
+  began: number,
+  from: number,
+  end: number,
+  pages: number,
+): Uint8Array {
   const read = { at: from };
   const count = leb(bytes, read);
   // Adding a maximum that was missing can make a limit five bytes longer.
@@ -65,7 +78,10 @@ function withMemories(bytes: Uint8Array, began: number, from: number, end: numbe
   return out;
 }
 
-/** Unsigned LEB128. Values above 2^53 lose precision, but they are only compared with much smaller ones. */
+/**
+ * Unsigned LEB128. Values above 2^53 lose precision, but they are only compared with much smaller
+ * ones.
+ */
 function leb(bytes: Uint8Array, read: { at: number }): number {
   let value = 0;
   for (let shift = 1; read.at < bytes.length; shift *= 128) {
@@ -85,9 +101,13 @@ function put(to: { readonly bytes: Uint8Array; length: number }, value: number):
   } while (rest > 0);
 }
 
-const limitError = (pages: number) => new RangeFault(`The job may use ${pages / 16} MiB of memory for WebAssembly, and asks for more.`);
+const limitError = (pages: number) =>
+  new RangeFault(`The job may use ${pages / 16} MiB of memory for WebAssembly, and asks for more.`);
 
-/** Makes every way to get a memory from `wasm` respect the limit. Call it once, before untrusted code is loaded. */
+/**
+ * Makes every way to get a memory from `wasm` respect the limit. Call it once, before untrusted
+ * code is loaded.
+ */
 export function capWebAssembly(wasm: typeof WebAssembly, mebibytes: number): void {
   const pages = pagesOf(mebibytes);
   const { Module, Memory, compile, instantiate } = wasm;
@@ -96,20 +116,29 @@ export function capWebAssembly(wasm: typeof WebAssembly, mebibytes: number): voi
   /** For bytes, a limited copy of the module; anything else is returned unchanged. */
   const capped = (source: unknown): unknown => {
     if (isView(source)) return cappedModule(new U8(copyOf(source)), pages);
-    return bufferOf(source) ? cappedModule(new U8(copyOf(new U8(source as ArrayBuffer))), pages) : source;
+    return bufferOf(source)
+      ? cappedModule(new U8(copyOf(new U8(source as ArrayBuffer))), pages)
+      : source;
   };
 
-  replaceConstructor(wasm, 'Module', Module, (newTarget, source) => construct(Module, [capped(source)], newTarget));
+  replaceConstructor(wasm, 'Module', Module, (newTarget, source) =>
+    construct(Module, [capped(source)], newTarget),
+  );
   replaceConstructor(wasm, 'Memory', Memory, (newTarget, descriptor) =>
     construct(Memory, [cappedDescriptor(descriptor, pages)], newTarget),
   );
   for (const name of ['exports', 'imports', 'customSections'] as const)
     defineProperty(wasm.Module, name, { value: Module[name], configurable: true, writable: true });
-  set(wasm, 'compile', async (source: unknown) => (await apply(compile, wasm, [capped(source)])) as unknown);
+  set(
+    wasm,
+    'compile',
+    async (source: unknown) => (await apply(compile, wasm, [capped(source)])) as unknown,
+  );
   set(
     wasm,
     'instantiate',
-    async (source: unknown, imports: unknown) => (await apply(instantiate, wasm, [capped(source), imports])) as unknown,
+    async (source: unknown, imports: unknown) =>
+      (await apply(instantiate, wasm, [capped(source), imports])) as unknown,
   );
 }
 
@@ -128,7 +157,8 @@ function cappedDescriptor(source: unknown, pages: number): unknown {
   const { initial, minimum, maximum, shared, address, index } = source as Descriptor;
   const min = initial ?? minimum;
   if (min !== undefined && min > pages) throw limitError(pages);
-  const limit = typeof min === 'bigint' || address === 'i64' || index === 'i64' ? bigint(pages) : pages;
+  const limit =
+    typeof min === 'bigint' || address === 'i64' || index === 'i64' ? bigint(pages) : pages;
   return {
     initial: min,
     maximum: maximum !== undefined && maximum < pages ? maximum : limit,
@@ -146,10 +176,15 @@ function copyOf(view: ArrayBufferView): ArrayBuffer {
   return to.buffer;
 }
 
-/** Tells whether a value is an ArrayBuffer or SharedArrayBuffer, whatever its prototype pretends. */
+/**
+ * Tells whether a value is an ArrayBuffer or SharedArrayBuffer, whatever its prototype pretends.
+ */
 function lengthGetters(): { buffer: (value: unknown) => boolean } {
   const getters: (() => number)[] = [];
-  for (const type of [ArrayBuffer, typeof SharedArrayBuffer === 'undefined' ? undefined : SharedArrayBuffer]) {
+  for (const type of [
+    ArrayBuffer,
+    typeof SharedArrayBuffer === 'undefined' ? undefined : SharedArrayBuffer,
+  ]) {
     const getter = type && Reflect.getOwnPropertyDescriptor(type.prototype, 'byteLength')?.get;
     if (getter !== undefined) getters[getters.length] = getter;
   }
@@ -168,7 +203,10 @@ function lengthGetters(): { buffer: (value: unknown) => boolean } {
   };
 }
 
-/** The new constructor takes over the old one's prototype, so that nothing leads back to the old one. */
+/**
+ * The new constructor takes over the old one's prototype, so that nothing leads back to the old
+ * one.
+ */
 function replaceConstructor(
   wasm: object,
   name: string,
@@ -176,12 +214,17 @@ function replaceConstructor(
   make: (newTarget: new () => unknown, argument: unknown) => object,
 ): void {
   const replaced = function (this: unknown, argument: unknown): object {
-    if (new.target === undefined) throw new TypeError(`WebAssembly.${name} must be invoked with 'new'`);
+    if (new.target === undefined)
+      throw new TypeError(`WebAssembly.${name} must be invoked with 'new'`);
     return make(new.target as unknown as new () => unknown, argument);
   };
   defineProperty(replaced, 'name', { value: name });
   defineProperty(replaced, 'prototype', { value: old.prototype, writable: false });
-  defineProperty(old.prototype, 'constructor', { value: replaced, configurable: true, writable: true });
+  defineProperty(old.prototype, 'constructor', {
+    value: replaced,
+    configurable: true,
+    writable: true,
+  });
   set(wasm, name, replaced);
 }
 

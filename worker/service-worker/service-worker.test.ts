@@ -22,14 +22,19 @@ async function running(names: readonly string[], fetched: (url: string) => Promi
         for (const path of paths) store.set(path, await fetched(path));
       },
       match: (request: string | { url: string }) => Promise.resolve(store.get(pathOf(request))),
-      put: (request: { url: string }, answer: Response) => Promise.resolve(void store.set(pathOf(request), answer)),
+      put: (request: { url: string }, answer: Response) =>
+        Promise.resolve(void store.set(pathOf(request), answer)),
     });
   };
   runInNewContext(await serviceWorkerScript(names, '<sandbox>'), {
     addEventListener: (type: string, handler: Handler) => handlers.set(type, handler),
     location: new URL('https://lull.example/sw.js'),
     clients: { claim: () => Promise.resolve() },
-    caches: { open, keys: () => Promise.resolve([...stores.keys()]), delete: (name: string) => Promise.resolve(stores.delete(name)) },
+    caches: {
+      open,
+      keys: () => Promise.resolve([...stores.keys()]),
+      delete: (name: string) => Promise.resolve(stores.delete(name)),
+    },
     fetch: (request: string | { url: string }) => fetched(pathOf(request)),
     URL,
     Response,
@@ -39,13 +44,26 @@ async function running(names: readonly string[], fetched: (url: string) => Promi
   });
   const send = async (type: string) => {
     const works: Promise<unknown>[] = [];
-    handlers.get(type)!({ request: null, respondWith: () => undefined, waitUntil: (work) => works.push(work) });
+    handlers.get(type)!({
+      request: null,
+      respondWith: () => undefined,
+      waitUntil: (work) => works.push(work),
+    });
     await Promise.all(works);
   };
   const ask = (path: string, mode = 'cors'): Promise<Response> | undefined => {
     let answer: Promise<Response> | undefined;
-    const request = { url: `https://lull.example${path}`, method: 'GET', mode, headers: new Headers() };
-    handlers.get('fetch')!({ request, respondWith: (given) => void (answer = given), waitUntil: () => undefined });
+    const request = {
+      url: `https://lull.example${path}`,
+      method: 'GET',
+      mode,
+      headers: new Headers(),
+    };
+    handlers.get('fetch')!({
+      request,
+      respondWith: (given) => void (answer = given),
+      waitUntil: () => undefined,
+    });
     return answer;
   };
   return { send, ask, stores };
@@ -53,14 +71,18 @@ async function running(names: readonly string[], fetched: (url: string) => Promi
 
 describe('the service worker', () => {
   it('caches the whole site on install, and deletes older versions', async () => {
-    const site = await running(['assets/main-1.js'], (url) => Promise.resolve(new Response(`of ${url}`)));
+    const site = await running(['assets/main-1.js'], (url) =>
+      Promise.resolve(new Response(`of ${url}`)),
+    );
     site.stores.set('lull-site-older', new Map());
     site.stores.set('somebody-elses', new Map());
     await site.send('install');
     await site.send('activate');
     const [own] = [...site.stores.keys()].filter((name) => name.startsWith('lull-site-'));
     expect(new Set(site.stores.keys())).toEqual(new Set([own, 'somebody-elses']));
-    expect([...site.stores.get(own!)!.keys()]).toEqual(expect.arrayContaining(['/', '/boot.xml', '/assets/main-1.js']));
+    expect([...site.stores.get(own!)!.keys()]).toEqual(
+      expect.arrayContaining(['/', '/boot.xml', '/assets/main-1.js']),
+    );
   });
 
   it('loads a page from the server first, and from the cache if the server is down or failing', async () => {
@@ -68,7 +90,9 @@ describe('the service worker', () => {
     const site = await running(['assets/main-1.js'], (url) =>
       server === 'gone'
         ? Promise.reject(new TypeError('gone'))
-        : Promise.resolve(new Response(`${server} ${url}`, { status: server === 'broken' ? 503 : 200 })),
+        : Promise.resolve(
+            new Response(`${server} ${url}`, { status: server === 'broken' ? 503 : 200 }),
+          ),
     );
     await site.send('install');
     const page = async () => (await site.ask('/jobs/ab', 'navigate'))!.text();
@@ -84,7 +108,9 @@ describe('the service worker', () => {
     let gone = false;
     const headers = { 'Content-Security-Policy': 'sandbox allow-scripts' };
     const site = await running([], (url) =>
-      gone ? Promise.reject(new TypeError('gone')) : Promise.resolve(new Response(url, url === '/sandbox.html' ? { headers } : {})),
+      gone
+        ? Promise.reject(new TypeError('gone'))
+        : Promise.resolve(new Response(url, url === '/sandbox.html' ? { headers } : {})),
     );
     await site.send('install');
     gone = true;
@@ -94,7 +120,9 @@ describe('the service worker', () => {
 
   it('caches the Python engine on first use, but no packages', async () => {
     let gone = false;
-    const site = await running([], (url) => (gone ? Promise.reject(new TypeError('gone')) : Promise.resolve(new Response(url))));
+    const site = await running([], (url) =>
+      gone ? Promise.reject(new TypeError('gone')) : Promise.resolve(new Response(url)),
+    );
     await site.send('install');
     const ask = async () => (await site.ask('/engines/python-1.js'))!.text();
     expect(await ask()).toBe('/engines/python-1.js');
@@ -105,7 +133,8 @@ describe('the service worker', () => {
 
   it('ignores requests that are not part of the site', async () => {
     const site = await running([], () => Promise.resolve(new Response('')));
-    for (const path of ['/directory', '/metrics', '/samples/penguins.csv', '/sdk.js']) expect(site.ask(path)).toBeUndefined();
+    for (const path of ['/directory', '/metrics', '/samples/penguins.csv', '/sdk.js'])
+      expect(site.ask(path)).toBeUndefined();
     expect(site.ask('/embed', 'navigate')).toBeUndefined();
   });
 

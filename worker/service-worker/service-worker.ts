@@ -1,4 +1,5 @@
-// Caches the site itself, so that it opens without the server and shows what this browser stores. It does not handle data, jobs or their code.
+// Caches the site itself, so that it opens without the server and shows what this browser stores.
+// It does not handle data, jobs or their code.
 import { files, version } from 'virtual:site-files';
 
 const scope = globalThis as unknown as ServiceWorkerGlobalScope;
@@ -12,11 +13,15 @@ const navigateMsMax = 4_000;
 
 scope.addEventListener('install', (event) => {
   // Cache one complete version, because a page must find every asset that it requests later.
-  event.waitUntil(caches.open(cacheName).then((cache) => cache.addAll([...shell, sandbox, ...files])));
+  event.waitUntil(
+    caches.open(cacheName).then((cache) => cache.addAll([...shell, sandbox, ...files])),
+  );
 });
 
 scope.addEventListener('activate', (event) => {
-  const old = caches.keys().then((names) => names.filter((name) => name.startsWith('lull-site-') && name !== cacheName));
+  const old = caches
+    .keys()
+    .then((names) => names.filter((name) => name.startsWith('lull-site-') && name !== cacheName));
   event.waitUntil(old.then((names) => Promise.all(names.map((name) => caches.delete(name)))));
   // Lets pages that were opened before this service worker use the cache too.
   event.waitUntil(scope.clients.claim());
@@ -25,17 +30,28 @@ scope.addEventListener('activate', (event) => {
 scope.addEventListener('fetch', (event) => {
   const { request } = event;
   const url = new URL(request.url);
-  if (request.method !== 'GET' || url.origin !== scope.location.origin || request.headers.has('range')) return;
+  if (
+    request.method !== 'GET' ||
+    url.origin !== scope.location.origin ||
+    request.headers.has('range')
+  )
+    return;
   const path = url.pathname;
-  // The sandbox page is requested here only if the server did not send it (web/adapters/sandbox/worker-sandbox.ts).
-  if (path.startsWith('/assets/') || path === sandbox) event.respondWith(fromCache(request).then((found) => found ?? fetch(request)));
-  // Engines are large and many donors never need them, so they are cached on first use. Packages belong to the jobs.
+  // The sandbox page is requested here only if the server did not send it
+  // (web/adapters/sandbox/worker-sandbox.ts).
+  if (path.startsWith('/assets/') || path === sandbox)
+    event.respondWith(fromCache(request).then((found) => found ?? fetch(request)));
+  // Engines are large and many donors never need them, so they are cached on first use. Packages
+  // belong to the jobs.
   else if (path.startsWith('/engines/') && !path.startsWith('/engines/packages/'))
     event.respondWith(fromCache(request).then((found) => found ?? fetchAndCache(request)));
   // All pages of the site are the same file. What other sites may open or frame is not cached.
-  else if (request.mode === 'navigate' && !path.includes('.') && path !== '/embed') event.respondWith(page(request));
+  else if (request.mode === 'navigate' && !path.includes('.') && path !== '/embed')
+    event.respondWith(page(request));
   else if (shell.includes(path) && path !== '/')
-    event.respondWith(fetch(request).catch(async () => (await fromCache(request)) ?? Response.error()));
+    event.respondWith(
+      fetch(request).catch(async () => (await fromCache(request)) ?? Response.error()),
+    );
 });
 
 // For notifications that a page could not show itself (web/dashboard/job/actions/notification.ts).
@@ -54,7 +70,8 @@ scope.addEventListener('notificationclick', (event) => {
   );
 });
 
-const fromCache = async (request: Request | string): Promise<Response | undefined> => (await caches.open(cacheName)).match(request);
+const fromCache = async (request: Request | string): Promise<Response | undefined> =>
+  (await caches.open(cacheName)).match(request);
 
 async function fetchAndCache(request: Request): Promise<Response> {
   const response = await fetch(request);

@@ -1,4 +1,7 @@
-// Detects CPU contention from inside a computing thread. A probe computes in steps of 0.1 ms and reads the clock between them. A step that takes many times as long was preempted by another program. Counting such gaps, rather than measuring speed, ignores thermal throttling and slow cores next to fast ones.
+// Detects CPU contention from inside a computing thread. A probe computes in steps of 0.1 ms and
+// reads the clock between them. A step that takes many times as long was preempted by another
+// program. Counting such gaps, rather than measuring speed, ignores thermal throttling and slow
+// cores next to fast ones.
 //
 //   step step step ........gap........ step step      ranMs is all of it, lostMs the gap
 
@@ -9,16 +12,23 @@ export interface ProbeMeasurement {
 }
 
 const stepMs = 0.1;
-/** More than a coarse clock (1 ms in Firefox) makes of one step, and less than the shortest time slice that systems give (3 ms). */
+/**
+ * More than a coarse clock (1 ms in Firefox) makes of one step, and less than the shortest time
+ * slice that systems give (3 ms).
+ */
 const gapFloorMs = 1.5;
 /**
- * A clock may be coarser than any time slice (17 ms in a Firefox that resists fingerprinting). Then every tick would look like a gap, and
- * an idle machine would always seem busy. With such a clock, only what took several ticks counts as a gap.
+ * A clock may be coarser than any time slice (17 ms in a Firefox that resists fingerprinting). Then
+ * every tick would look like a gap, and an idle machine would always seem busy. With such a clock,
+ * only what took several ticks counts as a gap.
  */
 const gapTicksMin = 1.5;
 /** Longer than any time slice: the machine slept or the page was frozen. */
 const gapMsMax = 1_000;
-/** If steps take longer than this, measure them again: the code had not been compiled yet when they were sized. */
+/**
+ * If steps take longer than this, measure them again: the code had not been compiled yet when they
+ * were sized.
+ */
 const calibrationMs = 1;
 
 export type Clock = () => number;
@@ -40,7 +50,10 @@ export function spin(rounds: number): number {
 /** Keeps a clock that stands still from holding up the work. */
 const roundsMax = 16_000_000;
 
-/** Measures how long a step takes here. The best of several tries counts, so that an interruption does not. */
+/**
+ * Measures how long a step takes here. The best of several tries counts, so that an interruption
+ * does not.
+ */
 export function calibrateProbe(now: Clock): ProbeCalibration {
   return { rounds: roundsOfStep(now), gapMsMin: Math.max(gapFloorMs, gapTicksMin * tickMs(now)) };
 }
@@ -54,7 +67,8 @@ function roundsOfStep(now: Clock): number {
       spin(rounds);
       best = Math.min(best, now() - began);
     }
-    if (best >= calibrationMs || rounds >= roundsMax) return Math.max(1, Math.round((rounds * stepMs) / Math.max(best, calibrationMs)));
+    if (best >= calibrationMs || rounds >= roundsMax)
+      return Math.max(1, Math.round((rounds * stepMs) / Math.max(best, calibrationMs)));
     rounds *= best < calibrationMs / 8 ? 8 : 2;
   }
 }
@@ -78,11 +92,19 @@ function tickMs(now: Clock): number {
   return smallest;
 }
 
-/** Steps count even if the clock did not move, so a coarse or stopped clock makes a probe at most this many times longer. */
+/**
+ * Steps count even if the clock did not move, so a coarse or stopped clock makes a probe at most
+ * this many times longer.
+ */
 const stepsTooMany = 8;
 
 /** Computes for `ms` of its own time, or until `ranMsMax` have passed by the clock. */
-export function probe(now: Clock, { rounds, gapMsMin }: ProbeCalibration, ms: number, ranMsMax: number): ProbeMeasurement {
+export function probe(
+  now: Clock,
+  { rounds, gapMsMin }: ProbeCalibration,
+  ms: number,
+  ranMsMax: number,
+): ProbeMeasurement {
   const began = now();
   let last = began;
   let lostMs = 0;
@@ -99,7 +121,11 @@ export function probe(now: Clock, { rounds, gapMsMin }: ProbeCalibration, ms: nu
       lostMs += took - stepMs;
       gaps++;
     }
-  } while (last - began - sleptMs - lostMs < ms && last - began - sleptMs < ranMsMax && --stepsLeft > 0);
+  } while (
+    last - began - sleptMs - lostMs < ms &&
+    last - began - sleptMs < ranMsMax &&
+    --stepsLeft > 0
+  );
   return { ranMs: last - began - sleptMs, lostMs, gaps };
 }
 
@@ -109,7 +135,10 @@ const usualMs = 1;
 /** After a gap, probe for a tenth of the time until this much has been probed. */
 const suspiciousShare = 0.1;
 const suspiciousMs = 20;
-/** The shortest probe after a gap. Each probe sends a report, and the relay accepts only so many per second (`chatterPerSecondMax`). */
+/**
+ * The shortest probe after a gap. Each probe sends a report, and the relay accepts only so many per
+ * second (`chatterPerSecondMax`).
+ */
 const suspiciousMsMin = 3;
 const suspiciousMsMax = 10;
 const ranMsMax = 60;

@@ -1,5 +1,11 @@
-// A trusted Worker that computes briefly on request, to measure how much CPU time one more worker would get.
-import { calibrateProbe, probe, type ProbeMeasurement, type ProbeCalibration } from './contention-probe.ts';
+// A trusted Worker that computes briefly on request, to measure how much CPU time one more worker
+// would get.
+import {
+  calibrateProbe,
+  probe,
+  type ProbeMeasurement,
+  type ProbeCalibration,
+} from './contention-probe.ts';
 
 /** How many milliseconds to compute. */
 export type SpareCpuRequest = number;

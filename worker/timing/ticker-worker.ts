@@ -1,4 +1,5 @@
-// A Worker that wakes a page on time, because a Worker's timers are not throttled in a hidden tab. Each request replaces the previous one.
+// A Worker that wakes a page on time, because a Worker's timers are not throttled in a hidden tab.
+// Each request replaces the previous one.
 
 /** Milliseconds until the wake-up. */
 export type TickerRequest = number;

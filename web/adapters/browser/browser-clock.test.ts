@@ -16,7 +16,8 @@ class FakeTicker {
   postMessage(ms: number): void {
     this.orders.push(ms);
     clearTimeout(this.#timer);
-    if (!this.dead) this.#timer = setTimeout(() => this.onmessage?.({ data: 0 } as MessageEvent), ms);
+    if (!this.dead)
+      this.#timer = setTimeout(() => this.onmessage?.({ data: 0 } as MessageEvent), ms);
   }
 
   terminate(): void {

@@ -1,4 +1,6 @@
-// The Clock port in a browser. A hidden tab's timers are throttled to once a second, and later once a minute, but a Worker's are not. So all timers live in a heap here, and a single Worker wakes the page. Timers that are already due use a MessageChannel, which is not throttled either.
+// The Clock port in a browser. A hidden tab's timers are throttled to once a second, and later once
+// a minute, but a Worker's are not. So all timers live in a heap here, and a single Worker wakes
+// the page. Timers that are already due use a MessageChannel, which is not throttled either.
 import { popTimer, pushTimer, type Timer } from '../../kernel/lib/async/timer-heap.ts';
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 import { correctedWallClock } from './clock-skew.ts';
@@ -12,15 +14,23 @@ interface Waker {
 export interface BrowserClock extends Clock {
   /** Terminates the Worker. No callback runs afterwards. */
   stop(): void;
-  /** Compensates for a system clock that is `aheadMs` ahead, so that `wall` returns the correct time. */
+  /**
+   * Compensates for a system clock that is `aheadMs` ahead, so that `wall` returns the correct
+   * time.
+   */
   correct(aheadMs: number): void;
-  /** What wakes the page. 'page': no Worker could be created, so timers are throttled in a hidden tab. */
+  /**
+   * What wakes the page. 'page': no Worker could be created, so timers are throttled in a hidden
+   * tab.
+   */
   readonly ticksFrom: 'worker' | 'page';
 }
 
 const wakeMsMax = 2 ** 30;
 
-/** `makeWorker` may be null or throw, or its Worker may fail to load. Ordinary timers are used then. */
+/**
+ * `makeWorker` may be null or throw, or its Worker may fail to load. Ordinary timers are used then.
+ */
 export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): BrowserClock {
   const heap: Timer[] = [];
   let order = 0;
@@ -31,7 +41,8 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
 
   const runDue = () => {
     armedFor = Infinity;
-    // Timers set by these callbacks wait for the next task, so that a chain of zero delays cannot block the page.
+    // Timers set by these callbacks wait for the next task, so that a chain of zero delays cannot
+    // block the page.
     const last = order;
     const until = performance.now();
     const deferred: Timer[] = [];
@@ -112,7 +123,10 @@ function fire(timer: Timer): void {
 }
 
 const tickerWorker = () =>
-  new Worker(new URL('../../../worker/timing/ticker-worker.ts', import.meta.url), { type: 'module', name: 'lull-ticker' });
+  new Worker(new URL('../../../worker/timing/ticker-worker.ts', import.meta.url), {
+    type: 'module',
+    name: 'lull-ticker',
+  });
 
 function workerWaker(worker: Worker, run: () => void) {
   worker.onmessage = run;

@@ -1,4 +1,5 @@
-// The Random port on `crypto.getRandomValues`. Jitter uses it too, so that no weak source can be mistaken for a strong one.
+// The Random port on `crypto.getRandomValues`. Jitter uses it too, so that no weak source can be
+// mistaken for a strong one.
 import type { Random } from '../../kernel/platform.ts';
 
 /** The limit of one getRandomValues call. */
@@ -10,7 +11,8 @@ export function browserRandom(): Random {
   return {
     bytes: (length) => {
       const bytes = new Uint8Array(length);
-      for (let at = 0; at < length; at += bytesPerCallMax) crypto.getRandomValues(bytes.subarray(at, at + bytesPerCallMax));
+      for (let at = 0; at < length; at += bytesPerCallMax)
+        crypto.getRandomValues(bytes.subarray(at, at + bytesPerCallMax));
       return bytes;
     },
     fraction: () => {

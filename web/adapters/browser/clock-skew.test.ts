@@ -12,7 +12,12 @@ it.each([
   ['a correct clock and lying tabs', 0, 0, 5 * day, 0],
   ['an unknown skew, because the server and the other tabs disagree', 20 * day, 0, 5 * day, 0],
 ])('%s', (_name, here, server, others, ahead) => {
-  expect(clockSkewOf(now + here, { server: now + server, others: others === null ? null : now + others })).toBe(ahead);
+  expect(
+    clockSkewOf(now + here, {
+      server: now + server,
+      others: others === null ? null : now + others,
+    }),
+  ).toBe(ahead);
 });
 
 it('follows the system clock again once it has been corrected', () => {

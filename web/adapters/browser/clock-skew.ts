@@ -1,4 +1,5 @@
-// Measures and corrects the skew of the system clock. Jobs contain timestamps, and peers refuse a job from a clock that is days off.
+// Measures and corrects the skew of the system clock. Jobs contain timestamps, and peers refuse a
+// job from a clock that is days off.
 import * as v from 'valibot';
 import { thisPagesSite, type SiteAccess } from '../server/site-access.ts';
 
@@ -9,8 +10,14 @@ const skewMsMin = 3_600_000;
 /** Short, because nearly every clock is correct. */
 const responseMsMax = 3_000;
 
-/** How far this clock is ahead, in ms; negative if it is behind, 0 if it is correct or the skew is unknown. It counts as wrong only if the server and most other tabs agree. */
-export function clockSkewOf(here: number, { server, others }: v.InferOutput<typeof clockResponseSchema>): number {
+/**
+ * How far this clock is ahead, in ms; negative if it is behind, 0 if it is correct or the skew is
+ * unknown. It counts as wrong only if the server and most other tabs agree.
+ */
+export function clockSkewOf(
+  here: number,
+  { server, others }: v.InferOutput<typeof clockResponseSchema>,
+): number {
   const agree = (a: number, b: number) => Math.abs(a - b) < skewMsMin;
   return agree(here, server) || (others !== null && !agree(server, others)) ? 0 : here - server;
 }
@@ -19,15 +26,26 @@ export function clockSkewOf(here: number, { server, others }: v.InferOutput<type
 export async function fetchClockSkewMs({ fetch }: SiteAccess = thisPagesSite()): Promise<number> {
   try {
     const here = Date.now();
-    const response = await fetch(`/clock.json?here=${here}`, { cache: 'no-store', signal: AbortSignal.timeout(responseMsMax) });
+    const response = await fetch(`/clock.json?here=${here}`, {
+      cache: 'no-store',
+      signal: AbortSignal.timeout(responseMsMax),
+    });
     return response.ok ? clockSkewOf(here, v.parse(clockResponseSchema, await response.json())) : 0;
   } catch {
     return 0;
   }
 }
 
-/** A corrected wall clock for a system clock that was `aheadMs` ahead. The system clock may be fixed while the page is open, so this returns whichever of the two candidate times fits the monotonic clock. */
-export function correctedWallClock(aheadMs: number, wall: () => number, now: () => number): () => number {
+/**
+ * A corrected wall clock for a system clock that was `aheadMs` ahead. The system clock may be fixed
+ * while the page is open, so this returns whichever of the two candidate times fits the monotonic
+ * clock.
+ */
+export function correctedWallClock(
+  aheadMs: number,
+  wall: () => number,
+  now: () => number,
+): () => number {
   const began = wall() - aheadMs - now();
   return () => {
     const here = wall();

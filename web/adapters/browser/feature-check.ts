@@ -5,8 +5,12 @@ export interface MissingFeature {
   readonly toDo: string;
 }
 
-/** The newest required feature is Ed25519 in Chromium and AbortSignal.any in Safari. For Firefox this is the oldest version tested. */
-export const supportedBrowsers = 'Lull requires Chrome or Edge 137, Firefox 140, or Safari 17.4 or later.';
+/**
+ * The newest required feature is Ed25519 in Chromium and AbortSignal.any in Safari. For Firefox
+ * this is the oldest version tested.
+ */
+export const supportedBrowsers =
+  'Lull requires Chrome or Edge 137, Firefox 140, or Safari 17.4 or later.';
 
 /** Undefined if this browser, at this address, has everything that is needed. */
 export function missingFeature(): MissingFeature | undefined {
@@ -22,7 +26,11 @@ export function missingFeature(): MissingFeature | undefined {
       toDo: `Tabs need WebRTC to connect to each other. Check whether an extension or a policy disables it. ${supportedBrowsers}`,
     };
   }
-  if (typeof Worker === 'undefined' || typeof WebAssembly === 'undefined' || !('any' in AbortSignal)) {
+  if (
+    typeof Worker === 'undefined' ||
+    typeof WebAssembly === 'undefined' ||
+    !('any' in AbortSignal)
+  ) {
     return { what: 'This browser is too old for Lull', toDo: supportedBrowsers };
   }
   return undefined;

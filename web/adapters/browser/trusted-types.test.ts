@@ -27,5 +27,9 @@ test('allows only the scripts of this site', () => {
 });
 
 test('does nothing in a browser without Trusted Types', () => {
-  expect(() => trustOwnScripts({ location: { href: 'https://lull.example/', origin: 'https://lull.example' } })).not.toThrow();
+  expect(() =>
+    trustOwnScripts({
+      location: { href: 'https://lull.example/', origin: 'https://lull.example' },
+    }),
+  ).not.toThrow();
 });

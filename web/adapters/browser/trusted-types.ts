@@ -1,8 +1,12 @@
-// The default Trusted Types policy. The site's CSP requires Trusted Types, so that no string becomes markup or script. This policy allows only Worker URLs of the site's own origin.
+// The default Trusted Types policy. The site's CSP requires Trusted Types, so that no string
+// becomes markup or script. This policy allows only Worker URLs of the site's own origin.
 
 /** Subset of TrustedTypePolicyFactory (Chromium; Firefox from 148 on). */
 interface Factory {
-  createPolicy(name: 'default', rules: { createScriptURL(address: string): string | null }): unknown;
+  createPolicy(
+    name: 'default',
+    rules: { createScriptURL(address: string): string | null },
+  ): unknown;
 }
 
 export interface TrustedTypesHost {
@@ -11,8 +15,12 @@ export interface TrustedTypesHost {
 }
 
 /** Must be called once, before the first Worker is made. */
-export function trustOwnScripts(host: TrustedTypesHost = globalThis as unknown as TrustedTypesHost): void {
-  host.trustedTypes?.createPolicy('default', { createScriptURL: (address) => (isOwn(address, host.location) ? address : null) });
+export function trustOwnScripts(
+  host: TrustedTypesHost = globalThis as unknown as TrustedTypesHost,
+): void {
+  host.trustedTypes?.createPolicy('default', {
+    createScriptURL: (address) => (isOwn(address, host.location) ? address : null),
+  });
 }
 
 function isOwn(address: string, { href, origin }: TrustedTypesHost['location']): boolean {

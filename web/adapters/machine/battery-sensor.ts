@@ -8,7 +8,8 @@ export interface BatteryStatus {
 }
 
 /** Subset of BatteryManager. */
-interface Battery extends BatteryStatus, Pick<EventTarget, 'addEventListener' | 'removeEventListener'> {}
+interface Battery
+  extends BatteryStatus, Pick<EventTarget, 'addEventListener' | 'removeEventListener'> {}
 
 export interface BatteryHost {
   getBattery?(): Promise<Battery>;
@@ -16,7 +17,10 @@ export interface BatteryHost {
 
 const events = ['chargingchange', 'levelchange'] as const;
 
-export function batterySensor(changed: () => void, host: BatteryHost = navigator as unknown as BatteryHost): Sensor<BatteryStatus> {
+export function batterySensor(
+  changed: () => void,
+  host: BatteryHost = navigator as unknown as BatteryHost,
+): Sensor<BatteryStatus> {
   if (typeof host.getBattery !== 'function') return unsupportedSensor;
   let battery: Battery | undefined;
   let stopped = false;
@@ -30,7 +34,8 @@ export function batterySensor(changed: () => void, host: BatteryHost = navigator
     () => undefined,
   );
   return {
-    read: () => (battery === undefined ? null : { charging: battery.charging, level: battery.level }),
+    read: () =>
+      battery === undefined ? null : { charging: battery.charging, level: battery.level },
     stop: () => {
       stopped = true;
       for (const name of events) battery?.removeEventListener(name, changed);

@@ -1,4 +1,6 @@
-// The Machine port in a browser: user input, visibility and the sensors in this folder. A page receives input only in its own window, so the tabs of a profile broadcast it: typing in one stops the workers of all.
+// The Machine port in a browser: user input, visibility and the sensors in this folder. A page
+// receives input only in its own window, so the tabs of a profile broadcast it: typing in one stops
+// the workers of all.
 import type { Machine } from '../../kernel/platform.ts';
 import { batterySensor } from './battery-sensor.ts';
 import { connectionSensor } from './connection-sensor.ts';
@@ -15,7 +17,10 @@ const broadcastEveryMs = 200;
 
 export function browserMachine(): Machine {
   const { hardwareConcurrency } = navigator;
-  const memoryGiB = 'deviceMemory' in navigator && typeof navigator.deviceMemory === 'number' ? navigator.deviceMemory : null;
+  const memoryGiB =
+    'deviceMemory' in navigator && typeof navigator.deviceMemory === 'number'
+      ? navigator.deviceMemory
+      : null;
   let notify: () => void = () => undefined;
   const changed = () => notify();
   const battery = batterySensor(changed);
@@ -49,7 +54,9 @@ export function browserMachine(): Machine {
         broadcastAt = now;
         tabs?.postMessage(0);
       };
-      // Dictated, pasted or autocompleted text arrives without a key press. During capture the field has its new value but the page has not read it, so a re-render would restore the old one. Wait until all listeners have run.
+      // Dictated, pasted or autocompleted text arrives without a key press. During capture the
+      // field has its new value but the page has not read it, so a re-render would restore the old
+      // one. Wait until all listeners have run.
       let edited: ReturnType<typeof setTimeout> | undefined;
       const onEdit = () => {
         edited ??= setTimeout(() => {

@@ -12,7 +12,10 @@ export interface ConnectionHost {
   readonly connection?: Connection;
 }
 
-export function connectionSensor(changed: () => void, host: ConnectionHost = navigator as unknown as ConnectionHost): Sensor<boolean> {
+export function connectionSensor(
+  changed: () => void,
+  host: ConnectionHost = navigator as unknown as ConnectionHost,
+): Sensor<boolean> {
   const { connection } = host;
   if (connection === undefined) return unsupportedSensor;
   connection.addEventListener('change', changed);

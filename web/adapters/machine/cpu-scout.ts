@@ -1,12 +1,18 @@
-// Measures how much CPU time one more worker would get. The scout's Worker is created on first use, and runs one probe at a time.
+// Measures how much CPU time one more worker would get. The scout's Worker is created on first use,
+// and runs one probe at a time.
 import type { ProbeMeasurement } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import type { SpareCpuRequest, SpareCpuReport } from '../../../worker/timing/spare-cpu-worker.ts';
 
 const scoutWorker = () =>
-  new Worker(new URL('../../../worker/timing/spare-cpu-worker.ts', import.meta.url), { type: 'module', name: 'lull-scout' });
+  new Worker(new URL('../../../worker/timing/spare-cpu-worker.ts', import.meta.url), {
+    type: 'module',
+    name: 'lull-scout',
+  });
 
 /** A probe resolves to undefined if the Worker cannot be created, is busy, or does not respond. */
-export function createScout(makeWorker: () => Worker = scoutWorker): (ms: number) => Promise<ProbeMeasurement | undefined> {
+export function createScout(
+  makeWorker: () => Worker = scoutWorker,
+): (ms: number) => Promise<ProbeMeasurement | undefined> {
   let worker: Worker | undefined;
   let busy = false;
   return (ms) => {

@@ -19,11 +19,16 @@ interface Permission extends Pick<EventTarget, 'addEventListener' | 'removeEvent
 
 export interface IdleHost {
   readonly IdleDetector?: new () => Detector;
-  readonly navigator?: { readonly permissions?: { query(descriptor: { readonly name: string }): Promise<Permission> } };
+  readonly navigator?: {
+    readonly permissions?: { query(descriptor: { readonly name: string }): Promise<Permission> };
+  };
 }
 
 /** Never prompts the user. Starts watching if permission is already granted, or once it is. */
-export function idleSensor(changed: () => void, host: IdleHost = globalThis as unknown as IdleHost): Sensor<UserActivity> {
+export function idleSensor(
+  changed: () => void,
+  host: IdleHost = globalThis as unknown as IdleHost,
+): Sensor<UserActivity> {
   const { IdleDetector } = host;
   const permissions = host.navigator?.permissions;
   if (IdleDetector === undefined || permissions === undefined) return unsupportedSensor;
@@ -41,7 +46,9 @@ export function idleSensor(changed: () => void, host: IdleHost = globalThis as u
     watching = ended;
     const check = () => {
       if (ended.signal.aborted || detector.userState === null) return;
-      setActivity(detector.screenState === 'locked' || detector.userState === 'idle' ? 'away' : 'active');
+      setActivity(
+        detector.screenState === 'locked' || detector.userState === 'idle' ? 'away' : 'active',
+      );
     };
     detector.addEventListener('change', check);
     await detector.start({ threshold: thresholdMs, signal: ended.signal });
@@ -60,7 +67,9 @@ export function idleSensor(changed: () => void, host: IdleHost = globalThis as u
       if (stopped.signal.aborted) return;
       const onChange = () => follow(permission);
       permission.addEventListener('change', onChange);
-      stopped.signal.addEventListener('abort', () => permission.removeEventListener('change', onChange));
+      stopped.signal.addEventListener('abort', () =>
+        permission.removeEventListener('change', onChange),
+      );
       follow(permission);
     },
     () => undefined,

@@ -1,4 +1,5 @@
-// Senses the page's own health: whether it is frozen (Page Lifecycle), low on memory, or slow to render (long animation frames).
+// Senses the page's own health: whether it is frozen (Page Lifecycle), low on memory, or slow to
+// render (long animation frames).
 import type { Sensor } from './sensor.ts';
 
 /** `freeze` is the last event before the page is suspended, so its workers must stop then. */
@@ -35,7 +36,9 @@ interface Heap {
 /** How much of its memory limit this page uses, 0 to 1. */
 export function heapShare(host: Heap = performance as unknown as Heap): number | null {
   const { memory } = host;
-  return memory === undefined || memory.jsHeapSizeLimit === 0 ? null : memory.usedJSHeapSize / memory.jsHeapSizeLimit;
+  return memory === undefined || memory.jsHeapSizeLimit === 0
+    ? null
+    : memory.usedJSHeapSize / memory.jsHeapSizeLimit;
 }
 
 interface LongFrame extends PerformanceEntry {
@@ -45,10 +48,14 @@ interface LongFrame extends PerformanceEntry {
 
 /** Reports each long animation frame. Returns a function that stops observing. */
 export function watchLongFrames(slow: (ms: number) => void): () => void {
-  if (typeof PerformanceObserver === 'undefined' || !PerformanceObserver.supportedEntryTypes.includes('long-animation-frame'))
+  if (
+    typeof PerformanceObserver === 'undefined' ||
+    !PerformanceObserver.supportedEntryTypes.includes('long-animation-frame')
+  )
     return () => undefined;
   const observer = new PerformanceObserver((list) => {
-    for (const entry of list.getEntries() as LongFrame[]) slow(entry.blockingDuration ?? entry.duration);
+    for (const entry of list.getEntries() as LongFrame[])
+      slow(entry.blockingDuration ?? entry.duration);
   });
   observer.observe({ type: 'long-animation-frame' });
   return () => observer.disconnect();

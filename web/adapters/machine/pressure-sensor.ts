@@ -1,8 +1,14 @@
-// Senses CPU pressure (Compute Pressure API: Chromium). It covers the whole machine, including our own workers.
+// Senses CPU pressure (Compute Pressure API: Chromium). It covers the whole machine, including our
+// own workers.
 import { unsupportedSensor, type Sensor } from './sensor.ts';
 
 export type Pressure = 'nominal' | 'fair' | 'serious' | 'critical';
-const pressureStates: ReadonlySet<string> = new Set<Pressure>(['nominal', 'fair', 'serious', 'critical']);
+const pressureStates: ReadonlySet<string> = new Set<Pressure>([
+  'nominal',
+  'fair',
+  'serious',
+  'critical',
+]);
 
 /** Subset of PressureObserver. */
 interface Observer {
@@ -11,14 +17,25 @@ interface Observer {
 }
 
 export interface PressureHost {
-  readonly PressureObserver?: new (listen: (records: readonly { readonly state: string }[]) => void) => Observer;
-  readonly document?: Pick<Document, 'visibilityState' | 'hasFocus' | 'addEventListener' | 'removeEventListener'>;
+  readonly PressureObserver?: new (
+    listen: (records: readonly { readonly state: string }[]) => void,
+  ) => Observer;
+  readonly document?: Pick<
+    Document,
+    'visibilityState' | 'hasFocus' | 'addEventListener' | 'removeEventListener'
+  >;
   readonly addEventListener?: Window['addEventListener'];
   readonly removeEventListener?: Window['removeEventListener'];
 }
 
-/** The browser reports only changes, and only to a visible, focused page. So the last value is stale once focus is lost, and observation restarts when focus returns. */
-export function pressureSensor(changed: () => void, host: PressureHost = globalThis as unknown as PressureHost): Sensor<Pressure> {
+/**
+ * The browser reports only changes, and only to a visible, focused page. So the last value is stale
+ * once focus is lost, and observation restarts when focus returns.
+ */
+export function pressureSensor(
+  changed: () => void,
+  host: PressureHost = globalThis as unknown as PressureHost,
+): Sensor<Pressure> {
   const { PressureObserver, document } = host;
   if (PressureObserver === undefined) return unsupportedSensor;
   let state: Pressure | null = null;
@@ -36,7 +53,9 @@ export function pressureSensor(changed: () => void, host: PressureHost = globalT
     });
     observer = created;
     // If a policy or the platform refuses, the pressure is unknown.
-    created.observe('cpu', { sampleInterval: 1_000 }).catch(() => observer === created && setState(null));
+    created
+      .observe('cpu', { sampleInterval: 1_000 })
+      .catch(() => observer === created && setState(null));
   };
   const end = () => {
     observer?.disconnect();
@@ -44,7 +63,8 @@ export function pressureSensor(changed: () => void, host: PressureHost = globalT
     setState(null);
   };
   const sync = () => {
-    const isFocused = document === undefined || (document.visibilityState === 'visible' && document.hasFocus());
+    const isFocused =
+      document === undefined || (document.visibilityState === 'visible' && document.hasFocus());
     if (isFocused && observer === undefined) begin();
     else if (!isFocused && observer !== undefined) end();
   };

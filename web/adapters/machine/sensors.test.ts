@@ -40,7 +40,9 @@ describe('the battery sensor', () => {
   });
 
   test('treats a refusal as no battery', async () => {
-    const sensor = batterySensor(vi.fn<() => void>(), { getBattery: () => Promise.reject(new Error('not allowed')) });
+    const sensor = batterySensor(vi.fn<() => void>(), {
+      getBattery: () => Promise.reject(new Error('not allowed')),
+    });
     await Promise.resolve();
     expect(sensor.read()).toBeNull();
   });
@@ -60,9 +62,15 @@ test('a connection is metered if it saves data or is cellular', () => {
 
 describe('the pressure sensor', () => {
   const setUp = (refused = false) => {
-    const observers: { listen: (records: readonly { readonly state: string }[]) => void; on: boolean }[] = [];
+    const observers: {
+      listen: (records: readonly { readonly state: string }[]) => void;
+      on: boolean;
+    }[] = [];
     let focused = true;
-    const document = made({ visibilityState: 'visible' as DocumentVisibilityState, hasFocus: () => focused });
+    const document = made({
+      visibilityState: 'visible' as DocumentVisibilityState,
+      hasFocus: () => focused,
+    });
     const PressureObserver = class {
       on = false;
       constructor(readonly listen: (typeof observers)[number]['listen']) {
@@ -188,7 +196,11 @@ test('heap usage is a fraction of the limit', () => {
 describe('the scout', () => {
   const reading = { ranMs: 20, lostMs: 0, gaps: 0 };
   test('returns the measurement of its Worker, one probe at a time', async () => {
-    const worker = { postMessage: vi.fn<(ms: number) => void>(), onmessage: undefined as unknown, terminate: vi.fn<() => void>() };
+    const worker = {
+      postMessage: vi.fn<(ms: number) => void>(),
+      onmessage: undefined as unknown,
+      terminate: vi.fn<() => void>(),
+    };
     const scout = createScout(() => worker as unknown as Worker);
     const first = scout(20);
     expect(await scout(20)).toBeUndefined();
@@ -202,7 +214,11 @@ describe('the scout', () => {
       throw new Error('refused');
     });
     expect(await none(20)).toBeUndefined();
-    const worker = { postMessage: vi.fn<(ms: number) => void>(), onerror: undefined as unknown, terminate: vi.fn<() => void>() };
+    const worker = {
+      postMessage: vi.fn<(ms: number) => void>(),
+      onerror: undefined as unknown,
+      terminate: vi.fn<() => void>(),
+    };
     const failing = createScout(() => worker as unknown as Worker)(20);
     (worker.onerror as (event: object) => void)({ preventDefault: () => undefined });
     expect(await failing).toBeUndefined();
@@ -219,7 +235,8 @@ describe('a probe', () => {
   const step = { rounds: 1, gapMsMin: 1.5 };
 
   test('loses no time if it is not interrupted, however slow the processor is', () => {
-    for (const stepMs of [0.05, 0.1, 0.4, 1.2]) expect(probe(clockWith(stepMs), step, 2, 100)).toMatchObject({ lostMs: 0, gaps: 0 });
+    for (const stepMs of [0.05, 0.1, 0.4, 1.2])
+      expect(probe(clockWith(stepMs), step, 2, 100)).toMatchObject({ lostMs: 0, gaps: 0 });
   });
 
   test('does not mistake the ticks of a coarse clock for gaps', () => {
@@ -249,7 +266,10 @@ describe('a probe', () => {
   });
 
   test('ignores a system sleep, and ends after a maximum elapsed time', () => {
-    expect(probe(clockWith(0.1, { 5: 60_000 }), step, 2, 100)).toMatchObject({ lostMs: 0, gaps: 0 });
+    expect(probe(clockWith(0.1, { 5: 60_000 }), step, 2, 100)).toMatchObject({
+      lostMs: 0,
+      gaps: 0,
+    });
     const crowded = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [i, 10]));
     expect(probe(clockWith(0.1, crowded), step, 2, 30).ranMs).toBeLessThan(45);
   });
@@ -260,7 +280,8 @@ describe('a probe', () => {
     const prober = new Prober(() => (now += now < crowdedUntil ? 3 : 0.1), step);
     const readings = (forMs: number) => {
       let count = 0;
-      for (const until = now + forMs; now < until; now += 5) if (prober.between() !== undefined) count++;
+      for (const until = now + forMs; now < until; now += 5)
+        if (prober.between() !== undefined) count++;
       return count;
     };
     const usual = readings(2_000);

@@ -4,7 +4,9 @@ import { electLeaderTab } from './leader-election.ts';
 afterEach(() => void vi.unstubAllGlobals());
 
 test('a tab becomes the leader if locks are refused', async () => {
-  const request = vi.fn<() => Promise<void>>(() => Promise.reject(new DOMException('The request was denied.', 'SecurityError')));
+  const request = vi.fn<() => Promise<void>>(() =>
+    Promise.reject(new DOMException('The request was denied.', 'SecurityError')),
+  );
   vi.stubGlobal('navigator', { locks: { request } });
   const said: string[] = [];
   await new Promise<void>((resolve) =>

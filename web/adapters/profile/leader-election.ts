@@ -1,4 +1,5 @@
-// Elects the leader tab of a browser profile, which owns the profile's store. The other tabs wait for its lock, and one takes over when it closes.
+// Elects the leader tab of a browser profile, which owns the profile's store. The other tabs wait
+// for its lock, and one takes over when it closes.
 import { tabLocks } from '../storage/site-data.ts';
 
 export interface Election {
@@ -15,7 +16,10 @@ export interface ElectionListener {
   onLost?(): void;
 }
 
-/** Elects with a Web Lock, which the browser releases when the tab ends, however it ends. Without locks, every tab is elected. */
+/**
+ * Elects with a Web Lock, which the browser releases when the tab ends, however it ends. Without
+ * locks, every tab is elected.
+ */
 export function electLeaderTab(name: string, listener: ElectionListener): Election {
   const locks = tabLocks();
   if (locks === undefined) {

@@ -26,7 +26,9 @@ export interface NameStore {
   choose(text: string, now: number): Outcome<DisplayName>;
 }
 
-export function createNameStore(storage: TextStorage | undefined = localStorageIfAllowed()): NameStore {
+export function createNameStore(
+  storage: TextStorage | undefined = localStorageIfAllowed(),
+): NameStore {
   const own = () => {
     try {
       const parsed = v.safeParse(nameSchema, JSON.parse(storage?.getItem(storageKey) ?? 'null'));
@@ -45,7 +47,10 @@ export function createNameStore(storage: TextStorage | undefined = localStorageI
         storage.setItem(storageKey, JSON.stringify({ v: 1, ...chosen }));
         return success(chosen);
       } catch {
-        return failure('storage', 'The name could not be saved: browser storage is full or disabled.');
+        return failure(
+          'storage',
+          'The name could not be saved: browser storage is full or disabled.',
+        );
       }
     },
   };

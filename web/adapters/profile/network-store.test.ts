@@ -9,7 +9,11 @@ const keyOf = (n: number) => n.toString(16).padStart(64, '0');
 
 function memory(): TextStorage & { readonly items: Map<string, string> } {
   const items = new Map<string, string>();
-  return { items, getItem: (key) => items.get(key) ?? null, setItem: (key, value) => void items.set(key, value) };
+  return {
+    items,
+    getItem: (key) => items.get(key) ?? null,
+    setItem: (key, value) => void items.set(key, value),
+  };
 }
 
 test('a new profile is in the public network', () => {
@@ -27,7 +31,10 @@ test('saves a network under its chosen name, and makes it current in every tab',
   const elsewhere = createNetworkStore(sha256, storage);
   expect(elsewhere.current()).toEqual({ ...network, name: 'my class' });
   // An invite does not rename a saved network.
-  expect(await elsewhere.look({ key: keyOf(1), name: 'another name' })).toEqual({ ...network, name: 'my class' });
+  expect(await elsewhere.look({ key: keyOf(1), name: 'another name' })).toEqual({
+    ...network,
+    name: 'my class',
+  });
 });
 
 test('keeps the key after leaving a network, and refuses to forget the current one', async () => {
@@ -44,28 +51,41 @@ test('keeps the key after leaving a network, and refuses to forget the current o
 test('consent to an invite is consumed once, and only in its network', async () => {
   const storage = memory();
   const shelf = createNetworkStore(sha256, storage);
-  const [ours, theirs] = [await shelf.look({ key: keyOf(1), name: '' }), await shelf.look({ key: keyOf(2), name: '' })];
+  const [ours, theirs] = [
+    await shelf.look({ key: keyOf(1), name: '' }),
+    await shelf.look({ key: keyOf(2), name: '' }),
+  ];
   shelf.agree(ours.network);
   expect(shelf.takeAgreed()).toBe(false);
   shelf.moveTo(theirs);
   expect(shelf.takeAgreed()).toBe(false);
   shelf.moveTo(ours);
-  expect([createNetworkStore(sha256, storage).takeAgreed(), shelf.takeAgreed()]).toEqual([true, false]);
+  expect([createNetworkStore(sha256, storage).takeAgreed(), shelf.takeAgreed()]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test('limits the number of networks, but can still switch to a saved one', async () => {
   const shelf = createNetworkStore(sha256, memory());
-  for (let n = 0; n < savedNetworksMax; n++) expect(shelf.moveTo(await shelf.look({ key: keyOf(n), name: `${n}` })).ok).toBe(true);
-  expect(shelf.moveTo(await shelf.look({ key: keyOf(99), name: 'one more' }))).toMatchObject({ ok: false, fault: { code: 'overloaded' } });
+  for (let n = 0; n < savedNetworksMax; n++)
+    expect(shelf.moveTo(await shelf.look({ key: keyOf(n), name: `${n}` })).ok).toBe(true);
+  expect(shelf.moveTo(await shelf.look({ key: keyOf(99), name: 'one more' }))).toMatchObject({
+    ok: false,
+    fault: { code: 'overloaded' },
+  });
   expect(shelf.moveTo(await shelf.look({ key: keyOf(3), name: '' })).ok).toBe(true);
   expect(shelf.current()?.name).toBe('3');
 });
 
-test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"current":"x","networks":[]}'])('ignores invalid stored data (%j)', (text) => {
-  const storage = memory();
-  storage.items.set('lull-networks', text);
-  expect(createNetworkStore(sha256, storage).current()).toBeNull();
-});
+test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"current":"x","networks":[]}'])(
+  'ignores invalid stored data (%j)',
+  (text) => {
+    const storage = memory();
+    storage.items.set('lull-networks', text);
+    expect(createNetworkStore(sha256, storage).current()).toBeNull();
+  },
+);
 
 test('returns a fault instead of throwing if storage is disabled', async () => {
   const refuses: TextStorage = {
@@ -76,8 +96,14 @@ test('returns a fault instead of throwing if storage is disabled', async () => {
       throw new Error('SecurityError');
     },
   };
-  for (const shelf of [createNetworkStore(sha256, refuses), createNetworkStore(sha256, undefined)]) {
+  for (const shelf of [
+    createNetworkStore(sha256, refuses),
+    createNetworkStore(sha256, undefined),
+  ]) {
     expect(shelf.current()).toBeNull();
-    expect(shelf.moveTo(await shelf.look({ key: keyOf(1), name: '' }))).toMatchObject({ ok: false, fault: { code: 'storage' } });
+    expect(shelf.moveTo(await shelf.look({ key: keyOf(1), name: '' }))).toMatchObject({
+      ok: false,
+      fault: { code: 'storage' },
+    });
   }
 });

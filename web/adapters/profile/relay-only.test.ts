@@ -3,7 +3,10 @@ import { relayOnly } from './relay-only.ts';
 
 function texts() {
   const stored = new Map<string, string>();
-  return { getItem: (key: string) => stored.get(key) ?? null, setItem: (key: string, value: string) => void stored.set(key, value) };
+  return {
+    getItem: (key: string) => stored.get(key) ?? null,
+    setItem: (key: string, value: string) => void stored.set(key, value),
+  };
 }
 
 test('the URL enables relay-only before the first connection, and it persists until disabled', () => {

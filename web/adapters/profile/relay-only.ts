@@ -1,4 +1,5 @@
-// The relay-only setting: connect only through the site's TURN server, so that other tabs never see this browser's IP address.
+// The relay-only setting: connect only through the site's TURN server, so that other tabs never see
+// this browser's IP address.
 import type { TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 
@@ -12,7 +13,9 @@ export interface RelayOnly {
   onChange(listener: () => void): void;
 }
 
-/** A tab connects as soon as it opens, so `?relay=only` in the URL enables the setting before that. */
+/**
+ * A tab connects as soon as it opens, so `?relay=only` in the URL enables the setting before that.
+ */
 export function relayOnly(
   search: string = location.search,
   storage: TextStorage | undefined = localStorageIfAllowed(),

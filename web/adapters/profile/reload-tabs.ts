@@ -1,4 +1,5 @@
-// Reloads all tabs of a profile when one of them changes the identity or network, which they all share.
+// Reloads all tabs of a profile when one of them changes the identity or network, which they all
+// share.
 import { tabChannel } from '../storage/site-data.ts';
 
 const channelName = 'lull-profile';

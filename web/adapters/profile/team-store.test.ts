@@ -6,7 +6,10 @@ const keyOf = (n: number) => n.toString(16).padStart(64, '0');
 
 function memory(text?: string): TextStorage {
   const items = new Map<string, string>(text === undefined ? [] : [['lull-teams', text]]);
-  return { getItem: (key) => items.get(key) ?? null, setItem: (key, value) => void items.set(key, value) };
+  return {
+    getItem: (key) => items.get(key) ?? null,
+    setItem: (key, value) => void items.set(key, value),
+  };
 }
 
 test('stores one team per network, visible to every tab', () => {
@@ -18,7 +21,10 @@ test('stores one team per network, visible to every tab', () => {
     { network: keyOf(9), key: keyOf(2), name: 'Crows' },
   ];
   expect([shelf.put(owls).ok, shelf.put(crows).ok]).toEqual([true, true]);
-  expect([createTeamStore(storage).of('public'), createTeamStore(storage).of(keyOf(9))]).toEqual([owls, crows]);
+  expect([createTeamStore(storage).of('public'), createTeamStore(storage).of(keyOf(9))]).toEqual([
+    owls,
+    crows,
+  ]);
   shelf.put({ ...owls, key: keyOf(3) });
   expect(shelf.of('public')?.key).toBe(keyOf(3));
   shelf.remove('public');
@@ -27,8 +33,12 @@ test('stores one team per network, visible to every tab', () => {
 
 test('limits the number of teams', () => {
   const shelf = createTeamStore(memory());
-  for (let n = 0; n <= savedNetworksMax; n++) expect(shelf.put({ network: keyOf(n), key: keyOf(n), name: '' }).ok).toBe(true);
-  expect(shelf.put({ network: 'public', key: keyOf(1), name: '' })).toMatchObject({ ok: false, fault: { code: 'overloaded' } });
+  for (let n = 0; n <= savedNetworksMax; n++)
+    expect(shelf.put({ network: keyOf(n), key: keyOf(n), name: '' }).ok).toBe(true);
+  expect(shelf.put({ network: 'public', key: keyOf(1), name: '' })).toMatchObject({
+    ok: false,
+    fault: { code: 'overloaded' },
+  });
 });
 
 test('returns a fault if storage is disabled', () => {
@@ -44,6 +54,9 @@ test('returns a fault if storage is disabled', () => {
   });
 });
 
-test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"teams":[{"network":"x"}]}'])('ignores invalid stored data (%j)', (text) => {
-  expect(createTeamStore(memory(text)).of('public')).toBeNull();
-});
+test.each(['', 'null', '{', '[]', '{"v":2}', '{"v":1,"teams":[{"network":"x"}]}'])(
+  'ignores invalid stored data (%j)',
+  (text) => {
+    expect(createTeamStore(memory(text)).of('public')).toBeNull();
+  },
+);

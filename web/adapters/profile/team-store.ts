@@ -32,7 +32,9 @@ export interface TeamStore {
   remove(network: string): Outcome<void>;
 }
 
-export function createTeamStore(storage: TextStorage | undefined = localStorageIfAllowed()): TeamStore {
+export function createTeamStore(
+  storage: TextStorage | undefined = localStorageIfAllowed(),
+): TeamStore {
   const read = (): readonly Team[] => {
     try {
       const parsed = v.safeParse(storedSchema, JSON.parse(storage?.getItem(storageKey) ?? 'null'));
@@ -43,12 +45,16 @@ export function createTeamStore(storage: TextStorage | undefined = localStorageI
     return [];
   };
   const write = (teams: readonly Team[]): Outcome<void> => {
-    if (storage === undefined) return failure('storage', 'The team could not be saved: browser storage is disabled.');
+    if (storage === undefined)
+      return failure('storage', 'The team could not be saved: browser storage is disabled.');
     try {
       storage.setItem(storageKey, JSON.stringify({ v: 1, teams }));
       return success(undefined);
     } catch {
-      return failure('storage', 'The team could not be saved: browser storage is full or disabled.');
+      return failure(
+        'storage',
+        'The team could not be saved: browser storage is full or disabled.',
+      );
     }
   };
   const without = (network: string) => read().filter((team) => team.network !== network);
@@ -57,7 +63,10 @@ export function createTeamStore(storage: TextStorage | undefined = localStorageI
     put({ network, key, name }) {
       const others = without(network);
       if (others.length >= teamsMax)
-        return failure('overloaded', `This browser is already in ${teamsMax} teams, the maximum. Leave one first.`);
+        return failure(
+          'overloaded',
+          `This browser is already in ${teamsMax} teams, the maximum. Leave one first.`,
+        );
       return write([...others, { network, key, name: networkTitleOf(name) }]);
     },
     remove: (network) => write(without(network)),

@@ -27,7 +27,9 @@ test('sha256 is unaffected by later writes to its input', async () => {
   const room = new Uint8Array(256 * 1024).fill(1);
   const asked = webDigest.sha256(room);
   room.fill(2);
-  expect(hexOf(await asked)).toBe(hexOf(await webDigest.sha256(new Uint8Array(room.length).fill(1))));
+  expect(hexOf(await asked)).toBe(
+    hexOf(await webDigest.sha256(new Uint8Array(room.length).fill(1))),
+  );
 });
 
 test('a seed gives the keys and signatures of RFC 8032', async () => {
@@ -37,7 +39,9 @@ test('a seed gives the keys and signatures of RFC 8032', async () => {
 });
 
 test('derives the same identity if the browser cannot export the public key (Firefox 140)', async () => {
-  const refusing = vi.spyOn(crypto.subtle, 'exportKey').mockRejectedValue(new DOMException('The operation failed.', 'OperationError'));
+  const refusing = vi
+    .spyOn(crypto.subtle, 'exportKey')
+    .mockRejectedValue(new DOMException('The operation failed.', 'OperationError'));
   const { signer } = value(await openIdentity({ name: 'older Firefox', random: seeded(rfcSeed) }));
   expect(refusing).toHaveBeenCalled();
   refusing.mockRestore();
@@ -47,7 +51,9 @@ test('derives the same identity if the browser cannot export the public key (Fir
 
 test('a signature verifies only for its identity and bytes, and garbage verifies as false', async () => {
   const { signer } = value(await openIdentity({ name: 'verify', random: seededRandom('verify') }));
-  const other = value(await openIdentity({ name: 'verify other', random: seededRandom('other') })).signer;
+  const other = value(
+    await openIdentity({ name: 'verify other', random: seededRandom('other') }),
+  ).signer;
   const signature = await signer.sign(text('job'));
   const bent = signature.slice();
   bent[3]! ^= 1;
@@ -62,7 +68,9 @@ test('a signature verifies only for its identity and bytes, and garbage verifies
 });
 
 test('concurrent tabs and later visits get the same identity', async () => {
-  const opened = await Promise.all(['a', 'b', 'c'].map((seed) => openIdentity({ name: 'race', random: seededRandom(seed) })));
+  const opened = await Promise.all(
+    ['a', 'b', 'c'].map((seed) => openIdentity({ name: 'race', random: seededRandom(seed) })),
+  );
   const later = await openIdentity({ name: 'race', random: seededRandom('later') });
   const identities = new Set([...opened, later].map((outcome) => value(outcome).signer.identity));
   expect(identities.size).toBe(1);
@@ -81,7 +89,9 @@ test('a temporary database failure does not change the identity', async () => {
   expect([after.signer.identity, after.kept]).toEqual([before.signer.identity, true]);
   passing.mockRestore();
   const refusing = failing('SecurityError');
-  expect(value(await openIdentity({ name: 'moment', random: seededRandom('private') })).kept).toBe(false);
+  expect(value(await openIdentity({ name: 'moment', random: seededRandom('private') })).kept).toBe(
+    false,
+  );
   refusing.mockRestore();
 });
 
@@ -92,31 +102,47 @@ test('an exported secret gives the same identity in another profile after a relo
   expect(there.signer.identity).not.toBe(here.signer.identity);
   const reloaded = value(await openIdentity({ name: 'there', random: seededRandom('x') }));
   expect(reloaded.signer.identity).toBe(here.signer.identity);
-  expect(await reloaded.importSeed(new Uint8Array(31))).toMatchObject({ ok: false, fault: { code: 'malformed' } });
+  expect(await reloaded.importSeed(new Uint8Array(31))).toMatchObject({
+    ok: false,
+    fault: { code: 'malformed' },
+  });
 });
 
 test('an identity from a supplied secret is not stored', async () => {
   expect(value(await identityIdOf(rfcSeed))).toBe(rfcPublic);
   const brought = value(await identityOfSeed(rfcSeed.slice()));
-  expect([brought.kept, brought.signer.identity, hexOf(value(await brought.exportSeed()))]).toEqual([false, rfcPublic, hexOf(rfcSeed)]);
+  expect([brought.kept, brought.signer.identity, hexOf(value(await brought.exportSeed()))]).toEqual(
+    [false, rfcPublic, hexOf(rfcSeed)],
+  );
   expect(value(await brought.others())).toEqual([]);
-  expect(await brought.importSeed(rfcSeed)).toMatchObject({ ok: false, fault: { code: 'storage' } });
+  expect(await brought.importSeed(rfcSeed)).toMatchObject({
+    ok: false,
+    fault: { code: 'storage' },
+  });
 });
 
 test('a previous identity can be restored or removed, but the current one cannot be removed', async () => {
-  const open = async () => value(await openIdentity({ name: 'two', random: seededRandom('first') }));
+  const open = async () =>
+    value(await openIdentity({ name: 'two', random: seededRandom('first') }));
   const first = await open();
   await first.importSeed(rfcSeed);
   const second = await open();
   expect(second.signer.identity).toBe(rfcPublic);
   expect(value(await second.others())).toEqual([first.signer.identity]);
-  // A tab that has not reloaded: the profile's current identity is in use, whichever one this tab still has.
-  expect(await first.remove(second.signer.identity)).toMatchObject({ ok: false, fault: { code: 'refused' } });
+  // A tab that has not reloaded: the profile's current identity is in use, whichever one this tab
+  // still has.
+  expect(await first.remove(second.signer.identity)).toMatchObject({
+    ok: false,
+    fault: { code: 'refused' },
+  });
   expect(value(await second.become(first.signer.identity))).toBe(first.signer.identity);
   const again = await open();
   expect(again.signer.identity).toBe(first.signer.identity);
   expect((await again.remove(second.signer.identity)).ok).toBe(true);
   expect(value(await again.others())).toEqual([]);
-  expect(await again.become(second.signer.identity)).toMatchObject({ ok: false, fault: { code: 'not-found' } });
+  expect(await again.become(second.signer.identity)).toMatchObject({
+    ok: false,
+    fault: { code: 'not-found' },
+  });
   expect(hexOf(value(await again.exportSeed()))).toBe(hexOf(value(await first.exportSeed())));
 });

@@ -1,6 +1,9 @@
 // SHA-256 and Ed25519 on WebCrypto, and the stored identity of this browser profile.
 //
-// The identity is a 32-byte seed. It is imported once as a non-extractable CryptoKey, which IndexedDB stores as such, so signing never touches the seed. The seed has a table of its own and is read only for export. Without it, an identity could not move to another browser, and would be lost with the profile.
+// The identity is a 32-byte seed. It is imported once as a non-extractable CryptoKey, which
+// IndexedDB stores as such, so signing never touches the seed. The seed has a table of its own and
+// is read only for export. Without it, an identity could not move to another browser, and would be
+// lost with the profile.
 import { openDB, type DBSchema, type IDBPDatabase } from 'idb';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { bytesOfHex, concatBytes, hexOf } from '../../kernel/lib/bytes/bytes.ts';
@@ -41,7 +44,10 @@ export interface Identity {
   readonly isNew?: boolean;
   /** The secret seed, only for the user to export. */
   exportSeed(): Promise<Outcome<Uint8Array>>;
-  /** Switches to another identity. Takes effect when the profile's tabs reload. The old one remains in `others`. */
+  /**
+   * Switches to another identity. Takes effect when the profile's tabs reload. The old one remains
+   * in `others`.
+   */
   importSeed(seed: Uint8Array): Promise<Outcome<IdentityId>>;
   /** The other identities whose secrets are stored here. */
   others(): Promise<Outcome<readonly IdentityId[]>>;
@@ -51,7 +57,11 @@ export interface Identity {
   remove(other: IdentityId): Promise<Outcome<void>>;
 }
 
-const noEd25519 = () => failure('refused', `This browser does not support the Ed25519 keys that Lull needs. ${supportedBrowsers}`);
+const noEd25519 = () =>
+  failure(
+    'refused',
+    `This browser does not support the Ed25519 keys that Lull needs. ${supportedBrowsers}`,
+  );
 
 export interface IdentityOptions {
   readonly random: Random;
@@ -59,10 +69,14 @@ export interface IdentityOptions {
 }
 
 /**
- * The profile's identity: the stored one, or a new one on the first visit. Two tabs that open at the same time get the same, because the
- * second transaction finds what the first has written. Fault 'refused' if the browser has no Ed25519.
+ * The profile's identity: the stored one, or a new one on the first visit. Two tabs that open at
+ * the same time get the same, because the second transaction finds what the first has written.
+ * Fault 'refused' if the browser has no Ed25519.
  */
-export async function openIdentity({ random, name = 'lull-identity' }: IdentityOptions): Promise<Outcome<Identity>> {
+export async function openIdentity({
+  random,
+  name = 'lull-identity',
+}: IdentityOptions): Promise<Outcome<Identity>> {
   const seed = random.bytes(seedBytes);
   let fresh: StoredIdentity;
   try {
@@ -83,8 +97,10 @@ export async function openIdentity({ random, name = 'lull-identity' }: IdentityO
       return success({ ...identityOf(kept, database, undefined), isNew: kept === fresh });
     } catch (error) {
       database?.close();
-      // Retry, because jobs submitted under a temporary identity could not be managed after a reload.
-      if (tries >= openTriesMax || isPermanentOpenError(error)) return success(identityOf(fresh, undefined, seed));
+      // Retry, because jobs submitted under a temporary identity could not be managed after a
+      // reload.
+      if (tries >= openTriesMax || isPermanentOpenError(error))
+        return success(identityOf(fresh, undefined, seed));
       await new Promise<void>((resolve) => void setTimeout(resolve, backoffMs(tries, 250)));
     }
   }
@@ -99,7 +115,8 @@ export async function identityOfSeed(seed: Uint8Array<ArrayBuffer>): Promise<Out
   }
 }
 
-export const signerOfSeed = async (seed: Uint8Array<ArrayBuffer>): Promise<Signer> => unwrap(await identityOfSeed(seed)).signer;
+export const signerOfSeed = async (seed: Uint8Array<ArrayBuffer>): Promise<Signer> =>
+  unwrap(await identityOfSeed(seed)).signer;
 
 /** The public key of a secret. Nothing is stored. Fault 'refused' if the browser has no Ed25519. */
 export async function identityIdOf(seed: Uint8Array): Promise<Outcome<IdentityId>> {
@@ -107,14 +124,18 @@ export async function identityIdOf(seed: Uint8Array): Promise<Outcome<IdentityId
   return identity.ok ? success(identity.value.signer.identity) : identity;
 }
 
-/** Stores `fresh` if there is no current identity or `replace` is set. Returns the current identity. */
+/**
+ * Stores `fresh` if there is no current identity or `replace` is set. Returns the current identity.
+ */
 async function storeIdentity(
   database: IDBPDatabase<Schema>,
   fresh: StoredIdentity,
   seed: Uint8Array<ArrayBuffer>,
   replace: boolean,
 ): Promise<StoredIdentity> {
-  const transaction = database.transaction(['keys', 'seeds'], 'readwrite', { durability: 'strict' });
+  const transaction = database.transaction(['keys', 'seeds'], 'readwrite', {
+    durability: 'strict',
+  });
   const found = await transaction.objectStore('keys').get('current');
   if (found === undefined || replace) {
     await transaction.objectStore('seeds').put(seed, fresh.identity);
@@ -129,10 +150,16 @@ function identityOf(
   database: IDBPDatabase<Schema> | undefined,
   seedInMemory: Uint8Array<ArrayBuffer> | undefined,
 ): Identity {
-  const noStorage = failure('storage', 'Identities cannot be imported or removed: browser storage is disabled.');
+  const noStorage = failure(
+    'storage',
+    'Identities cannot be imported or removed: browser storage is disabled.',
+  );
   const importSeed = async (secret: Uint8Array): Promise<Outcome<IdentityId>> => {
     if (secret.length !== seedBytes)
-      return failure('malformed', `A secret must be ${seedBytes} bytes long, but this one has ${secret.length}.`);
+      return failure(
+        'malformed',
+        `A secret must be ${seedBytes} bytes long, but this one has ${secret.length}.`,
+      );
     if (database === undefined) return noStorage;
     try {
       const seed = new Uint8Array(secret);
@@ -148,7 +175,9 @@ function identityOf(
     exportSeed: async () => {
       try {
         const seed = seedInMemory ?? (await database?.get('seeds', kept.identity));
-        return seed === undefined ? failure('not-found', 'This identity’s secret is not stored in this browser.') : success(seed.slice());
+        return seed === undefined
+          ? failure('not-found', 'This identity’s secret is not stored in this browser.')
+          : success(seed.slice());
       } catch {
         return failure('storage', 'The secret could not be read.');
       }
@@ -175,13 +204,17 @@ function identityOf(
     remove: async (other) => {
       if (database === undefined) return noStorage;
       try {
-        const transaction = database.transaction(['keys', 'seeds'], 'readwrite', { durability: 'strict' });
+        const transaction = database.transaction(['keys', 'seeds'], 'readwrite', {
+          durability: 'strict',
+        });
         // Another tab may have changed to it in the meantime.
         const current = await transaction.objectStore('keys').get('current');
         const inUse = other === kept.identity || other === current?.identity;
         if (!inUse) await transaction.objectStore('seeds').delete(other);
         await transaction.done;
-        return inUse ? failure('refused', 'The identity cannot be removed while it is in use.') : success(undefined);
+        return inUse
+          ? failure('refused', 'The identity cannot be removed while it is in use.')
+          : success(undefined);
       } catch {
         return failure('storage', 'The secret could not be deleted.');
       }
@@ -211,13 +244,16 @@ async function exportedPublicKey(pkcs8: Uint8Array<ArrayBuffer>): Promise<Uint8A
 }
 
 /** The fallback, loaded on demand. It takes 70 ms. */
-const computedPublicKey = async (seed: Uint8Array): Promise<Uint8Array> => (await import('@noble/ed25519')).getPublicKeyAsync(seed);
+const computedPublicKey = async (seed: Uint8Array): Promise<Uint8Array> =>
+  (await import('@noble/ed25519')).getPublicKeyAsync(seed);
 
 export function webSigner(identity: IdentityId, working: CryptoKey): Signer {
   /** An LRU cache: importing a public key costs more than a verification. */
   const verifying = new Map<IdentityId, Promise<CryptoKey>>();
   const keyOf = (of: IdentityId) => {
-    const key = verifying.get(of) ?? crypto.subtle.importKey('raw', bytesOfHex(of), algorithm, false, ['verify']);
+    const key =
+      verifying.get(of) ??
+      crypto.subtle.importKey('raw', bytesOfHex(of), algorithm, false, ['verify']);
     verifying.delete(of);
     verifying.set(of, key);
     evictOldest(verifying, 512);
@@ -225,10 +261,16 @@ export function webSigner(identity: IdentityId, working: CryptoKey): Signer {
   };
   return {
     identity,
-    sign: async (bytes) => new Uint8Array(await crypto.subtle.sign(algorithm, working, viewOf(bytes))),
+    sign: async (bytes) =>
+      new Uint8Array(await crypto.subtle.sign(algorithm, working, viewOf(bytes))),
     verify: async (by, bytes, signature) => {
       try {
-        return await crypto.subtle.verify(algorithm, await keyOf(by), viewOf(signature), viewOf(bytes));
+        return await crypto.subtle.verify(
+          algorithm,
+          await keyOf(by),
+          viewOf(signature),
+          viewOf(bytes),
+        );
       } catch {
         // The key is not a point on the curve, so no signature can be valid.
         return false;

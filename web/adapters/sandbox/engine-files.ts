@@ -1,4 +1,5 @@
-// Fetches the engine of a runtime other than JavaScript on first use, and caches it for the lifetime of the page.
+// Fetches the engine of a runtime other than JavaScript on first use, and caches it for the
+// lifetime of the page.
 import { engines } from 'virtual:engines';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
@@ -17,15 +18,24 @@ export function engineFiles(runtime: Runtime): Promise<Outcome<EngineFiles | und
 
 async function fetchEngine(runtime: Runtime): Promise<Outcome<EngineFiles | undefined>> {
   const engine = engines[runtime];
-  if (engine === undefined) return failure('not-found', `This site was built without the "${runtime}" runtime.`);
+  if (engine === undefined)
+    return failure('not-found', `This site was built without the "${runtime}" runtime.`);
   if (engine === 'built-in') return success(undefined);
   try {
     const names = Object.keys(engine.assets);
-    const [script, ...assets] = await Promise.all([engine.script, ...Object.values(engine.assets)].map(fetchFile));
-    return success({ script: script!, assets: Object.fromEntries(names.map((name, i) => [name.replace(/\.gz$/, ''), assets[i]!])) });
+    const [script, ...assets] = await Promise.all(
+      [engine.script, ...Object.values(engine.assets)].map(fetchFile),
+    );
+    return success({
+      script: script!,
+      assets: Object.fromEntries(names.map((name, i) => [name.replace(/\.gz$/, ''), assets[i]!])),
+    });
   } catch (error) {
     if (error instanceof FileGoneError)
-      return failure('not-found', 'This page is outdated: the site no longer serves its version of the runtime. Reload the page.');
+      return failure(
+        'not-found',
+        'This page is outdated: the site no longer serves its version of the runtime. Reload the page.',
+      );
     const why = error instanceof Error ? error.message : String(error);
     return failure('unreachable', `The runtime could not be downloaded from the site: ${why}`);
   }

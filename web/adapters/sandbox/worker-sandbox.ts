@@ -1,9 +1,20 @@
-// The Sandbox port in a browser. Each instance is an invisible frame of /sandbox.html with an opaque origin. In it, a relay (worker/sandbox/frame-relay.ts) runs one Worker with the untrusted code. Removing the frame is the only way to stop it immediately. Chromium runs all frames of a site in one process. When the last one is removed, an endless loop in it ends within milliseconds. While another one exists, even an unused one, a loop was measured to continue for up to 2 s. So to stop everything, all frames must be removed.
+// The Sandbox port in a browser. Each instance is an invisible frame of /sandbox.html with an
+// opaque origin. In it, a relay (worker/sandbox/frame-relay.ts) runs one Worker with the untrusted
+// code. Removing the frame is the only way to stop it immediately. Chromium runs all frames of a
+// site in one process. When the last one is removed, an endless loop in it ends within
+// milliseconds. While another one exists, even an unused one, a loop was measured to continue for
+// up to 2 s. So to stop everything, all frames must be removed.
 //
 //   opening -> up (warm) -> loading -> ready <-> running
 //      any of them -> dead: by kill(), or by the watchdog below, after which no event follows
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../kernel/platform.ts';
+import type {
+  Cancel,
+  Clock,
+  Sandbox,
+  SandboxHost,
+  SandboxInstance,
+} from '../../kernel/platform.ts';
 import { engineFiles } from './engine-files.ts';
 import { layerSources } from './layer-sources.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
@@ -20,7 +31,12 @@ import {
   type SavedStateMessage,
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import { isStoppableWith } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { EngineKind, SandboxEvent, SandboxJob, SavedStateChunk } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type {
+  EngineKind,
+  SandboxEvent,
+  SandboxJob,
+  SavedStateChunk,
+} from '../../kernel/protocol/sandbox/sandbox-types.ts';
 
 export interface WorkerSandboxOptions {
   readonly clock: Clock;
@@ -35,25 +51,43 @@ const fetchMsMax = 4_000;
 /** The relay responds immediately. On a very busy machine a frame may be opened twice. */
 const responseMsMax = 1_500;
 const serverDownMs = 30_000;
-/** Code that never finishes loading, or takes its frame down while loading, is noticed within 5 s. */
+/**
+ * Code that never finishes loading, or takes its frame down while loading, is noticed within 5 s.
+ */
 export const codeLoadMsMax = 4_000;
-/** Starting an interpreter takes a busy machine much longer; shared files that it waits for do not count. */
+/**
+ * Starting an interpreter takes a busy machine much longer; shared files that it waits for do not
+ * count.
+ */
 const engineLoadMsMax = 60_000;
 const pingEveryMs = 500;
 /** Used once the code should have loaded. */
 const pingLateEveryMs = 250;
-/** Neither the frame nor the browser reports a crashed process, so this many missed pings detect it. A few suffice if the only consequence is a careful rerun. Blaming an item takes twice as many, because the machine may just be busy. */
+/**
+ * Neither the frame nor the browser reports a crashed process, so this many missed pings detect it.
+ * A few suffice if the only consequence is a careful rerun. Blaming an item takes twice as many,
+ * because the machine may just be busy.
+ */
 const pingsMissedMax = 3;
 const pingsMissedBlamingMax = 2 * pingsMissedMax;
 /** How long an item may continue after `task.signal` has signalled its timeout. */
 const itemGraceMs = 250;
-/** An item that does not pause within this time is killed, so that a returning user does not have to wait. */
+/**
+ * An item that does not pause within this time is killed, so that a returning user does not have to
+ * wait.
+ */
 const pauseMsMax = 500;
-/** Once the item is paused, only our own code runs, to copy its state. That takes longer for a large memory. */
+/**
+ * Once the item is paused, only our own code runs, to copy its state. That takes longer for a large
+ * memory.
+ */
 const copyMsMax = 5_000;
 /** Check right after the item's deadline, not up to a second later. */
 const deadlineSlackMs = 20;
-/** Lets the job that took the warm frame start first, yet has the next frame ready soon for a series of small jobs. */
+/**
+ * Lets the job that took the warm frame start first, yet has the next frame ready soon for a series
+ * of small jobs.
+ */
 const rewarmAfterMs = 100;
 /** A prestarted engine holds memory, so it does not wait for a job for ever. */
 const prestartedMsMax = 120_000;
@@ -82,7 +116,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   let serverDownUntil = Number.NEGATIVE_INFINITY;
 
   async function openFrame(dropped?: AbortSignal): Promise<Outcome<Frame>> {
-    if (frames >= framesMax) return failure('overloaded', `This tab already runs ${frames} sandboxes.`);
+    if (frames >= framesMax)
+      return failure('overloaded', `This tab already runs ${frames} sandboxes.`);
     const kept = isSiteCached();
     if (!kept || clock.now() >= serverDownUntil) {
       const opened = await tryFrame('fetched', kept ? fetchMsMax : frameUpMsMax, dropped);
@@ -92,7 +127,11 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     return tryFrame('kept', frameUpMsMax, dropped);
   }
 
-  function tryFrame(from: PageSource, upMsMax: number, dropped?: AbortSignal): Promise<Outcome<Frame>> {
+  function tryFrame(
+    from: PageSource,
+    upMsMax: number,
+    dropped?: AbortSignal,
+  ): Promise<Outcome<Frame>> {
     frames++;
     return new Promise((resolve) => {
       const element = frameElement(url, from);
@@ -118,7 +157,8 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
             cancel();
             cancel = clock.after(responseMsMax, fail);
           }
-          // An opaque origin has no name, hence '*'. The loaded page is ours, and nothing else can navigate the frame.
+          // An opaque origin has no name, hence '*'. The loaded page is ours, and nothing else can
+          // navigate the frame.
           element.contentWindow?.postMessage({ t: 'port' }, '*', [port2]);
         },
         { once: true },
@@ -173,7 +213,15 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (keepWarm && rewarm === undefined) rewarm = clock.after(rewarmAfterMs, makeWarm);
       if (!opened.ok) return opened;
       const frame = opened.value;
-      return success(createInstance(frame, { job, engine: engine.value, modules: modules.value }, clock, host, () => closeFrame(frame)));
+      return success(
+        createInstance(
+          frame,
+          { job, engine: engine.value, modules: modules.value },
+          clock,
+          host,
+          () => closeFrame(frame),
+        ),
+      );
     },
     warm(on) {
       keepWarm = on;
@@ -195,7 +243,11 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       void Promise.all([waiting.opened, engineFiles(kind.runtime)]).then(([opened, engine]) => {
         // If a job has taken the frame meanwhile, it starts the engine itself.
         if (warm !== waiting || !opened.ok || !engine.ok || engine.value === undefined) return;
-        opened.value.port.postMessage({ t: 'prestart', kind, engine: engine.value } satisfies HostToFrame);
+        opened.value.port.postMessage({
+          t: 'prestart',
+          kind,
+          engine: engine.value,
+        } satisfies HostToFrame);
       });
       clock.after(prestartedMsMax, () => {
         if (warm !== waiting) return;
@@ -217,11 +269,17 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   }
 }
 
-const isSameKind = (a: EngineKind, b: EngineKind) => a.runtime === b.runtime && a.memoryMiB === b.memoryMiB;
+const isSameKind = (a: EngineKind, b: EngineKind) =>
+  a.runtime === b.runtime && a.memoryMiB === b.memoryMiB;
 
 const sandboxFlags = 'allow-scripts';
 
-/** Where a frame's page comes from. A service worker does not see the requests of a frame whose `sandbox` attribute removes its origin, so the cached page is requested without that attribute. The `sandbox` directive of the page's own CSP, which is cached with it, then removes the origin before anything runs, and the relay does nothing in a page that has an origin. */
+/**
+ * Where a frame's page comes from. A service worker does not see the requests of a frame whose
+ * `sandbox` attribute removes its origin, so the cached page is requested without that attribute.
+ * The `sandbox` directive of the page's own CSP, which is cached with it, then removes the origin
+ * before anything runs, and the relay does nothing in a page that has an origin.
+ */
 type PageSource = 'fetched' | 'kept';
 
 /** Whether the service worker of this site serves this page. */
@@ -309,11 +367,15 @@ function createInstance(
   };
   const expected = (): ExpectedResults | undefined =>
     state === 'running' ? { next, end, resultItemBytesMax: job.resultItemBytesMax } : undefined;
-  const limitMs = () => (state === 'loading' ? loadMsMax : (job.itemMs * 100) / shareOfTime + itemGraceMs);
+  const limitMs = () =>
+    state === 'loading' ? loadMsMax : (job.itemMs * 100) / shareOfTime + itemGraceMs;
   const busy = () => state === 'loading' || state === 'running';
 
   const loadsLate = () => state === 'loading' && clock.now() - busySince >= loadMsMax;
-  /** Whether a crash would be blamed on the code: in a careful run, or while it is loading within its time limit. */
+  /**
+   * Whether a crash would be blamed on the code: in a careful run, or while it is loading within
+   * its time limit.
+   */
   const blames = () => (state === 'loading' ? !loadsLate() : careful);
   const checkLiveness = () => {
     if (!busy()) return;
@@ -352,7 +414,12 @@ function createInstance(
       finish({ type: 'failed', error: { index: 0, name: 'LoadError', message, stack: '' } });
       return;
     }
-    finish({ type: 'dead', cause: 'item-time', index: next, message: `The item took longer than ${job.itemMs / 1000} s.` });
+    finish({
+      type: 'dead',
+      cause: 'item-time',
+      index: next,
+      message: `The item took longer than ${job.itemMs / 1000} s.`,
+    });
   };
 
   const kept = ({ id, index, state: bytes }: Extract<WorkerRequest, { t: 'keep' }>) => {
@@ -365,12 +432,22 @@ function createInstance(
     const read = (await host.read?.(range)) ?? failure('not-found', 'The job has no shared files.');
     if (state === 'dead') return;
     if (!read.ok) return send({ t: 'answer', id, message: read.fault.message });
-    return send({ t: 'answer', id, file: new Blob(read.value as Uint8Array<ArrayBuffer>[]), message: '' });
+    return send({
+      t: 'answer',
+      id,
+      file: new Blob(read.value as Uint8Array<ArrayBuffer>[]),
+      message: '',
+    });
   };
 
   const onFrame = (message: FrameToHost | undefined) => {
     if (message === undefined) {
-      finish({ type: 'dead', cause: 'garbled', index: state === 'running' ? next : null, message: 'The sandbox sent an invalid message.' });
+      finish({
+        type: 'dead',
+        cause: 'garbled',
+        index: state === 'running' ? next : null,
+        message: 'The sandbox sent an invalid message.',
+      });
       return;
     }
     if (message.t === 'pong') return onPong(message.n, message.stalledMs);
@@ -389,7 +466,8 @@ function createInstance(
         return finish(event);
       case 'results':
         next += event.results.ends.length;
-        if (message.lines !== undefined && message.lines.length > 0) host.event({ type: 'log', lines: message.lines });
+        if (message.lines !== undefined && message.lines.length > 0)
+          host.event({ type: 'log', lines: message.lines });
         send({ t: 'taken', messages: 1 });
         break;
       case 'finished':
@@ -419,8 +497,14 @@ function createInstance(
     }
     const request =
       parseWorkerRequest(event.data, job) ??
-      parseSavedState(event.data, state === 'running' ? { end } : undefined, pendingSaves.length > 0);
-    onFrame(request === 'wrong' ? undefined : (request ?? parseFrameMessage(event.data, expected())));
+      parseSavedState(
+        event.data,
+        state === 'running' ? { end } : undefined,
+        pendingSaves.length > 0,
+      );
+    onFrame(
+      request === 'wrong' ? undefined : (request ?? parseFrameMessage(event.data, expected())),
+    );
   });
   frame.port.addEventListener('messageerror', () => {
     if (state !== 'dead') onFrame(undefined);
@@ -456,13 +540,17 @@ function createInstance(
     save(stay) {
       if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
       if (stay) cancelKill = clock.after(pauseMsMax, kill);
-      const responded = new Promise<SavedStateMessage | undefined>((resolve) => pendingSaves.push(resolve)).then((saved) => {
+      const responded = new Promise<SavedStateMessage | undefined>((resolve) =>
+        pendingSaves.push(resolve),
+      ).then((saved) => {
         if (stay) cancelKill?.();
         if (stay && state === 'running') state = 'still';
         return saved;
       });
       send({ t: 'save', stay });
-      const read = Promise.all([responded, lastRead]).then(([saved]) => saved && readSavedState(saved));
+      const read = Promise.all([responded, lastRead]).then(
+        ([saved]) => saved && readSavedState(saved),
+      );
       lastRead = read;
       return read;
     },
@@ -476,7 +564,11 @@ function createInstance(
 const blobOf = (bytes: Uint8Array) => new Blob([bytes as Uint8Array<ArrayBuffer>]);
 
 /** Also undefined if the sandbox crashed before the bytes were read. */
-async function readSavedState({ index, follows, state }: SavedStateMessage): Promise<SavedStateChunk | undefined> {
+async function readSavedState({
+  index,
+  follows,
+  state,
+}: SavedStateMessage): Promise<SavedStateChunk | undefined> {
   const bytes = await state?.arrayBuffer().catch(() => undefined);
   return bytes && { index, follows, state: new Uint8Array(bytes) };
 }

@@ -1,7 +1,10 @@
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { serverUnderTest, type ServerUnderTest } from '../../../signaling/testing/server-under-test.ts';
+import {
+  serverUnderTest,
+  type ServerUnderTest,
+} from '../../../signaling/testing/server-under-test.ts';
 import { within } from '../../../signaling/testing/client.ts';
 import { groupId, makePeerId, peerId, storeId, type IdentityId } from '../../kernel/lib/ids.ts';
 import type { Clock, DirectoryJoin, DirectoryListener } from '../../kernel/platform.ts';
@@ -14,7 +17,9 @@ const other = { peer: peerId(`${'c'.repeat(32)}-${'d'.repeat(16)}`), store: null
 
 function newJoin(): DirectoryJoin {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-  const identity = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString('hex') as IdentityId;
+  const identity = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString(
+    'hex',
+  ) as IdentityId;
   return {
     network: 'public',
     peer: makePeerId(identity, randomBytes(8)),
@@ -30,10 +35,14 @@ class Listener implements DirectoryListener {
   readonly heard: string[] = [];
   #wake: (() => void)[] = [];
 
-  welcome: DirectoryListener['welcome'] = (is, members) => this.#say(`welcome ${is} ${members.map(({ peer }) => peer).join()}`.trim());
-  moved: DirectoryListener['moved'] = (to, members) => this.#say(`moved ${to} ${members.map(({ peer }) => peer).join()}`.trim());
+  welcome: DirectoryListener['welcome'] = (is, members) =>
+    this.#say(`welcome ${is} ${members.map(({ peer }) => peer).join()}`.trim());
+  moved: DirectoryListener['moved'] = (to, members) =>
+    this.#say(`moved ${to} ${members.map(({ peer }) => peer).join()}`.trim());
   around: DirectoryListener['around'] = ({ absorbed, neighbours }) =>
-    this.#say(`around ${absorbed.join()} ${neighbours.map(({ group, contacts }) => `${group}:${contacts.join()}`).join(' ')}`);
+    this.#say(
+      `around ${absorbed.join()} ${neighbours.map(({ group, contacts }) => `${group}:${contacts.join()}`).join(' ')}`,
+    );
   joined: DirectoryListener['joined'] = ({ peer }) => this.#say(`joined ${peer}`);
   left: DirectoryListener['left'] = (peer) => this.#say(`left ${peer}`);
   state: DirectoryListener['state'] = (state, reason) => this.#say(`${state} ${reason}`.trim());
@@ -43,7 +52,11 @@ class Listener implements DirectoryListener {
     for (;;) {
       const line = this.heard.slice(from).find((is) => is.startsWith(start));
       if (line !== undefined) return line;
-      await within(new Promise<void>((resolve) => this.#wake.push(resolve)), 10_000, `"${start}" after ${JSON.stringify(this.heard)}`);
+      await within(
+        new Promise<void>((resolve) => this.#wake.push(resolve)),
+        10_000,
+        `"${start}" after ${JSON.stringify(this.heard)}`,
+      );
     }
   }
 
@@ -75,7 +88,14 @@ describe('with a fake socket', () => {
     }
 
     welcome(): void {
-      this.say({ type: 'welcome', group, members: [other], siteVersion: 'v', absorbed: [], neighbours: [] });
+      this.say({
+        type: 'welcome',
+        group,
+        members: [other],
+        siteVersion: 'v',
+        absorbed: [],
+        neighbours: [],
+      });
     }
   }
 
@@ -100,7 +120,9 @@ describe('with a fake socket', () => {
     const listener = new Listener();
     directory.start(join, listener);
     const last = () => sockets.at(-1)!;
-    /** Drops the connection `times` times, each as soon as it reopens. Returns the reconnect delays. */
+    /**
+     * Drops the connection `times` times, each as soon as it reopens. Returns the reconnect delays.
+     */
     const lose = async (times: number): Promise<number[]> => {
       const waits: number[] = [];
       for (let i = 0; i < times; i++) {
@@ -128,7 +150,10 @@ describe('with a fake socket', () => {
   test('uses the tracker only on sockets where the server confirmed it', async () => {
     const { directory, last, lose } = set();
     const events: unknown[] = [];
-    directory.tracker.listen({ state: (online) => events.push(online), frame: (frame) => events.push(frame) });
+    directory.tracker.listen({
+      state: (online) => events.push(online),
+      frame: (frame) => events.push(frame),
+    });
     const request = { type: 'subscribe', subscribed: true } as const;
     last().say({ type: 'tracker' });
     last().welcome();
@@ -147,9 +172,22 @@ describe('with a fake socket', () => {
     const [there, near] = ['cd'.repeat(16), 'ef'.repeat(16)];
     last().say({ type: 'neighbours', absorbed: [], neighbours: [] });
     last().welcome();
-    last().say({ type: 'neighbours', absorbed: [], neighbours: [{ group: near, contacts: [other.peer] }] });
-    last().say({ type: 'moved', group: there, members: [other], absorbed: [group], neighbours: [] });
-    expect(listener.heard.slice(2)).toEqual([`around  ${near}:${other.peer}`, `moved ${there} ${other.peer}`]);
+    last().say({
+      type: 'neighbours',
+      absorbed: [],
+      neighbours: [{ group: near, contacts: [other.peer] }],
+    });
+    last().say({
+      type: 'moved',
+      group: there,
+      members: [other],
+      absorbed: [group],
+      neighbours: [],
+    });
+    expect(listener.heard.slice(2)).toEqual([
+      `around  ${near}:${other.peer}`,
+      `moved ${there} ${other.peer}`,
+    ]);
     last().onclose?.();
     await time.until(() => sockets.length === 2, 15_001);
     last().say({ type: 'challenge', nonce: '00'.repeat(32), siteVersion: 'v' });
@@ -161,7 +199,14 @@ describe('with a fake socket', () => {
     const { last, lose, sites } = set();
     last().welcome();
     await lose(1);
-    last().say({ type: 'welcome', group, members: [], siteVersion: 'newer', absorbed: [], neighbours: [] });
+    last().say({
+      type: 'welcome',
+      group,
+      members: [],
+      siteVersion: 'newer',
+      absorbed: [],
+      neighbours: [],
+    });
     expect(sites).toEqual(['v', 'newer']);
   });
 
@@ -195,13 +240,24 @@ describe('with a fake socket', () => {
     ['nonsense'],
     ['{"type":"welcome"}'],
     ['x'.repeat(70_000)],
-    [{ type: 'welcome', group, members: Array(49).fill(other), siteVersion: 'v', absorbed: [], neighbours: [] }],
+    [
+      {
+        type: 'welcome',
+        group,
+        members: Array(49).fill(other),
+        siteVersion: 'v',
+        absorbed: [],
+        neighbours: [],
+      },
+    ],
   ])('reconnects after the invalid frame %s', async (frame) => {
     const { time, sockets, listener, last } = set();
     const first = last();
     first.say(frame);
     expect(first.closed).toBe(true);
-    expect(listener.heard).toEqual(['down The server sent a message that this page does not understand.']);
+    expect(listener.heard).toEqual([
+      'down The server sent a message that this page does not understand.',
+    ]);
     await time.advance(250);
     expect(sockets).toHaveLength(2);
     first.onmessage?.({ data: JSON.stringify({ type: 'left', peer: other.peer }) });
@@ -234,7 +290,10 @@ describe('with a fake socket', () => {
   });
 
   test('retries if signing the proof fails', async () => {
-    const { time, sockets, listener, last } = set({ ...newJoin(), prove: () => Promise.reject(new Error('no key')) });
+    const { time, sockets, listener, last } = set({
+      ...newJoin(),
+      prove: () => Promise.reject(new Error('no key')),
+    });
     last().say({ type: 'challenge', nonce: '00'.repeat(32), siteVersion: 'v' });
     await time.advance(250);
     expect(listener.heard).toEqual(['down This browser could not sign with its identity key.']);
@@ -255,7 +314,9 @@ describe('with a fake socket', () => {
   });
 
   test('derives its URL from that of the page', () => {
-    expect(directoryUrlOf(new URL('https://lull.example/jobs?x'))).toBe('wss://lull.example/directory');
+    expect(directoryUrlOf(new URL('https://lull.example/jobs?x'))).toBe(
+      'wss://lull.example/directory',
+    );
     expect(directoryUrlOf(new URL('http://localhost:8787/'))).toBe('ws://localhost:8787/directory');
   });
 });

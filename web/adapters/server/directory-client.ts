@@ -1,4 +1,5 @@
-// The Directory port over the signaling server's WebSocket (web/kernel/protocol/signaling/directory.ts).
+// The Directory port over the signaling server's WebSocket
+// (web/kernel/protocol/signaling/directory.ts).
 //
 //   waiting --delay--> opening --challenge, proof--> proving --welcome--> up
 //      ^                  |                             |                 |
@@ -34,7 +35,11 @@ import {
 } from '../../kernel/protocol/signaling/tracker.ts';
 import { unreachable } from '../../kernel/lib/unreachable.ts';
 
-const frameSchema = v.variant('type', [directoryFrameSchema, trackerConfirmationSchema, trackerFrameSchema]);
+const frameSchema = v.variant('type', [
+  directoryFrameSchema,
+  trackerConfirmationSchema,
+  trackerFrameSchema,
+]);
 
 const welcomeMsMax = 10_000;
 const silenceMsMax = 3 * directoryBeatEveryMs;
@@ -61,17 +66,24 @@ export interface PeerDirectoryOptions {
 }
 
 /** The directory on the server that `page` came from. */
-export const directoryUrlOf = (page: URL) => `${page.protocol === 'https:' ? 'wss' : 'ws'}://${page.host}/directory`;
+export const directoryUrlOf = (page: URL) =>
+  `${page.protocol === 'https:' ? 'wss' : 'ws'}://${page.host}/directory`;
 
 const openWebSocket = (url: string): DirectorySocket => new WebSocket(url) as DirectorySocket;
 
 export interface PeerDirectory extends Directory {
   readonly tracker: TrackerPort;
-  /** Resolves once its socket has been requested. Browsers open the sockets to one host sequentially, in request order. */
+  /**
+   * Resolves once its socket has been requested. Browsers open the sockets to one host
+   * sequentially, in request order.
+   */
   readonly begun: Promise<void>;
 }
 
-/** Never throws or rejects. An unreachable, silent or misbehaving server is reported as a `state`, and the connection is retried. */
+/**
+ * Never throws or rejects. An unreachable, silent or misbehaving server is reported as a `state`,
+ * and the connection is retried.
+ */
 export function peerDirectory({
   url,
   clock,
@@ -85,10 +97,18 @@ export function peerDirectory({
   const begun = new Promise<void>((resolve) => (begin = resolve));
   return {
     begun,
-    tracker: { listen: (listener) => void (tracker = listener), send: (request) => running?.sendToTracker(request) },
+    tracker: {
+      listen: (listener) => void (tracker = listener),
+      send: (request) => running?.sendToTracker(request),
+    },
     start(join, listener) {
       running?.stop();
-      running = new Connection({ url, clock, random, openSocket, onSite }, join, listener, () => tracker);
+      running = new Connection(
+        { url, clock, random, openSocket, onSite },
+        join,
+        listener,
+        () => tracker,
+      );
       running.open();
       begin();
     },
@@ -123,9 +143,12 @@ class Connection {
   open(): void {
     let socket: DirectorySocket;
     try {
-      socket = this.options.openSocket(this.options.url + (this.tracker() === undefined ? '' : trackerQueryString));
+      socket = this.options.openSocket(
+        this.options.url + (this.tracker() === undefined ? '' : trackerQueryString),
+      );
     } catch {
-      // The browser blocks this address. Retry anyway, because the policy may change while the page is open.
+      // The browser blocks this address. Retry anyway, because the policy may change while the page
+      // is open.
       return this.#retry('The server cannot be reached from this page.');
     }
     this.#socket = socket;
@@ -151,7 +174,8 @@ class Connection {
 
   #receive(socket: DirectorySocket, data: unknown): void {
     const frame = parseFrame(data);
-    if (frame === undefined) return this.#retry('The server sent a message that this page does not understand.');
+    if (frame === undefined)
+      return this.#retry('The server sent a message that this page does not understand.');
     if (this.#upSince !== undefined) this.#watchSilence();
     switch (frame.type) {
       case 'challenge':
@@ -164,7 +188,12 @@ class Connection {
         this.#report('up', '');
         if (this.#stopped) return;
         this.options.onSite(frame.siteVersion);
-        this.listener.welcome(frame.group, frame.members, frame.siteVersion, neighbourhoodOf(frame));
+        this.listener.welcome(
+          frame.group,
+          frame.members,
+          frame.siteVersion,
+          neighbourhoodOf(frame),
+        );
         return this.tracker()?.state(this.#hasTracker);
       case 'tracker':
         this.#hasTracker = true;
@@ -183,7 +212,8 @@ class Connection {
         if (this.#upSince !== undefined) this.listener.around(neighbourhoodOf(frame));
         return;
       case 'joined':
-        if (this.#upSince !== undefined) this.listener.joined({ peer: frame.peer, store: frame.store });
+        if (this.#upSince !== undefined)
+          this.listener.joined({ peer: frame.peer, store: frame.store });
         return;
       case 'left':
         if (this.#upSince !== undefined) this.listener.left(frame.peer);
@@ -192,7 +222,8 @@ class Connection {
         return;
       case 'refused':
         // Use the longest backoff, unless the refusal is temporary.
-        if (frame.code !== 'overloaded' && frame.code !== 'too-late') this.#failures = Number.POSITIVE_INFINITY;
+        if (frame.code !== 'overloaded' && frame.code !== 'too-late')
+          this.#failures = Number.POSITIVE_INFINITY;
         return this.#retry(frame.message, 'refused');
       default:
         unreachable(frame);
@@ -205,7 +236,8 @@ class Connection {
     try {
       signature = hexOf(await this.join.prove(joinProofBytes(nonce, { network, peer, store })));
     } catch {
-      if (this.#socket === socket) this.#retry('This browser could not sign with its identity key.');
+      if (this.#socket === socket)
+        this.#retry('This browser could not sign with its identity key.');
       return;
     }
     if (this.#socket !== socket) return;
@@ -264,7 +296,10 @@ class Connection {
   }
 }
 
-const neighbourhoodOf = ({ absorbed, neighbours }: Neighbourhood): Neighbourhood => ({ absorbed, neighbours });
+const neighbourhoodOf = ({ absorbed, neighbours }: Neighbourhood): Neighbourhood => ({
+  absorbed,
+  neighbours,
+});
 
 function parseFrame(data: unknown): v.InferOutput<typeof frameSchema> | undefined {
   if (typeof data !== 'string' || data.length > directoryFrameCharsMax) return undefined;

@@ -17,16 +17,32 @@ test('a site without an operator has no operator API', () => {
 });
 
 test('fetching a list returns the list, null or a fault', async () => {
-  expect(await deskOf(200, `${signedText(signed)}\n`).fetchList(denyListKind)).toEqual({ ok: true, value: signed });
+  expect(await deskOf(200, `${signedText(signed)}\n`).fetchList(denyListKind)).toEqual({
+    ok: true,
+    value: signed,
+  });
   expect(await deskOf(200, 'null\n').fetchList(denyListKind)).toEqual({ ok: true, value: null });
-  expect(await deskOf(200, '<html>').fetchList(denyListKind)).toMatchObject({ ok: false, fault: { code: 'malformed' } });
-  expect(await deskOf(502).fetchList(denyListKind)).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
-  expect(await noServer.fetchList(denyListKind)).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
+  expect(await deskOf(200, '<html>').fetchList(denyListKind)).toMatchObject({
+    ok: false,
+    fault: { code: 'malformed' },
+  });
+  expect(await deskOf(502).fetchList(denyListKind)).toMatchObject({
+    ok: false,
+    fault: { code: 'unreachable' },
+  });
+  expect(await noServer.fetchList(denyListKind)).toMatchObject({
+    ok: false,
+    fault: { code: 'unreachable' },
+  });
 });
 
 test('a report is accepted, retryable or permanently rejected', async () => {
   expect((await deskOf(204).sendReport(signed)).ok).toBe(true);
-  for (const status of [429, 503]) expect(await deskOf(status).sendReport(signed)).toMatchObject({ fault: { code: 'overloaded' } });
-  for (const status of [400, 405]) expect(await deskOf(status).sendReport(signed)).toMatchObject({ fault: { code: 'refused' } });
+  for (const status of [429, 503])
+    expect(await deskOf(status).sendReport(signed)).toMatchObject({
+      fault: { code: 'overloaded' },
+    });
+  for (const status of [400, 405])
+    expect(await deskOf(status).sendReport(signed)).toMatchObject({ fault: { code: 'refused' } });
   expect(await noServer.sendReport(signed)).toMatchObject({ fault: { code: 'unreachable' } });
 });

@@ -19,22 +19,32 @@ export function createOperatorApi(
     key,
     fetchList: async ({ file, name }) => {
       try {
-        const response = await sendRequest(`/${file}`, { cache: 'no-store', signal: AbortSignal.timeout(responseMsMax) });
+        const response = await sendRequest(`/${file}`, {
+          cache: 'no-store',
+          signal: AbortSignal.timeout(responseMsMax),
+        });
         if (!response.ok) return serverUnreachable();
         const text = (await response.text()).trim();
         if (text === 'null') return success(null);
         const signed = parseSignedText(text);
-        return signed === undefined ? failure('malformed', `The server sent an invalid ${name}.`) : success(signed);
+        return signed === undefined
+          ? failure('malformed', `The server sent an invalid ${name}.`)
+          : success(signed);
       } catch {
         return serverUnreachable();
       }
     },
     sendReport: async (report) => {
       try {
-        const request = { method: 'POST', body: signedText(report), signal: AbortSignal.timeout(responseMsMax) };
+        const request = {
+          method: 'POST',
+          body: signedText(report),
+          signal: AbortSignal.timeout(responseMsMax),
+        };
         const { status } = await sendRequest('/reports', request);
         if (status === 204) return success(undefined);
-        if (status === 429 || status >= 500) return failure('overloaded', 'The server cannot accept more reports right now.');
+        if (status === 429 || status >= 500)
+          return failure('overloaded', 'The server cannot accept more reports right now.');
         return failure('refused', `The server rejected this report (status ${status}).`);
       } catch {
         return serverUnreachable();

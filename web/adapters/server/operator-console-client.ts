@@ -1,9 +1,20 @@
-// The operator console's client for the server's operator API (signaling/operator/operator-api.ts). Only signatures are sent, never the key.
+// The operator console's client for the server's operator API (signaling/operator/operator-api.ts).
+// Only signatures are sent, never the key.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import type { Signer } from '../../kernel/platform.ts';
-import { parseSignedText, readReport, signedText, type Report } from '../../kernel/protocol/operator/deny-list.ts';
-import { proofHeader, requestStatement, type ListKind, type Versioned } from '../../kernel/protocol/operator/signed-lists.ts';
+import {
+  parseSignedText,
+  readReport,
+  signedText,
+  type Report,
+} from '../../kernel/protocol/operator/deny-list.ts';
+import {
+  proofHeader,
+  requestStatement,
+  type ListKind,
+  type Versioned,
+} from '../../kernel/protocol/operator/signed-lists.ts';
 
 const responseMsMax = 30_000;
 const refusals: Readonly<Record<number, string>> = {
@@ -18,7 +29,9 @@ const refusals: Readonly<Record<number, string>> = {
 export class OperatorClient {
   constructor(
     private readonly signer: Signer,
-    private readonly sendRequest: (path: string, request: RequestInit) => Promise<Response> = (...request) => fetch(...request),
+    private readonly sendRequest: (path: string, request: RequestInit) => Promise<Response> = (
+      ...request
+    ) => fetch(...request),
   ) {}
 
   async reports(): Promise<Report[]> {
@@ -29,10 +42,22 @@ export class OperatorClient {
       .flatMap(({ bytes }) => readReport(bytes) ?? []);
   }
 
-  async change<List extends Versioned>(kind: ListKind<List>, change: (list: List) => Partial<List>): Promise<void> {
+  async change<List extends Versioned>(
+    kind: ListKind<List>,
+    change: (list: List) => Partial<List>,
+  ): Promise<void> {
     const before = await this.#list(kind);
-    const bytes = encodeWire({ ...before, ...change(before), version: before.version + 1, signedAt: Date.now() });
-    await this.#signed('PUT', `/${kind.file}`, signedText({ bytes, signature: await this.signer.sign(kind.statement(bytes)) }));
+    const bytes = encodeWire({
+      ...before,
+      ...change(before),
+      version: before.version + 1,
+      signedAt: Date.now(),
+    });
+    await this.#signed(
+      'PUT',
+      `/${kind.file}`,
+      signedText({ bytes, signature: await this.signer.sign(kind.statement(bytes)) }),
+    );
   }
 
   async #list<List extends Versioned>(kind: ListKind<List>): Promise<List> {
@@ -40,23 +65,43 @@ export class OperatorClient {
     if (text.trim() === 'null') return kind.empty;
     const signed = parseSignedText(text);
     // Otherwise the key would sign whatever the server has inserted.
-    const isOwn = signed !== undefined && (await this.signer.verify(this.signer.identity, kind.statement(signed.bytes), signed.signature));
+    const isOwn =
+      signed !== undefined &&
+      (await this.signer.verify(
+        this.signer.identity,
+        kind.statement(signed.bytes),
+        signed.signature,
+      ));
     const list = isOwn ? kind.read(signed.bytes) : undefined;
-    if (list === undefined) throw new Error(`The server’s ${kind.name} is not signed with this key.`);
+    if (list === undefined)
+      throw new Error(`The server’s ${kind.name} is not signed with this key.`);
     return list;
   }
 
   async #signed(method: string, path: string, body: string | null = null): Promise<Response> {
     // The server's time, because this machine's clock may be off.
-    const atMs = Date.parse((await this.#request('/deny-list.json', { method: 'HEAD' })).headers.get('date') ?? '') || Date.now();
+    const atMs =
+      Date.parse(
+        (await this.#request('/deny-list.json', { method: 'HEAD' })).headers.get('date') ?? '',
+      ) || Date.now();
     const signature = await this.signer.sign(requestStatement(method, path, atMs));
-    return this.#request(path, { method, body, headers: { [proofHeader]: `${atMs} ${hexOf(signature)}` } });
+    return this.#request(path, {
+      method,
+      body,
+      headers: { [proofHeader]: `${atMs} ${hexOf(signature)}` },
+    });
   }
 
   async #request(path: string, request: RequestInit = {}): Promise<Response> {
-    const response = await this.sendRequest(path, { ...request, signal: AbortSignal.timeout(responseMsMax) }).catch(() => undefined);
+    const response = await this.sendRequest(path, {
+      ...request,
+      signal: AbortSignal.timeout(responseMsMax),
+    }).catch(() => undefined);
     if (response === undefined) throw new Error('The server cannot be reached.');
-    if (!response.ok) throw new Error(refusals[response.status] ?? `The server responded with status ${response.status}.`);
+    if (!response.ok)
+      throw new Error(
+        refusals[response.status] ?? `The server responded with status ${response.status}.`,
+      );
     return response;
   }
 }

@@ -4,4 +4,7 @@ export interface SiteAccess {
   readonly fetch: (path: string, init?: RequestInit) => Promise<Response>;
 }
 
-export const thisPagesSite = (): SiteAccess => ({ url: new URL(location.href), fetch: (path, init) => fetch(path, init) });
+export const thisPagesSite = (): SiteAccess => ({
+  url: new URL(location.href),
+  fetch: (path, init) => fetch(path, init),
+});

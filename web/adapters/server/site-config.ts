@@ -1,4 +1,5 @@
-// Loads the site's configuration before the kernel starts: ICE servers, operator, rates and the boot document.
+// Loads the site's configuration before the kernel starts: ICE servers, operator, rates and the
+// boot document.
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
@@ -39,15 +40,24 @@ export interface Site {
 }
 
 /** Faults: 'unreachable' and 'malformed', with a message for the user. */
-export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Promise<Outcome<Site>> {
+export async function loadSite(
+  { url, fetch }: SiteAccess = thisPagesSite(),
+): Promise<Outcome<Site>> {
   try {
-    // Requested exactly as the page's HTML preloads them (web/build/preload-plugin.ts). The server's headers already prevent caching.
+    // Requested exactly as the page's HTML preloads them (web/build/preload-plugin.ts). The
+    // server's headers already prevent caching.
     const [config, boot] = await Promise.all([fetch('/config.json'), fetch('/boot.xml')]);
     if (!config.ok || !boot.ok)
-      return failure('unreachable', `The server responded with status ${config.ok ? boot.status : config.status}. Try again in a moment.`);
+      return failure(
+        'unreachable',
+        `The server responded with status ${config.ok ? boot.status : config.status}. Try again in a moment.`,
+      );
     const parsed = v.safeParse(configSchema, await config.json());
     if (!parsed.success)
-      return failure('malformed', 'The server sent a configuration that this page does not understand. Reload the page.');
+      return failure(
+        'malformed',
+        'The server sent a configuration that this page does not understand. Reload the page.',
+      );
     const iceServers = parsed.output.iceServers.map(({ urls, username, credential }) => ({
       urls,
       ...(username !== undefined && { username }),
@@ -55,7 +65,8 @@ export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Pr
     }));
     const { siteVersion, protocol, operator, stunPort, turn, rates } = parsed.output;
     const own = stunPort === null ? [] : [{ urls: `stun:${url.hostname}:${stunPort}` }];
-    const hasRelay = turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
+    const hasRelay =
+      turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
     return success({
       siteVersion,
       protocol,
@@ -67,6 +78,9 @@ export async function loadSite({ url, fetch }: SiteAccess = thisPagesSite()): Pr
       bootDocument: await boot.text(),
     });
   } catch {
-    return failure('unreachable', 'The server cannot be reached. Check your connection, then reload the page.');
+    return failure(
+      'unreachable',
+      'The server cannot be reached. Check your connection, then reload the page.',
+    );
   }
 }

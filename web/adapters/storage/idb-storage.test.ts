@@ -12,7 +12,11 @@ let made = 0;
 const freshName = () => `lull-test-${++made}`;
 
 async function opened(name: string, options: { onClosed?: (sentence: string) => void } = {}) {
-  const outcome = await openStorage({ name, random: seededRandom(`storage ${made} ${name}`), ...options });
+  const outcome = await openStorage({
+    name,
+    random: seededRandom(`storage ${made} ${name}`),
+    ...options,
+  });
   if (!outcome.ok) throw new Error(outcome.fault.message);
   return outcome.value;
 }
@@ -37,7 +41,9 @@ test('an unclonable value fails and rolls back the whole write', async () => {
   ]);
   expect(outcome).toMatchObject({ ok: false, fault: { code: 'storage' } });
   expect(await storage.keys('locks', '')).toEqual({ ok: true, value: [] });
-  expect(await storage.write([{ table: 'locks', key: 'after', value: 1 }])).toMatchObject({ ok: true });
+  expect(await storage.write([{ table: 'locks', key: 'after', value: 1 }])).toMatchObject({
+    ok: true,
+  });
   storage.close();
 });
 
@@ -48,7 +54,10 @@ test('a view is stored without the buffer behind it', async () => {
     { table: 'slices', key: 'view', value: segment.subarray(10, 20) },
     { table: 'locks', key: 'nested', value: { bytes: segment.subarray(0, 5) } },
   ]);
-  const [view, nested] = [await storage.get('slices', 'view'), await storage.get('locks', 'nested')];
+  const [view, nested] = [
+    await storage.get('slices', 'view'),
+    await storage.get('locks', 'nested'),
+  ];
   expect(view.ok && (view.value as Uint8Array).buffer.byteLength).toBe(10);
   expect(nested.ok && (nested.value as { bytes: Uint8Array }).bytes.buffer.byteLength).toBe(5);
   storage.close();
@@ -78,9 +87,15 @@ test('an upgrade in another tab closes the database and reports it', async () =>
   const storage = await opened(name, { onClosed: (sentence) => told.push(sentence) });
   const newer = await openDB(name, 2);
   expect(told).toEqual(['A newer version of Lull runs in another tab.']);
-  expect(await storage.get('meta', 'store')).toEqual({ ok: false, fault: { code: 'storage', message: told[0], closed: true } });
+  expect(await storage.get('meta', 'store')).toEqual({
+    ok: false,
+    fault: { code: 'storage', message: told[0], closed: true },
+  });
   const older = await openStorage({ name, random: seededRandom('older') });
-  expect(older).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('Reload') } });
+  expect(older).toMatchObject({
+    ok: false,
+    fault: { code: 'storage', message: expect.stringContaining('Reload') },
+  });
   newer.close();
 });
 
@@ -97,7 +112,10 @@ test('a slow open returns a fault, and delivers the database later', async () =>
     const listen = request.addEventListener.bind(request);
     // Simulates a machine so busy that the database's events are delayed.
     request.addEventListener = ((type: string, listener: (event: Event) => void) =>
-      listen(type, (event) => void slow.then(() => listener(event)))) as typeof request.addEventListener;
+      listen(
+        type,
+        (event) => void slow.then(() => listener(event)),
+      )) as typeof request.addEventListener;
     return request;
   });
   let late: Storage | undefined;
@@ -111,7 +129,10 @@ test('a slow open returns a fault, and delivers the database later', async () =>
         resolve();
       },
     }).then((outcome) => {
-      expect(outcome).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('is slow to open') } });
+      expect(outcome).toMatchObject({
+        ok: false,
+        fault: { code: 'storage', message: expect.stringContaining('is slow to open') },
+      });
       expect(late).toBeUndefined();
       begin();
     });
@@ -128,7 +149,8 @@ test('retries a temporary open failure, but not a refusal', async () => {
   const failing = (error: string, times: number) => {
     let left = times;
     return vi.spyOn(indexedDB, 'open').mockImplementation((...args) => {
-      if (left-- > 0) throw new DOMException('Internal error opening backing store for indexedDB.open.', error);
+      if (left-- > 0)
+        throw new DOMException('Internal error opening backing store for indexedDB.open.', error);
       return real(...args);
     });
   };
@@ -138,13 +160,19 @@ test('retries a temporary open failure, but not a refusal', async () => {
   storage.close();
   passing.mockRestore();
   const refusing = failing('SecurityError', 9);
-  expect(await openStorage({ name, random: seededRandom('refused') })).toMatchObject({ ok: false, fault: { code: 'storage' } });
+  expect(await openStorage({ name, random: seededRandom('refused') })).toMatchObject({
+    ok: false,
+    fault: { code: 'storage' },
+  });
   expect(refusing.mock.calls).toHaveLength(1);
   refusing.mockRestore();
   // Chromium's error when the user has blocked site data.
   const unknown = failing('UnknownError', 9);
   const allow = blockGlobals(['localStorage']);
-  expect(await openStorage({ name, random: seededRandom('forbidden') })).toMatchObject({ ok: false, fault: { code: 'storage' } });
+  expect(await openStorage({ name, random: seededRandom('forbidden') })).toMatchObject({
+    ok: false,
+    fault: { code: 'storage' },
+  });
   expect(unknown.mock.calls).toHaveLength(1);
   allow();
   unknown.mockRestore();
@@ -154,10 +182,12 @@ test('a browser that throws on reading indexedDB yields a storage fault', async 
   const name = vi.spyOn(globalThis, 'indexedDB', 'get').mockImplementation(() => {
     throw new DOMException('The operation is insecure.', 'SecurityError');
   });
-  expect(await openStorage({ name: 'forbidden', random: seededRandom('forbidden') })).toMatchObject({
-    ok: false,
-    fault: { code: 'storage' },
-  });
+  expect(await openStorage({ name: 'forbidden', random: seededRandom('forbidden') })).toMatchObject(
+    {
+      ok: false,
+      fault: { code: 'storage' },
+    },
+  );
   name.mockRestore();
 });
 
@@ -167,7 +197,10 @@ test('an open that another tab blocks times out with a fault', async () => {
   const holding = await openDB(name, 1);
   const deletion = deleteDB(name);
   const outcome = await openStorage({ name, random: seededRandom('held up'), waitMsMax: 30 });
-  expect(outcome).toMatchObject({ ok: false, fault: { code: 'storage', message: expect.stringContaining('another tab') } });
+  expect(outcome).toMatchObject({
+    ok: false,
+    fault: { code: 'storage', message: expect.stringContaining('another tab') },
+  });
   holding.close();
   await deletion;
 });

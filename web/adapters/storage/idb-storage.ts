@@ -1,16 +1,25 @@
-// The Storage port on IndexedDB: the database is called 'lull', each table is an object store, and each `write` is one transaction.
+// The Storage port on IndexedDB: the database is called 'lull', each table is an object store, and
+// each `write` is one transaction.
 //
-// Writes are 'relaxed' (handed to the operating system) unless others rely on them. Locks, records, events and manifests are acknowledged to
-// the network, so they are flushed to the disk first ('strict'). Slices are named by their hash and kept by several stores, so if a power cut
-// loses the latest ones, that is noticed and repaired. Measured in Chromium on disk: a small write takes 1.2 to 4.9 ms strict and 1.1 to
-// 1.3 ms relaxed; 4 MiB of slices take 16 ms relaxed (e2e/adapters.spec.ts prints these).
+// Writes are 'relaxed' (handed to the operating system) unless others rely on them. Locks, records,
+// events and manifests are acknowledged to the network, so they are flushed to the disk first
+// ('strict'). Slices are named by their hash and kept by several stores, so if a power cut loses
+// the latest ones, that is noticed and repaired. Measured in Chromium on disk: a small write takes
+// 1.2 to 4.9 ms strict and 1.1 to 1.3 ms relaxed; 4 MiB of slices take 16 ms relaxed
+// (e2e/adapters.spec.ts prints these).
 import { deleteDB, openDB, type DBSchema, type IDBPDatabase, type IDBPObjectStore } from 'idb';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { isHex32, storeId, type StoreId } from '../../kernel/lib/ids.ts';
 import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
 import { databases, isSiteDataBlocked } from './site-data.ts';
-import { tables, type Random, type Storage, type Table, type WriteOp } from '../../kernel/platform.ts';
+import {
+  tables,
+  type Random,
+  type Storage,
+  type Table,
+  type WriteOp,
+} from '../../kernel/platform.ts';
 
 type Schema = DBSchema & Record<Table, { key: string; value: unknown }>;
 type Database = IDBPDatabase<Schema>;
@@ -19,11 +28,17 @@ type Reader = IDBPObjectStore<Schema, [Table], Table>;
 export interface StorageOptions {
   readonly name?: string;
   readonly random: Random;
-  /** Called once if the database is closed externally: another tab upgrades it, or the browser has removed it. */
+  /**
+   * Called once if the database is closed externally: another tab upgrades it, or the browser has
+   * removed it.
+   */
   readonly onClosed?: (reason: string) => void;
   /** How long the tab waits for the database before it starts without it. */
   readonly waitMsMax?: number;
-  /** Called at most once, if the database opens after the fault was returned. On a busy machine that can take many seconds. */
+  /**
+   * Called at most once, if the database opens after the fault was returned. On a busy machine that
+   * can take many seconds.
+   */
   readonly onLate?: (storage: Storage) => void;
 }
 
@@ -35,17 +50,35 @@ const strictTables: ReadonlySet<Table> = new Set(['meta', 'jobs', 'events', 'rec
 const retryMsMin = 250;
 const retryMsMax = 15_000;
 const openTriesMax = 40;
-const permanentErrors: ReadonlySet<string> = new Set(['SecurityError', 'InvalidAccessError', 'InvalidStateError', 'VersionError']);
-const nameOf = (error: unknown) => (error instanceof Error || error instanceof DOMException ? error.name : '');
-/** Whether retrying is pointless: the browser or the user blocks databases, or a newer version has upgraded this one. */
-export const isPermanentOpenError = (error: unknown): boolean => permanentErrors.has(nameOf(error)) || isSiteDataBlocked();
+const permanentErrors: ReadonlySet<string> = new Set([
+  'SecurityError',
+  'InvalidAccessError',
+  'InvalidStateError',
+  'VersionError',
+]);
+const nameOf = (error: unknown) =>
+  error instanceof Error || error instanceof DOMException ? error.name : '';
+/**
+ * Whether retrying is pointless: the browser or the user blocks databases, or a newer version has
+ * upgraded this one.
+ */
+export const isPermanentOpenError = (error: unknown): boolean =>
+  permanentErrors.has(nameOf(error)) || isSiteDataBlocked();
 
-/** Opens or creates the database. Fault 'storage' if the browser refuses or opening times out. Unless the error is permanent, opening continues in the background and `onLate` receives the database, because other peers rely on its contents. */
+/**
+ * Opens or creates the database. Fault 'storage' if the browser refuses or opening times out.
+ * Unless the error is permanent, opening continues in the background and `onLate` receives the
+ * database, because other peers rely on its contents.
+ */
 export async function openStorage(options: StorageOptions): Promise<Outcome<Storage>> {
   const { waitMsMax = 3_000, onLate } = options;
-  if (databases() === undefined) return failure('storage', 'This browser does not store site data (IndexedDB is disabled).');
+  if (databases() === undefined)
+    return failure('storage', 'This browser does not store site data (IndexedDB is disabled).');
   const state = {
-    last: failure('storage', 'Browser storage is slow to open: this machine is busy, or another tab is blocking it.'),
+    last: failure(
+      'storage',
+      'Browser storage is slow to open: this machine is busy, or another tab is blocking it.',
+    ),
     late: false,
   };
   const opening = openWithRetry(options, state);
@@ -63,8 +96,13 @@ export async function openStorage(options: StorageOptions): Promise<Outcome<Stor
   return state.last;
 }
 
-/** Retries until the database opens, the error is permanent, or no caller is waiting. Never rejects. */
-async function openWithRetry(options: StorageOptions, state: { last: Outcome<never>; readonly late: boolean }): Promise<Outcome<Storage>> {
+/**
+ * Retries until the database opens, the error is permanent, or no caller is waiting. Never rejects.
+ */
+async function openWithRetry(
+  options: StorageOptions,
+  state: { last: Outcome<never>; readonly late: boolean },
+): Promise<Outcome<Storage>> {
   for (let tries = 1; ; tries++) {
     try {
       return success(await openOnce(options));
@@ -72,7 +110,9 @@ async function openWithRetry(options: StorageOptions, state: { last: Outcome<nev
       state.last = { ok: false, fault: faultOf(error) };
       const nobodyWaits = state.late && options.onLate === undefined;
       if (isPermanentOpenError(error) || tries >= openTriesMax || nobodyWaits) return state.last;
-      await new Promise<void>((resolve) => void setTimeout(resolve, backoffMs(tries, retryMsMin, retryMsMax)));
+      await new Promise<void>(
+        (resolve) => void setTimeout(resolve, backoffMs(tries, retryMsMin, retryMsMax)),
+      );
     }
   }
 }
@@ -96,7 +136,10 @@ async function openOnce({ name = 'lull', random, onClosed }: StorageOptions): Pr
   }
 }
 
-/** Deletes the database `name`, which takes effect once no tab has it open. Fault 'storage' if the browser refuses. */
+/**
+ * Deletes the database `name`, which takes effect once no tab has it open. Fault 'storage' if the
+ * browser refuses.
+ */
 export async function removeStorage(name: string): Promise<Outcome<void>> {
   try {
     await deleteDB(name);
@@ -109,9 +152,11 @@ export async function removeStorage(name: string): Promise<Outcome<void>> {
 async function open(name: string, close: (reason: string) => void): Promise<Database> {
   const opening = openDB<Schema>(name, version, {
     upgrade: (database) => {
-      for (const table of tables) if (!database.objectStoreNames.contains(table)) database.createObjectStore(table);
+      for (const table of tables)
+        if (!database.objectStoreNames.contains(table)) database.createObjectStore(table);
     },
-    // A newer version wants to upgrade the database, and would wait for ever unless this connection closes.
+    // A newer version wants to upgrade the database, and would wait for ever unless this connection
+    // closes.
     blocking: () => close('A newer version of Lull runs in another tab.'),
     terminated: () => close('The browser closed this site’s database.'),
   });
@@ -121,7 +166,9 @@ async function open(name: string, close: (reason: string) => void): Promise<Data
 /** The result of `work`, or undefined after `ms`. */
 async function raceTimeout<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const deadline = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), ms)));
+  const deadline = new Promise<undefined>(
+    (resolve) => (timer = setTimeout(() => resolve(undefined), ms)),
+  );
   try {
     return await Promise.race([work, deadline]);
   } finally {
@@ -129,7 +176,9 @@ async function raceTimeout<T>(ms: number, work: Promise<T>): Promise<T | undefin
   }
 }
 
-/** Reads or creates the store's id. Two tabs that open the database concurrently get the same one. */
+/**
+ * Reads or creates the store's id. Two tabs that open the database concurrently get the same one.
+ */
 async function storeOf(database: Database, random: Random): Promise<StoreId> {
   const made = storeId(hexOf(random.bytes(16)));
   const transaction = database.transaction('meta', 'readwrite', { durability: 'strict' });
@@ -149,7 +198,10 @@ class IdbStorage implements Storage {
     private readonly closedBecause: () => string | undefined,
   ) {}
   #closed = false;
-  /** Concurrent single reads share a transaction, because one each would cost more than the reads themselves. */
+  /**
+   * Concurrent single reads share a transaction, because one each would cost more than the reads
+   * themselves.
+   */
   readonly #readers = new Map<Table, Reader>();
 
   get(table: Table, key: string): Promise<Outcome<unknown>> {
@@ -160,7 +212,10 @@ class IdbStorage implements Storage {
     return this.#try(async () => {
       // One transaction, so that keys and values are consistent.
       const { store } = this.database.transaction(table);
-      const [keys, values] = await Promise.all([store.getAllKeys(rangeOf(prefix)), store.getAll(rangeOf(prefix))]);
+      const [keys, values] = await Promise.all([
+        store.getAllKeys(rangeOf(prefix)),
+        store.getAll(rangeOf(prefix)),
+      ]);
       return keys.map((key, i) => [key, values[i]] as const);
     });
   }
@@ -182,7 +237,9 @@ class IdbStorage implements Storage {
       try {
         for (const op of ops) {
           const store = transaction.objectStore(op.table);
-          requests.push('delete' in op ? store.delete(op.key) : store.put(compact(op.value), op.key));
+          requests.push(
+            'delete' in op ? store.delete(op.key) : store.put(compact(op.value), op.key),
+          );
         }
         for (const each of requests) each.catch(() => undefined);
       } catch (error) {
@@ -228,7 +285,8 @@ class IdbStorage implements Storage {
 
   async #try<T>(work: () => Promise<T>): Promise<Outcome<T>> {
     const because = this.closedBecause();
-    if (because !== undefined) return { ok: false, fault: { code: 'storage', message: because, closed: true } };
+    if (because !== undefined)
+      return { ok: false, fault: { code: 'storage', message: because, closed: true } };
     if (this.#closed) return failure('storage', 'The storage is closed.');
     try {
       return success(await work());
@@ -248,11 +306,20 @@ function rangeOf(prefix: string): IDBKeyRange | undefined {
   return IDBKeyRange.bound(prefix, end, false, true);
 }
 
-/** Structured clone copies the whole buffer behind a view, so a 1 kB view of a 1 MiB segment would take a megabyte. */
+/**
+ * Structured clone copies the whole buffer behind a view, so a 1 kB view of a 1 MiB segment would
+ * take a megabyte.
+ */
 function compact(value: unknown): unknown {
-  if (value instanceof Uint8Array) return value.byteLength === value.buffer.byteLength ? value : value.slice();
+  if (value instanceof Uint8Array)
+    return value.byteLength === value.buffer.byteLength ? value : value.slice();
   if (Array.isArray(value)) return value.map(compact);
-  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    Object.getPrototypeOf(value) !== Object.prototype
+  )
+    return value;
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, compact(part)]));
 }
 
@@ -263,9 +330,13 @@ function faultOf(error: unknown): Fault {
       return { ...storageFault('The browser’s storage quota for this site is full.'), full: true };
     case 'SecurityError':
     case 'InvalidAccessError':
-      return storageFault('This browser does not let the site store data (a private window, or cookies are blocked).');
+      return storageFault(
+        'This browser does not let the site store data (a private window, or cookies are blocked).',
+      );
     case 'VersionError':
-      return storageFault('The stored data was written by a newer version of Lull. Reload the page.');
+      return storageFault(
+        'The stored data was written by a newer version of Lull. Reload the page.',
+      );
     case 'AbortError':
       return storageFault('The browser aborted a write, so the data was not stored.');
     case 'InvalidStateError':
@@ -274,7 +345,10 @@ function faultOf(error: unknown): Fault {
       return storageFault('The value has a type that IndexedDB cannot store.');
     default:
       return storageFault(
-        `Browser storage could not be read or written: ${error instanceof Error ? error.message : String(error)}`.slice(0, 300),
+        `Browser storage could not be read or written: ${error instanceof Error ? error.message : String(error)}`.slice(
+          0,
+          300,
+        ),
       );
   }
 }

@@ -1,4 +1,6 @@
-// Requests persistent storage, so that the browser does not evict this site's data when the disk is nearly full. The request is made only after a user action that explains it, never on page load. Firefox prompts the user; Chromium and Safari decide by themselves.
+// Requests persistent storage, so that the browser does not evict this site's data when the disk is
+// nearly full. The request is made only after a user action that explains it, never on page load.
+// Firefox prompts the user; Chromium and Safari decide by themselves.
 
 /** 'unknown': the browser does not support persistent storage. */
 export type Durability = 'unknown' | 'not-asked' | 'refused' | 'kept';
@@ -12,11 +14,16 @@ export interface PersistentStorage {
 export interface DurableStorage {
   state(): Durability;
   subscribe(listener: () => void): () => void;
-  /** Must be called during a user gesture. Requests at most once per page load, unless `again` is set by an explicit button. Never rejects. */
+  /**
+   * Must be called during a user gesture. Requests at most once per page load, unless `again` is
+   * set by an explicit button. Never rejects.
+   */
   ask(again?: boolean): Promise<void>;
 }
 
-export function durableStorage(storage: PersistentStorage | undefined = storageOf()): DurableStorage {
+export function durableStorage(
+  storage: PersistentStorage | undefined = storageOf(),
+): DurableStorage {
   let state: Durability = storage === undefined ? 'unknown' : 'not-asked';
   let requested = false;
   const listeners = new Set<() => void>();
@@ -40,7 +47,8 @@ export function durableStorage(storage: PersistentStorage | undefined = storageO
       if (storage === undefined || state === 'kept' || (requested && !again)) return;
       requested = true;
       try {
-        // Requested first, because user activation expires quickly. An earlier grant is simply granted again.
+        // Requested first, because user activation expires quickly. An earlier grant is simply
+        // granted again.
         const granted = await storage.persist();
         await initialCheck;
         setState(granted ? 'kept' : 'refused');
@@ -52,4 +60,6 @@ export function durableStorage(storage: PersistentStorage | undefined = storageO
 }
 
 const storageOf = (): PersistentStorage | undefined =>
-  typeof navigator !== 'undefined' && typeof navigator.storage?.persist === 'function' ? navigator.storage : undefined;
+  typeof navigator !== 'undefined' && typeof navigator.storage?.persist === 'function'
+    ? navigator.storage
+    : undefined;

@@ -1,6 +1,11 @@
-/** Makes reading these globals throw, as in a browser that blocks site data. Returns a function that restores them. */
+/**
+ * Makes reading these globals throw, as in a browser that blocks site data. Returns a function that
+ * restores them.
+ */
 export function blockGlobals(names: readonly string[]): () => void {
-  const before = names.map((name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const);
+  const before = names.map(
+    (name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const,
+  );
   const get = () => {
     throw new DOMException('The operation is insecure.', 'SecurityError');
   };

@@ -1,4 +1,5 @@
-// Classifies a connection's route from its selected ICE candidate pair, and diagnoses why no pair worked.
+// Classifies a connection's route from its selected ICE candidate pair, and diagnoses why no pair
+// worked.
 import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
 
 interface Candidate {
@@ -8,14 +9,20 @@ interface Candidate {
 }
 
 /** Null while no pair is selected. */
-export async function routeOf(connection: Pick<RTCPeerConnection, 'getStats'>): Promise<LinkRoute | null> {
+export async function routeOf(
+  connection: Pick<RTCPeerConnection, 'getStats'>,
+): Promise<LinkRoute | null> {
   const stats = new Map<string, Record<string, unknown>>();
   (await connection.getStats()).forEach((one: Record<string, unknown>, id) => stats.set(id, one));
   const all = [...stats.values()];
-  const inUse = all.find(({ selectedCandidatePairId }) => typeof selectedCandidatePairId === 'string')?.['selectedCandidatePairId'];
+  const inUse = all.find(
+    ({ selectedCandidatePairId }) => typeof selectedCandidatePairId === 'string',
+  )?.['selectedCandidatePairId'];
   // Firefox marks the pair itself.
   const pair =
-    typeof inUse === 'string' ? stats.get(inUse) : all.find(({ type, selected }) => type === 'candidate-pair' && selected === true);
+    typeof inUse === 'string'
+      ? stats.get(inUse)
+      : all.find(({ type, selected }) => type === 'candidate-pair' && selected === true);
   const [local, remote] = [pair?.['localCandidateId'], pair?.['remoteCandidateId']].map(
     (id) => stats.get(String(id)) as Candidate | undefined,
   );
@@ -27,23 +34,31 @@ export function routeBetween(local: Candidate, remote: Candidate): LinkRoute {
   // Both are behind the same NAT, and have its address.
   if (hasAddress(remote) && remote.address === local.address) return 'local';
   if (hasAddress(remote)) return isPrivate(remote.address) ? 'local' : 'internet';
-  // Both addresses are hidden. A host candidate means that no NAT is in between, so both are in the same network.
+  // Both addresses are hidden. A host candidate means that no NAT is in between, so both are in the
+  // same network.
   return remote.candidateType === 'host' || local.candidateType === 'host' ? 'local' : 'internet';
 }
 
 const hasAddress = (candidate: Candidate): candidate is Candidate & { readonly address: string } =>
-  typeof candidate.address === 'string' && candidate.address !== '' && !candidate.address.endsWith('.local');
+  typeof candidate.address === 'string' &&
+  candidate.address !== '' &&
+  !candidate.address.endsWith('.local');
 
 /** Private addresses by RFC 1918, 3927, 4193 and 4291, and this machine itself. */
 const isPrivate = (address: string): boolean =>
-  /^(?:10|127|192\.168|169\.254|172\.(?:1[6-9]|2\d|3[01]))\.|^(?:f[cd]..|fe[89ab].):|^::1$/i.test(address);
+  /^(?:10|127|192\.168|169\.254|172\.(?:1[6-9]|2\d|3[01]))\.|^(?:f[cd]..|fe[89ab].):|^::1$/i.test(
+    address,
+  );
 
 interface SessionDescriptions {
   readonly localDescription: { readonly sdp: string } | null;
   readonly remoteDescription: { readonly sdp: string } | null;
 }
 
-/** Why a connection failed. Null if the remote side never answered, because then no candidate was tried. */
+/**
+ * Why a connection failed. Null if the remote side never answered, because then no candidate was
+ * tried.
+ */
 export function obstacleOf(
   { localDescription, remoteDescription }: SessionDescriptions,
   servers: readonly RTCIceServer[],

@@ -9,7 +9,10 @@ function tab(options: Partial<IceServersOptions> = {}) {
   const clock = new VirtualClock(undefined, 'turn');
   const asked: string[] = [];
   const reports: string[] = [];
-  const server = { seconds: 1_000, answer: (body: unknown): Promise<Response> => Promise.resolve(Response.json(body)) };
+  const server = {
+    seconds: 1_000,
+    answer: (body: unknown): Promise<Response> => Promise.resolve(Response.json(body)),
+  };
   const ice = new IceServers({
     clock,
     fixed: [stun],
@@ -17,7 +20,12 @@ function tab(options: Partial<IceServersOptions> = {}) {
     report: (level, message) => reports.push(`${level}: ${message}`),
     ask: (url) => {
       asked.push(String(url));
-      return server.answer({ urls: [turn], username: `user ${asked.length}`, credential: 'c', seconds: server.seconds });
+      return server.answer({
+        urls: [turn],
+        username: `user ${asked.length}`,
+        credential: 'c',
+        seconds: server.seconds,
+      });
     },
     tryOut: () => undefined,
     ...options,
@@ -61,14 +69,16 @@ describe('ICE servers', () => {
     expect(dialled).toBe(true);
   });
 
-  test.each([null, 'nonsense', { urls: turn }, { urls: [turn], username: 'u', credential: 'c', seconds: 0 }])(
-    'are unchanged if the site responds with %o',
-    async (body) => {
-      const { ice } = tab({ ask: () => Promise.resolve(Response.json(body)) });
-      await ice.ready();
-      expect(ice.list(true)).toEqual([stun]);
-    },
-  );
+  test.each([
+    null,
+    'nonsense',
+    { urls: turn },
+    { urls: [turn], username: 'u', credential: 'c', seconds: 0 },
+  ])('are unchanged if the site responds with %o', async (body) => {
+    const { ice } = tab({ ask: () => Promise.resolve(Response.json(body)) });
+    await ice.ready();
+    expect(ice.list(true)).toEqual([stun]);
+  });
 
   test('fetch nothing if the site has no TURN server', async () => {
     const { asked, ice } = tab({ turn: false });
@@ -85,7 +95,9 @@ describe('ICE servers', () => {
     });
     expect(ice.list(true)).toEqual([{ urls: ['stun:a.example'] }]);
     expect(reports).toEqual(
-      ['stuns:a.example', 'turn:b.example'].map((url) => `warning: Ignoring the site’s ICE server ${url}: this browser rejects it.`),
+      ['stuns:a.example', 'turn:b.example'].map(
+        (url) => `warning: Ignoring the site’s ICE server ${url}: this browser rejects it.`,
+      ),
     );
   });
 });

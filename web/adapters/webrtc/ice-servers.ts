@@ -1,16 +1,24 @@
-// The STUN and TURN servers for new connections. TURN credentials expire, so they are renewed before a dial.
+// The STUN and TURN servers for new connections. TURN credentials expire, so they are renewed
+// before a dial.
 import * as v from 'valibot';
 import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
 import type { Clock, Platform } from '../../kernel/platform.ts';
 import type { SiteAccess } from '../server/site-access.ts';
 
-/** How long a dial waits for new credentials. Without them, every route but the relay still works. */
+/**
+ * How long a dial waits for new credentials. Without them, every route but the relay still works.
+ */
 const waitMsMax = 2_000;
 /** The retry delay after the server could not be reached. */
 const retryMs = 10_000;
 
 const turnSchema = v.nullable(
-  v.object({ urls: v.array(v.string()), username: v.string(), credential: v.string(), seconds: v.pipe(v.number(), v.minValue(1)) }),
+  v.object({
+    urls: v.array(v.string()),
+    username: v.string(),
+    credential: v.string(),
+    seconds: v.pipe(v.number(), v.minValue(1)),
+  }),
 );
 
 export interface IceServersOptions {
@@ -38,12 +46,18 @@ export class IceServers {
     void this.ready();
   }
 
-  /** The current servers. The site's TURN server is included only with `relay`, because it holds ports open for the lifetime of the link, even if unused. */
+  /**
+   * The current servers. The site's TURN server is included only with `relay`, because it holds
+   * ports open for the lifetime of the link, even if unused.
+   */
   list(relay: boolean): RTCIceServer[] {
     return relay ? [...this.#fixed, ...this.#turn] : [...this.#fixed];
   }
 
-  /** Await this before a dial. Resolves once `list` has valid credentials, or fetching them has timed out. Never rejects. */
+  /**
+   * Await this before a dial. Resolves once `list` has valid credentials, or fetching them has
+   * timed out. Never rejects.
+   */
   async ready(): Promise<void> {
     const { clock, turn } = this.options;
     if (!turn || (this.#renewing === undefined && clock.now() < this.#renewAt)) return;
@@ -56,7 +70,10 @@ export class IceServers {
     const requestedAt = clock.now();
     this.#renewAt = requestedAt + retryMs;
     try {
-      const response = await ask('/turn.json', { cache: 'no-store', signal: AbortSignal.timeout(retryMs) });
+      const response = await ask('/turn.json', {
+        cache: 'no-store',
+        signal: AbortSignal.timeout(retryMs),
+      });
       const credentials = v.parse(turnSchema, await response.json());
       if (credentials === null) return;
       const { urls, username, credential, seconds } = credentials;
@@ -76,7 +93,11 @@ export class IceServers {
           tryOut({ ...server, urls: url });
           return true;
         } catch (error) {
-          report('warning', `Ignoring the site’s ICE server ${url}: this browser rejects it.`, error);
+          report(
+            'warning',
+            `Ignoring the site’s ICE server ${url}: this browser rejects it.`,
+            error,
+          );
           return false;
         }
       });
@@ -87,5 +108,6 @@ export class IceServers {
 
 const validateInBrowser = (server: RTCIceServer): void => {
   // Without WebRTC there are no connections anyway.
-  if (typeof RTCPeerConnection !== 'undefined') new RTCPeerConnection({ iceServers: [server] }).close();
+  if (typeof RTCPeerConnection !== 'undefined')
+    new RTCPeerConnection({ iceServers: [server] }).close();
 };

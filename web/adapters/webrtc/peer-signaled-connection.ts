@@ -1,4 +1,6 @@
-// An RTCPeerConnection whose offer and answer are forwarded by other members, without PeerJS and its server. Each description includes all its candidates (no trickle ICE), so one message each way is enough.
+// An RTCPeerConnection whose offer and answer are forwarded by other members, without PeerJS and
+// its server. Each description includes all its candidates (no trickle ICE), so one message each
+// way is enough.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import { offerCharsMax } from '../../kernel/limits.ts';
@@ -30,7 +32,11 @@ export class PeerSignaledConnection implements RtcConnection {
   ) {
     this.connectionId = `carried_${hexOf(random.bytes(8))}`;
     this.peerConnection = new RTCPeerConnection(config);
-    this.dataChannel = this.peerConnection.createDataChannel(controlLabel, { negotiated: true, id: controlChannelId, ordered: true });
+    this.dataChannel = this.peerConnection.createDataChannel(controlLabel, {
+      negotiated: true,
+      id: controlChannelId,
+      ordered: true,
+    });
   }
 
   on(event: 'open' | 'close' | 'error', listener: () => void): void {

@@ -1,4 +1,6 @@
-// The Transport port over WebRTC, signaled through a PeerServer. PeerJS opens the connection and its first channel, the control plane. The data plane is a second, negotiated channel of the same RTCPeerConnection. After signaling no data passes through PeerJS.
+// The Transport port over WebRTC, signaled through a PeerServer. PeerJS opens the connection and
+// its first channel, the control plane. The data plane is a second, negotiated channel of the same
+// RTCPeerConnection. After signaling no data passes through PeerJS.
 //
 //   dial         ---offer/answer/candidates over the PeerServer---> inbound
 //   dialThrough  ---offer/answer carried by members--------------> answer
@@ -32,12 +34,21 @@ export interface PeerjsTransportOptions {
   readonly random: Random;
   readonly server: PeerServerAddress;
   readonly ice: Pick<IceServers, 'list' | 'ready'>;
-  /** Every link goes through a TURN server, so that no peer learns this tab's address. Without such a server there are no links. */
+  /**
+   * Every link goes through a TURN server, so that no peer learns this tab's address. Without such
+   * a server there are no links.
+   */
   readonly relayOnly?: boolean;
   readonly report: Platform['report'];
-  /** Creates the token that proves to the PeerServer that this id is ours (protocol/signaling/directory.ts). */
+  /**
+   * Creates the token that proves to the PeerServer that this id is ours
+   * (protocol/signaling/directory.ts).
+   */
   readonly tokenOf: (self: PeerId) => Promise<string>;
-  /** Browsers open sockets to one host sequentially. The directory's goes first: no peer is dialled until it has listed the members, and the PeerServer's socket can open meanwhile. */
+  /**
+   * Browsers open sockets to one host sequentially. The directory's goes first: no peer is dialled
+   * until it has listed the members, and the PeerServer's socket can open meanwhile.
+   */
   readonly after?: Promise<void>;
 }
 
@@ -45,16 +56,34 @@ const pendingInboundMax = 32;
 const pendingDialsMax = 64;
 const directoryWaitMsMax = 500;
 
-/** PeerJS throws on import if the browser has no WebRTC. Otherwise it is loaded with the page, while the server is certainly up. */
-const peerjs = typeof RTCPeerConnection === 'undefined' ? Promise.resolve(undefined) : import('peerjs').catch(() => undefined);
+/**
+ * PeerJS throws on import if the browser has no WebRTC. Otherwise it is loaded with the page, while
+ * the server is certainly up.
+ */
+const peerjs =
+  typeof RTCPeerConnection === 'undefined'
+    ? Promise.resolve(undefined)
+    : import('peerjs').catch(() => undefined);
 
 /** The PeerServer on the same host as the page. */
-export function peerServerAt(location: { readonly protocol: string; readonly hostname: string; readonly port: string }): PeerServerAddress {
+export function peerServerAt(location: {
+  readonly protocol: string;
+  readonly hostname: string;
+  readonly port: string;
+}): PeerServerAddress {
   const secure = location.protocol === 'https:';
-  return { host: location.hostname, port: Number(location.port) || (secure ? 443 : 80), path: '/peerjs', secure };
+  return {
+    host: location.hostname,
+    port: Number(location.port) || (secure ? 443 : 80),
+    path: '/peerjs',
+    secure,
+  };
 }
 
-/** `start` returns a fault if the server is down, and keeps retrying until `stop`. 'conflict': another tab has this id. */
+/**
+ * `start` returns a fault if the server is down, and keeps retrying until `stop`. 'conflict':
+ * another tab has this id.
+ */
 export function peerjsTransport(options: PeerjsTransportOptions): Transport {
   return new PeerjsTransport(options);
 }
@@ -75,7 +104,10 @@ class PeerjsTransport implements Transport {
   /** PeerJS reads this for every connection that it makes. */
   readonly #config: RTCConfiguration;
   readonly #links = new Set<RtcLink>();
-  /** Closes the links when the tab closes. Otherwise peers would notice only after about ten seconds of silence. */
+  /**
+   * Closes the links when the tab closes. Otherwise peers would notice only after about ten seconds
+   * of silence.
+   */
   readonly #leave = () => {
     for (const link of this.#links) link.close();
   };
@@ -98,8 +130,13 @@ class PeerjsTransport implements Transport {
     this.#self = self;
     this.#onLink = onLink;
     globalThis.addEventListener?.('pagehide', this.#leave);
-    const [library, token] = await Promise.all([peerjs, this.options.tokenOf(self), this.#waitForDirectory()]);
-    if (library === undefined) return failure('unreachable', 'Part of this page failed to load. Reload the page.');
+    const [library, token] = await Promise.all([
+      peerjs,
+      this.options.tokenOf(self),
+      this.#waitForDirectory(),
+    ]);
+    if (library === undefined)
+      return failure('unreachable', 'Part of this page failed to load. Reload the page.');
     this.#makePeer = library.Peer;
     if (this.#run !== run) return failure('unreachable', 'This tab has closed its connections.');
     return new Promise((resolve) => {
@@ -124,8 +161,12 @@ class PeerjsTransport implements Transport {
     const peer = this.#peer;
     if (remote === this.#self) return failure('unreachable', 'A tab cannot connect to itself.');
     if (peer === undefined || peer.destroyed || peer.disconnected)
-      return failure('unreachable', 'The signaling server is unreachable, so no new connections can be opened.');
-    if (this.#count('dialled') >= pendingDialsMax) return failure('overloaded', 'Too many connections are being opened.');
+      return failure(
+        'unreachable',
+        'The signaling server is unreachable, so no new connections can be opened.',
+      );
+    if (this.#count('dialled') >= pendingDialsMax)
+      return failure('overloaded', 'Too many connections are being opened.');
     let connection: DataConnection | undefined;
     this.#config.iceServers = this.#serversFor(remote);
     try {
@@ -133,7 +174,8 @@ class PeerjsTransport implements Transport {
     } catch {
       // Chromium does not make more than 500 connections for one page.
     }
-    if (connection === undefined) return failure('overloaded', 'The browser’s connection limit has been reached.');
+    if (connection === undefined)
+      return failure('overloaded', 'The browser’s connection limit has been reached.');
     return this.#open(connection, remote, true);
   }
 
@@ -141,13 +183,19 @@ class PeerjsTransport implements Transport {
     return this.#peer?.open === true && !this.#peer.disconnected;
   }
 
-  async dialThrough(remote: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>> {
+  async dialThrough(
+    remote: PeerId,
+    carry: (offer: string) => Promise<Outcome<string>>,
+  ): Promise<Outcome<Link>> {
     await this.options.ice.ready();
     if (remote === this.#self) return failure('unreachable', 'A tab cannot connect to itself.');
-    if (this.#self === undefined) return failure('unreachable', 'This tab has closed its connections.');
-    if (this.#count('dialled') >= pendingDialsMax) return failure('overloaded', 'Too many connections are being opened.');
+    if (this.#self === undefined)
+      return failure('unreachable', 'This tab has closed its connections.');
+    if (this.#count('dialled') >= pendingDialsMax)
+      return failure('overloaded', 'Too many connections are being opened.');
     const connection = this.#createPeerSignaled(remote);
-    if (connection === undefined) return failure('overloaded', 'The browser’s connection limit has been reached.');
+    if (connection === undefined)
+      return failure('overloaded', 'The browser’s connection limit has been reached.');
     const opened = this.#open(connection, remote, true);
     const offer = await connection.offer();
     const answer = offer.ok ? await carry(offer.value) : offer;
@@ -159,10 +207,13 @@ class PeerjsTransport implements Transport {
   }
 
   async answer(remote: PeerId, offer: string): Promise<Outcome<string>> {
-    if (remote === this.#self || this.#self === undefined) return failure('unreachable', 'This tab has closed its connections.');
-    if (this.#count('inbound') >= pendingInboundMax) return failure('overloaded', 'Too many connections are being opened.');
+    if (remote === this.#self || this.#self === undefined)
+      return failure('unreachable', 'This tab has closed its connections.');
+    if (this.#count('inbound') >= pendingInboundMax)
+      return failure('overloaded', 'Too many connections are being opened.');
     const connection = this.#createPeerSignaled(remote);
-    if (connection === undefined) return failure('overloaded', 'The browser’s connection limit has been reached.');
+    if (connection === undefined)
+      return failure('overloaded', 'The browser’s connection limit has been reached.');
     void this.#acceptInbound(connection, remote);
     const answer = await connection.answer(offer);
     if (!answer.ok) connection.close();
@@ -176,7 +227,10 @@ class PeerjsTransport implements Transport {
   #createPeerSignaled(remote: PeerId): PeerSignaledConnection | undefined {
     const { clock, random } = this.options;
     try {
-      return new PeerSignaledConnection(clock, random, { ...this.#config, iceServers: this.#serversFor(remote) });
+      return new PeerSignaledConnection(clock, random, {
+        ...this.#config,
+        iceServers: this.#serversFor(remote),
+      });
     } catch {
       return undefined;
     }
@@ -194,14 +248,18 @@ class PeerjsTransport implements Transport {
     this.#self = undefined;
     this.#run = undefined;
     this.#started = undefined;
-    for (const opening of this.#opening) opening.fail('unreachable', 'This tab has closed its connections.');
+    for (const opening of this.#opening)
+      opening.fail('unreachable', 'This tab has closed its connections.');
     for (const link of this.#links) link.close();
     const peer = this.#peer;
     this.#peer = undefined;
     peer?.destroy();
   }
 
-  /** Reuses one PeerJS object. A new one is created only if PeerJS has destroyed the old one, which happens only before the first success. */
+  /**
+   * Reuses one PeerJS object. A new one is created only if PeerJS has destroyed the old one, which
+   * happens only before the first success.
+   */
   #connect(self: PeerId, token: string, first: (outcome: Outcome<void>) => void): void {
     const { server } = this.options;
     const peer = new this.#makePeer!(self, { ...server, token, config: this.#config, debug: 0 });
@@ -218,7 +276,11 @@ class PeerjsTransport implements Transport {
       if (this.#peer !== peer) return;
       if (error.type === 'unavailable-id' && this.#links.size === 0) {
         first(failure('conflict', 'Another tab already uses this peer id. Reload the page.'));
-      } else if (error.type === 'network' || error.type === 'server-error' || error.type === 'socket-error') {
+      } else if (
+        error.type === 'network' ||
+        error.type === 'server-error' ||
+        error.type === 'socket-error'
+      ) {
         first(failure('unreachable', 'The signaling server cannot be reached.'));
       } else if (error.type === 'webrtc') {
         this.options.report('info', 'WebRTC negotiation failed', error.message);
@@ -230,15 +292,22 @@ class PeerjsTransport implements Transport {
     if (this.#peer !== peer || this.#retry !== undefined) return;
     const ceiling = backoffMs(++this.#failures, 500, 30_000);
     // Jitter, so that a group does not reconnect at the same moment.
-    this.#retry = this.options.clock.after(ceiling * (0.5 + this.options.random.fraction() / 2), () => {
-      this.#retry = undefined;
-      if (this.#peer !== peer) return;
-      if (peer.destroyed) reconnect();
-      else if (peer.disconnected) peer.reconnect();
-    });
+    this.#retry = this.options.clock.after(
+      ceiling * (0.5 + this.options.random.fraction() / 2),
+      () => {
+        this.#retry = undefined;
+        if (this.#peer !== peer) return;
+        if (peer.destroyed) reconnect();
+        else if (peer.disconnected) peer.reconnect();
+      },
+    );
   }
 
-  /** Filters the server's messages, which PeerJS trusts blindly. An offer with an unknown serialisation would throw, a media offer would leak memory, and the server's LEAVE would close healthy links. */
+  /**
+   * Filters the server's messages, which PeerJS trusts blindly. An offer with an unknown
+   * serialisation would throw, a media offer would leak memory, and the server's LEAVE would close
+   * healthy links.
+   */
   #filterMessages(peer: Peer): void {
     const handle: unknown = Reflect.get(peer, '_handleMessage');
     if (typeof handle !== 'function') throw new Error('PeerJS has changed: no _handleMessage');
@@ -247,18 +316,25 @@ class PeerjsTransport implements Transport {
       switch (kind.kind) {
         case 'server':
         case 'negotiation':
-          if (kind.kind === 'server' || this.#hasConnection(kind.from, kind.connection)) Reflect.apply(handle, peer, [message]);
+          if (kind.kind === 'server' || this.#hasConnection(kind.from, kind.connection))
+            Reflect.apply(handle, peer, [message]);
           return;
         case 'offer':
-          if (this.#count('inbound') >= pendingInboundMax || this.#hasConnection(kind.from, kind.connection)) return;
-          // Candidates follow immediately, so this cannot wait for new credentials. The dialler's are fresh.
+          if (
+            this.#count('inbound') >= pendingInboundMax ||
+            this.#hasConnection(kind.from, kind.connection)
+          )
+            return;
+          // Candidates follow immediately, so this cannot wait for new credentials. The dialler's
+          // are fresh.
           void this.options.ice.ready();
           this.#config.iceServers = this.#serversFor(kind.from);
           Reflect.apply(handle, peer, [message]);
           return;
         case 'expired':
           for (const opening of this.#opening)
-            if (opening.remote === kind.from && opening.dialled) opening.fail('unreachable', 'The other tab is offline.');
+            if (opening.remote === kind.from && opening.dialled)
+              opening.fail('unreachable', 'The other tab is offline.');
           return;
         case 'ignored':
           return;
@@ -303,7 +379,8 @@ class PeerjsTransport implements Transport {
       return outcome;
     }
     const link = outcome.value;
-    if (link.closed) return failure('unreachable', 'The connection closed immediately after opening.');
+    if (link.closed)
+      return failure('unreachable', 'The connection closed immediately after opening.');
     this.#links.add(link);
     link.onClose(() => this.#links.delete(link));
     return outcome;

@@ -1,9 +1,13 @@
-// The Channel port on an RTCDataChannel. It avoids two browser pitfalls: a channel with more than 16 MiB buffered is closed, and messages that arrive before there is a listener are lost.
+// The Channel port on an RTCDataChannel. It avoids two browser pitfalls: a channel with more than
+// 16 MiB buffered is closed, and messages that arrive before there is a listener are lost.
 import type { Channel } from '../../kernel/platform.ts';
 
 /** The largest message that Chromium sends. */
 const messageBytesCap = 256 * 1024;
-/** The high-water mark of the browser's buffer; the rest is queued here. Far below the 16 MiB at which Chromium closes the channel. */
+/**
+ * The high-water mark of the browser's buffer; the rest is queued here. Far below the 16 MiB at
+ * which Chromium closes the channel.
+ */
 const bufferedBytesHigh = 4 * 1024 * 1024;
 const bufferedBytesLow = 1024 * 1024;
 /** A peer that lets this much queue up is treated as dead. */
@@ -44,9 +48,14 @@ export class RtcChannel implements Channel {
 
   send(message: Uint8Array): void {
     if (message.length > this.#messageBytesMax)
-      throw new RangeError(`a message of ${message.length} bytes exceeds the limit of ${this.#messageBytesMax}`);
+      throw new RangeError(
+        `a message of ${message.length} bytes exceeds the limit of ${this.#messageBytesMax}`,
+      );
     if (!this.#open) return;
-    if (this.#waiting.length > 0 || this.channel.bufferedAmount + message.length > bufferedBytesHigh) {
+    if (
+      this.#waiting.length > 0 ||
+      this.channel.bufferedAmount + message.length > bufferedBytesHigh
+    ) {
       this.#waitingBytes += message.length;
       if (this.#waitingBytes > waitingBytesMax) {
         this.onOverflow();
@@ -101,12 +110,20 @@ export class RtcChannel implements Channel {
   }
 
   #flush(): void {
-    for (let message = this.#earlyMessages.shift(); message !== undefined && this.#open; message = this.#earlyMessages.shift())
+    for (
+      let message = this.#earlyMessages.shift();
+      message !== undefined && this.#open;
+      message = this.#earlyMessages.shift()
+    )
       this.#listener!(message);
   }
 
   #drained(): void {
-    while (this.#open && this.#waiting.length > 0 && this.channel.bufferedAmount < bufferedBytesHigh) {
+    while (
+      this.#open &&
+      this.#waiting.length > 0 &&
+      this.channel.bufferedAmount < bufferedBytesHigh
+    ) {
       const message = this.#waiting.shift()!;
       this.#waitingBytes -= message.length;
       this.#write(message);
@@ -124,7 +141,10 @@ export class RtcChannel implements Channel {
     this.#arm();
   }
 
-  /** `bufferedamountlow` fires when the amount falls to the threshold, so that must be the highest level that anything waits for. */
+  /**
+   * `bufferedamountlow` fires when the amount falls to the threshold, so that must be the highest
+   * level that anything waits for.
+   */
   #arm(): void {
     let threshold = this.#waiting.length > 0 ? bufferedBytesLow : 0;
     for (const { low } of this.#drainWaiters) threshold = Math.max(threshold, low);

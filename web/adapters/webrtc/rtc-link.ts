@@ -11,11 +11,17 @@ import { RtcChannel } from './rtc-channel.ts';
 import { bindingOf } from './sdp-binding.ts';
 
 const dataLabel = 'lull-data';
-/** Higher than the ids that browsers assign by themselves (0 or 1 for the first), and lower than Firefox's initial limit of 256 streams. */
+/**
+ * Higher than the ids that browsers assign by themselves (0 or 1 for the first), and lower than
+ * Firefox's initial limit of 256 streams.
+ */
 const dataChannelId = 100;
 /** Smaller than the kernel's largest control frame. No honest peer has a reason to ask for less. */
 const messageBytesMin = 64 * 1024;
-/** ICE reports 'disconnected' about 5 s after the last packet, and may recover. Another 5 s later, membership has declared the peer dead as well. */
+/**
+ * ICE reports 'disconnected' about 5 s after the last packet, and may recover. Another 5 s later,
+ * membership has declared the peer dead as well.
+ */
 const disconnectedMsMax = 5_000;
 
 /** A connection that is being negotiated: the part of PeerJS's DataConnection that is used here. */
@@ -43,30 +49,55 @@ export class PendingLink {
     this.connection = over.connectionId;
     const { peerConnection } = over;
     // Created immediately on both sides, so that neither can send before the other listens.
-    const dataChannel = peerConnection.createDataChannel(dataLabel, { negotiated: true, id: dataChannelId, ordered: true });
+    const dataChannel = peerConnection.createDataChannel(dataLabel, {
+      negotiated: true,
+      id: dataChannelId,
+      ordered: true,
+    });
     let control: RtcChannel | undefined;
     let controlChannel: RTCDataChannel | undefined;
     let link: RtcLink | undefined;
     const overflow = () =>
-      link === undefined ? this.fail('overloaded', 'The other tab sent too much data before the connection was open.') : link.close();
+      link === undefined
+        ? this.fail(
+            'overloaded',
+            'The other tab sent too much data before the connection was open.',
+          )
+        : link.close();
     const data = new RtcChannel(dataChannel, overflow);
-    const cancel = clock.after(connectTimeoutMs, () => this.fail('too-late', 'Connecting to the other tab timed out.'));
-    this.outcome = new Promise<Outcome<RtcLink>>((resolve) => (this.#settle = resolve)).then((outcome) => {
-      cancel();
-      return outcome;
-    });
+    const cancel = clock.after(connectTimeoutMs, () =>
+      this.fail('too-late', 'Connecting to the other tab timed out.'),
+    );
+    this.outcome = new Promise<Outcome<RtcLink>>((resolve) => (this.#settle = resolve)).then(
+      (outcome) => {
+        cancel();
+        return outcome;
+      },
+    );
     const check = () => {
       if (control === undefined || dataChannel.readyState !== 'open' || link !== undefined) return;
       // The channels may open before the signaling state is stable.
       if (peerConnection.signalingState !== 'stable') return;
-      const binding = bindingOf(peerConnection.localDescription?.sdp ?? '', peerConnection.remoteDescription?.sdp ?? '');
+      const binding = bindingOf(
+        peerConnection.localDescription?.sdp ?? '',
+        peerConnection.remoteDescription?.sdp ?? '',
+      );
       const bytesMax = peerConnection.sctp?.maxMessageSize ?? messageBytesMin;
       if (binding === undefined || bytesMax < messageBytesMin) {
         this.fail('unreachable', 'The other tab’s WebRTC settings are incompatible with Lull.');
         return;
       }
       for (const plane of [control, data]) plane.limit(bytesMax);
-      link = new RtcLink(over, [controlChannel!, dataChannel], remote, dialled, binding, control, data, clock);
+      link = new RtcLink(
+        over,
+        [controlChannel!, dataChannel],
+        remote,
+        dialled,
+        binding,
+        control,
+        data,
+        clock,
+      );
       this.#settle(success(link));
     };
     over.on('open', () => {
@@ -78,8 +109,12 @@ export class PendingLink {
     });
     dataChannel.addEventListener('open', check);
     peerConnection.addEventListener('signalingstatechange', check);
-    over.on('close', () => this.#settle(failure('unreachable', 'The connection closed before it was open.')));
-    over.on('error', () => this.fail('unreachable', 'No network route to the other tab was found.'));
+    over.on('close', () =>
+      this.#settle(failure('unreachable', 'The connection closed before it was open.')),
+    );
+    over.on('error', () =>
+      this.fail('unreachable', 'No network route to the other tab was found.'),
+    );
     peerConnection.addEventListener('connectionstatechange', () => {
       if (link === undefined && peerConnection.connectionState === 'failed')
         this.fail('unreachable', 'No network route to the other tab was found.');
@@ -115,7 +150,8 @@ export class RtcLink implements Link {
     const { peerConnection } = over;
     const end = () => this.close();
     for (const channel of channels) {
-      // 'closing' comes first if the other side has closed. Nothing we send gets through from then on.
+      // 'closing' comes first if the other side has closed. Nothing we send gets through from then
+      // on.
       channel.addEventListener('closing', end);
       channel.addEventListener('close', end);
     }
@@ -125,7 +161,8 @@ export class RtcLink implements Link {
       this.#cancelDisconnectTimer?.();
       this.#cancelDisconnectTimer = undefined;
       if (state === 'failed' || state === 'closed') end();
-      else if (state === 'disconnected') this.#cancelDisconnectTimer = clock.after(disconnectedMsMax, end);
+      else if (state === 'disconnected')
+        this.#cancelDisconnectTimer = clock.after(disconnectedMsMax, end);
     });
   }
 

@@ -4,7 +4,8 @@ import { bindingOf, fingerprintOf } from './sdp-binding.ts';
 
 const line = (byte: string, hash = 'sha-256') =>
   `a=fingerprint:${hash} ${Array.from({ length: 32 }, () => byte.toUpperCase()).join(':')}\r\n`;
-const sdp = (...lines: string[]) => `v=0\r\n${lines.join('')}m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\n`;
+const sdp = (...lines: string[]) =>
+  `v=0\r\n${lines.join('')}m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\n`;
 
 test('both sides get the same bytes from the same two certificates', () => {
   const [a, b] = [sdp(line('0a')), sdp(line('ff'))];
@@ -14,7 +15,12 @@ test('both sides get the same bytes from the same two certificates', () => {
 
 test('accepts a repeated fingerprint; rejects two, none, a weaker hash or invalid digits', () => {
   expect(fingerprintOf(sdp(line('0a'), line('0A')))).toBeDefined();
-  for (const bad of [sdp(line('0a'), line('0b')), sdp(line('0a', 'sha-1')), sdp(), sdp('a=fingerprint:sha-256 0A:0B\r\n')]) {
+  for (const bad of [
+    sdp(line('0a'), line('0b')),
+    sdp(line('0a', 'sha-1')),
+    sdp(),
+    sdp('a=fingerprint:sha-256 0A:0B\r\n'),
+  ]) {
     expect(fingerprintOf(bad)).toBeUndefined();
     expect(bindingOf(bad, sdp(line('0c')))).toBeUndefined();
   }

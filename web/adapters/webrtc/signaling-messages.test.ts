@@ -18,11 +18,19 @@ test('classifies the messages of an honest tab and of the server', () => {
     connection: 'dc_abc123',
   });
   expect(
-    classifySignalingMessage({ type: 'CANDIDATE', src, payload: { connectionId: 'dc_1', candidate: { candidate: 'candidate:1' } } }).kind,
+    classifySignalingMessage({
+      type: 'CANDIDATE',
+      src,
+      payload: { connectionId: 'dc_1', candidate: { candidate: 'candidate:1' } },
+    }).kind,
   ).toBe('negotiation');
-  expect(classifySignalingMessage({ type: 'ANSWER', src, payload: { connectionId: 'dc_1', sdp: { type: 'answer', sdp: '' } } }).kind).toBe(
-    'negotiation',
-  );
+  expect(
+    classifySignalingMessage({
+      type: 'ANSWER',
+      src,
+      payload: { connectionId: 'dc_1', sdp: { type: 'answer', sdp: '' } },
+    }).kind,
+  ).toBe('negotiation');
   expect(classifySignalingMessage({ type: 'EXPIRE', src })).toEqual({ kind: 'expired', from: src });
   expect(classifySignalingMessage({ type: 'OPEN' }).kind).toBe('server');
 });

@@ -1,4 +1,5 @@
-// Validates and classifies the messages that the PeerServer forwards. They are untrusted, so only what an honest tab would send is accepted.
+// Validates and classifies the messages that the PeerServer forwards. They are untrusted, so only
+// what an honest tab would send is accepted.
 import * as v from 'valibot';
 import { isPeerId, peerId, type PeerId } from '../../kernel/lib/ids.ts';
 
@@ -15,7 +16,8 @@ export type SignalingMessage =
 const sdpTextMax = 16 * 1024;
 const connectionName = v.pipe(v.string(), v.regex(/^[A-Za-z0-9_]{1,64}$/));
 const from = v.pipe(v.string(), v.check(isPeerId), v.transform(peerId));
-const sdp = (type: 'offer' | 'answer') => v.object({ type: v.literal(type), sdp: v.pipe(v.string(), v.maxLength(sdpTextMax)) });
+const sdp = (type: 'offer' | 'answer') =>
+  v.object({ type: v.literal(type), sdp: v.pipe(v.string(), v.maxLength(sdpTextMax)) });
 
 const messageSchema = v.variant('type', [
   v.object({ type: v.picklist(['OPEN', 'ID-TAKEN', 'INVALID-KEY']) }),
@@ -32,11 +34,18 @@ const messageSchema = v.variant('type', [
       sdp: sdp('offer'),
     }),
   }),
-  v.object({ type: v.literal('ANSWER'), src: from, payload: v.object({ connectionId: connectionName, sdp: sdp('answer') }) }),
+  v.object({
+    type: v.literal('ANSWER'),
+    src: from,
+    payload: v.object({ connectionId: connectionName, sdp: sdp('answer') }),
+  }),
   v.object({
     type: v.literal('CANDIDATE'),
     src: from,
-    payload: v.object({ connectionId: connectionName, candidate: v.object({ candidate: v.pipe(v.string(), v.maxLength(1_024)) }) }),
+    payload: v.object({
+      connectionId: connectionName,
+      candidate: v.object({ candidate: v.pipe(v.string(), v.maxLength(1_024)) }),
+    }),
   }),
 ]);
 

@@ -14,7 +14,10 @@ export interface CodecClient {
   readonly packTable: Tables['packTable'];
   readonly summarizeTable: Tables['summarizeTable'];
   readonly coder: Coder;
-  /** Whether slices have been coded with SIMD or with scalar arithmetic, which is about twenty times slower. */
+  /**
+   * Whether slices have been coded with SIMD or with scalar arithmetic, which is about twenty times
+   * slower.
+   */
   codingMethod(): Promise<CodingMethod>;
 }
 
@@ -25,18 +28,31 @@ const timeoutMessage = 'Preparing the input timed out. Try again with a smaller 
 export function codecClient(clock: Clock): CodecClient {
   const { call } = workerCalls<Codec>(
     clock,
-    () => new Worker(new URL('../../../worker/codec/codec-worker.ts', import.meta.url), { type: 'module' }),
+    () =>
+      new Worker(new URL('../../../worker/codec/codec-worker.ts', import.meta.url), {
+        type: 'module',
+      }),
   );
   const tables = workerCalls<Tables>(
     clock,
-    () => new Worker(new URL('../../../worker/codec/tables-worker.ts', import.meta.url), { type: 'module' }),
+    () =>
+      new Worker(new URL('../../../worker/codec/tables-worker.ts', import.meta.url), {
+        type: 'module',
+      }),
   );
   return {
-    countLines: (bytes, before) => call(async (codec) => codec.countLines(bytes, before), callMsMax, timeoutMessage),
+    countLines: (bytes, before) =>
+      call(async (codec) => codec.countLines(bytes, before), callMsMax, timeoutMessage),
     packPage: (values, bytesMax, itemBytesMax) =>
-      call(async (codec) => codec.packPage([...values], bytesMax, itemBytesMax), callMsMax, timeoutMessage),
-    packTable: (...args) => tables.call(async (worker) => worker.packTable(...args), tableMsMax, timeoutMessage),
-    summarizeTable: (...args) => tables.call(async (worker) => worker.summarizeTable(...args), tableMsMax, timeoutMessage),
+      call(
+        async (codec) => codec.packPage([...values], bytesMax, itemBytesMax),
+        callMsMax,
+        timeoutMessage,
+      ),
+    packTable: (...args) =>
+      tables.call(async (worker) => worker.packTable(...args), tableMsMax, timeoutMessage),
+    summarizeTable: (...args) =>
+      tables.call(async (worker) => worker.summarizeTable(...args), tableMsMax, timeoutMessage),
     codingMethod: () => call(async (codec) => codec.codingMethod(), callMsMax, timeoutMessage),
     coder: workerCoder((run, msMax, late) => call(run, msMax, late)),
   };

@@ -1,4 +1,5 @@
-// Rewrites compiled programs into their stoppable form, in a Worker. That takes seconds to minutes, so results are cached in IndexedDB.
+// Rewrites compiled programs into their stoppable form, in a Worker. That takes seconds to minutes,
+// so results are cached in IndexedDB.
 import { proxy, wrap } from 'comlink';
 import { openDB, type DBSchema } from 'idb';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
@@ -31,7 +32,11 @@ export async function rewriteProgram(
   return made;
 }
 
-async function rewriteInWorker(program: Uint8Array, onProgress: (share: number) => void, signal: AbortSignal): Promise<RewriteResult> {
+async function rewriteInWorker(
+  program: Uint8Array,
+  onProgress: (share: number) => void,
+  signal: AbortSignal,
+): Promise<RewriteResult> {
   signal.throwIfAborted();
   const worker = new Worker(script, { type: 'module', name: 'lull-rewriter' });
   try {
@@ -39,7 +44,10 @@ async function rewriteInWorker(program: Uint8Array, onProgress: (share: number) 
       signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
       worker.addEventListener('error', (event) => {
         event.preventDefault();
-        resolve({ ok: false, problem: `could not be rewritten: ${event.message || 'the rewriter did not load'}.` });
+        resolve({
+          ok: false,
+          problem: `could not be rewritten: ${event.message || 'the rewriter did not load'}.`,
+        });
       });
       wrap<Rewriter>(worker).rewrite(program, proxy(onProgress)).then(resolve, reject);
     });
@@ -50,13 +58,18 @@ async function rewriteInWorker(program: Uint8Array, onProgress: (share: number) 
 
 const open = async () => {
   if (databases() === undefined) throw new Error('IndexedDB is unavailable.');
-  return openDB<Schema>('lull-stoppable', 1, { upgrade: (database) => void database.createObjectStore('programs') });
+  return openDB<Schema>('lull-stoppable', 1, {
+    upgrade: (database) => void database.createObjectStore('programs'),
+  });
 };
 
 async function readCache(hash: string): Promise<Uint8Array<ArrayBuffer> | undefined> {
   const database = await open();
   try {
-    return await database.get('programs', IDBKeyRange.bound([hash, script], [hash, script, Infinity]));
+    return await database.get(
+      'programs',
+      IDBKeyRange.bound([hash, script], [hash, script, Infinity]),
+    );
   } finally {
     database.close();
   }
@@ -69,7 +82,8 @@ async function writeCache(hash: string, program: Uint8Array<ArrayBuffer>): Promi
     let left = cacheBytesMax - program.length;
     for (const key of cached.toSorted((a, b) => b[3] - a[3]))
       if ((left -= key[2]) < 0 || key[1] !== script) await database.delete('programs', key);
-    if (program.length <= cacheBytesMax) await database.put('programs', program, [hash, script, program.length, Date.now()]);
+    if (program.length <= cacheBytesMax)
+      await database.put('programs', program, [hash, script, program.length, Date.now()]);
   } finally {
     database.close();
   }

@@ -27,7 +27,9 @@ function setUp() {
   const ask = (msMax: number) =>
     void calls
       .call(async (methods) => methods.add(1, 2), msMax, 'It took too long.')
-      .then(String, (error: Error & { code?: string }) => outcomes.push(`${error.code}: ${error.message}`));
+      .then(String, (error: Error & { code?: string }) =>
+        outcomes.push(`${error.code}: ${error.message}`),
+      );
   return { clock, workers, outcomes, ask };
 }
 
@@ -36,7 +38,10 @@ test('a timeout terminates the Worker and rejects all its calls, and the next ca
   ask(1_000);
   ask(60_000);
   await clock.until(() => outcomes.length === 2, 2_000, 'both calls');
-  expect(outcomes).toEqual(['too-late: It took too long.', 'too-late: A background worker of this page hung and was restarted.']);
+  expect(outcomes).toEqual([
+    'too-late: It took too long.',
+    'too-late: A background worker of this page hung and was restarted.',
+  ]);
   expect(workers.map(({ terminated }) => terminated)).toEqual([true]);
   ask(1_000);
   expect(workers.map(({ terminated }) => terminated)).toEqual([true, false]);

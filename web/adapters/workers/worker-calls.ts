@@ -1,29 +1,48 @@
-// Comlink calls to one of our own Workers. Each has a timeout, because a call to a dead Worker never settles.
+// Comlink calls to one of our own Workers. Each has a timeout, because a call to a dead Worker
+// never settles.
 import { wrap, type Remote } from 'comlink';
 import { FaultError } from '../../kernel/lib/outcome.ts';
 import type { Clock } from '../../kernel/platform.ts';
 
 export interface WorkerCalls<Methods> {
   /**
-   * Returns what `run` does, or throws what it throws. Also throws a FaultError: 'too-late' after `msMax`, 'internal' if the Worker could
-   * not be started or has ended.
+   * Returns what `run` does, or throws what it throws. Also throws a FaultError: 'too-late' after
+   * `msMax`, 'internal' if the Worker could not be started or has ended.
    */
-  call<T>(run: (methods: Remote<Methods>) => Promise<T>, msMax: number, timeoutMessage: string): Promise<T>;
+  call<T>(
+    run: (methods: Remote<Methods>) => Promise<T>,
+    msMax: number,
+    timeoutMessage: string,
+  ): Promise<T>;
 }
 
-/** The Worker is created on the first call. If it fails or times out, all pending calls are rejected, and the next call creates a new one. */
+/**
+ * The Worker is created on the first call. If it fails or times out, all pending calls are
+ * rejected, and the next call creates a new one.
+ */
 export function workerCalls<Methods>(clock: Clock, make: () => Worker): WorkerCalls<Methods> {
   let current:
-    | { readonly worker: Worker; readonly methods: Remote<Methods>; readonly waiting: Set<(error: FaultError) => void> }
+    | {
+        readonly worker: Worker;
+        readonly methods: Remote<Methods>;
+        readonly waiting: Set<(error: FaultError) => void>;
+      }
     | undefined;
   const start = () => {
     const worker = make();
-    const started = { worker, methods: wrap<Methods>(worker), waiting: new Set<(error: FaultError) => void>() };
+    const started = {
+      worker,
+      methods: wrap<Methods>(worker),
+      waiting: new Set<(error: FaultError) => void>(),
+    };
     worker.addEventListener('error', (event) => {
       event.preventDefault();
       terminate(
         started,
-        new FaultError('internal', `A background worker of this page failed${event.message ? `: ${event.message}` : '.'}`),
+        new FaultError(
+          'internal',
+          `A background worker of this page failed${event.message ? `: ${event.message}` : '.'}`,
+        ),
       );
     });
     return started;
@@ -41,7 +60,10 @@ export function workerCalls<Methods>(clock: Clock, make: () => Worker): WorkerCa
         target.waiting.add(reject);
         const cancel = clock.after(msMax, () => {
           reject(new FaultError('too-late', timeoutMessage));
-          terminate(target, new FaultError('too-late', 'A background worker of this page hung and was restarted.'));
+          terminate(
+            target,
+            new FaultError('too-late', 'A background worker of this page hung and was restarted.'),
+          );
         });
         run(target.methods)
           .then(resolve, reject)

@@ -1,4 +1,5 @@
-// Tests the page's side of the erasure coder against the Worker's, with buffers transferred as between threads.
+// Tests the page's side of the erasure coder against the Worker's, with buffers transferred as
+// between threads.
 import type { Remote } from 'comlink';
 import { expect, test } from 'vitest';
 import type { Codec } from '../../../worker/codec/codec-worker.ts';
@@ -8,7 +9,10 @@ import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
 import { FaultError } from '../../kernel/lib/outcome.ts';
 import { workerCoder } from './worker-coder.ts';
 
-/** A codec Worker in this thread. Buffers are transferred in both directions, and so detached at the sender. */
+/**
+ * A codec Worker in this thread. Buffers are transferred in both directions, and so detached at the
+ * sender.
+ */
 function codecThread() {
   const erasure = new ErasureCoder();
   const seen: ArrayBuffer[] = [];
@@ -21,7 +25,9 @@ function codecThread() {
         return Promise.reject(new RangeError('out of memory'));
       }
       const answer = erasure.code(arrived);
-      return Promise.resolve(structuredClone(answer, { transfer: [answer.made, answer.slices] })).then((moved) => {
+      return Promise.resolve(
+        structuredClone(answer, { transfer: [answer.made, answer.slices] }),
+      ).then((moved) => {
         seen.push(moved.slices);
         return moved;
       });
@@ -39,7 +45,12 @@ test('a call reuses the buffer of the previous one', async () => {
   expect(seen.map(({ byteLength }) => byteLength)).toEqual([0, 100_096]);
   // The tail of the shorter segment is zeros, not what the longer one left there.
   expect(second[3]!.subarray(-97).every((byte) => byte === 0)).toBe(true);
-  const parity = await coder.recover(new Map([0, 1, 2, 3].map((index) => [index, second[index]!])), 4, 6, [4, 5]);
+  const parity = await coder.recover(
+    new Map([0, 1, 2, 3].map((index) => [index, second[index]!])),
+    4,
+    6,
+    [4, 5],
+  );
   expect(parity).toEqual(second.slice(4));
   expect(first[4]![0]).toBe(0);
 });

@@ -1,5 +1,6 @@
-// Computes the erasure code in the codec Worker. The page keeps its own bytes: one copy of the k slices is transferred to the Worker and
-// comes back with the new slices, so that its memory can be used for the next call.
+// Computes the erasure code in the codec Worker. The page keeps its own bytes: one copy of the k
+// slices is transferred to the Worker and comes back with the new slices, so that its memory can be
+// used for the next call.
 import { transfer } from 'comlink';
 import type { CodingResult, CodingTask } from '../../../worker/codec/erasure-coder.ts';
 import { dataSlices, sliceBytes } from '../../kernel/lib/erasure/slices.ts';
@@ -13,7 +14,11 @@ interface SliceCoder {
   codeSlices(task: CodingTask): CodingResult | Promise<CodingResult>;
 }
 
-type Call = <T>(run: (codec: SliceCoder) => Promise<T>, msMax: number, timeoutMessage: string) => Promise<T>;
+type Call = <T>(
+  run: (codec: SliceCoder) => Promise<T>,
+  msMax: number,
+  timeoutMessage: string,
+) => Promise<T>;
 
 /** A segment of 1 MiB takes a millisecond. If it takes this long, the Worker hangs. */
 const codingMsMax = 20_000;
@@ -42,7 +47,9 @@ export function workerCoder(call: Call): Coder {
       codingMsMax,
       'Erasure coding timed out.',
     ).catch((error: unknown) => {
-      throw error instanceof FaultError ? error : new FaultError('internal', `Erasure coding failed: ${String(error)}`);
+      throw error instanceof FaultError
+        ? error
+        : new FaultError('internal', `Erasure coding failed: ${String(error)}`);
     });
     spare.push(response.slices);
     if (spare.length > spareBuffersMax) spare.shift();

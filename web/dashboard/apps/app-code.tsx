@@ -22,15 +22,18 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
       .then((blob) => blob.text())
       .then(setText, (error: unknown) => setProblem(userMessageOf(error)));
   }, [lull, info.code]);
-  if (text === undefined) return problem === '' ? <Skeleton label="Loading the code" /> : <Problem>{problem}</Problem>;
-  if (owned !== undefined) return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
+  if (text === undefined)
+    return problem === '' ? <Skeleton label="Loading the code" /> : <Problem>{problem}</Problem>;
+  if (owned !== undefined)
+    return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
   const shown = splitLibrary(text).code.slice(0, shownCharsMax);
   return (
     <>
       <pre className="app-code">{shown}</pre>
       {shown === text ? null : (
         <p className="hint">
-          {bytes(text.length - shown.length)} more not shown: <Link to={`/data/${info.code}`}>download the full file</Link>.
+          {bytes(text.length - shown.length)} more not shown:{' '}
+          <Link to={`/data/${info.code}`}>download the full file</Link>.
         </p>
       )}
     </>
@@ -40,7 +43,9 @@ export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
 function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; text: string }) {
   const { code, library } = splitLibrary(text);
   const [program, setProgram] = useState<AppProgram>({ code });
-  const [status, setStatus] = useState('No calls are lost. If the new version fails to start, the old one keeps running.');
+  const [status, setStatus] = useState(
+    'No calls are lost. If the new version fails to start, the old one keeps running.',
+  );
   const { run, busy, problem } = useCommand();
   const upgrade = (event: FormEvent) => {
     event.preventDefault();

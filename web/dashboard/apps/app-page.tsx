@@ -45,9 +45,20 @@ export function AppPage({ id }: { id: string }) {
   }, [lull, id, credential]);
   const info = useApps(lull).find((each) => each.id === id) ?? app?.info;
   if (app === undefined)
-    return <AppPlaceholder heading="This is not a valid app link" why="The link may have been cut off when it was copied." />;
+    return (
+      <AppPlaceholder
+        heading="This is not a valid app link"
+        why="The link may have been cut off when it was copied."
+      />
+    );
   if (info === undefined) return <AppLookup app={app} />;
-  if (info.ended) return <AppPlaceholder heading={`“${info.name}” has ended`} why="The owner ended this app, and its data was deleted." />;
+  if (info.ended)
+    return (
+      <AppPlaceholder
+        heading={`“${info.name}” has ended`}
+        why="The owner ended this app, and its data was deleted."
+      />
+    );
   return <AppDetails app={app} info={info} />;
 }
 
@@ -71,7 +82,13 @@ const AppPlaceholder = ({ heading, why }: { heading: string; why?: string }) => 
         <Heading>{heading}</Heading>
       </div>
     </div>
-    <div className="card">{why === undefined ? <Skeleton lines={4} label="Searching the group" /> : <p className="mute">{why}</p>}</div>
+    <div className="card">
+      {why === undefined ? (
+        <Skeleton lines={4} label="Searching the group" />
+      ) : (
+        <p className="mute">{why}</p>
+      )}
+    </div>
   </>
 );
 
@@ -93,7 +110,8 @@ function AppDetails({ app, info }: { app: App; info: AppInfo }) {
           </div>
           <p className="mute">
             Hosted by <AppOwnerName info={info} />
-            {info.access === 'invited' ? ' for invited people' : ''}, expires {formatExpiresIn(info.expiresAt - now)}
+            {info.access === 'invited' ? ' for invited people' : ''}, expires{' '}
+            {formatExpiresIn(info.expiresAt - now)}
           </p>
         </div>
         <div className="actions">
@@ -128,7 +146,9 @@ function AppDetails({ app, info }: { app: App; info: AppInfo }) {
         </CollapsibleCard>
       )}
       <StatementCard of={app.id} />
-      {sharing ? <PageLinkDialog what="app" id={app.id} name={info.name} onClose={() => setSharing(false)} /> : null}
+      {sharing ? (
+        <PageLinkDialog what="app" id={app.id} name={info.name} onClose={() => setSharing(false)} />
+      ) : null}
     </>
   );
 }

@@ -19,16 +19,34 @@ export function AppStatusPill({ info: { ended, problem, warning, asleep } }: { i
 export function AppOwnerName({ info: { owner } }: { info: AppInfo }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const operator = useSnapshot((snapshot) => snapshot.denied?.operator);
-  return owner === own ? 'you' : owner === operator ? 'the operator' : <PeerName identity={owner} />;
+  return owner === own ? (
+    'you'
+  ) : owner === operator ? (
+    'the operator'
+  ) : (
+    <PeerName identity={owner} />
+  );
 }
 
 /** Lists the newest app first. `action` renders the last cell of each row. */
-export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: (info: AppInfo) => ReactNode }) {
+export function AppTable({
+  apps,
+  action,
+}: {
+  apps: readonly AppInfo[];
+  action?: (info: AppInfo) => ReactNode;
+}) {
   const now = useWallClock();
   return (
     <table className="apps">
       <TableHead
-        columns={['App', 'State', ['Hosted by', 'wide'], ['Copies', 'wide'], action ? { unseen: 'Actions' } : ['Started', 'wide']]}
+        columns={[
+          'App',
+          'State',
+          ['Hosted by', 'wide'],
+          ['Copies', 'wide'],
+          action ? { unseen: 'Actions' } : ['Started', 'wide'],
+        ]}
       />
       <tbody>
         {apps
@@ -52,7 +70,9 @@ export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: 
               {action ? (
                 <td className="num">{action(info)}</td>
               ) : (
-                <td className="mute wide">{formatDateTime(info.createdAt, Math.max(now, info.createdAt))}</td>
+                <td className="mute wide">
+                  {formatDateTime(info.createdAt, Math.max(now, info.createdAt))}
+                </td>
               )}
             </tr>
           ))}

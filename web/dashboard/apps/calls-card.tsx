@@ -41,7 +41,9 @@ export function CallsCard({ label, help, suggestions = [], send }: Props) {
     setExchanges((before) => [...before, asked].slice(-shownMax));
     setLine('');
     const startedAt = performance.now();
-    const shown = await send(line).catch((error: unknown) => <p className="wrong">{userMessageOf(error)}</p>);
+    const shown = await send(line).catch((error: unknown) => (
+      <p className="wrong">{userMessageOf(error)}</p>
+    ));
     const outcome = { shown, tookMs: performance.now() - startedAt };
     setExchanges((before) => before.map((each) => (each === asked ? { ...asked, outcome } : each)));
   };
@@ -68,7 +70,9 @@ export function CallsCard({ label, help, suggestions = [], send }: Props) {
         {exchanges.map(({ number, line: asked, outcome }) => (
           <div key={number} className="exchange">
             <code>{asked}</code>
-            <span className="mute">{outcome === undefined ? 'waiting' : `${count(Math.round(outcome.tookMs))} ms`}</span>
+            <span className="mute">
+              {outcome === undefined ? 'waiting' : `${count(Math.round(outcome.tookMs))} ms`}
+            </span>
             <div>{outcome?.shown}</div>
           </div>
         ))}

@@ -1,7 +1,18 @@
 import { useState, type ReactNode } from 'react';
 
-/** A collapsible card. Its content is mounted on first opening and stays mounted, so that typed text survives. */
-export function CollapsibleCard({ title, note, children }: { title: string; note: string; children: ReactNode }) {
+/**
+ * A collapsible card. Its content is mounted on first opening and stays mounted, so that typed text
+ * survives.
+ */
+export function CollapsibleCard({
+  title,
+  note,
+  children,
+}: {
+  title: string;
+  note: string;
+  children: ReactNode;
+}) {
   const [opened, setOpened] = useState(false);
   return (
     <details className="card fold" onToggle={() => setOpened(true)}>

@@ -9,7 +9,15 @@ import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';
 import { fetchTemplateFiles, type AppTemplate } from './templates.ts';
 
 /** The app belongs to the identity behind `apps`. */
-export function HostForm({ apps, start, onHosted }: { apps: Apps; start: AppTemplate; onHosted: (id: string) => void }) {
+export function HostForm({
+  apps,
+  start,
+  onHosted,
+}: {
+  apps: Apps;
+  start: AppTemplate;
+  onHosted: (id: string) => void;
+}) {
   const [program, setProgram] = useState<AppProgram>({ code: start.code });
   const [status, setStatus] = useState('');
   const { run, busy, problem } = useCommand();
@@ -27,7 +35,8 @@ export function HostForm({ apps, start, onHosted }: { apps: Apps; start: AppTemp
     const entered = formValuesOf(event.currentTarget);
     run(async () => {
       const { code, programs } = program;
-      if (compiled && programs === undefined) throw new Error('Choose the program first: a .wasm file.');
+      if (compiled && programs === undefined)
+        throw new Error('Choose the program first: a .wasm file.');
       setStatus('Looking for donors to run the app.');
       const { library, shared } = await fetchTemplateFiles(start);
       const app = await apps.host(code + library, {
@@ -53,7 +62,9 @@ export function HostForm({ apps, start, onHosted }: { apps: Apps; start: AppTemp
           </button>
           <Problem>{problem}</Problem>
           <p className="hint" role="status">
-            {busy ? status : 'Donors who run the app can read its code and data. It expires after 14 days, unless you end it sooner.'}
+            {busy
+              ? status
+              : 'Donors who run the app can read its code and data. It expires after 14 days, unless you end it sooner.'}
           </p>
         </div>
       </form>

@@ -20,15 +20,27 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
       <ul className="keepers">
         {members.map((peer, index) => {
           const member = groupMembers?.find((one) => one.peer === peer);
-          const remote = neighbours?.flatMap((group) => (group.up ? group.members : [])).find((one) => one.peer === peer);
+          const remote = neighbours
+            ?.flatMap((group) => (group.up ? group.members : []))
+            .find((one) => one.peer === peer);
           const identity = (member ?? remote)?.identity;
           const [tone, role] =
-            remote === undefined && !isRemote ? roleOf(member, index === 0 && info.problem === '') : ['tide', 'in another group'];
+            remote === undefined && !isRemote
+              ? roleOf(member, index === 0 && info.problem === '')
+              : ['tide', 'in another group'];
           return (
             <li key={peer} className="between">
               <span>
                 <i className={`dot ${tone}`} />
-                {identity === undefined ? isRemote ? nameOf(peer) : 'A donor who left' : <PeerName identity={identity} self={own} />}
+                {identity === undefined ? (
+                  isRemote ? (
+                    nameOf(peer)
+                  ) : (
+                    'A donor who left'
+                  )
+                ) : (
+                  <PeerName identity={identity} self={own} />
+                )}
               </span>
               <span className="mute sm">{role}</span>
             </li>
@@ -39,12 +51,19 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
         {members.length > 2
           ? 'If a keeper leaves, the others continue and find a replacement.'
           : 'With fewer than three copies, the app pauses whenever a keeper is offline.'}
-        {members.length < replicas && info.problem === '' ? ` It grows to ${replicas} as more people donate.` : ''}
+        {members.length < replicas && info.problem === ''
+          ? ` It grows to ${replicas} as more people donate.`
+          : ''}
         {info.asleep ? ' It is asleep; the next call wakes it.' : ''}
       </p>
       {info.owner === own && members.length > 1 ? (
         <div>
-          <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => app.move())}>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={busy}
+            onClick={() => run(() => app.move())}
+          >
             Switch primary
           </button>
         </div>

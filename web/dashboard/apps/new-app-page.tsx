@@ -7,7 +7,8 @@ import { appTemplates } from './templates.ts';
 export function NewAppPage() {
   const { lull } = useDeps();
   const from = new URLSearchParams(location.search).get('from');
-  const start = appTemplates.find(({ id }) => id === from) ?? appTemplates.find(({ kind }) => kind === 'code')!;
+  const start =
+    appTemplates.find(({ id }) => id === from) ?? appTemplates.find(({ kind }) => kind === 'code')!;
   return (
     <>
       <div className="page-head">

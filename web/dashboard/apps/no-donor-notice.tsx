@@ -5,12 +5,17 @@ import { Notice } from '../shell/shell.tsx';
 import { isSecondTab, joinedMembers } from '../snapshots.ts';
 import { bytes, plural } from '../formatting/format.ts';
 
-/** Offers to donate while in use if no donor is free: a user who tries an app alone is at the keyboard, so even their own tab would not run it. */
+/**
+ * Offers to donate while in use if no donor is free: a user who tries an app alone is at the
+ * keyboard, so even their own tab would not run it.
+ */
 export function NoDonorNotice() {
   const { lull } = useDeps();
   const { run, busy, problem } = useCommand();
   const noDonorIsFree = useSnapshot(
-    (snapshot) => joinedMembers(snapshot)?.every(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) === 0) === true,
+    (snapshot) =>
+      joinedMembers(snapshot)?.every(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) === 0) ===
+      true,
   );
   const resources = useSnapshot((snapshot) => snapshot.resources?.value);
   const secondTab = useSnapshot(isSecondTab);
@@ -28,13 +33,18 @@ export function NoDonorNotice() {
       <div>
         <b>{message}</b>
         <p className="hint">
-          This tab can run it. The tab then also runs other people’s apps and jobs, even on battery: on one core while you use the machine,
-          and with at most {plural(limits.cores, 'core')} and {bytes(limits.storageMiB * 2 ** 20)} of storage. You can stop on the Donate
-          page.
+          This tab can run it. The tab then also runs other people’s apps and jobs, even on battery:
+          on one core while you use the machine, and with at most {plural(limits.cores, 'core')} and{' '}
+          {bytes(limits.storageMiB * 2 ** 20)} of storage. You can stop on the Donate page.
         </p>
         <Problem>{problem}</Problem>
       </div>
-      <button type="button" className="btn ghost" disabled={busy} onClick={() => run(() => lull.donate(true, inUseLimits(limits)))}>
+      <button
+        type="button"
+        className="btn ghost"
+        disabled={busy}
+        onClick={() => run(() => lull.donate(true, inUseLimits(limits)))}
+      >
         Donate while I use this machine
       </button>
     </section>

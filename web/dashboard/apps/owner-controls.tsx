@@ -2,7 +2,14 @@
 import { useState, type FormEvent } from 'react';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
-import { AddForm, formValuesOf, Field, pastedId, Problem, type FormValues } from '../components/form-fields.tsx';
+import {
+  AddForm,
+  formValuesOf,
+  Field,
+  pastedId,
+  Problem,
+  type FormValues,
+} from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../formatting/format.ts';
@@ -24,7 +31,10 @@ export const OwnerSections = ({ app, info }: OwnedAppProps) => (
       <Settings app={app} info={info} />
     </CollapsibleCard>
     {info.access === 'invited' ? (
-      <CollapsibleCard title="Allowed callers" note={`you and ${plural(info.callers.length, 'other')}`}>
+      <CollapsibleCard
+        title="Allowed callers"
+        note={`you and ${plural(info.callers.length, 'other')}`}
+      >
         <Callers app={app} info={info} />
       </CollapsibleCard>
     ) : null}
@@ -101,7 +111,9 @@ function Callers({ app, info }: OwnedAppProps) {
           copy="Copy link"
           onClose={() => setGranted(undefined)}
         >
-          <p className="hint">This link is shown only once. Anyone who has it can call the app until you revoke it.</p>
+          <p className="hint">
+            This link is shown only once. Anyone who has it can call the app until you revoke it.
+          </p>
         </ShareDialog>
       )}
     </>
@@ -114,7 +126,10 @@ const destructiveActions = {
     warning:
       'The app recovers automatically once most of its keepers are back. A restart continues from the latest copy that is online now, and loses any calls that only the offline keepers have. Do this only if they are gone for good.',
   },
-  end: { verb: 'End', warning: 'The app stops for everyone, and its data is deleted. This cannot be undone.' },
+  end: {
+    verb: 'End',
+    warning: 'The app stops for everyone, and its data is deleted. This cannot be undone.',
+  },
 } as const;
 
 /** Restart is offered only while the app has a problem. */
@@ -139,14 +154,20 @@ export function OwnerButtons({ app, info }: OwnedAppProps) {
         <ConfirmDialog
           title={`${destructiveActions[pendingAction].verb} “${info.name}”?`}
           action={`${destructiveActions[pendingAction].verb} app`}
-          yes={() => (pendingAction === 'end' ? app.end() : app.restart({ fromSnapshot })).then(close)}
+          yes={() =>
+            (pendingAction === 'end' ? app.end() : app.restart({ fromSnapshot })).then(close)
+          }
           onNo={close}
         >
           <p>{destructiveActions[pendingAction].warning}</p>
           {pendingAction === 'end' ? null : (
             <label className="tick">
-              <input type="checkbox" checked={fromSnapshot} onChange={({ target }) => setFromSnapshot(target.checked)} /> If no keeper is
-              online, use the last snapshot and lose all calls since
+              <input
+                type="checkbox"
+                checked={fromSnapshot}
+                onChange={({ target }) => setFromSnapshot(target.checked)}
+              />{' '}
+              If no keeper is online, use the last snapshot and lose all calls since
             </label>
           )}
         </ConfirmDialog>

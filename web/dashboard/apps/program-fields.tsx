@@ -33,7 +33,13 @@ export function ProgramFields({
             words={upgrading ? 'Replace programs' : 'Choose a .wasm file'}
             ending=".wasm"
             files={program.programs}
-            onChange={(programs) => onChange({ ...program, programs, code: code || (Object.keys(programs ?? {})[0] ?? '') })}
+            onChange={(programs) =>
+              onChange({
+                ...program,
+                programs,
+                code: code || (Object.keys(programs ?? {})[0] ?? ''),
+              })
+            }
           />
           <Field
             label="Command line"
@@ -83,7 +89,8 @@ function FilesField({
   onChange: (files: Files | undefined) => void;
 }) {
   const entries = Object.entries(files);
-  const change = (to: (readonly [string, File])[]) => onChange(to.length === 0 ? undefined : Object.fromEntries(to));
+  const change = (to: (readonly [string, File])[]) =>
+    onChange(to.length === 0 ? undefined : Object.fromEntries(to));
   return (
     <>
       {entries.length === 0 ? null : (
@@ -110,7 +117,12 @@ function FilesField({
           label={label}
           words={words}
           accept={ending}
-          onFiles={(chosen) => change([...entries, ...chosen.map(({ path, file }) => [path.replace(ending, ''), file] as const)])}
+          onFiles={(chosen) =>
+            change([
+              ...entries,
+              ...chosen.map(({ path, file }) => [path.replace(ending, ''), file] as const),
+            ])
+          }
         />
       </div>
     </>

@@ -7,9 +7,16 @@ import { Field, type FormValues } from '../components/form-fields.tsx';
 
 type Settings = Pick<AppInfo, 'name' | 'replicas' | 'callMs' | 'access' | 'args'>;
 
-const argsText = (args: unknown) => (args === undefined || args === null ? '' : JSON.stringify(args, plainJsonReplacer));
+const argsText = (args: unknown) =>
+  args === undefined || args === null ? '' : JSON.stringify(args, plainJsonReplacer);
 
-export const AppSettingsFields = ({ settings, hasArgs }: { settings: Settings; hasArgs: boolean }) => (
+export const AppSettingsFields = ({
+  settings,
+  hasArgs,
+}: {
+  settings: Settings;
+  hasArgs: boolean;
+}) => (
   <div className="app-settings">
     <Field label="Name" name="name" required maxLength={200} defaultValue={settings.name} />
     <Field
@@ -42,14 +49,21 @@ export const AppSettingsFields = ({ settings, hasArgs }: { settings: Settings; h
       />
     ) : null}
     <label className="tick">
-      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only people I invite may call this app
+      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only
+      people I invite may call this app
     </label>
   </div>
 );
 
-/** Unedited arguments retain their value, because JSON cannot represent every value. @throws Error with a message for the user */
+/**
+ * Unedited arguments retain their value, because JSON cannot represent every value.
+ * @throws Error with a message for the user
+ */
 export function parseAppSettings(entered: FormValues, before: Settings): Settings {
-  const args = entered('args') === argsText(before.args) ? { value: before.args } : parseJsonField(entered('args'));
+  const args =
+    entered('args') === argsText(before.args)
+      ? { value: before.args }
+      : parseJsonField(entered('args'));
   if ('sentence' in args) throw new Error(`The arguments are not valid JSON: ${args.sentence}`);
   return {
     name: entered('name'),

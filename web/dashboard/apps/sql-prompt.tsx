@@ -7,10 +7,17 @@ import { PlainResponse } from './line-prompt.tsx';
 
 const rowsShownMax = 200;
 const columnsShownMax = 100;
-const responseSchema = v.object({ columns: v.array(v.string()), rows: v.array(v.array(v.unknown())), changes: v.number() });
+const responseSchema = v.object({
+  columns: v.array(v.string()),
+  rows: v.array(v.array(v.unknown())),
+  changes: v.number(),
+});
 
 const suggestions: readonly CallSuggestion[] = [
-  { label: 'Create a table', line: 'create table notes (id integer primary key, text, at default current_timestamp)' },
+  {
+    label: 'Create a table',
+    line: 'create table notes (id integer primary key, text, at default current_timestamp)',
+  },
   { label: 'Add a row', line: "insert into notes (text) values ('Hello, everybody')" },
   { label: 'Read the table', line: 'select * from notes' },
   { label: 'List tables', line: "select name, sql from sqlite_schema where type = 'table'" },
@@ -29,7 +36,8 @@ function Rows({ answer }: { answer: unknown }) {
   if (!v.is(responseSchema, answer)) return <PlainResponse answer={answer} />;
   const { rows, changes } = answer;
   const columns = answer.columns.slice(0, columnsShownMax);
-  if (columns.length === 0) return <p className="mute">{changes === 0 ? 'Done.' : `${plural(changes, 'row')} changed.`}</p>;
+  if (columns.length === 0)
+    return <p className="mute">{changes === 0 ? 'Done.' : `${plural(changes, 'row')} changed.`}</p>;
   return (
     <>
       <table className="compact">
@@ -62,5 +70,11 @@ function Rows({ answer }: { answer: unknown }) {
 
 function Cell({ value }: { value: unknown }) {
   if (value === null) return <td className="mute">NULL</td>;
-  return <td>{typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint' ? value : formatInline(value)}</td>;
+  return (
+    <td>
+      {typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint'
+        ? value
+        : formatInline(value)}
+    </td>
+  );
 }

@@ -39,13 +39,22 @@ export const appTemplates: readonly AppTemplate[] = [
 ];
 
 /** @throws Error with a message for the user */
-export async function fetchTemplateFiles({ library, shared = {} }: AppSample): Promise<{ library: string; shared: Record<string, Blob> }> {
-  const files = await Promise.all(Object.entries(shared).map(async ([name, url]) => [name, await fetchBlob(url)] as const));
-  return { library: library === undefined ? '' : await (await fetchBlob(library)).text(), shared: Object.fromEntries(files) };
+export async function fetchTemplateFiles({
+  library,
+  shared = {},
+}: AppSample): Promise<{ library: string; shared: Record<string, Blob> }> {
+  const files = await Promise.all(
+    Object.entries(shared).map(async ([name, url]) => [name, await fetchBlob(url)] as const),
+  );
+  return {
+    library: library === undefined ? '' : await (await fetchBlob(library)).text(),
+    shared: Object.fromEntries(files),
+  };
 }
 
 async function fetchBlob(url: string): Promise<Blob> {
   const response = await fetch(url).catch(() => undefined);
-  if (response?.ok !== true) throw new Error(`Could not download ${url}, which this sample needs. Try again in a moment.`);
+  if (response?.ok !== true)
+    throw new Error(`Could not download ${url}, which this sample needs. Try again in a moment.`);
   return response.blob();
 }

@@ -12,7 +12,10 @@ const strokeSchema = v.object({
 });
 export type Stroke = v.InferOutput<typeof strokeSchema>;
 
-const responseSchema = v.object({ strokes: v.array(v.looseObject({ number: v.number() })), wiped: v.number() });
+const responseSchema = v.object({
+  strokes: v.array(v.looseObject({ number: v.number() })),
+  wiped: v.number(),
+});
 
 export interface WhiteboardState {
   /** The number of the last stroke received. */
@@ -23,10 +26,14 @@ export const emptyBoard: WhiteboardState = { seen: 0, strokes: [] };
 
 /** @throws Error if the response is not a whiteboard's */
 export function applyBoardResponse(board: WhiteboardState, response: unknown): WhiteboardState {
-  if (!v.is(responseSchema, response)) throw new Error('This app did not send a valid whiteboard response.');
+  if (!v.is(responseSchema, response))
+    throw new Error('This app did not send a valid whiteboard response.');
   const fresh = response.strokes.filter(({ number }) => number > board.seen);
   const remaining = board.strokes.filter(({ number }) => number > response.wiped);
   if (fresh.length === 0 && remaining.length === board.strokes.length) return board;
   const drawn = fresh.flatMap((stroke) => (v.is(strokeSchema, stroke) ? [stroke] : []));
-  return { seen: fresh.at(-1)?.number ?? board.seen, strokes: [...remaining, ...drawn].slice(-strokesMax) };
+  return {
+    seen: fresh.at(-1)?.number ?? board.seen,
+    strokes: [...remaining, ...drawn].slice(-strokesMax),
+  };
 }

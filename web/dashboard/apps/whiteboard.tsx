@@ -6,7 +6,13 @@ import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Problem } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../formatting/format.ts';
-import { coordinatesMax, emptyBoard, pens, applyBoardResponse, type Stroke } from './whiteboard-state.ts';
+import {
+  coordinatesMax,
+  emptyBoard,
+  pens,
+  applyBoardResponse,
+  type Stroke,
+} from './whiteboard-state.ts';
 
 const pollEveryMs = 400;
 
@@ -39,7 +45,9 @@ export function Whiteboard({ app }: { app: App }) {
     const stroke = { pen, points: points.slice(0, coordinatesMax) };
     setPoints([]);
     setSent((before) => [...before, stroke]);
-    run(() => call({ stroke }).finally(() => setSent((before) => before.filter((each) => each !== stroke))));
+    run(() =>
+      call({ stroke }).finally(() => setSent((before) => before.filter((each) => each !== stroke))),
+    );
   };
   const extend = (event: PointerEvent<SVGSVGElement>) => {
     if (points.length === 0 || !event.isPrimary) return;
@@ -102,6 +110,8 @@ const Line = memo(function Line({ stroke }: { stroke: Stroke }) {
 });
 
 function pointOf({ currentTarget, clientX, clientY }: PointerEvent<SVGSVGElement>): number[] {
-  const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(currentTarget.getScreenCTM()!.inverse());
+  const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(
+    currentTarget.getScreenCTM()!.inverse(),
+  );
   return [Math.round(x), Math.round(y)];
 }

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { chartSvg, heatSvg, ticksOf } from './figure-svg.ts';
 
-const isWhole = (text: string) => text.startsWith('<svg ') && text.trimEnd().endsWith('</svg>') && !text.includes('NaN');
+const isWhole = (text: string) =>
+  text.startsWith('<svg ') && text.trimEnd().endsWith('</svg>') && !text.includes('NaN');
 
 describe('SVG figures', () => {
   it('have round axis ticks', () => {
@@ -32,8 +33,14 @@ describe('SVG figures', () => {
 
   it('handle a single value and no values', () => {
     const one = { name: 'one', y: [5], colour: '--tide', kind: 'bars' } as const;
-    expect(isWhole(chartSvg({ x: [2], series: [one], xLabel: 'x', yLabel: 'items', zero: true }))).toBe(true);
-    expect(isWhole(chartSvg({ x: [], series: [{ ...one, y: [], kind: 'line' }], xLabel: 'x', yLabel: 'y' }))).toBe(true);
+    expect(
+      isWhole(chartSvg({ x: [2], series: [one], xLabel: 'x', yLabel: 'items', zero: true })),
+    ).toBe(true);
+    expect(
+      isWhole(
+        chartSvg({ x: [], series: [{ ...one, y: [], kind: 'line' }], xLabel: 'x', yLabel: 'y' }),
+      ),
+    ).toBe(true);
   });
 
   it('draw a heat map with a cell for each number', () => {

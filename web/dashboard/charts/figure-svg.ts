@@ -1,4 +1,5 @@
-// Renders charts and heat maps as SVG for publication: white background, black text, labelled axes. Pure; fonts are the viewer's.
+// Renders charts and heat maps as SVG for publication: white background, black text, labelled axes.
+// Pure; fonts are the viewer's.
 import type { PlotSeries } from './plot-chart.tsx';
 import { heatColourOf } from './heat-colours.ts';
 import { roundStep } from './histogram.ts';
@@ -27,7 +28,12 @@ const inks: Readonly<Record<string, string>> = {
 };
 const inkOf = (colour: string) => inks[colour] ?? '#5b6966';
 
-const escaped = (text: string) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
+const escaped = (text: string) =>
+  text
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replaceAll('"', '&quot;');
 const coordinate = (value: number) => String(Math.round(value * 10) / 10);
 
 /** About `tickCount` round numbers from `min` to `max`. */
@@ -35,14 +41,20 @@ export function ticksOf(min: number, max: number, tickCount: number): number[] {
   const step = roundStep((max - min) / tickCount);
   const first = Math.ceil(min / step - 1e-9);
   const ticks: number[] = [];
-  for (let i = first; i * step <= max + step * 1e-9; i++) ticks.push(Number((i * step).toPrecision(12)));
+  for (let i = first; i * step <= max + step * 1e-9; i++)
+    ticks.push(Number((i * step).toPrecision(12)));
   return ticks;
 }
 
 const formatTick = (value: number) =>
-  Math.abs(value) >= 1e6 || (value !== 0 && Math.abs(value) < 1e-4) ? value.toExponential() : String(value);
+  Math.abs(value) >= 1e6 || (value !== 0 && Math.abs(value) < 1e-4)
+    ? value.toExponential()
+    : String(value);
 
-function rangeOf(lists: readonly ArrayLike<number>[], more: readonly number[]): readonly [least: number, most: number] {
+function rangeOf(
+  lists: readonly ArrayLike<number>[],
+  more: readonly number[],
+): readonly [least: number, most: number] {
   let [min, max] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
   for (const list of [...lists, more])
     for (let i = 0; i < list.length; i++) {
@@ -52,28 +64,46 @@ function rangeOf(lists: readonly ArrayLike<number>[], more: readonly number[]): 
       max = Math.max(max, value);
     }
   if (min > max) return [0, 1];
-  return min === max ? [min - (Math.abs(min) || 1) / 2, max + (Math.abs(max) || 1) / 2] : [min, max];
+  return min === max
+    ? [min - (Math.abs(min) || 1) / 2, max + (Math.abs(max) || 1) / 2]
+    : [min, max];
 }
 
-export function chartSvg({ x, series, bands = [], xLabel, yLabel, zero = false, mark = null }: ChartFigure): string {
+export function chartSvg({
+  x,
+  series,
+  bands = [],
+  xLabel,
+  yLabel,
+  zero = false,
+  mark = null,
+}: ChartFigure): string {
   const barWidth = x.length > 1 ? x[1]! - x[0]! : 1;
   const isBars = series.some(({ kind }) => kind === 'bars');
-  const [xMin, xMax] = rangeOf([x], isBars ? [x[0]! - barWidth / 2, x[x.length - 1]! + barWidth / 2] : []);
+  const [xMin, xMax] = rangeOf(
+    [x],
+    isBars ? [x[0]! - barWidth / 2, x[x.length - 1]! + barWidth / 2] : [],
+  );
   const [yLow, yHigh] = rangeOf(
     series.map(({ y }) => y),
     [...(zero ? [0] : []), ...(mark === null ? [] : [mark])],
   );
   const padding = (yHigh - yLow) * 0.04;
   const [yMin, yMax] = [zero && yLow === 0 ? 0 : yLow - padding, yHigh + padding];
-  const px = (value: number) => left + ((value - xMin) / (xMax - xMin)) * (figureWidth - left - right);
-  const py = (value: number) => figureHeight - bottom - ((value - yMin) / (yMax - yMin)) * (figureHeight - top - bottom);
+  const px = (value: number) =>
+    left + ((value - xMin) / (xMax - xMin)) * (figureWidth - left - right);
+  const py = (value: number) =>
+    figureHeight - bottom - ((value - yMin) / (yMax - yMin)) * (figureHeight - top - bottom);
 
   const pathOf = (y: ArrayLike<number>, dots: boolean) => {
     const steps: string[] = [];
     let draws = false;
     for (let i = 0; i < x.length; i++) {
       const is = Number.isFinite(x[i]!) && Number.isFinite(y[i]!);
-      if (is) steps.push(`${dots || !draws ? 'M' : 'L'}${coordinate(px(x[i]!))} ${coordinate(py(y[i]!))}${dots ? 'h0' : ''}`);
+      if (is)
+        steps.push(
+          `${dots || !draws ? 'M' : 'L'}${coordinate(px(x[i]!))} ${coordinate(py(y[i]!))}${dots ? 'h0' : ''}`,
+        );
       draws = is;
     }
     return steps.join('');
@@ -115,7 +145,12 @@ export function chartSvg({ x, series, bands = [], xLabel, yLabel, zero = false, 
   ]);
 }
 
-const axes = (xs: readonly number[], ys: readonly number[], px: (value: number) => number, py: (value: number) => number) =>
+const axes = (
+  xs: readonly number[],
+  ys: readonly number[],
+  px: (value: number) => number,
+  py: (value: number) => number,
+) =>
   [
     `<g stroke="#e3e3e3">${ys.map((y) => `<path d="M${left} ${coordinate(py(y))}H${figureWidth - right}"/>`).join('')}</g>`,
     `<path d="M${left} ${top}V${figureHeight - bottom}H${figureWidth - right}" fill="none" stroke="#333"/>`,
@@ -140,7 +175,10 @@ function legend(named: readonly PlotSeries[]): string {
 
 export function heatSvg({ x, y, values, xLabel, yLabel, unit }: HeatMap): string {
   const scaleWidth = 92;
-  const [wide, high] = [(figureWidth - left - right - scaleWidth) / x.length, (figureHeight - top - bottom) / y.length];
+  const [wide, high] = [
+    (figureWidth - left - right - scaleWidth) / x.length,
+    (figureHeight - top - bottom) / y.length,
+  ];
   const [min, max] = rangeOf(values, []);
   const cells = values.flatMap((row, r) =>
     row.map((value, c) =>
@@ -152,7 +190,9 @@ export function heatSvg({ x, y, values, xLabel, yLabel, unit }: HeatMap): string
   );
   const some = (axis: readonly (number | string)[], max: number) => {
     const step = Math.max(1, Math.ceil(axis.length / max));
-    return axis.flatMap((value, i) => (i % step === 0 ? [[typeof value === 'number' ? formatTick(value) : value, i] as const] : []));
+    return axis.flatMap((value, i) =>
+      i % step === 0 ? [[typeof value === 'number' ? formatTick(value) : value, i] as const] : [],
+    );
   };
   const scaleAt = figureWidth - scaleWidth + 4;
   const scaleHigh = figureHeight - top - bottom;
@@ -164,10 +204,16 @@ export function heatSvg({ x, y, values, xLabel, yLabel, unit }: HeatMap): string
   return svg(figureWidth, figureHeight, `${yLabel} by ${xLabel}`, [
     `<g shape-rendering="crispEdges">${cells.join('')}${steps.join('')}</g>`,
     `<g text-anchor="middle">${some(x, 8)
-      .map(([label, i]) => `<text x="${coordinate(left + (i + 0.5) * wide)}" y="${figureHeight - bottom + 18}">${escaped(label)}</text>`)
+      .map(
+        ([label, i]) =>
+          `<text x="${coordinate(left + (i + 0.5) * wide)}" y="${figureHeight - bottom + 18}">${escaped(label)}</text>`,
+      )
       .join('')}</g>`,
     `<g text-anchor="end">${some(y, 12)
-      .map(([label, i]) => `<text x="${left - 8}" y="${coordinate(top + (y.length - 0.5 - i) * high + 4)}">${escaped(label)}</text>`)
+      .map(
+        ([label, i]) =>
+          `<text x="${left - 8}" y="${coordinate(top + (y.length - 0.5 - i) * high + 4)}">${escaped(label)}</text>`,
+      )
       .join('')}</g>`,
     ticksOf(min, max, 5)
       .map(

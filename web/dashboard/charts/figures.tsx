@@ -6,7 +6,14 @@ import { count, formatSignificant } from '../formatting/format.ts';
 import { heatColourOf } from './heat-colours.ts';
 import type { PlotChartProps, PlotSeries } from './plot-chart.tsx';
 import { SaveFigure } from './save-figure.tsx';
-import type { Bitmap, TableValue, Drawing, HeatMap, LineChart, TableData } from './result-shapes.ts';
+import type {
+  Bitmap,
+  TableValue,
+  Drawing,
+  HeatMap,
+  LineChart,
+  TableData,
+} from './result-shapes.ts';
 
 const Chart = lazy(() =>
   import('./plot-chart.tsx').then(
@@ -16,21 +23,36 @@ const Chart = lazy(() =>
 );
 
 const NoChart = ({ label }: PlotChartProps) => (
-  <p className="mute sm">This chart could not be loaded: {label}. Reload the page when the server is reachable.</p>
+  <p className="mute sm">
+    This chart could not be loaded: {label}. Reload the page when the server is reachable.
+  </p>
 );
 
 /** Series colours. Legends also name each series, so colour is not the only cue. */
-export const lineColours = ['--tide', '--dusk', '--violet', '--coral', '--sea', '--moss', '--mute'] as const;
+export const lineColours = [
+  '--tide',
+  '--dusk',
+  '--violet',
+  '--coral',
+  '--sea',
+  '--moss',
+  '--mute',
+] as const;
 export const colourOf = (index: number) => lineColours[Math.min(index, lineColours.length - 1)]!;
 
 export const Plot = (props: PlotChartProps) => (
-  <Suspense fallback={<Skeleton lines={Math.max(3, Math.floor(props.height / 30))} label="Loading the chart" />}>
+  <Suspense
+    fallback={
+      <Skeleton lines={Math.max(3, Math.floor(props.height / 30))} label="Loading the chart" />
+    }
+  >
     <Chart {...props} />
   </Suspense>
 );
 
 const formatValue = (value: number) => formatSignificant(value, 3);
-const formatAxisValue = (value: number | string) => (typeof value === 'number' ? formatValue(value) : value);
+const formatAxisValue = (value: number | string) =>
+  typeof value === 'number' ? formatValue(value) : value;
 
 export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart) {
   const drawn: PlotSeries[] = [];
@@ -39,7 +61,10 @@ export function LineFigure({ title, x, xLabel, yLabel, series, mark }: LineChart
     const colour = colourOf(i);
     drawn.push({ name, y, colour, kind: 'line' });
     if (band === null) return;
-    drawn.push({ name: `${name}, high`, y: band.high, colour, kind: 'edge' }, { name: `${name}, low`, y: band.low, colour, kind: 'edge' });
+    drawn.push(
+      { name: `${name}, high`, y: band.high, colour, kind: 'edge' },
+      { name: `${name}, low`, y: band.low, colour, kind: 'edge' },
+    );
     bands.push([drawn.length - 2, drawn.length - 1]);
   });
   return (
@@ -93,14 +118,17 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
       row.forEach((value, c) => {
         // Image rows run top to bottom, but the y axis runs bottom to top.
         const at = ((y.length - 1 - r) * x.length + c) * 4;
-        if (Number.isFinite(value)) pixels.data.set([...heatColourOf((value - min) / (max - min || 1)), 255], at);
+        if (Number.isFinite(value))
+          pixels.data.set([...heatColourOf((value - min) / (max - min || 1)), 255], at);
       }),
     );
     context.putImageData(pixels, 0, 0);
   }, [x, y, values, min, max]);
   // Both ends of the axis, and the middle value if there is one.
   const ends = (axis: readonly (number | string)[]) =>
-    axis.length < 3 ? [...new Set([axis[0]!, axis.at(-1)!])] : [axis[0]!, axis[Math.floor((axis.length - 1) / 2)]!, axis.at(-1)!];
+    axis.length < 3
+      ? [...new Set([axis[0]!, axis.at(-1)!])]
+      : [axis[0]!, axis[Math.floor((axis.length - 1) / 2)]!, axis.at(-1)!];
   return (
     <figure className="drawn heat" aria-labelledby={id}>
       <figcaption id={id}>
@@ -108,7 +136,10 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
         <span className="sm mute">
           {formatValue(min)} <i className="heat-scale" /> {formatValue(max)} {unit}
         </span>
-        <SaveFigure name={title || 'heat map'} draw={({ heatSvg }) => heatSvg({ title, x, y, values, xLabel, yLabel, unit })} />
+        <SaveFigure
+          name={title || 'heat map'}
+          draw={({ heatSvg }) => heatSvg({ title, x, y, values, xLabel, yLabel, unit })}
+        />
       </figcaption>
       <div className="heat-body">
         <span className="heat-y-label sm mute">{yLabel}</span>
@@ -141,7 +172,9 @@ export function HeatMapFigure({ title, x, y, values, xLabel, yLabel, unit }: Hea
 export function BitmapFigure({ title, width, height, rgba }: Bitmap) {
   const canvas = useRef<HTMLCanvasElement>(null);
   useEffect(() => {
-    canvas.current?.getContext('2d')?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
+    canvas.current
+      ?.getContext('2d')
+      ?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
   }, [width, height, rgba]);
   return (
     <figure className="drawn">
@@ -158,7 +191,10 @@ export function BitmapFigure({ title, width, height, rgba }: Bitmap) {
   );
 }
 
-/** In an `img` element the SVG can neither run scripts nor load resources. The background is white, as its author will have assumed. */
+/**
+ * In an `img` element the SVG can neither run scripts nor load resources. The background is white,
+ * as its author will have assumed.
+ */
 export function DrawingFigure({ title, svg }: Drawing) {
   const named = /<title[^>]*>([^<]{1,300})/.exec(svg)?.[1];
   const address = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(svg)}`;
@@ -175,10 +211,13 @@ export function DrawingFigure({ title, svg }: Drawing) {
   );
 }
 
-const formatCell = (cell: TableValue) => (cell === null ? '' : typeof cell === 'number' ? formatSignificant(cell, 5) : String(cell));
+const formatCell = (cell: TableValue) =>
+  cell === null ? '' : typeof cell === 'number' ? formatSignificant(cell, 5) : String(cell);
 
 export function TableFigure({ title, columns, rows, all }: TableData) {
-  const areNumbers = columns.map((_, i) => rows.every((row) => row[i] === null || typeof row[i] === 'number'));
+  const areNumbers = columns.map((_, i) =>
+    rows.every((row) => row[i] === null || typeof row[i] === 'number'),
+  );
   return (
     <figure className="drawn">
       {title === '' ? null : (

@@ -11,6 +11,7 @@ const scale = [
 export function heatColourOf(share: number): readonly [number, number, number] {
   const position = Math.min(0.999_999, Math.max(0, share)) * (scale.length - 1);
   const [from, to] = [scale[Math.floor(position)]!, scale[Math.floor(position) + 1]!];
-  const mix = (i: 0 | 1 | 2) => Math.round(from[i] + (to[i] - from[i]) * (position - Math.floor(position)));
+  const mix = (i: 0 | 1 | 2) =>
+    Math.round(from[i] + (to[i] - from[i]) * (position - Math.floor(position)));
   return [mix(0), mix(1), mix(2)];
 }

@@ -13,13 +13,19 @@ describe('a histogram', () => {
     expect(histogramOf([-3, -1, Number.NaN, 2]).reduce((sum, { count }) => sum + count, 0)).toBe(3);
     expect(histogramOf([4, 4, 4])).toEqual([{ from: 4, to: 4, count: 3 }]);
     expect(histogramOf([Number.NaN])).toEqual([]);
-    expect(histogramOf([0.1, 0.2, 0.3, 0.1 + 0.2]).reduce((sum, { count }) => sum + count, 0)).toBe(4);
+    expect(histogramOf([0.1, 0.2, 0.3, 0.1 + 0.2]).reduce((sum, { count }) => sum + count, 0)).toBe(
+      4,
+    );
   });
   it('limits the number of bins', () => {
-    expect(histogramOf(Float64Array.from({ length: 100_000 }, (_, i) => i ** 2)).length).toBeLessThanOrEqual(41);
+    expect(
+      histogramOf(Float64Array.from({ length: 100_000 }, (_, i) => i ** 2)).length,
+    ).toBeLessThanOrEqual(41);
   });
   it('steps by 1, 2 or 5', () =>
-    expect([0.03, 0.2, 1, 7, 210].map(roundStep).map((n) => Number(n.toPrecision(3)))).toEqual([0.05, 0.2, 1, 10, 500]));
+    expect([0.03, 0.2, 1, 7, 210].map(roundStep).map((n) => Number(n.toPrecision(3)))).toEqual([
+      0.05, 0.2, 1, 10, 500,
+    ]));
   it('computes summary statistics', () => {
     expect(statisticsOf([3, 1, 2, Number.NaN])).toEqual({ min: 1, median: 2, max: 3, mean: 2 });
     expect(statisticsOf([])).toBeNull();

@@ -28,23 +28,35 @@ export function histogramOf(values: ArrayLike<number>): Bin[] {
   const counts = new Uint32Array(bins);
   for (let i = 0; i < values.length; i++) {
     const value = values[i]!;
-    if (Number.isFinite(value)) counts[Math.min(bins - 1, Math.max(0, Math.floor(value / step) - first))]!++;
+    if (Number.isFinite(value))
+      counts[Math.min(bins - 1, Math.max(0, Math.floor(value / step) - first))]!++;
   }
-  return Array.from(counts, (each, i) => ({ from: roundOff((first + i) * step), to: roundOff((first + i + 1) * step), count: each }));
+  return Array.from(counts, (each, i) => ({
+    from: roundOff((first + i) * step),
+    to: roundOff((first + i + 1) * step),
+    count: each,
+  }));
 }
 
 /** The smallest step of 1, 2 or 5 times a power of ten that is at least the argument. */
 export function roundStep(min: number): number {
   const power = 10 ** Math.floor(Math.log10(min));
-  return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= min * 0.999_999) ?? 10 * power;
+  return (
+    [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= min * 0.999_999) ??
+    10 * power
+  );
 }
 
 /** Removes floating-point noise, as in 0.1 + 0.2. */
 const roundOff = (value: number) => Number(value.toPrecision(12));
 
 /** Minimum, median, maximum and mean; null if there are no finite values. */
-export function statisticsOf(values: ArrayLike<number>): { min: number; median: number; max: number; mean: number } | null {
-  const sorted = Float64Array.from(Array.from(values).filter((value) => Number.isFinite(value))).sort();
+export function statisticsOf(
+  values: ArrayLike<number>,
+): { min: number; median: number; max: number; mean: number } | null {
+  const sorted = Float64Array.from(
+    Array.from(values).filter((value) => Number.isFinite(value)),
+  ).sort();
   if (sorted.length === 0) return null;
   const mean = sorted.reduce((sum, value) => sum + value, 0) / sorted.length;
   const half = sorted.length >> 1;

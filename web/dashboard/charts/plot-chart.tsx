@@ -55,10 +55,16 @@ export function PlotChart(props: PlotChartProps) {
     const dark = matchMedia('(prefers-color-scheme: dark)');
     const draw = () => {
       chart.current?.destroy();
-      chart.current = new uPlot(optionsOf(latest.current, element), dataOf(latest.current), element);
+      chart.current = new uPlot(
+        optionsOf(latest.current, element),
+        dataOf(latest.current),
+        element,
+      );
     };
     draw();
-    const sized = new ResizeObserver(() => chart.current?.setSize({ width: element.clientWidth, height }));
+    const sized = new ResizeObserver(() =>
+      chart.current?.setSize({ width: element.clientWidth, height }),
+    );
     sized.observe(element);
     dark.addEventListener('change', draw);
     return () => {
@@ -86,9 +92,14 @@ function optionsOf(
 ): uPlot.Options {
   const style = getComputedStyle(element);
   const colour = (name: string) => style.getPropertyValue(name).trim();
-  // Bars cover adjacent ranges, so they almost touch. A single bar is capped, or it would fill the chart.
+  // Bars cover adjacent ranges, so they almost touch. A single bar is capped, or it would fill the
+  // chart.
   const barPixelsMax = xs.length > 1 ? Infinity : 100;
-  const barWidth = series.some(({ kind }) => kind === 'bars') ? (xs.length > 1 ? xs[1]! - xs[0]! : 1) : 0;
+  const barWidth = series.some(({ kind }) => kind === 'bars')
+    ? xs.length > 1
+      ? xs[1]! - xs[0]!
+      : 1
+    : 0;
   const font = `12px ${style.fontFamily}`;
   const axis = {
     stroke: colour('--mute'),
@@ -106,10 +117,16 @@ function optionsOf(
       x: {
         time: false,
         ...(barWidth > 0 && {
-          range: (_: uPlot, min: number, max: number): [number, number] => [min - barWidth / 2, max + barWidth / 2],
+          range: (_: uPlot, min: number, max: number): [number, number] => [
+            min - barWidth / 2,
+            max + barWidth / 2,
+          ],
         }),
       },
-      y: { range: (_, min, max) => rangeOf(Math.min(min, mark ?? min), Math.max(max, mark ?? max), zero === true) },
+      y: {
+        range: (_, min, max) =>
+          rangeOf(Math.min(min, mark ?? min), Math.max(max, mark ?? max), zero === true),
+      },
     },
     axes: [
       {
@@ -117,20 +134,46 @@ function optionsOf(
         label: xLabel,
         labelSize: 18,
         size: 30,
-        values: (_, ticks) => ticks.map((tick) => (formatX === undefined ? formatSignificant(tick, axisDigits) : formatX(tick))),
+        values: (_, ticks) =>
+          ticks.map((tick) =>
+            formatX === undefined ? formatSignificant(tick, axisDigits) : formatX(tick),
+          ),
       },
-      { ...axis, label: yLabel, labelSize: 18, size: 62, values: (_, ticks) => ticks.map((tick) => formatSignificant(tick, axisDigits)) },
+      {
+        ...axis,
+        label: yLabel,
+        labelSize: 18,
+        size: 62,
+        values: (_, ticks) => ticks.map((tick) => formatSignificant(tick, axisDigits)),
+      },
     ],
     series: [
       {},
       ...series.map(({ name, colour: named, kind }): uPlot.Series => {
         const stroke = colour(named);
         const shared = { label: name, stroke, width: 2 };
-        if (kind === 'points') return { ...shared, width: 0, paths: () => null, points: { show: true, size: 4, fill: stroke, stroke } };
+        if (kind === 'points')
+          return {
+            ...shared,
+            width: 0,
+            paths: () => null,
+            points: { show: true, size: 4, fill: stroke, stroke },
+          };
         if (kind === 'bars')
-          return { ...shared, width: 0, fill: stroke, paths: uPlot.paths.bars!({ size: [0.92, barPixelsMax] }), points: { show: false } };
-        if (kind === 'edge') return { ...shared, width: 0.5, stroke: `${stroke}66`, points: { show: false } };
-        return { ...shared, ...(kind === 'area' && { fill: `${stroke}44` }), points: { show: false } };
+          return {
+            ...shared,
+            width: 0,
+            fill: stroke,
+            paths: uPlot.paths.bars!({ size: [0.92, barPixelsMax] }),
+            points: { show: false },
+          };
+        if (kind === 'edge')
+          return { ...shared, width: 0.5, stroke: `${stroke}66`, points: { show: false } };
+        return {
+          ...shared,
+          ...(kind === 'area' && { fill: `${stroke}44` }),
+          points: { show: false },
+        };
       }),
     ],
     ...(bands !== undefined && {

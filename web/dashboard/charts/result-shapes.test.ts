@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { bitmapOf, heatMapOf, lineChartOf, pictureSize, rowsMax, reducedSummaryOf, tileOf } from './result-shapes.ts';
+import {
+  bitmapOf,
+  heatMapOf,
+  lineChartOf,
+  pictureSize,
+  rowsMax,
+  reducedSummaryOf,
+  tileOf,
+} from './result-shapes.ts';
 
 describe('charts of a reduced value', () => {
   it('draws pairs and objects of numbers, largest first, twenty at most', () => {
@@ -21,13 +29,17 @@ describe('charts of a reduced value', () => {
       ],
       figures: [],
     });
-    const many = reducedSummaryOf(Object.fromEntries(Array.from({ length: 50 }, (_, i) => [`k${i}`, i])));
+    const many = reducedSummaryOf(
+      Object.fromEntries(Array.from({ length: 50 }, (_, i) => [`k${i}`, i])),
+    );
     expect(many?.charts[0]).toMatchObject({ all: 50 });
     expect(many?.charts[0]?.bars).toHaveLength(20);
   });
 
   it('finds charts inside an object, and its numbers beside them', () => {
-    expect(reducedSummaryOf({ lines: 3, totalWords: 9, words: [['and', 2]], note: 'x' })).toMatchObject({
+    expect(
+      reducedSummaryOf({ lines: 3, totalWords: 9, words: [['and', 2]], note: 'x' }),
+    ).toMatchObject({
       charts: [{ title: 'words', bars: [['and', 2]], all: 1 }],
       figures: [
         ['lines', 3],
@@ -36,25 +48,33 @@ describe('charts of a reduced value', () => {
     });
   });
 
-  it.each([[null], [7], [[]], [[1, 2]], ['text'], [{}], [{ a: 'x' }], [new Uint8Array(3)], [[['a', Number.NaN]]]])(
-    'draws no chart of %j',
-    (value) => expect(reducedSummaryOf(value)).toBeNull(),
-  );
+  it.each([
+    [null],
+    [7],
+    [[]],
+    [[1, 2]],
+    ['text'],
+    [{}],
+    [{ a: 'x' }],
+    [new Uint8Array(3)],
+    [[['a', Number.NaN]]],
+  ])('draws no chart of %j', (value) => expect(reducedSummaryOf(value)).toBeNull());
 });
 
 describe('a drawing and a table of a reduced value', () => {
   const svg = '<svg xmlns="http://www.w3.org/2000/svg"/>';
 
-  it.each([svg, `\n${svg}`, `<?xml version="1.0"?>\n<!DOCTYPE svg PUBLIC "-//W3C//DTD SVG 1.1//EN" "x">\n${svg}`])(
-    'is the SVG %j',
-    (text) => {
-      expect(reducedSummaryOf(text)).toMatchObject({ drawings: [{ title: '', svg: text }] });
-      expect(reducedSummaryOf({ theTree: text, note: 'a<svg' })).toMatchObject({
-        drawings: [{ title: 'the tree', svg: text }],
-        texts: [['note', 'a<svg']],
-      });
-    },
-  );
+  it.each([
+    svg,
+    `\n${svg}`,
+    `<?xml version="1.0"?>\n<!DOCTYPE svg PUBLIC "-//W3C//DTD SVG 1.1//EN" "x">\n${svg}`,
+  ])('is the SVG %j', (text) => {
+    expect(reducedSummaryOf(text)).toMatchObject({ drawings: [{ title: '', svg: text }] });
+    expect(reducedSummaryOf({ theTree: text, note: 'a<svg' })).toMatchObject({
+      drawings: [{ title: 'the tree', svg: text }],
+      texts: [['note', 'a<svg']],
+    });
+  });
 
   it('has a column for each key of any row', () => {
     const rows = [
@@ -71,14 +91,17 @@ describe('a drawing and a table of a reduced value', () => {
     };
     expect(reducedSummaryOf(rows)?.tables).toEqual([{ ...table, title: '' }]);
     expect(reducedSummaryOf({ byMonth: rows })?.tables).toEqual([{ ...table, title: 'by month' }]);
-    expect(reducedSummaryOf(Array.from({ length: 1_000 }, (_, n) => ({ n })))?.tables[0]).toMatchObject({
+    expect(
+      reducedSummaryOf(Array.from({ length: 1_000 }, (_, n) => ({ n })))?.tables[0],
+    ).toMatchObject({
       all: 1_000,
       rows: { length: rowsMax },
     });
   });
 
-  it.each([[[{ a: [1] }]], [[{}]], [[{ a: 1 }, 2]], ['see <svg>']])('does not treat %j as either', (value) =>
-    expect(reducedSummaryOf(value)).toBeNull(),
+  it.each([[[{ a: [1] }]], [[{}]], [[{ a: 1 }, 2]], ['see <svg>']])(
+    'does not treat %j as either',
+    (value) => expect(reducedSummaryOf(value)).toBeNull(),
   );
 });
 

@@ -77,7 +77,11 @@ export const barsMax = 20;
 const pictureSideMax = 16_384;
 
 const isPair = (value: unknown): value is Pair =>
-  Array.isArray(value) && value.length === 2 && typeof value[0] === 'string' && typeof value[1] === 'number' && Number.isFinite(value[1]);
+  Array.isArray(value) &&
+  value.length === 2 &&
+  typeof value[0] === 'string' &&
+  typeof value[1] === 'number' &&
+  Number.isFinite(value[1]);
 
 function pairsOf(value: unknown): readonly Pair[] | null {
   if (value instanceof Map) return pairsOf([...value]);
@@ -99,13 +103,23 @@ const spaced = (key: string) =>
     .replace(/([a-z0-9])([A-Z])/g, '$1 $2')
     .toLowerCase();
 
-/** The drawable parts of a reduced value, or null if there are none. SVG text becomes a drawing, a list of objects a table, and pairs or an object of numbers a bar chart. `{ x, y, values }` is a heat map, `{ x, series: [{ name, y, low, high }] }` a line chart with bands, and `{ width, height, rgba }` an image. An object may contain any of these, plus plain numbers and strings. */
+/**
+ * The drawable parts of a reduced value, or null if there are none. SVG text becomes a drawing, a
+ * list of objects a table, and pairs or an object of numbers a bar chart. `{ x, y, values }` is a
+ * heat map, `{ x, series: [{ name, y, low, high }] }` a line chart with bands, and
+ * `{ width, height, rgba }` an image. An object may contain any of these, plus plain numbers and
+ * strings.
+ */
 export function reducedSummaryOf(reduced: unknown): ReducedSummary | null {
   const whole = pairsOf(reduced);
   if (whole !== null) return { ...noSummary, charts: [chartOf('', whole)] };
-  const itself = [drawingOf, tableOf, heatMapOf, lineChartOf, bitmapOf].some((shapeOf) => shapeOf(reduced) !== null);
+  const itself = [drawingOf, tableOf, heatMapOf, lineChartOf, bitmapOf].some(
+    (shapeOf) => shapeOf(reduced) !== null,
+  );
   if (!itself && fieldsOf(reduced) === null) return null;
-  const parts = itself ? [['', reduced] as const] : Object.entries(reduced as object).map(([key, value]) => [spaced(key), value] as const);
+  const parts = itself
+    ? [['', reduced] as const]
+    : Object.entries(reduced as object).map(([key, value]) => [spaced(key), value] as const);
   const all = <T>(shapeOf: (value: unknown, title: string) => T | null, max = 4) =>
     parts
       .map(([title, value]) => shapeOf(value, title))
@@ -125,33 +139,57 @@ export function reducedSummaryOf(reduced: unknown): ReducedSummary | null {
   if (Object.values(summary).every((drawn) => drawn.length === 0)) return null;
   return {
     ...summary,
-    figures: all((value, title) => (typeof value === 'number' && Number.isFinite(value) ? ([title, value] as const) : null), 8),
-    texts: all((value, title) => (typeof value === 'string' && drawingOf(value) === null ? ([title, value] as const) : null)),
+    figures: all(
+      (value, title) =>
+        typeof value === 'number' && Number.isFinite(value) ? ([title, value] as const) : null,
+      8,
+    ),
+    texts: all((value, title) =>
+      typeof value === 'string' && drawingOf(value) === null ? ([title, value] as const) : null,
+    ),
   };
 }
 
-const noSummary: ReducedSummary = { drawings: [], tables: [], charts: [], heatmaps: [], lines: [], images: [], figures: [], texts: [] };
+const noSummary: ReducedSummary = {
+  drawings: [],
+  tables: [],
+  charts: [],
+  heatmaps: [],
+  lines: [],
+  images: [],
+  figures: [],
+  texts: [],
+};
 
 export const rowsMax = 100;
 const tableColumnsMax = 20;
 
 export function drawingOf(value: unknown, title = ''): Drawing | null {
   // Plotting programs put an XML declaration, a DOCTYPE and comments first.
-  return typeof value === 'string' && /^\s*(<\?xml|<!DOCTYPE svg|<!--|<svg[\s>])/.test(value) && /<svg[\s>]/.test(value.slice(0, 4_000))
+  return typeof value === 'string' &&
+    /^\s*(<\?xml|<!DOCTYPE svg|<!--|<svg[\s>])/.test(value) &&
+    /<svg[\s>]/.test(value.slice(0, 4_000))
     ? { title, svg: value }
     : null;
 }
 
 function tableOf(value: unknown, title = ''): TableData | null {
   if (!Array.isArray(value) || value.length === 0) return null;
-  const isCell = (each: unknown): each is TableValue => each === null || ['string', 'number', 'boolean'].includes(typeof each);
-  const isRow = (row: unknown): row is Record<string, TableValue> => fieldsOf(row) !== null && Object.values(row as object).every(isCell);
+  const isCell = (each: unknown): each is TableValue =>
+    each === null || ['string', 'number', 'boolean'].includes(typeof each);
+  const isRow = (row: unknown): row is Record<string, TableValue> =>
+    fieldsOf(row) !== null && Object.values(row as object).every(isCell);
   const rows = value.slice(0, rowsMax);
   if (!rows.every(isRow)) return null;
   const columns = [...new Set(rows.flatMap(Object.keys))].slice(0, tableColumnsMax);
   return columns.length === 0
     ? null
-    : { title, columns, rows: rows.map((row) => columns.map((column) => row[column] ?? null)), all: value.length };
+    : {
+        title,
+        columns,
+        rows: rows.map((row) => columns.map((column) => row[column] ?? null)),
+        all: value.length,
+      };
 }
 
 /** Limits for heat maps and lines, both more than a screen can show. */
@@ -160,7 +198,9 @@ const pointsMax = 200_000;
 
 type Fields<T> = Partial<Record<keyof T, unknown>>;
 const fieldsOf = <T>(value: unknown): Fields<T> | null =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value) ? (value as Fields<T>) : null;
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value)
+    ? (value as Fields<T>)
+    : null;
 const textOf = (value: unknown) => (typeof value === 'string' ? value.slice(0, 120) : '');
 const numbersOf = (value: unknown): number[] | null => {
   if (!Array.isArray(value) && !(ArrayBuffer.isView(value) && 'length' in value)) return null;
@@ -172,11 +212,15 @@ export function heatMapOf(value: unknown): HeatMap | null {
   const fields = fieldsOf<HeatMap>(value);
   if (fields === null || !Array.isArray(fields.values)) return null;
   const isAxis = (axis: unknown): axis is (number | string)[] =>
-    Array.isArray(axis) && axis.length > 0 && axis.every((each) => typeof each === 'number' || typeof each === 'string');
+    Array.isArray(axis) &&
+    axis.length > 0 &&
+    axis.every((each) => typeof each === 'number' || typeof each === 'string');
   const { x, y } = fields;
   if (!isAxis(x) || !isAxis(y) || x.length * y.length > cellsMax) return null;
   const rows = (fields.values as unknown[]).map(numbersOf);
-  const whole = rows.length === y.length && rows.every((row): row is number[] => row !== null && row.length === x.length);
+  const whole =
+    rows.length === y.length &&
+    rows.every((row): row is number[] => row !== null && row.length === x.length);
   return whole
     ? {
         title: textOf(fields.title),
@@ -193,7 +237,14 @@ export function heatMapOf(value: unknown): HeatMap | null {
 export function lineChartOf(value: unknown): LineChart | null {
   const fields = fieldsOf<LineChart>(value);
   const x = fields === null ? null : numbersOf(fields.x);
-  if (fields === null || x === null || x.length === 0 || x.length > pointsMax || !Array.isArray(fields.series)) return null;
+  if (
+    fields === null ||
+    x === null ||
+    x.length === 0 ||
+    x.length > pointsMax ||
+    !Array.isArray(fields.series)
+  )
+    return null;
   const series = (fields.series as unknown[]).slice(0, 8).flatMap((each) => {
     const line = fieldsOf<{ name: string; y: number[]; low: number[]; high: number[] }>(each);
     const [y, low, high] = [numbersOf(line?.y), numbersOf(line?.low), numbersOf(line?.high)];
@@ -203,7 +254,14 @@ export function lineChartOf(value: unknown): LineChart | null {
   });
   if (series.length === 0) return null;
   const mark = typeof fields.mark === 'number' && Number.isFinite(fields.mark) ? fields.mark : null;
-  return { title: textOf(fields.title), x, xLabel: textOf(fields.xLabel), yLabel: textOf(fields.yLabel), series, mark };
+  return {
+    title: textOf(fields.title),
+    x,
+    xLabel: textOf(fields.xLabel),
+    yLabel: textOf(fields.yLabel),
+    series,
+    mark,
+  };
 }
 
 export function bitmapOf(value: unknown): Bitmap | null {
@@ -211,15 +269,21 @@ export function bitmapOf(value: unknown): Bitmap | null {
   const size = pictureSize(value);
   if (fields === null || size === null) return null;
   const { rgba } = fields;
-  if (!(rgba instanceof Uint8Array || rgba instanceof Uint8ClampedArray) || rgba.length !== size.width * size.height * 4) return null;
+  if (
+    !(rgba instanceof Uint8Array || rgba instanceof Uint8ClampedArray) ||
+    rgba.length !== size.width * size.height * 4
+  )
+    return null;
   return { title: textOf(fields.title), ...size, rgba };
 }
 
 /** The size of the complete picture, if the job's arguments specify one. */
 export function pictureSize(args: unknown): { width: number; height: number } | null {
-  if (typeof args !== 'object' || args === null || !('width' in args) || !('height' in args)) return null;
+  if (typeof args !== 'object' || args === null || !('width' in args) || !('height' in args))
+    return null;
   const { width, height } = args;
-  const fits = (side: unknown): side is number => Number.isSafeInteger(side) && (side as number) > 0 && (side as number) <= pictureSideMax;
+  const fits = (side: unknown): side is number =>
+    Number.isSafeInteger(side) && (side as number) > 0 && (side as number) <= pictureSideMax;
   return fits(width) && fits(height) && width * height <= 2 ** 27 ? { width, height } : null;
 }
 
@@ -228,9 +292,16 @@ export function tileOf(value: unknown): TileShape | null {
   if (typeof value !== 'object' || value === null || !('rgba' in value)) return null;
   const { x, y, width, height, rgba } = value as Partial<Record<keyof TileShape, unknown>>;
   const whole = [x, y, width, height];
-  if (!whole.every((n): n is number => Number.isSafeInteger(n) && (n as number) >= 0 && (n as number) <= pictureSideMax)) return null;
+  if (
+    !whole.every(
+      (n): n is number =>
+        Number.isSafeInteger(n) && (n as number) >= 0 && (n as number) <= pictureSideMax,
+    )
+  )
+    return null;
   if (!(rgba instanceof Uint8Array || rgba instanceof Uint8ClampedArray)) return null;
   const [tileX, tileY, tileWidth, tileHeight] = whole as [number, number, number, number];
-  if (tileWidth === 0 || tileHeight === 0 || rgba.length !== tileWidth * tileHeight * 4) return null;
+  if (tileWidth === 0 || tileHeight === 0 || rgba.length !== tileWidth * tileHeight * 4)
+    return null;
   return { x: tileX, y: tileY, width: tileWidth, height: tileHeight, rgba };
 }

@@ -7,7 +7,13 @@ import { fileNameOf } from '../downloads/serialize-results.ts';
 const pngScale = 3;
 
 /** Buttons that save a figure as SVG or PNG. `draw` is only called on a click. */
-export function SaveFigure({ name, draw }: { name: string; draw: (svg: typeof FigureSvg) => string }) {
+export function SaveFigure({
+  name,
+  draw,
+}: {
+  name: string;
+  draw: (svg: typeof FigureSvg) => string;
+}) {
   const { run, busy, problem } = useCommand();
   const saveAs = async (extension: 'svg' | 'png') => {
     const svg = new Blob([draw(await import('./figure-svg.ts'))], { type: 'image/svg+xml' });
@@ -42,7 +48,9 @@ async function pngOf(svg: Blob): Promise<Blob> {
   canvas.getContext('2d')!.drawImage(image, 0, 0, canvas.width, canvas.height);
   return new Promise((resolve, reject) =>
     canvas.toBlob((png) =>
-      png === null ? reject(new Error('This browser could not create a PNG. Save the figure as SVG instead.')) : resolve(png),
+      png === null
+        ? reject(new Error('This browser could not create a PNG. Save the figure as SVG instead.'))
+        : resolve(png),
     ),
   );
 }

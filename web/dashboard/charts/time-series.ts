@@ -7,10 +7,17 @@ export interface TimeSeries {
   readonly values: readonly number[];
 }
 
-export const emptySeries = (stepMs: number, max: number): TimeSeries => ({ stepMs, max, values: [] });
+export const emptySeries = (stepMs: number, max: number): TimeSeries => ({
+  stepMs,
+  max,
+  values: [],
+});
 
 export function appendSample(series: TimeSeries, value: number): TimeSeries {
-  return { ...series, values: [...series.values.slice(Math.max(0, series.values.length + 1 - series.max)), value] };
+  return {
+    ...series,
+    values: [...series.values.slice(Math.max(0, series.values.length + 1 - series.max)), value],
+  };
 }
 
 /** The time-weighted mean number of busy cores. */

@@ -2,7 +2,10 @@
 import { useId, useLayoutEffect, useRef, type FormEvent, type ReactNode } from 'react';
 import { useCommand } from '../shell/deps.ts';
 
-/** Modal, and open while mounted. Escape and "Not now" call `onNo`. `yes` runs once at a time; if it rejects, the error is shown and the dialog stays open. */
+/**
+ * Modal, and open while mounted. Escape and "Not now" call `onNo`. `yes` runs once at a time; if it
+ * rejects, the error is shown and the dialog stays open.
+ */
 export function ConfirmDialog({
   title,
   action,

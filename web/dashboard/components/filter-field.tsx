@@ -1,6 +1,9 @@
 import { count, plural } from '../formatting/format.ts';
 
-/** A filter input that shows how many of `all` entries match. `noun` names one entry; `more` follows the count. */
+/**
+ * A filter input that shows how many of `all` entries match. `noun` names one entry; `more` follows
+ * the count.
+ */
 export function FilterField({
   value,
   change,
@@ -21,7 +24,13 @@ export function FilterField({
   return (
     <div className="between">
       <label className="pick sm">
-        Filter <input type="text" value={value} placeholder={placeholder} onChange={(event) => change(event.target.value)} />
+        Filter{' '}
+        <input
+          type="text"
+          value={value}
+          placeholder={placeholder}
+          onChange={(event) => change(event.target.value)}
+        />
       </label>
       <span className="mute sm" aria-live="polite">
         {found === all ? plural(all, noun) : `${count(found)} of ${plural(all, noun)}`}

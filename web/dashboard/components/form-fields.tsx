@@ -2,12 +2,22 @@
 import { useId, type InputHTMLAttributes, type ReactNode } from 'react';
 import { useCommand } from '../shell/deps.ts';
 
-export function Field({ label, hint, ...input }: { label: string; hint?: string } & InputHTMLAttributes<HTMLInputElement>) {
+export function Field({
+  label,
+  hint,
+  ...input
+}: { label: string; hint?: string } & InputHTMLAttributes<HTMLInputElement>) {
   const id = useId();
   return (
     <div className="field">
       <label htmlFor={id}>{label}</label>
-      <input id={id} type="text" autoComplete="off" aria-describedby={hint && `${id}-hint`} {...input} />
+      <input
+        id={id}
+        type="text"
+        autoComplete="off"
+        aria-describedby={hint && `${id}-hint`}
+        {...input}
+      />
       {hint === undefined ? null : (
         <span id={`${id}-hint`} className="hint">
           {hint}

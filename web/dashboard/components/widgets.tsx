@@ -7,7 +7,9 @@ import { useSnapshot } from '../shell/deps.ts';
 
 export type Tone = 'tide' | 'dusk' | 'coral' | 'mute';
 
-export const Pill = ({ tone, children }: { tone: Tone; children: ReactNode }) => <span className={`pill ${tone}`}>{children}</span>;
+export const Pill = ({ tone, children }: { tone: Tone; children: ReactNode }) => (
+  <span className={`pill ${tone}`}>{children}</span>
+);
 
 export const toneOfState: Record<JobState, Tone> = {
   uploading: 'mute',
@@ -25,7 +27,9 @@ export const JobStateBadge = ({ shown: { state, tone, beside } }: { shown: Displ
     <span role="status" className={`pill ${tone}`}>
       {state}
     </span>
-    {beside === '' ? null : <span className={tone === 'coral' ? 'sm wrong' : 'sm waits'}>{beside}</span>}
+    {beside === '' ? null : (
+      <span className={tone === 'coral' ? 'sm wrong' : 'sm waits'}>{beside}</span>
+    )}
   </span>
 );
 
@@ -63,13 +67,25 @@ export function SegmentedBar({
       aria-valuenow={Math.floor(Math.min(1, Math.max(0, value)) * 1000) / 10}
     >
       {shares.map(({ tone, share }) => (
-        <i key={tone} className={tone} style={{ width: `${Math.min(1, Math.max(0, share)) * 100}%` }} />
+        <i
+          key={tone}
+          className={tone}
+          style={{ width: `${Math.min(1, Math.max(0, share)) * 100}%` }}
+        />
       ))}
     </div>
   );
 }
 
-export function BarChart({ title, bars, note }: { title: string; bars: readonly (readonly [string, number])[]; note: string }) {
+export function BarChart({
+  title,
+  bars,
+  note,
+}: {
+  title: string;
+  bars: readonly (readonly [string, number])[];
+  note: string;
+}) {
   const largest = Math.max(...bars.map(([, value]) => Math.abs(value)), 1e-9);
   const id = useId();
   return (
@@ -85,9 +101,16 @@ export function BarChart({ title, bars, note }: { title: string; bars: readonly 
               {label}
             </span>
             <svg viewBox="0 0 100 10" preserveAspectRatio="none" aria-hidden="true">
-              <rect className={value < 0 ? 'coral' : 'tide'} width={(Math.abs(value) / largest) * 100} height={10} rx={1} />
+              <rect
+                className={value < 0 ? 'coral' : 'tide'}
+                width={(Math.abs(value) / largest) * 100}
+                height={10}
+                rx={1}
+              />
             </svg>
-            <span className="bars-value">{Number.isInteger(value) ? count(value) : value.toPrecision(4)}</span>
+            <span className="bars-value">
+              {Number.isInteger(value) ? count(value) : value.toPrecision(4)}
+            </span>
           </li>
         ))}
       </ol>
@@ -95,12 +118,18 @@ export function BarChart({ title, bars, note }: { title: string; bars: readonly 
   );
 }
 
-/** A user's chosen name in quotation marks, or else the generated two-word name. The tooltip has the generated name and the key. */
+/**
+ * A user's chosen name in quotation marks, or else the generated two-word name. The tooltip has the
+ * generated name and the key.
+ */
 export function PeerName({ identity, self }: { identity: string; self?: string | undefined }) {
   const own = useSnapshot((snapshot) => snapshot.ownNames[identity]);
   const generatedName = nameOf(identity);
   return (
-    <span className="nowrap" title={`${own === undefined ? '' : `${generatedName}, `}key ${identity.slice(0, 16)}…`}>
+    <span
+      className="nowrap"
+      title={`${own === undefined ? '' : `${generatedName}, `}key ${identity.slice(0, 16)}…`}
+    >
       {own === undefined ? generatedName : <bdi>“{own}”</bdi>}
       {identity === self ? <span className="mute"> (you)</span> : null}
     </span>

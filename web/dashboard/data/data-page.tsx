@@ -37,7 +37,10 @@ const levelRank = { unreadable: 0, bare: 1, thin: 2, whole: 3 } as const;
 
 export function DataPage() {
   const mine = useOwnObjects();
-  const levels = mine.value === null ? null : mine.value.objects.map((object) => healthStatusOfObject(object).level);
+  const levels =
+    mine.value === null
+      ? null
+      : mine.value.objects.map((object) => healthStatusOfObject(object).level);
   return (
     <>
       <DropTarget />
@@ -45,8 +48,8 @@ export function DataPage() {
         <div>
           <Heading title="Data">{dataPageHeading(levels)}</Heading>
           <p className="mute">
-            Files are split into slices and stored in other people’s browsers. Anyone with the link can read a file, so upload nothing
-            secret.
+            Files are split into slices and stored in other people’s browsers. Anyone with the link
+            can read a file, so upload nothing secret.
           </p>
         </div>
         <UploadButton />
@@ -63,23 +66,34 @@ export function DataPage() {
   );
 }
 
-/** The user's named objects, unreadable ones first, then the newest. Job results have no name and are totalled separately. */
+/**
+ * The user's named objects, unreadable ones first, then the newest. Job results have no name and
+ * are totalled separately.
+ */
 function useOwnObjects(): Polled<ObjectListing> {
   const { objects, lull } = useDeps();
   const put = useUploads().filter(({ step }) => step.kind === 'put').length;
   const load = useCallback(async () => {
     await lull.ready;
     const listed = await objects.list('mine', ownObjectsMax, true);
-    const rank = (object: ObjectInfo) => (healthStatusOfObject(object).level === 'unreadable' ? 0 : 1);
+    const rank = (object: ObjectInfo) =>
+      healthStatusOfObject(object).level === 'unreadable' ? 0 : 1;
     // Nearly all objects have the same lifetime, so the latest expiry is the latest upload.
-    return { ...listed, objects: listed.objects.toSorted((a, b) => rank(a) - rank(b) || b.expires - a.expires || (a.id < b.id ? -1 : 1)) };
+    return {
+      ...listed,
+      objects: listed.objects.toSorted(
+        (a, b) => rank(a) - rank(b) || b.expires - a.expires || (a.id < b.id ? -1 : 1),
+      ),
+    };
     // oxlint-disable-next-line react/exhaustive-deps -- a finished upload triggers a refresh
   }, [objects, lull, put]);
   return usePolled(load, 1_500);
 }
 
 function useStoreKind(): StoreKind {
-  const broken = useSnapshot((snapshot) => snapshot.storageProblem !== '' || snapshot.storageClosed !== '');
+  const broken = useSnapshot(
+    (snapshot) => snapshot.storageProblem !== '' || snapshot.storageClosed !== '',
+  );
   const durable = useSnapshot((snapshot) => snapshot.kept?.durable ?? true);
   return durable ? 'own' : broken ? 'none' : 'second';
 }
@@ -94,7 +108,8 @@ function StoreNotice() {
   const remedy = storageRemedyOf(kept, limitMiB * 2 ** 20);
   return (
     <Notice tone="dusk">
-      {kept.problem} {remedy === 'disk' ? 'Free some disk space: the browser allows Lull no more storage.' : null}
+      {kept.problem}{' '}
+      {remedy === 'disk' ? 'Free some disk space: the browser allows Lull no more storage.' : null}
       {remedy === 'limit' ? (
         <>
           <Link to="/">Allow more on the Donate page</Link>, or wait until something expires.
@@ -116,8 +131,8 @@ function ForgerNotice() {
       <b>
         <PeerName identity={last.identity} self={own} />
       </b>{' '}
-      sent forged data ({formatForgery(last.what, now - last.at)}). The data was discarded and fetched from others, and that peer is no
-      longer tried first.
+      sent forged data ({formatForgery(last.what, now - last.at)}). The data was discarded and
+      fetched from others, and that peer is no longer tried first.
       {others > 0 ? ` ${plural(others, 'other holder did', 'other holders did')} the same.` : ''}
     </Notice>
   );
@@ -176,7 +191,9 @@ function SpaceCard() {
 
 /** Submitting a job uploads its code and input, which are listed apart from the user's files. */
 const isOfJob = ({ name, type }: ObjectInfo) =>
-  name === 'input' || type === 'application/x-lull-items' || (type === 'text/javascript' && name.endsWith('.mjs'));
+  name === 'input' ||
+  type === 'application/x-lull-items' ||
+  (type === 'text/javascript' && name.endsWith('.mjs'));
 
 function MyObjects({ mine: { value, problem } }: { mine: Polled<ObjectListing> }) {
   const ofJobs = value?.objects.filter(isOfJob) ?? [];
@@ -199,7 +216,9 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<ObjectListing> }
       ) : (
         <>
           {files.length === 0 ? null : <ObjectTable objects={files} label="My objects" />}
-          {value.more ? <p className="mute sm">The first {count(ownObjectsMax)} are shown.</p> : null}
+          {value.more ? (
+            <p className="mute sm">The first {count(ownObjectsMax)} are shown.</p>
+          ) : null}
           {ofJobs.length === 0 ? null : (
             <details className="fold">
               <summary>
@@ -215,7 +234,10 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<ObjectListing> }
   );
 }
 
-/** Totals for the results that this browser computed; a result belongs to the donor that computed it. */
+/**
+ * Totals for the results that this browser computed; a result belongs to the donor that computed
+ * it.
+ */
 function MyResults() {
   const { objects, lull } = useDeps();
   const load = useCallback(async () => {
@@ -223,7 +245,10 @@ function MyResults() {
     return objects.list('mine', storedObjectsMax);
   }, [objects, lull]);
   const { value } = usePolled(load, storedPollMs);
-  const sums = useMemo(() => sumByOwner(value?.objects.filter(({ name }) => name === '') ?? []), [value]);
+  const sums = useMemo(
+    () => sumByOwner(value?.objects.filter(({ name }) => name === '') ?? []),
+    [value],
+  );
   return sums.length === 0 ? null : <ResultTotals sums={sums} />;
 }
 
@@ -241,7 +266,14 @@ function StoredForOthers() {
       <div className="between">
         <h2>Stored for others</h2>
         {parts === null || parts.all === 0 ? null : (
-          <span className="sm mute">{formatStoredSummary(parts.all, value?.more === true, parts.owners, parts.heldHereBytes)}</span>
+          <span className="sm mute">
+            {formatStoredSummary(
+              parts.all,
+              value?.more === true,
+              parts.owners,
+              parts.heldHereBytes,
+            )}
+          </span>
         )}
       </div>
       {problem === '' ? null : <p className="sm wrong">Could not list the objects: {problem}</p>}
@@ -253,7 +285,9 @@ function StoredForOthers() {
         <NothingStored store={store} />
       ) : (
         <>
-          {parts.named.length === 0 ? null : <ObjectTable objects={parts.named} label="Files stored for others" from />}
+          {parts.named.length === 0 ? null : (
+            <ObjectTable objects={parts.named} label="Files stored for others" from />
+          )}
           {parts.results.length === 0 ? null : <ResultTotals sums={parts.results} />}
         </>
       )}
@@ -282,12 +316,20 @@ function NothingStored({ store }: { store: StoreKind }) {
   const donating = useSnapshot((snapshot) => snapshot.resources?.value.donating ?? false);
   if (store !== 'own') {
     return (
-      <EmptyState title={store === 'second' ? 'Another tab of this browser stores the data.' : 'This window stores nothing for others.'} />
+      <EmptyState
+        title={
+          store === 'second'
+            ? 'Another tab of this browser stores the data.'
+            : 'This window stores nothing for others.'
+        }
+      />
     );
   }
   return donating ? (
     <EmptyState title="Nothing yet.">
-      <p className="mute sm">Slices of other people’s files and results are stored here as needed.</p>
+      <p className="mute sm">
+        Slices of other people’s files and results are stored here as needed.
+      </p>
     </EmptyState>
   ) : (
     <EmptyState title="This tab stores nothing for others while it is not donating.">
@@ -310,18 +352,34 @@ function ResultTotals({ sums }: { sums: ReturnType<typeof sumByOwner> }) {
   });
   const lines = [
     ...shown.map((sum) => ({ ...sum, label: sum.by === self ? 'you' : nameOf(sum.by) })),
-    ...(rest.length === 0 ? [] : [{ ...total(rest), by: 'rest', label: plural(rest.length, 'other person', 'other people') }]),
+    ...(rest.length === 0
+      ? []
+      : [
+          {
+            ...total(rest),
+            by: 'rest',
+            label: plural(rest.length, 'other person', 'other people'),
+          },
+        ]),
   ];
   return (
     <table className="sums" aria-label="Job results by uploader">
-      <TableHead columns={['Job results from', ['Objects', 'num'], ['Stored here', 'num wide'], 'Health']} />
+      <TableHead
+        columns={['Job results from', ['Objects', 'num'], ['Stored here', 'num wide'], 'Health']}
+      />
       <tbody>
         {lines.map(({ by, label, objects, heldHereBytes, short }) => (
           <tr key={by}>
             <td className="nowrap">{label}</td>
             <td className="num">{count(objects)}</td>
             <td className="num wide">{bytes(heldHereBytes)}</td>
-            <td>{short === 0 ? 'all online' : <span className="waits">{plural(short, 'lacks a copy', 'lack a copy')}</span>}</td>
+            <td>
+              {short === 0 ? (
+                'all online'
+              ) : (
+                <span className="waits">{plural(short, 'lacks a copy', 'lack a copy')}</span>
+              )}
+            </td>
           </tr>
         ))}
       </tbody>

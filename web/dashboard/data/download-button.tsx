@@ -4,14 +4,26 @@ import { percent } from '../formatting/format.ts';
 import { downloads, useDownload, type DownloadTarget } from './downloads.ts';
 
 /** A download button that turns into a progress bar. */
-export function DownloadButton({ object, describedBy, small = true }: { object: DownloadTarget; describedBy?: string; small?: boolean }) {
+export function DownloadButton({
+  object,
+  describedBy,
+  small = true,
+}: {
+  object: DownloadTarget;
+  describedBy?: string;
+  small?: boolean;
+}) {
   const { lull } = useDeps();
   const download = useDownload(object.id);
   if (download?.kind === 'getting') {
     const share = object.size === 0 ? 0 : download.doneBytes / object.size;
     return (
       <span className={small ? 'getting' : 'getting large'}>
-        <SegmentedBar label={`${object.name}, download progress`} value={share} shares={[{ tone: 'tide', share }]} />
+        <SegmentedBar
+          label={`${object.name}, download progress`}
+          value={share}
+          shares={[{ tone: 'tide', share }]}
+        />
         <span className="sm nowrap mute" aria-hidden="true">
           {percent(share)}
         </span>
@@ -69,7 +81,9 @@ export function DownloadOutcome({ object }: { object: DownloadTarget }) {
       )}
       <figcaption className="between mute sm">
         <span>
-          {download.preview.kind === 'text' && download.preview.cut ? 'Partial preview. The full file was saved.' : 'The file was saved.'}
+          {download.preview.kind === 'text' && download.preview.cut
+            ? 'Partial preview. The full file was saved.'
+            : 'The file was saved.'}
         </span>
         {hide}
       </figcaption>

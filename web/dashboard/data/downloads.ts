@@ -1,4 +1,5 @@
-// Downloads of objects into files. Like uploads, they continue when the user navigates to another page.
+// Downloads of objects into files. Like uploads, they continue when the user navigates to another
+// page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
@@ -27,7 +28,8 @@ const controllers = new Map<string, AbortController>();
 const set = (id: string, download: Download | null) =>
   store.setState((all) => {
     const { [id]: before, ...rest } = all;
-    if (before?.kind === 'got' && before.preview?.kind === 'image') URL.revokeObjectURL(before.preview.url);
+    if (before?.kind === 'got' && before.preview?.kind === 'image')
+      URL.revokeObjectURL(before.preview.url);
     return download === null ? rest : { ...rest, [id]: download };
   }, true);
 
@@ -38,15 +40,24 @@ export const downloads = {
     controllers.set(id, controller);
     set(id, { kind: 'getting', doneBytes: 0 });
     try {
-      const blob = await lull.get(id, { signal: controller.signal, onProgress: (doneBytes) => set(id, { kind: 'getting', doneBytes }) });
-      // Saved as an opaque type: a browser that opens the file instead of saving it must not render it as a page of our origin.
+      const blob = await lull.get(id, {
+        signal: controller.signal,
+        onProgress: (doneBytes) => set(id, { kind: 'getting', doneBytes }),
+      });
+      // Saved as an opaque type: a browser that opens the file instead of saving it must not render
+      // it as a page of our origin.
       save(new Blob([blob], { type: 'application/octet-stream' }), objectFileName(name, id));
       // Only the latest preview is retained.
-      for (const [other, download] of Object.entries(store.getState())) if (download.kind === 'got') set(other, null);
+      for (const [other, download] of Object.entries(store.getState()))
+        if (download.kind === 'got') set(other, null);
       set(id, { kind: 'got', preview: await previewOf(blob, type, size) });
     } catch (error) {
       if (controller.signal.aborted) set(id, null);
-      else set(id, { kind: 'failed', sentence: error instanceof Error && error.message !== '' ? error.message : String(error) });
+      else
+        set(id, {
+          kind: 'failed',
+          sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+        });
     } finally {
       controllers.delete(id);
     }
@@ -61,7 +72,11 @@ async function previewOf(blob: Blob, type: string, size: number): Promise<Previe
       return { kind: 'image', url: URL.createObjectURL(blob.slice(0, blob.size, type)) };
     case 'text': {
       const text = await blob.text();
-      return { kind: 'text', text: text.slice(0, previewCharactersMax), cut: text.length > previewCharactersMax };
+      return {
+        kind: 'text',
+        text: text.slice(0, previewCharactersMax),
+        cut: text.length > previewCharactersMax,
+      };
     }
     case null:
       return null;

@@ -1,5 +1,12 @@
 // Draws an object's health as a row of cells, one per slice.
-import { cellsOf, sliceCellLabels, formatRisk, healthStatusOf, type SliceHealth, type HealthStatus } from './health.ts';
+import {
+  cellsOf,
+  sliceCellLabels,
+  formatRisk,
+  healthStatusOf,
+  type SliceHealth,
+  type HealthStatus,
+} from './health.ts';
 
 export interface StoredObjectHealth extends SliceHealth {
   readonly size: number;
@@ -8,10 +15,15 @@ export interface StoredObjectHealth extends SliceHealth {
   readonly lossEstimate: number;
 }
 
-const isCompleteHere = ({ size, heldHereBytes = 0 }: StoredObjectHealth): boolean => heldHereBytes > 0 && heldHereBytes >= size;
+const isCompleteHere = ({ size, heldHereBytes = 0 }: StoredObjectHealth): boolean =>
+  heldHereBytes > 0 && heldHereBytes >= size;
 
 export const healthStatusOfObject = (kept: StoredObjectHealth): HealthStatus =>
-  healthStatusOf(kept, { whole: isCompleteHere(kept), some: (kept.heldHereBytes ?? 0) > 0 }, kept.repairing ?? false);
+  healthStatusOf(
+    kept,
+    { whole: isCompleteHere(kept), some: (kept.heldHereBytes ?? 0) > 0 },
+    kept.repairing ?? false,
+  );
 
 /** Cells differ in shape as well as colour. */
 export function SliceCells({ health }: { health: SliceHealth }) {
@@ -25,12 +37,16 @@ export function SliceCells({ health }: { health: SliceHealth }) {
   );
 }
 
-/** Cells and a short label. The full description appears on hover, focus or touch, and for screen readers. */
+/**
+ * Cells and a short label. The full description appears on hover, focus or touch, and for screen
+ * readers.
+ */
 export function HealthCells({ kept }: { kept: StoredObjectHealth }) {
   const status = healthStatusOfObject(kept);
   const { short, tone, level } = status;
   // A healthy object's risk is too small to be worth showing.
-  const risk = level === 'thin' || level === 'bare' ? ` Risk: ${formatRisk(status, kept.lossEstimate)}.` : '';
+  const risk =
+    level === 'thin' || level === 'bare' ? ` Risk: ${formatRisk(status, kept.lossEstimate)}.` : '';
   const sentence = `${status.sentence}${risk}`;
   return (
     <button

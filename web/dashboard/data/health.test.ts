@@ -1,12 +1,27 @@
 import { describe, expect, it } from 'vitest';
-import { cellsOf, formatExpiresIn, dataPageHeading, healthLevelOf, formatOdds, formatRisk, healthStatusOf } from './health.ts';
+import {
+  cellsOf,
+  formatExpiresIn,
+  dataPageHeading,
+  healthLevelOf,
+  formatOdds,
+  formatRisk,
+  healthStatusOf,
+} from './health.ts';
 
 const nothingHere = { whole: false, some: false };
 const coded = { k: 2, n: 6, held: 6, online: 6 };
 
 describe('cells', () => {
   it('lists online slices first, then offline, then missing', () => {
-    expect(cellsOf({ ...coded, held: 5, online: 3 })).toEqual(['online', 'online', 'online', 'away', 'away', 'missing']);
+    expect(cellsOf({ ...coded, held: 5, online: 3 })).toEqual([
+      'online',
+      'online',
+      'online',
+      'away',
+      'away',
+      'missing',
+    ]);
   });
 
   it('shows between 1 and 16 cells', () => {
@@ -35,14 +50,25 @@ describe('object health', () => {
     [{ k: 1, n: 3, held: 3, online: 3 }, 'All 3 copies are online; one is enough.'],
     [{ k: 1, n: 2, held: 2, online: 2 }, 'Both copies are online; one is enough.'],
     [{ ...coded, online: 5 }, '5 of 6 slices are online, 1 is offline; any 2 restore it.'],
-    [{ ...coded, held: 4, online: 3 }, '3 of 6 slices are online, 1 is offline, 2 are missing; any 2 restore it.'],
+    [
+      { ...coded, held: 4, online: 3 },
+      '3 of 6 slices are online, 1 is offline, 2 are missing; any 2 restore it.',
+    ],
     [
       { ...coded, held: 2, online: 2 },
       '2 of 6 slices are online, 4 are missing; any 2 restore it. If one more holder leaves, it becomes unreadable.',
     ],
-    [{ ...coded, online: 1 }, 'Only 1 of 6 slices is online, and 2 are needed: it cannot be read until more holders are back online.'],
-    [{ k: 1, n: 3, held: 2, online: 0 }, 'No copy is online: it cannot be read until more holders are back online.'],
-  ] as const)('describes %o', (health, sentence) => expect(healthStatusOf(health, nothingHere, false).sentence).toBe(sentence));
+    [
+      { ...coded, online: 1 },
+      'Only 1 of 6 slices is online, and 2 are needed: it cannot be read until more holders are back online.',
+    ],
+    [
+      { k: 1, n: 3, held: 2, online: 0 },
+      'No copy is online: it cannot be read until more holders are back online.',
+    ],
+  ] as const)('describes %o', (health, sentence) =>
+    expect(healthStatusOf(health, nothingHere, false).sentence).toBe(sentence),
+  );
 
   it('takes a local copy into account', () => {
     const alone = { k: 1, n: 1, held: 1, online: 1 };
@@ -50,7 +76,9 @@ describe('object health', () => {
       'Stored only in this browser. Other donors will store it as soon as they join.',
     );
     const gone = healthStatusOf({ ...coded, online: 1 }, { whole: true, some: true }, false);
-    expect(gone.sentence).toBe('Only 1 of 6 slices is online, and 2 are needed, but all of it is in this browser.');
+    expect(gone.sentence).toBe(
+      'Only 1 of 6 slices is online, and 2 are needed, but all of it is in this browser.',
+    );
     expect(gone).toMatchObject({ tone: 'dusk', level: 'bare', readable: 'here' });
   });
 
@@ -98,5 +126,10 @@ describe('the heading', () => {
 });
 
 it('formats the time to expiry in whole units', () => {
-  expect([0, 61_000, 31 * 3_600_000, 13.2 * 86_400_000].map(formatExpiresIn)).toEqual(['now', 'in 2 min', 'in 31 h', 'in 13 days']);
+  expect([0, 61_000, 31 * 3_600_000, 13.2 * 86_400_000].map(formatExpiresIn)).toEqual([
+    'now',
+    'in 2 min',
+    'in 31 h',
+    'in 13 days',
+  ]);
 });

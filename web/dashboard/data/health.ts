@@ -14,9 +14,16 @@ export interface SliceHealth {
 
 export type SliceCell = 'online' | 'away' | 'missing';
 
-export const sliceCellLabels: Record<SliceCell, string> = { online: 'online now', away: 'holder offline', missing: 'not stored yet' };
+export const sliceCellLabels: Record<SliceCell, string> = {
+  online: 'online now',
+  away: 'holder offline',
+  missing: 'not stored yet',
+};
 
-/** unreadable: fewer than k are online. bare: exactly k. thin: some are missing. whole: all are online. */
+/**
+ * unreadable: fewer than k are online. bare: exactly k. thin: some are missing. whole: all are
+ * online.
+ */
 export type HealthLevel = 'unreadable' | 'bare' | 'thin' | 'whole';
 
 /** More cells could not be read at a glance, and no erasure code has more slices. */
@@ -27,7 +34,9 @@ export function cellsOf({ n, held, online }: SliceHealth): readonly SliceCell[] 
   const here = Math.max(0, online);
   const known = Math.max(here, held);
   const all = Math.min(cellsMax, Math.max(n, known));
-  return Array.from({ length: all }, (_, i) => (i < here ? 'online' : i < known ? 'away' : 'missing'));
+  return Array.from({ length: all }, (_, i) =>
+    i < here ? 'online' : i < known ? 'away' : 'missing',
+  );
 }
 
 export function healthLevelOf({ k, n, online }: SliceHealth): HealthLevel {
@@ -51,12 +60,19 @@ export interface HealthStatus {
 const tones = { unreadable: 'coral', bare: 'dusk', thin: 'dusk', whole: 'tide' } as const;
 
 export interface LocalCopy {
-  /** The whole object is in this browser, so it is readable here even if all other holders are offline. */
+  /**
+   * The whole object is in this browser, so it is readable here even if all other holders are
+   * offline.
+   */
   readonly whole: boolean;
   readonly some: boolean;
 }
 
-export function healthStatusOf(health: SliceHealth, here: LocalCopy, repairing: boolean): HealthStatus {
+export function healthStatusOf(
+  health: SliceHealth,
+  here: LocalCopy,
+  repairing: boolean,
+): HealthStatus {
   const networkLevel = healthLevelOf(health);
   const level = networkLevel === 'unreadable' && here.whole ? 'bare' : networkLevel;
   const { n, held, online } = health;
@@ -65,23 +81,34 @@ export function healthStatusOf(health: SliceHealth, here: LocalCopy, repairing: 
     readable: networkLevel !== 'unreadable' ? 'yes' : here.whole ? 'here' : 'no',
     tone: tones[level],
     short: `${online} of ${Math.max(n, held)}`,
-    sentence: [describeHealth(networkLevel, health, here), repairing ? 'It is being repaired now.' : '']
+    sentence: [
+      describeHealth(networkLevel, health, here),
+      repairing ? 'It is being repaired now.' : '',
+    ]
       .filter((each) => each !== '')
       .join(' '),
   };
 }
 
-function describeHealth(level: HealthLevel, { k, n, held, online }: SliceHealth, here: LocalCopy): string {
+function describeHealth(
+  level: HealthLevel,
+  { k, n, held, online }: SliceHealth,
+  here: LocalCopy,
+): string {
   const unit = k === 1 ? 'copy' : 'slice';
   const units = k === 1 ? 'copies' : 'slices';
   const all = Math.max(n, held);
   const are = online === 1 ? 'is' : 'are';
   if (level === 'unreadable') {
-    const summary = online === 0 ? `No ${unit} is online` : `Only ${online} of ${all} ${units} ${are} online, and ${k} are needed`;
+    const summary =
+      online === 0
+        ? `No ${unit} is online`
+        : `Only ${online} of ${all} ${units} ${are} online, and ${k} are needed`;
     if (here.whole) return `${summary}, but all of it is in this browser.`;
     return `${summary}: it cannot be read until more holders are back online.`;
   }
-  if (held === 1 && here.some) return 'Stored only in this browser. Other donors will store it as soon as they join.';
+  if (held === 1 && here.some)
+    return 'Stored only in this browser. Other donors will store it as soon as they join.';
   if (all === 1) return `The only ${unit} is online: no other donor stores one yet.`;
   const enough = k === 1 ? 'one is enough' : `any ${k} restore it`;
   if (online >= all) return `${all === 2 ? 'Both' : `All ${all}`} ${units} are online; ${enough}.`;
@@ -96,9 +123,13 @@ function describeHealth(level: HealthLevel, { k, n, held, online }: SliceHealth,
 }
 
 /** Explains the loss estimate; shown once beside the numbers. */
-export const riskExplanation = 'Risk: the probability that it cannot be read when 3 in 10 holders are offline.';
+export const riskExplanation =
+  'Risk: the probability that it cannot be read when 3 in 10 holders are offline.';
 
-/** Formats a probability as '1 in 30 000', to one significant digit, since the estimate is no more precise. */
+/**
+ * Formats a probability as '1 in 30 000', to one significant digit, since the estimate is no more
+ * precise.
+ */
 export function formatOdds(probability: number): string {
   if (!Number.isFinite(probability)) return '–';
   if (probability >= 0.995) return 'certain';
@@ -109,8 +140,14 @@ export function formatOdds(probability: number): string {
   return `1 in ${count(Math.round(odds / step) * step)}`;
 }
 
-/** The risk as a short label, or the current state if the object is already unreadable from the network. */
-export function formatRisk({ readable }: Pick<HealthStatus, 'readable'>, lossEstimate: number): string {
+/**
+ * The risk as a short label, or the current state if the object is already unreadable from the
+ * network.
+ */
+export function formatRisk(
+  { readable }: Pick<HealthStatus, 'readable'>,
+  lossEstimate: number,
+): string {
   switch (readable) {
     case 'yes':
       return formatOdds(lossEstimate);
@@ -134,7 +171,8 @@ export function dataPageHeading(levels: readonly HealthLevel[] | null): string {
   const unreadable = levels.filter((level) => level === 'unreadable').length;
   if (unreadable > 0) return `${of(unreadable)} cannot be read right now`;
   const short = levels.filter((level) => level !== 'whole').length;
-  if (short > 0) return `${of(short)} ${short === 1 ? 'needs' : 'need'} more donors to store ${short === 1 ? 'it' : 'them'}`;
+  if (short > 0)
+    return `${of(short)} ${short === 1 ? 'needs' : 'need'} more donors to store ${short === 1 ? 'it' : 'them'}`;
   return `${of(levels.length)} ${levels.length === 1 ? 'is' : 'are'} safely stored`;
 }
 

@@ -13,8 +13,9 @@ describe('a reference in pasted text', () => {
     `${id} ${id}`,
   ])('is found in "%s"', (text) => expect(findObjectId(text)).toBe(id));
 
-  it.each(['', 'hello', id.slice(1), `${id}0`, `${id} or ${'cd34'.repeat(16)}`])('is not found in "%s"', (text) =>
-    expect(findObjectId(text)).toBeNull(),
+  it.each(['', 'hello', id.slice(1), `${id}0`, `${id} or ${'cd34'.repeat(16)}`])(
+    'is not found in "%s"',
+    (text) => expect(findObjectId(text)).toBeNull(),
   );
 });
 
@@ -45,5 +46,7 @@ describe('previews', () => {
     ['application/json', 10, 'text'],
     ['application/pdf', 10, null],
     ['', 10, null],
-  ] as const)('%s of %d bytes: %s', (type, size, kind) => expect(previewKind(type, size)).toBe(kind));
+  ] as const)('%s of %d bytes: %s', (type, size, kind) =>
+    expect(previewKind(type, size)).toBe(kind),
+  );
 });

@@ -1,8 +1,13 @@
 // Parses object references, sanitises untrusted file names, and decides what can be previewed.
 
-/** The object id in pasted text: a bare id, a link, or either within a sentence. null unless there is exactly one. */
+/**
+ * The object id in pasted text: a bare id, a link, or either within a sentence. null unless there
+ * is exactly one.
+ */
 export function findObjectId(text: string): string | null {
-  const found = new Set([...text.toLowerCase().matchAll(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g)].map(([id]) => id));
+  const found = new Set(
+    [...text.toLowerCase().matchAll(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g)].map(([id]) => id),
+  );
   return found.size === 1 ? [...found][0]! : null;
 }
 
@@ -31,9 +36,14 @@ const textBytesMax = 1024 * 1024;
 /** The preview is truncated to this; the saved file is complete. */
 export const previewCharactersMax = 20_000;
 
-/** How a file can be previewed: images only in an image element and text only as text, where nothing in them can run. */
+/**
+ * How a file can be previewed: images only in an image element and text only as text, where nothing
+ * in them can run.
+ */
 export function previewKind(type: string, size: number): 'image' | 'text' | null {
-  if (/^image\/(png|jpeg|gif|webp|avif|bmp|svg\+xml)$/.test(type)) return size <= imageBytesMax ? 'image' : null;
-  if (/^text\/|^application\/(json|xml|javascript|x-ndjson)$/.test(type)) return size <= textBytesMax ? 'text' : null;
+  if (/^image\/(png|jpeg|gif|webp|avif|bmp|svg\+xml)$/.test(type))
+    return size <= imageBytesMax ? 'image' : null;
+  if (/^text\/|^application\/(json|xml|javascript|x-ndjson)$/.test(type))
+    return size <= textBytesMax ? 'text' : null;
   return null;
 }

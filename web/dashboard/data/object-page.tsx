@@ -31,7 +31,11 @@ export function ObjectPage({ id }: { id: string }) {
     <>
       <div className="page-head">
         <Heading title="Data">
-          {problem === '' ? 'Looking for this object' : isId ? 'Object not found' : 'This is not a valid object link'}
+          {problem === ''
+            ? 'Looking for this object'
+            : isId
+              ? 'Object not found'
+              : 'This is not a valid object link'}
         </Heading>
         <Link to="/data" className="btn ghost">
           All data
@@ -72,7 +76,8 @@ function ObjectDetails({ object }: { object: ObjectLookup }) {
         <div>
           <Heading title={name}>{name}</Heading>
           <p className="mute">
-            {mediaTypeLabel(object.type)}, {bytes(object.size)}, uploaded by <PeerName identity={object.by} self={own} />, expires{' '}
+            {mediaTypeLabel(object.type)}, {bytes(object.size)}, uploaded by{' '}
+            <PeerName identity={object.by} self={own} />, expires{' '}
             {formatExpiresIn(object.expires - now)}
           </p>
         </div>

@@ -63,7 +63,13 @@ it('uses a neighbouring group’s health for objects that this group cannot read
 it('looks up an object’s manifest and health', async () => {
   const bus = testBus({
     'blocks objects get': ({ id }: { id: string }) => ({
-      manifest: { name: `name of ${id.at(-1)}`, type: 'text/plain', size: 9, expires: 5, by: testIdentity },
+      manifest: {
+        name: `name of ${id.at(-1)}`,
+        type: 'text/plain',
+        size: 9,
+        expires: 5,
+        by: testIdentity,
+      },
     }),
     'blocks objects lookup': () => ({
       copies: 1,

@@ -36,26 +36,41 @@ export interface ObjectSource {
   /** The reference that the SDK accepts for the object. */
   reference(id: string): Promise<ObjectRef>;
   /** The object's first bytes, at least one segment's worth. */
-  head(id: string): Promise<{ readonly bytes: Uint8Array; readonly size: number; readonly name: string }>;
+  head(
+    id: string,
+  ): Promise<{ readonly bytes: Uint8Array; readonly size: number; readonly name: string }>;
 }
 
 /** Objects per request. The page can render between requests. */
 const pageSize = 500;
 const lookupTimeoutMs = 20_000;
-/** How many named objects that this group cannot read are looked up in neighbouring groups per poll. */
+/**
+ * How many named objects that this group cannot read are looked up in neighbouring groups per poll.
+ */
 const remoteLookupsMax = 8;
 const yieldToPage = () => new Promise<void>((resolve) => setTimeout(resolve));
 
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function objectSource(bus: () => Bus): ObjectSource {
-  const pageOf = async (request: RequestOf<typeof blocksContract, 'objects', 'query'>): Promise<Page> => {
+  const pageOf = async (
+    request: RequestOf<typeof blocksContract, 'objects', 'query'>,
+  ): Promise<Page> => {
     const reply = await bus().ask(blocksContract, 'objects', 'query', request);
     if (!reply.ok) throw new Error(reply.fault.message);
     return reply.value.body;
   };
-  const healthOf = (id: ObjectId) => bus().ask(blocksContract, 'objects', 'lookup', { id, abroad: true }, { timeoutMs: lookupTimeoutMs });
+  const healthOf = (id: ObjectId) =>
+    bus().ask(
+      blocksContract,
+      'objects',
+      'lookup',
+      { id, abroad: true },
+      { timeoutMs: lookupTimeoutMs },
+    );
   /** Replaces the health of unreadable objects with what a neighbouring group reports. */
-  const withRemoteHealth = async (objects: readonly ObjectInfo[]): Promise<readonly ObjectInfo[]> => {
+  const withRemoteHealth = async (
+    objects: readonly ObjectInfo[],
+  ): Promise<readonly ObjectInfo[]> => {
     const unreadable = objects.filter(({ k, online }) => online < k).slice(0, remoteLookupsMax);
     const found = new Map<string, Partial<ObjectInfo>>();
     const lookUp = async ({ id }: ObjectInfo) => {
@@ -70,7 +85,13 @@ export function objectSource(bus: () => Bus): ObjectSource {
   const manifestOf = async (text: string) => {
     if (!isHex64(text)) throw new Error('Invalid object reference: expected 64 hex digits.');
     const id = objectId(text);
-    const found = await bus().ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: lookupTimeoutMs });
+    const found = await bus().ask(
+      blocksContract,
+      'objects',
+      'get',
+      { id },
+      { timeoutMs: lookupTimeoutMs },
+    );
     if (!found.ok) throw new Error(found.fault.message);
     return { id, manifest: found.value.body.manifest };
   };
@@ -80,7 +101,12 @@ export function objectSource(bus: () => Bus): ObjectSource {
       let next: Page['next'] = null;
       do {
         if (next !== null) await yieldToPage();
-        const page = await pageOf({ of, named, max: Math.min(pageSize, max - objects.length), ...(next !== null && { after: next }) });
+        const page = await pageOf({
+          of,
+          named,
+          max: Math.min(pageSize, max - objects.length),
+          ...(next !== null && { after: next }),
+        });
         objects.push(...page.objects);
         next = page.next;
       } while (next !== null && objects.length < max);
@@ -92,10 +118,20 @@ export function objectSource(bus: () => Bus): ObjectSource {
     },
     async head(text) {
       const { id, manifest } = await manifestOf(text);
-      const first = await bus().ask(blocksContract, 'segments', 'get', { object: id, segment: 0 }, { timeoutMs: lookupTimeoutMs });
+      const first = await bus().ask(
+        blocksContract,
+        'segments',
+        'get',
+        { object: id, segment: 0 },
+        { timeoutMs: lookupTimeoutMs },
+      );
       if (!first.ok) throw new Error(first.fault.message);
       const { body, buffers } = first.value;
-      return { bytes: buffers[body.data] ?? new Uint8Array(0), size: manifest.size, name: manifest.name };
+      return {
+        bytes: buffers[body.data] ?? new Uint8Array(0),
+        size: manifest.size,
+        name: manifest.name,
+      };
     },
     async look(text) {
       const { id, manifest } = await manifestOf(text);

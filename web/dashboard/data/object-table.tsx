@@ -17,7 +17,15 @@ import { TableHead } from '../components/table-head.tsx';
 const pageRows = 10;
 
 /** A paged table of objects. `from` adds the uploader and the bytes stored here. */
-export function ObjectTable({ objects, from = false, label }: { objects: readonly ObjectInfo[]; from?: boolean; label: string }) {
+export function ObjectTable({
+  objects,
+  from = false,
+  label,
+}: {
+  objects: readonly ObjectInfo[];
+  from?: boolean;
+  label: string;
+}) {
   const now = useWallClock();
   const [requestedPage, setPage] = useState(0);
   // Objects expire while the page is open, so the last page may be gone.
@@ -63,7 +71,8 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
             <span className="narrow-only">
               {' · '}
               {bytes(object.size)}
-              {from ? ` · from ${nameOf(object.by)}` : ''} · expires {formatExpiresIn(object.expires - now)}
+              {from ? ` · from ${nameOf(object.by)}` : ''} · expires{' '}
+              {formatExpiresIn(object.expires - now)}
             </span>
           </span>
         </td>
@@ -77,7 +86,11 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
           <DownloadButton object={target} describedBy={id} />
           {/* The progress bar replaces both buttons, so that the columns do not shift. */}
           {download?.kind === 'getting' ? null : (
-            <CopyButton label="Copy link" text={location.origin + pathOfObject(object.id)} describedBy={id} />
+            <CopyButton
+              label="Copy link"
+              text={location.origin + pathOfObject(object.id)}
+              describedBy={id}
+            />
           )}
         </td>
       </tr>

@@ -10,12 +10,16 @@ export type PersistenceState =
   /** Granted: only the user can clear the data. */
   | 'kept';
 
-/** Whether this tab leads the profile's store, another tab does, or there is no persistent store. */
+/**
+ * Whether this tab leads the profile's store, another tab does, or there is no persistent store.
+ */
 export type StoreKind = 'own' | 'second' | 'none';
 
 export function formatPersistence(durability: PersistenceState, store: StoreKind): string {
-  if (store === 'second') return 'Another tab of this browser stores the data; this one can upload and download.';
-  if (store === 'none') return 'This window keeps nothing: its data is lost when it closes. Use a normal window to keep data.';
+  if (store === 'second')
+    return 'Another tab of this browser stores the data; this one can upload and download.';
+  if (store === 'none')
+    return 'This window keeps nothing: its data is lost when it closes. Use a normal window to keep data.';
   switch (durability) {
     case 'kept':
       return 'Kept until you remove it.';
@@ -34,7 +38,8 @@ export const identityLossWarning = (durability: PersistenceState): string =>
     : 'This browser may forget that the job is yours: Safari after seven days without a visit, others when the disk is full.';
 
 /**
- * The remedy for a storage problem: more disk space, a higher limit, or neither (the problem's own message then explains it).
+ * The remedy for a storage problem: more disk space, a higher limit, or neither (the problem's own
+ * message then explains it).
  * @param limitBytes the user's limit; the browser may allow less
  */
 export function storageRemedyOf(
@@ -61,7 +66,12 @@ export interface RepairSummary {
   readonly detail: string;
 }
 
-export function formatRepair({ waiting, running, doneBytes, bytesPerSecond }: RepairProgress): RepairSummary {
+export function formatRepair({
+  waiting,
+  running,
+  doneBytes,
+  bytesPerSecond,
+}: RepairProgress): RepairSummary {
   const done = doneBytes > 0 ? `${bytes(doneBytes)} repaired by this tab so far.` : '';
   if (running > 0) {
     return {
@@ -70,13 +80,28 @@ export function formatRepair({ waiting, running, doneBytes, bytesPerSecond }: Re
       detail: waiting > 0 ? `${plural(waiting, 'more is', 'more are')} queued.` : done,
     };
   }
-  if (waiting > 0) return { active: true, text: `${plural(waiting, 'object is', 'objects are')} queued for repair`, detail: done };
-  return { active: false, text: 'Nothing needs repair', detail: done || 'Lost slices are rebuilt automatically.' };
+  if (waiting > 0)
+    return {
+      active: true,
+      text: `${plural(waiting, 'object is', 'objects are')} queued for repair`,
+      detail: done,
+    };
+  return {
+    active: false,
+    text: 'Nothing needs repair',
+    detail: done || 'Lost slices are rebuilt automatically.',
+  };
 }
 
 /** Why a file is too large to upload; null if it is not. */
-export function uploadSizeProblem(name: string, size: number, allowedBytes: number | null, objectBytesMax: number): string | null {
-  if (size > objectBytesMax) return `${name} is ${bytes(size)}, but the maximum object size is ${bytes(objectBytesMax)}.`;
+export function uploadSizeProblem(
+  name: string,
+  size: number,
+  allowedBytes: number | null,
+  objectBytesMax: number,
+): string | null {
+  if (size > objectBytesMax)
+    return `${name} is ${bytes(size)}, but the maximum object size is ${bytes(objectBytesMax)}.`;
   if (allowedBytes !== null && size > allowedBytes)
     return `${name} is ${bytes(size)}, more than the ${bytes(allowedBytes)} this browser is allowed to use: allow more on the Donate page, or upload a smaller file.`;
   return null;
@@ -98,7 +123,12 @@ export interface OwnerSum {
 
 /** Totals per owner, most bytes first. */
 export function sumByOwner(
-  objects: readonly { readonly by: string; readonly heldHereBytes: number; readonly online: number; readonly n: number }[],
+  objects: readonly {
+    readonly by: string;
+    readonly heldHereBytes: number;
+    readonly online: number;
+    readonly n: number;
+  }[],
 ): readonly OwnerSum[] {
   const sums = new Map<string, { objects: number; heldHereBytes: number; short: number }>();
   for (const { by, heldHereBytes, online, n } of objects) {
@@ -108,11 +138,18 @@ export function sumByOwner(
     if (online < n) sum.short++;
     sums.set(by, sum);
   }
-  return [...sums].map(([by, sum]) => ({ by, ...sum })).toSorted((a, b) => b.heldHereBytes - a.heldHereBytes || (a.by < b.by ? -1 : 1));
+  return [...sums]
+    .map(([by, sum]) => ({ by, ...sum }))
+    .toSorted((a, b) => b.heldHereBytes - a.heldHereBytes || (a.by < b.by ? -1 : 1));
 }
 
 /** `more`: the listing was truncated. */
-export function formatStoredSummary(objects: number, more: boolean, owners: number, heldHereBytes: number): string {
+export function formatStoredSummary(
+  objects: number,
+  more: boolean,
+  owners: number,
+  heldHereBytes: number,
+): string {
   const of = more ? `${count(objects)} or more objects` : plural(objects, 'object');
   return `${of} of ${plural(owners, 'person', 'people')}, ${bytes(heldHereBytes)} in this browser`;
 }
@@ -130,4 +167,5 @@ const kinds: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** A one-word label for a media type. */
-export const mediaTypeLabel = (type: string): string => kinds.find(([pattern]) => pattern.test(type))?.[1] ?? 'file';
+export const mediaTypeLabel = (type: string): string =>
+  kinds.find(([pattern]) => pattern.test(type))?.[1] ?? 'file';

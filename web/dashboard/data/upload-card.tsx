@@ -1,4 +1,5 @@
-// Upload controls: the button, the drop target, the progress list, and the field for opening an object link.
+// Upload controls: the button, the drop target, the progress list, and the field for opening an
+// object link.
 import { useEffect, useId, useRef, useState, type FormEvent } from 'react';
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
@@ -8,7 +9,10 @@ import { CopyButton } from './copy-button.tsx';
 import { pathOfObject, findObjectId, objectDisplayName } from './object-names.ts';
 import { uploads, useUploads, type Upload } from './uploads.ts';
 
-/** Uploads chosen or dropped files. Call it during the user's gesture, so that persistent storage can be requested. */
+/**
+ * Uploads chosen or dropped files. Call it during the user's gesture, so that persistent storage
+ * can be requested.
+ */
 export function useUploadFiles(): (files: readonly File[]) => void {
   const { lull, durable } = useDeps();
   const allowed = useSnapshot((snapshot) => snapshot.kept?.allowedBytes ?? null);
@@ -80,9 +84,11 @@ export function DropTarget() {
       latest.current([...(event.dataTransfer?.files ?? [])]);
     };
     const listeners = { dragenter: enter, dragleave: leave, dragover: hover, drop } as const;
-    for (const [name, listener] of Object.entries(listeners)) document.addEventListener(name as 'drop', listener);
+    for (const [name, listener] of Object.entries(listeners))
+      document.addEventListener(name as 'drop', listener);
     return () => {
-      for (const [name, listener] of Object.entries(listeners)) document.removeEventListener(name as 'drop', listener);
+      for (const [name, listener] of Object.entries(listeners))
+        document.removeEventListener(name as 'drop', listener);
     };
   }, []);
   return over ? (
@@ -101,15 +107,24 @@ export function UploadCard() {
         <div className="drop-zone">
           <svg className="wide-only" viewBox="0 0 48 30" width={64} height={40} aria-hidden="true">
             <path d="M24 2v15M18 12l6 6 6-6" />
-            <path className="wave" d="M3 23c3.500-3 7-3 10.500 0s7 3 10.500 0 7-3 10.500 0 7 3 10.500 0" />
+            <path
+              className="wave"
+              d="M3 23c3.500-3 7-3 10.500 0s7 3 10.500 0 7-3 10.500 0 7 3 10.500 0"
+            />
           </svg>
           <p className="wide-only">Drop files anywhere on this page</p>
-          <p className="mute sm">Each file gets a link that anyone in this network can open, and is stored for 14 days.</p>
+          <p className="mute sm">
+            Each file gets a link that anyone in this network can open, and is stored for 14 days.
+          </p>
         </div>
       ) : (
         <div className="uploads">
           <div className="between">
-            <h2>{all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting') ? 'Uploading' : 'Recent uploads'}</h2>
+            <h2>
+              {all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting')
+                ? 'Uploading'
+                : 'Recent uploads'}
+            </h2>
             {ended ? (
               <button type="button" className="link sm" onClick={() => uploads.clear()}>
                 Clear finished
@@ -149,7 +164,11 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
             {name}
           </span>
           <span className="upload-bar">
-            <SegmentedBar label={`${name}, upload progress`} value={share} shares={[{ tone: 'tide', share }]} />
+            <SegmentedBar
+              label={`${name}, upload progress`}
+              value={share}
+              shares={[{ tone: 'tide', share }]}
+            />
             <span className="mute sm nowrap">
               {percent(share)} of {bytes(size)}
             </span>
@@ -167,7 +186,11 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
           <span className="sm good" role="status">
             uploaded
           </span>
-          <CopyButton label="Copy link" text={location.origin + pathOfObject(step.id)} describedBy={id} />
+          <CopyButton
+            label="Copy link"
+            text={location.origin + pathOfObject(step.id)}
+            describedBy={id}
+          />
         </li>
       );
     case 'failed':
@@ -182,7 +205,12 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
 }
 
 const CancelButton = ({ upload, describedBy }: { upload: number; describedBy: string }) => (
-  <button type="button" className="btn ghost small" aria-describedby={describedBy} onClick={() => uploads.cancel(upload)}>
+  <button
+    type="button"
+    className="btn ghost small"
+    aria-describedby={describedBy}
+    onClick={() => uploads.cancel(upload)}
+  >
     Cancel
   </button>
 );
@@ -194,7 +222,8 @@ export function OpenReference() {
   const open = (event: FormEvent) => {
     event.preventDefault();
     const reference = findObjectId(text);
-    if (reference === null) setProblem('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
+    if (reference === null)
+      setProblem('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
     else navigate(pathOfObject(reference));
   };
   return (

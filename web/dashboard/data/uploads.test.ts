@@ -20,14 +20,21 @@ function slowLull(): { lull: Pick<Lull, 'put'>; under: PendingPut[] } {
       pending.push({
         name,
         options,
-        end: () => resolve({ object: `id of ${name}` as unknown as ObjectId, size: (data as File).size, name, type } satisfies ObjectRef),
+        end: () =>
+          resolve({
+            object: `id of ${name}` as unknown as ObjectId,
+            size: (data as File).size,
+            name,
+            type,
+          } satisfies ObjectRef),
         fail: (message) => reject(new Error(message)),
       });
     });
   return { lull: { put }, under: pending };
 }
 
-const file = (name: string, bytes = 10) => new File([new Uint8Array(bytes)], name, { type: 'text/plain' });
+const file = (name: string, bytes = 10) =>
+  new File([new Uint8Array(bytes)], name, { type: 'text/plain' });
 const begun = (pending: readonly PendingPut[], names: readonly string[]) =>
   vi.waitFor(() => expect(pending.map(({ name }) => name)).toEqual(names));
 
@@ -37,7 +44,11 @@ describe('uploads', () => {
     const { lull, under: pending } = slowLull();
     uploads.add(lull, [file('a'), file('b'), file('c')], null);
     await begun(pending, ['a', 'b']);
-    expect(uploads.store.getState().map(({ step }) => step.kind)).toEqual(['putting', 'putting', 'waiting']);
+    expect(uploads.store.getState().map(({ step }) => step.kind)).toEqual([
+      'putting',
+      'putting',
+      'waiting',
+    ]);
     pending[1]!.end();
     await begun(pending, ['a', 'b', 'c']);
     expect(uploads.store.getState()[1]!.step).toEqual({ kind: 'put', id: 'id of b' });
@@ -71,7 +82,10 @@ describe('uploads', () => {
     await begun(pending, ['a', 'b']);
     pending[0]!.fail('Nobody has room.');
     await begun(pending, ['a', 'b', 'c']);
-    expect(uploads.store.getState()[0]!.step).toEqual({ kind: 'failed', sentence: 'Nobody has room.' });
+    expect(uploads.store.getState()[0]!.step).toEqual({
+      kind: 'failed',
+      sentence: 'Nobody has room.',
+    });
   });
 
   it('refuse a file larger than the space allowed before anything is sent', async () => {
@@ -79,7 +93,10 @@ describe('uploads', () => {
     const { lull, under: pending } = slowLull();
     uploads.add(lull, [file('large', 2_000), file('small')], 1_000);
     await begun(pending, ['small']);
-    expect(uploads.store.getState()[0]!.step).toMatchObject({ kind: 'failed', sentence: expect.stringContaining('large is 2 kB') });
+    expect(uploads.store.getState()[0]!.step).toMatchObject({
+      kind: 'failed',
+      sentence: expect.stringContaining('large is 2 kB'),
+    });
   });
 
   it('accept a limited number of files at a time, and report the rest', async () => {
@@ -92,7 +109,9 @@ describe('uploads', () => {
     );
     await begun(pending, ['f0', 'f1']);
     expect(uploads.store.getState()).toHaveLength(uploadFilesMax + 1);
-    expect(uploads.store.getState().at(-1)!.step).toMatchObject({ sentence: expect.stringContaining('the other 3 were skipped') });
+    expect(uploads.store.getState().at(-1)!.step).toMatchObject({
+      sentence: expect.stringContaining('the other 3 were skipped'),
+    });
   });
 
   it('reject a folder', async () => {

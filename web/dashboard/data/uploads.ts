@@ -34,7 +34,8 @@ export function createUploads() {
   let nextKey = 1;
   const update = (key: number, step: UploadStep) =>
     store.setState((all) => all.map((each) => (each.key === key ? { ...each, step } : each)), true);
-  const drop = (matches: (upload: Upload) => boolean) => store.setState((all) => all.filter((each) => !matches(each)), true);
+  const drop = (matches: (upload: Upload) => boolean) =>
+    store.setState((all) => all.filter((each) => !matches(each)), true);
 
   const next = (lull: Pick<Lull, 'put'>) => {
     if (controllers.size >= concurrency) return;
@@ -59,7 +60,11 @@ export function createUploads() {
       update(key, { kind: 'put', id: object });
     } catch (error) {
       if (controller.signal.aborted) drop((each) => each.key === key);
-      else update(key, { kind: 'failed', sentence: error instanceof Error && error.message !== '' ? error.message : String(error) });
+      else
+        update(key, {
+          kind: 'failed',
+          sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+        });
     } finally {
       controllers.delete(key);
       files.delete(key);
@@ -86,7 +91,13 @@ export function createUploads() {
         added.push({ key: nextKey++, name: '', size: 0, step: { kind: 'failed', sentence } });
       }
       // Finished uploads are listed only until the next drop.
-      store.setState((all) => [...all.filter(({ step }) => step.kind === 'waiting' || step.kind === 'putting'), ...added], true);
+      store.setState(
+        (all) => [
+          ...all.filter(({ step }) => step.kind === 'waiting' || step.kind === 'putting'),
+          ...added,
+        ],
+        true,
+      );
       next(lull);
     },
     cancel(key: number): void {
@@ -99,12 +110,17 @@ export function createUploads() {
   };
 }
 
-/** A dropped folder appears as an unreadable file, as does a file that was moved after it was chosen. */
+/**
+ * A dropped folder appears as an unreadable file, as does a file that was moved after it was
+ * chosen.
+ */
 async function assertReadable(file: File): Promise<void> {
   try {
     await file.slice(0, 1).arrayBuffer();
   } catch {
-    throw new Error(`${file.name} cannot be read: it is a folder, or it was moved or changed since it was chosen.`);
+    throw new Error(
+      `${file.name} cannot be read: it is a folder, or it was moved or changed since it was chosen.`,
+    );
   }
 }
 

@@ -8,7 +8,10 @@ export interface Polled<T> {
   readonly problem: string;
 }
 
-/** Calls `load` immediately, `everyMs` after each result, and whenever `load` changes (so memoise it). A hidden page does not poll. */
+/**
+ * Calls `load` immediately, `everyMs` after each result, and whenever `load` changes (so memoise
+ * it). A hidden page does not poll.
+ */
 export function usePolled<T>(load: () => Promise<T>, everyMs: number): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ value: null, problem: '' });
   useEffect(() => {

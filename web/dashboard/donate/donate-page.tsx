@@ -47,12 +47,18 @@ export function DonatePage() {
       </>
     );
   }
-  const status = donationStatusOf(resources.value, running, Math.max(0, now - resources.atMs), waitingFor);
+  const status = donationStatusOf(
+    resources.value,
+    running,
+    Math.max(0, now - resources.atMs),
+    waitingFor,
+  );
   const on = resources.value.donating;
   const paused = resources.value.reason.code === 'paused';
   const working = running.some(({ phase }) => phase === 'running');
   // Otherwise reaching for the button has already stopped the parts that it would finish.
-  const runsWhileInUse = resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
+  const runsWhileInUse =
+    resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
   return (
     <>
       <div className="page-head">
@@ -68,15 +74,30 @@ export function DonatePage() {
         </div>
         {on ? (
           <div className="stop">
-            <button className="btn ghost" type="button" disabled={busy} onClick={() => run(() => lull.donate(false))}>
+            <button
+              className="btn ghost"
+              type="button"
+              disabled={busy}
+              onClick={() => run(() => lull.donate(false))}
+            >
               Stop donating
             </button>
             {paused ? (
-              <button className="link sm" type="button" disabled={busy} onClick={() => run(() => donor.pause(0))}>
+              <button
+                className="link sm"
+                type="button"
+                disabled={busy}
+                onClick={() => run(() => donor.pause(0))}
+              >
                 Resume now
               </button>
             ) : (
-              <button className="link sm" type="button" disabled={busy} onClick={() => run(() => donor.pause(pauseMs))}>
+              <button
+                className="link sm"
+                type="button"
+                disabled={busy}
+                onClick={() => run(() => donor.pause(pauseMs))}
+              >
                 Pause for an hour
               </button>
             )}
@@ -96,13 +117,19 @@ export function DonatePage() {
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
       <HandoverNotice now={now} />
       <StorageProblemNotice />
-      {on || secondTab ? null : <RestartCard resources={resources.value} busy={busy} onStart={start} />}
+      {on || secondTab ? null : (
+        <RestartCard resources={resources.value} busy={busy} onStart={start} />
+      )}
       <section className="card now-card" aria-label="Now">
         <div className="now">
           <b className={`big ${status.tone}`}>{status.ring.text}</b>
-          <span className="mute sm">{secondTab && !on ? 'the other tab may donate' : status.ring.below}</span>
+          <span className="mute sm">
+            {secondTab && !on ? 'the other tab may donate' : status.ring.below}
+          </span>
         </div>
-        <LastHourChart cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)} />
+        <LastHourChart
+          cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)}
+        />
       </section>
       {on ? <MemorySaverHint /> : null}
       <LocalAppsCard />
@@ -147,7 +174,8 @@ function OwnJob({ resources }: { resources: ResourceState }) {
   });
   if (job === undefined) return null;
   const { name } = job.manifest;
-  if (resources.anyway === null && (resources.workersAllowed > 0 || !canComputeAnyway(resources))) return null;
+  if (resources.anyway === null && (resources.workersAllowed > 0 || !canComputeAnyway(resources)))
+    return null;
   return (
     <p className="sm">
       {resources.anyway === null ? (
@@ -159,20 +187,33 @@ function OwnJob({ resources }: { resources: ResourceState }) {
   );
 }
 
-/** Reports a full disk or storage that the browser refuses: the tab still computes, but stores nothing more for others. */
+/**
+ * Reports a full disk or storage that the browser refuses: the tab still computes, but stores
+ * nothing more for others.
+ */
 function StorageProblemNotice() {
   // The shell already reports a closed store.
-  const problem = useSnapshot((snapshot) => (snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : ''));
+  const problem = useSnapshot((snapshot) =>
+    snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : '',
+  );
   return problem === '' ? null : <Notice tone="dusk">{problem}</Notice>;
 }
 
 /** For a donor who has consented before and then stopped. */
-function RestartCard({ resources: { limits }, busy, onStart }: { resources: ResourceState; busy: boolean; onStart: () => void }) {
+function RestartCard({
+  resources: { limits },
+  busy,
+  onStart,
+}: {
+  resources: ResourceState;
+  busy: boolean;
+  onStart: () => void;
+}) {
   return (
     <section className="card consent short" aria-label="Start again">
       <p>
-        As before: while nobody uses this machine, Lull uses at most {plural(limits.cores, 'core')} and {bytes(limits.storageMiB * 2 ** 20)}
-        .
+        As before: while nobody uses this machine, Lull uses at most {plural(limits.cores, 'core')}{' '}
+        and {bytes(limits.storageMiB * 2 ** 20)}.
       </p>
       <button className="btn" type="button" disabled={busy} onClick={onStart}>
         Start donating
@@ -188,7 +229,10 @@ function RunningTable() {
   const now = useNow(1_000, running.value.length > 0);
   const [viewedId, setViewedId] = useState<string | null>(null);
   const viewedJob = jobs?.find((each) => each.id === viewedId);
-  const dialog = viewedJob === undefined ? null : <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />;
+  const dialog =
+    viewedJob === undefined ? null : (
+      <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />
+    );
   if (running.value.length === 0 && dialog === null) {
     return (
       <EmptyState title="No job is running in this tab.">
@@ -201,7 +245,16 @@ function RunningTable() {
   return (
     <div className="scroll">
       <table>
-        <TableHead columns={['Job', ['From', 'wide'], ['Part', 'wide'], 'Running for', ['Done', 'wide'], { unseen: 'More' }]} />
+        <TableHead
+          columns={[
+            'Job',
+            ['From', 'wide'],
+            ['Part', 'wide'],
+            'Running for',
+            ['Done', 'wide'],
+            { unseen: 'More' },
+          ]}
+        />
         <tbody>
           {running.value.slice(0, 8).map((run, i) => {
             const job = jobs?.find((each) => each.id === run.job);
@@ -209,11 +262,21 @@ function RunningTable() {
             return (
               <tr key={run.record}>
                 <td className="job-cell" title={job?.manifest.name}>
-                  {job === undefined ? '…' : <Link to={`/jobs/${run.job}`}>{job.manifest.name}</Link>}
-                  {running.value.findIndex((each) => each.job === run.job) === i ? <Purpose manifest={job?.manifest} /> : null}
+                  {job === undefined ? (
+                    '…'
+                  ) : (
+                    <Link to={`/jobs/${run.job}`}>{job.manifest.name}</Link>
+                  )}
+                  {running.value.findIndex((each) => each.job === run.job) === i ? (
+                    <Purpose manifest={job?.manifest} />
+                  ) : null}
                 </td>
                 <td className="mute nowrap wide">
-                  {job === undefined ? '' : job.manifest.submitter === own ? 'you' : nameOf(job.manifest.submitter)}
+                  {job === undefined
+                    ? ''
+                    : job.manifest.submitter === own
+                      ? 'you'
+                      : nameOf(job.manifest.submitter)}
                 </td>
                 <td className="nowrap wide">{formatItemRange(run.range)}</td>
                 <td>
@@ -242,7 +305,9 @@ function RunningTable() {
           })}
         </tbody>
       </table>
-      {running.value.length > 8 ? <p className="mute sm">and {plural(running.value.length - 8, 'more part', 'more parts')}</p> : null}
+      {running.value.length > 8 ? (
+        <p className="mute sm">and {plural(running.value.length - 8, 'more part', 'more parts')}</p>
+      ) : null}
       {dialog}
     </div>
   );
@@ -257,7 +322,8 @@ function SessionTotals({ secondTab }: { secondTab: boolean }) {
       <div>
         <dt>Done since this tab was opened</dt>
         <dd>
-          {plural(given.parts, 'part')} <span className="mute">with {plural(given.items, 'item')}</span>
+          {plural(given.parts, 'part')}{' '}
+          <span className="mute">with {plural(given.items, 'item')}</span>
         </dd>
       </div>
       <div>
@@ -270,7 +336,9 @@ function SessionTotals({ secondTab }: { secondTab: boolean }) {
         <dt>Data stored for others</dt>
         <dd>
           {kept === null ? '…' : bytes(kept.usedBytes)}{' '}
-          <span className="mute">{kept === null ? '' : secondTab ? 'by the other tab' : `of ${bytes(kept.allowedBytes)}`}</span>
+          <span className="mute">
+            {kept === null ? '' : secondTab ? 'by the other tab' : `of ${bytes(kept.allowedBytes)}`}
+          </span>
         </dd>
       </div>
     </dl>

@@ -12,8 +12,14 @@ describe('the Donate page', () => {
   it('shows the busy cores and the idle time while donating', () => {
     const status = donationStatusOf(state({}), [run, run, run], 0, '');
     expect(status.heading).toBe('This tab is donating its idle time');
-    expect(status.sentence).toBe('Nobody is using this machine, so 3 of 4 cores are computing. Touch anything and they stop instantly.');
-    expect(status.ring).toEqual({ share: 1, text: '3 cores', below: 'computing · idle 4 min 12 s' });
+    expect(status.sentence).toBe(
+      'Nobody is using this machine, so 3 of 4 cores are computing. Touch anything and they stop instantly.',
+    );
+    expect(status.ring).toEqual({
+      share: 1,
+      text: '3 cores',
+      below: 'computing · idle 4 min 12 s',
+    });
     // A script has allowed computing while in use.
     const always = state({ limits: { ...state({}).limits, whenBusy: 'ignore' } });
     expect(donationStatusOf(always, [run], 0, '').sentence).toBe(
@@ -25,7 +31,9 @@ describe('the Donate page', () => {
     expect(donationStatusOf(state({}), [], 0, '').sentence).toBe(
       'Nobody is using this machine, and it is ready. There is no work right now.',
     );
-    expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').sentence).toMatch(/Every part is claimed\.$/);
+    expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').sentence).toMatch(
+      /Every part is claimed\.$/,
+    );
   });
 
   it('counts down to resuming, and fills the ring meanwhile', () => {
@@ -42,7 +50,9 @@ describe('the Donate page', () => {
     );
     expect(status.heading).toBe('Somebody is using this machine, so Lull waits');
     expect(status.ring).toEqual({ share: 0.6, text: 'waiting', below: 'resumes in 6 s' });
-    expect(status.sentence).toBe('Somebody was here a moment ago. Work resumes 15 s after the last touch.');
+    expect(status.sentence).toBe(
+      'Somebody was here a moment ago. Work resumes 15 s after the last touch.',
+    );
   });
 
   it('does not repeat the heading while in use, and shows ready without work', () => {
@@ -52,13 +62,26 @@ describe('the Donate page', () => {
       resumesInMs: 15_000,
       reason: { code: 'in-use', sentence: 'Somebody is using this machine, so Lull waits.' },
     });
-    expect(donationStatusOf(inUse, [], 0, '').sentence).toBe('Work resumes 15 s after the last touch.');
-    expect(donationStatusOf(state({}), [], 0, '').ring).toEqual({ share: 0, text: 'ready', below: 'idle 4 min 12 s' });
-    expect(donationStatusOf(state({}), [run], 0, '').sentence).toMatch(/1 of 4 cores is computing\. Touch anything and it stops/);
+    expect(donationStatusOf(inUse, [], 0, '').sentence).toBe(
+      'Work resumes 15 s after the last touch.',
+    );
+    expect(donationStatusOf(state({}), [], 0, '').ring).toEqual({
+      share: 0,
+      text: 'ready',
+      below: 'idle 4 min 12 s',
+    });
+    expect(donationStatusOf(state({}), [run], 0, '').sentence).toMatch(
+      /1 of 4 cores is computing\. Touch anything and it stops/,
+    );
   });
 
   it('does not say that it waits when computing is allowed while in use', () => {
-    const inUse: ResourceChanges = { state: 'in use', reason: held('in-use'), reasons: [held('in-use')], workersAllowed: 2 };
+    const inUse: ResourceChanges = {
+      state: 'in use',
+      reason: held('in-use'),
+      reasons: [held('in-use')],
+      workersAllowed: 2,
+    };
     const allowed = donationStatusOf(state(inUse), [run], 0, '');
     expect([allowed.heading, allowed.sentence, allowed.ring]).toEqual([
       'Lull computes while you use this machine',
@@ -66,13 +89,17 @@ describe('the Donate page', () => {
       { share: 0.5, text: '1 core', below: 'computing' },
     ]);
     const anyway = { job: jobId('a'.repeat(64)), alone: true };
-    expect(donationStatusOf(state({ ...inUse, anyway }), [run], 0, '').sentence).toBe('1 of 4 cores is computing, for your own job only.');
-    expect(donationStatusOf(state({ ...inUse, anyway, reason: held('pressure') }), [run], 0, '').heading).toMatch(
-      /although this machine is busy$/,
+    expect(donationStatusOf(state({ ...inUse, anyway }), [run], 0, '').sentence).toBe(
+      '1 of 4 cores is computing, for your own job only.',
     );
+    expect(
+      donationStatusOf(state({ ...inUse, anyway, reason: held('pressure') }), [run], 0, '').heading,
+    ).toMatch(/although this machine is busy$/);
   });
 
-  const held = (code: 'on-battery' | 'pressure' | 'yielding' | 'in-use' | 'finishing' | 'frozen') => ({
+  const held = (
+    code: 'on-battery' | 'pressure' | 'yielding' | 'in-use' | 'finishing' | 'frozen',
+  ) => ({
     code,
     sentence: localReasonMessage(code),
   });
@@ -90,25 +117,46 @@ describe('the Donate page', () => {
       0,
       '',
     );
-    expect(status.sentence).toBe('This machine is on battery, and your settings do not allow computing on battery.');
+    expect(status.sentence).toBe(
+      'This machine is on battery, and your settings do not allow computing on battery.',
+    );
     expect(status.otherReasons).toEqual(['Somebody is using this machine, so Lull waits.']);
     expect(status.ring.below).toBe('until that changes');
   });
 
   it('explains why fewer cores are used than allowed', () => {
-    const yielding = state({ workersAllowed: 1, reason: held('yielding'), reasons: [held('yielding')] });
-    expect(donationStatusOf(yielding, [run], 0, '').sentence).toMatch(/^Other programs need the processor.* Now 1 of 4 cores is computing/);
-    expect(donationStatusOf(yielding, [], 0, '').sentence).toMatch(/^Other programs need the processor/);
+    const yielding = state({
+      workersAllowed: 1,
+      reason: held('yielding'),
+      reasons: [held('yielding')],
+    });
+    expect(donationStatusOf(yielding, [run], 0, '').sentence).toMatch(
+      /^Other programs need the processor.* Now 1 of 4 cores is computing/,
+    );
+    expect(donationStatusOf(yielding, [], 0, '').sentence).toMatch(
+      /^Other programs need the processor/,
+    );
   });
 
   it('reports finishing and sleeping', () => {
-    const finishing = donationStatusOf(state({ state: 'stopped', finishing: true, reason: held('finishing') }), [run], 0, '');
-    expect([finishing.heading, finishing.ring.below]).toEqual(['Lull is about to stop', '1 part to go']);
-    expect(donationStatusOf(state({ state: 'stopped', reason: held('frozen') }), [], 0, '').heading).toBe('Lull is asleep');
+    const finishing = donationStatusOf(
+      state({ state: 'stopped', finishing: true, reason: held('finishing') }),
+      [run],
+      0,
+      '',
+    );
+    expect([finishing.heading, finishing.ring.below]).toEqual([
+      'Lull is about to stop',
+      '1 part to go',
+    ]);
+    expect(
+      donationStatusOf(state({ state: 'stopped', reason: held('frozen') }), [], 0, '').heading,
+    ).toBe('Lull is asleep');
   });
 
   it('reports that the tab is not donating', () =>
-    expect(donationStatusOf(state({ state: 'off', donating: false, resumesInMs: null }), [], 0, '').heading).toBe(
-      'This tab is not donating',
-    ));
+    expect(
+      donationStatusOf(state({ state: 'off', donating: false, resumesInMs: null }), [], 0, '')
+        .heading,
+    ).toBe('This tab is not donating'));
 });

@@ -18,7 +18,12 @@ export const secondTabHeading = 'Lull is already open in another tab';
 const cores = (n: number) => (n === 1 ? '1 core' : `${n} cores`);
 
 /** @param ageMs how long ago `resources` was published */
-export function donationStatusOf(resources: ResourceState, running: readonly Running[], ageMs: number, waitingFor: string): DonationStatus {
+export function donationStatusOf(
+  resources: ResourceState,
+  running: readonly Running[],
+  ageMs: number,
+  waitingFor: string,
+): DonationStatus {
   // Nothing limits the user's own job while it is computed anyway.
   const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
   const status = mainStatus(resources, running, ageMs, waitingFor);
@@ -48,12 +53,17 @@ function mainStatus(
         },
       };
     case 'constrained': {
-      const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+      const left =
+        resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
       return {
         heading: 'Lull is waiting',
         sentence: reason.sentence,
         tone: 'dusk',
-        ring: { share: 0, text: 'waiting', below: left === null ? 'until that changes' : `resumes in ${formatWholeSeconds(left)}` },
+        ring: {
+          share: 0,
+          text: 'waiting',
+          below: left === null ? 'until that changes' : `resumes in ${formatWholeSeconds(left)}`,
+        },
       };
     }
     case 'off':
@@ -66,21 +76,26 @@ function mainStatus(
     case 'in use':
     case 'cooling': {
       if (resources.workersAllowed > 0) return statusWhileInUse(resources, busy, waitingFor);
-      const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+      const left =
+        resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
       const wait = limits.idleAfterSeconds * 1000;
       const heading = 'Somebody is using this machine, so Lull waits';
       // Skip a reason that only repeats the heading.
       const why = reason.sentence === `${heading}.` ? '' : reason.sentence;
       return {
         heading,
-        sentence: [why, left === null ? '' : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`]
+        sentence: [
+          why,
+          left === null ? '' : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`,
+        ]
           .filter((each) => each !== '')
           .join(' '),
         tone: 'dusk',
         ring: {
           share: left === null || wait === 0 ? 0 : 1 - Math.min(1, left / wait),
           text: 'waiting',
-          below: left === null ? 'until nobody touches it' : `resumes in ${formatWholeSeconds(left)}`,
+          below:
+            left === null ? 'until nobody touches it' : `resumes in ${formatWholeSeconds(left)}`,
         },
       };
     }
@@ -111,19 +126,30 @@ function mainStatus(
 }
 
 /** Busy because of other programs, not because of the user. */
-const isBusy = ({ reason: { code } }: ResourceState) => code === 'pressure' || code === 'yielding' || code === 'slow-page';
+const isBusy = ({ reason: { code } }: ResourceState) =>
+  code === 'pressure' || code === 'yielding' || code === 'slow-page';
 
 /** The status while the user is present and has allowed computing. */
-function statusWhileInUse(resources: ResourceState, busy: number, waitingFor: string): Omit<DonationStatus, 'otherReasons'> {
+function statusWhileInUse(
+  resources: ResourceState,
+  busy: number,
+  waitingFor: string,
+): Omit<DonationStatus, 'otherReasons'> {
   const { anyway, coresOfMachine, workersAllowed } = resources;
   const whose = anyway?.alone === true ? 'for your own job only' : 'as you allow';
   return {
-    heading: isBusy(resources) ? 'Lull computes although this machine is busy' : 'Lull computes while you use this machine',
+    heading: isBusy(resources)
+      ? 'Lull computes although this machine is busy'
+      : 'Lull computes while you use this machine',
     sentence:
       busy > 0
         ? `${busy} of ${cores(coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing, ${whose}.`
         : `Lull may use ${cores(workersAllowed)} now, ${whose}. ${waitingFor || 'There is no work right now.'}`,
     tone: 'tide',
-    ring: { share: busy / workersAllowed, text: busy > 0 ? cores(busy) : 'ready', below: busy > 0 ? 'computing' : 'while you are here' },
+    ring: {
+      share: busy / workersAllowed,
+      text: busy > 0 ? cores(busy) : 'ready',
+      below: busy > 0 ? 'computing' : 'while you are here',
+    },
   };
 }

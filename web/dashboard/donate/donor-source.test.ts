@@ -4,9 +4,13 @@ import { donorSource } from './donor-source.ts';
 
 test('changing a limit does not change whether the tab donates', async () => {
   const asked: unknown[] = [];
-  const donor = donorSource(() => testBus({ 'resources limits update': (change) => asked.push(change) }));
+  const donor = donorSource(() =>
+    testBus({ 'resources limits update': (change) => asked.push(change) }),
+  );
   // Any other request would be refused.
   await donor.limit({ cores: 2 });
   expect(asked).toEqual([{ cores: 2 }]);
-  await expect(donorSource(() => testBus({})).limit({ cores: 2 })).rejects.toThrow('Nothing answers that here.');
+  await expect(donorSource(() => testBus({})).limit({ cores: 2 })).rejects.toThrow(
+    'Nothing answers that here.',
+  );
 });

@@ -14,15 +14,23 @@ const reportTimeoutMs = 30_000;
 
 /** Every method rejects with a message for the user. */
 export interface DonorSource {
-  /** Changes the limits without saying whether to donate, which is not known until the store is open. */
+  /**
+   * Changes the limits without saying whether to donate, which is not known until the store is
+   * open.
+   */
   limit(change: Partial<Limits>): Promise<void>;
   /** Pauses work for `ms`; 0 resumes. */
   pause(ms: number): Promise<void>;
-  /** Computes one of the user's jobs to its end even while the machine is in use; null cancels that. */
+  /**
+   * Computes one of the user's jobs to its end even while the machine is in use; null cancels that.
+   */
   anyway(job: JobId | null): Promise<void>;
   /** This machine's receipts, the latest job first. */
   receipts(): Promise<readonly Receipt[]>;
-  /** Blocks the job here and reports it to the operator. Resolves with '' once the report is delivered, or with why it is pending. */
+  /**
+   * Blocks the job here and reports it to the operator. Resolves with '' once the report is
+   * delivered, or with why it is pending.
+   */
   report(job: JobId, report: JobReportInput): Promise<string>;
 }
 
@@ -58,7 +66,13 @@ export function donorSource(bus: () => Bus): DonorSource {
       if (!jobsReply.ok) throw new Error(jobsReply.fault.message);
       const manifest = jobsReply.value.body.jobs.find(({ id }) => id === job)?.manifest;
       if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
-      const reply = await bus().ask(abuseContract, 'reports', 'create', { job, manifest, ...report }, { timeoutMs: reportTimeoutMs });
+      const reply = await bus().ask(
+        abuseContract,
+        'reports',
+        'create',
+        { job, manifest, ...report },
+        { timeoutMs: reportTimeoutMs },
+      );
       if (!reply.ok) throw new Error(reply.fault.message);
       return reply.value.body.why;
     },

@@ -13,7 +13,10 @@ export interface GroupActivity {
   readonly underWay: number;
 }
 
-export function groupActivityOf(members: readonly Member[], jobs: readonly Pick<JobSummary, 'state'>[]): GroupActivity {
+export function groupActivityOf(
+  members: readonly Member[],
+  jobs: readonly Pick<JobSummary, 'state'>[],
+): GroupActivity {
   const donors = members.filter(({ offer }) => offer !== null && offer.state !== 'off');
   const sum = (of: (offer: NonNullable<Member['offer']>) => number) =>
     members.reduce((all, { offer }) => all + (offer === null ? 0 : of(offer)), 0);

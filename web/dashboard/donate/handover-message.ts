@@ -2,10 +2,20 @@
 import type { HandoverProgress } from '../../kernel/protocol/contracts/scheduler.ts';
 import { bytes, duration, formatWholeSeconds } from '../formatting/format.ts';
 
-export function formatHandover({ state, ms, bytes: totalBytes, leftBytes }: HandoverProgress): string {
-  if (state === 'done') return `Unfinished work was handed over in ${duration(ms)}. Other donors continue from there.`;
-  if (state === 'failed') return 'Unfinished work could not be handed over. Other donors continue from its last checkpoint.';
+export function formatHandover({
+  state,
+  ms,
+  bytes: totalBytes,
+  leftBytes,
+}: HandoverProgress): string {
+  if (state === 'done')
+    return `Unfinished work was handed over in ${duration(ms)}. Other donors continue from there.`;
+  if (state === 'failed')
+    return 'Unfinished work could not be handed over. Other donors continue from its last checkpoint.';
   const sent = totalBytes - leftBytes;
-  const left = sent > 0 && leftBytes > 0 ? `, about ${formatWholeSeconds(Math.max(1_000, (ms * leftBytes) / sent))} to go` : '';
+  const left =
+    sent > 0 && leftBytes > 0
+      ? `, about ${formatWholeSeconds(Math.max(1_000, (ms * leftBytes) / sent))} to go`
+      : '';
   return `Handing over unfinished work: ${bytes(sent)} of ${bytes(totalBytes)} sent${left}. Please keep this tab open until it is done.`;
 }

@@ -9,12 +9,19 @@ const shownForMs = 60_000;
 export function HandoverNotice({ now }: { now: number }) {
   const handOver = useSnapshot((snapshot) => snapshot.handOver);
   if (handOver === null || now - handOver.atMs > shownForMs) return null;
-  return <Notice tone={handOver.value.state === 'done' ? 'tide' : 'dusk'}>{formatHandover(handOver.value)}</Notice>;
+  return (
+    <Notice tone={handOver.value.state === 'done' ? 'tide' : 'dusk'}>
+      {formatHandover(handOver.value)}
+    </Notice>
+  );
 }
 
 const warn = (event: Event) => event.preventDefault();
 
-/** A closing tab gets no time to send anything, so the page can only have the browser ask for confirmation. */
+/**
+ * A closing tab gets no time to send anything, so the page can only have the browser ask for
+ * confirmation.
+ */
 export function confirmCloseDuringHandover(snapshots: SnapshotStore): void {
   snapshots.subscribe(({ handOver }) => {
     if (handOver?.value.state === 'sending') addEventListener('beforeunload', warn);

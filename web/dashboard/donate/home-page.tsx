@@ -1,4 +1,5 @@
-// The page at "/": the welcome page for a visitor who has never donated, and the Donate page for everyone else.
+// The page at "/": the welcome page for a visitor who has never donated, and the Donate page for
+// everyone else.
 import { useSnapshot } from '../shell/deps.ts';
 import { lazyPage } from '../shell/lazy-page.tsx';
 import { isSecondTab, type DashboardSnapshot } from '../snapshots.ts';
@@ -13,5 +14,7 @@ export function HomePage() {
 /** On a first visit this is known before the kernel has loaded. */
 function isUndecided(snapshot: DashboardSnapshot): boolean {
   const resources = snapshot.resources?.value;
-  return resources === undefined ? snapshot.firstVisit : resources.consent === null && !resources.donating && !isSecondTab(snapshot);
+  return resources === undefined
+    ? snapshot.firstVisit
+    : resources.consent === null && !resources.donating && !isSecondTab(snapshot);
 }

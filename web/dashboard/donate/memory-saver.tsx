@@ -1,4 +1,5 @@
-// Chrome and Edge discard background tabs to save memory. A page cannot prevent that, but its donor can.
+// Chrome and Edge discard background tabs to save memory. A page cannot prevent that, but its donor
+// can.
 import { useState } from 'react';
 import { useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -7,7 +8,12 @@ const howToExempt = `To prevent that, add ${location.host} to “Always keep the
 
 export function MemorySaverHint() {
   if (!('wasDiscarded' in document)) return null;
-  return <p className="sm mute">Memory Saver may unload this tab in the background, which stops it until you open it. {howToExempt}</p>;
+  return (
+    <p className="sm mute">
+      Memory Saver may unload this tab in the background, which stops it until you open it.{' '}
+      {howToExempt}
+    </p>
+  );
 }
 
 export function DiscardNotice() {
@@ -16,7 +22,8 @@ export function DiscardNotice() {
   if (isDismissed || !donating || Reflect.get(document, 'wasDiscarded') !== true) return null;
   return (
     <Notice tone="dusk">
-      The browser unloaded this tab to save memory, so it donated nothing until you opened it again. {howToExempt}{' '}
+      The browser unloaded this tab to save memory, so it donated nothing until you opened it again.{' '}
+      {howToExempt}{' '}
       <button type="button" className="link" onClick={() => setDismissed(true)}>
         Dismiss
       </button>

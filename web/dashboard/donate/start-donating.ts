@@ -1,7 +1,11 @@
 import type { DashboardDeps } from '../shell/deps.ts';
 
-export function startDonating({ lull, durable }: Pick<DashboardDeps, 'lull' | 'durable'>): Promise<unknown> {
-  // Data stored for others should survive storage pressure. The browser may prompt the user, who has just agreed to donate.
+export function startDonating({
+  lull,
+  durable,
+}: Pick<DashboardDeps, 'lull' | 'durable'>): Promise<unknown> {
+  // Data stored for others should survive storage pressure. The browser may prompt the user, who
+  // has just agreed to donate.
   void durable.ask();
   return lull.donate(true);
 }

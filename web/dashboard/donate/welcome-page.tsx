@@ -11,7 +11,10 @@ import { groupActivityOf } from './group-activity.ts';
 import { startDonating } from './start-donating.ts';
 import { PrivacyDisclosure } from './privacy-disclosure.tsx';
 
-/** The page for a visitor who has not yet decided whether to donate: what Lull is, who is online, and two ways to start. */
+/**
+ * The page for a visitor who has not yet decided whether to donate: what Lull is, who is online,
+ * and two ways to start.
+ */
 export function WelcomePage() {
   const deps = useDeps();
   const { run, busy, problem } = useCommand();
@@ -22,8 +25,8 @@ export function WelcomePage() {
       <div className="opening">
         <Heading title="Donate">A computer made of everybody’s quiet moments</Heading>
         <p className="opening-said">
-          Lull runs small programs in the browser tabs of idle machines, and returns the results to whoever submitted them. No install, no
-          account, no central computer.
+          Lull runs small programs in the browser tabs of idle machines, and returns the results to
+          whoever submitted them. No install, no account, no central computer.
         </p>
         <LiveActivity />
       </div>
@@ -32,11 +35,17 @@ export function WelcomePage() {
         <section className="card stack way" aria-label="Donate time">
           <h2 className="way-title">Donate time</h2>
           <p>
-            While you are not using this machine, this tab computes jobs for others{limits && ` on at most ${plural(limits.cores, 'core')}`}
-            . Touch anything and it stops instantly.
+            While you are not using this machine, this tab computes jobs for others
+            {limits && ` on at most ${plural(limits.cores, 'core')}`}. Touch anything and it stops
+            instantly.
           </p>
           <div className="actions start">
-            <button className="btn" type="button" disabled={busy || limits === undefined} onClick={() => run(() => startDonating(deps))}>
+            <button
+              className="btn"
+              type="button"
+              disabled={busy || limits === undefined}
+              onClick={() => run(() => startDonating(deps))}
+            >
               Start donating
             </button>
             <a className="sm" href="#machine">
@@ -47,7 +56,8 @@ export function WelcomePage() {
         <section className="card stack way" aria-label="Run something">
           <h2 className="way-title">Run something</h2>
           <p>
-            Write a function, give it a thousand inputs, close the tab if you like. Your first job takes two minutes and ends in a picture.
+            Write a function, give it a thousand inputs, close the tab if you like. Your first job
+            takes two minutes and ends in a picture.
           </p>
           <div className="actions start">
             <button
@@ -72,15 +82,19 @@ export function WelcomePage() {
           <div>
             <dt>What runs</dt>
             <dd>
-              Small programs that other people submitted, only while nobody uses this machine. They run in a locked box: they cannot see
-              your files, your other pages or the network. Their code is one click away while they run: “View” shows it, and so does the
-              page of each job. This tab may also run apps, such as a shared whiteboard; they share the same cores and limits.
+              Small programs that other people submitted, only while nobody uses this machine. They
+              run in a locked box: they cannot see your files, your other pages or the network.
+              Their code is one click away while they run: “View” shows it, and so does the page of
+              each job. This tab may also run apps, such as a shared whiteboard; they share the same
+              cores and limits.
             </dd>
           </div>
           <div>
             <dt>What is stored</dt>
             <dd>
-              Code and data of other people’s jobs{limits && `, at most ${bytes(limits.storageMiB * 2 ** 20)}`}, in this browser’s storage.
+              Code and data of other people’s jobs
+              {limits && `, at most ${bytes(limits.storageMiB * 2 ** 20)}`}, in this browser’s
+              storage.
             </dd>
           </div>
           <div>
@@ -93,8 +107,9 @@ export function WelcomePage() {
           <div>
             <dt>How to stop</dt>
             <dd>
-              Touch the mouse or a key and everything stops immediately, until you leave again. Press “Stop donating” or close the tab to
-              stop for good. Clearing this site’s data removes everything.
+              Touch the mouse or a key and everything stops immediately, until you leave again.
+              Press “Stop donating” or close the tab to stop for good. Clearing this site’s data
+              removes everything.
             </dd>
           </div>
         </dl>

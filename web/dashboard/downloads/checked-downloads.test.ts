@@ -8,8 +8,16 @@ const unchecked: Result = { index: 0, value: { checked: 1 }, by: ['a', 'b'], too
 const results: Result[] = [{ ...unchecked, checked: 'agreed' }];
 
 it('downloads report how each result was checked, without clashing with a value column of that name', () => {
-  expect([...csvChunks(results)]).toEqual(['index,checked,error,by,took_ms,item_checked\r\n', '0,1,,a b,2,agreed\r\n']);
-  expect([...resultsTable([{ n: 5 }], results)]).toEqual(['n,checked,error,item_checked\r\n', '5,1,,agreed\r\n']);
-  expect(new TextDecoder().decode(checksFile(results)[0]!.bytes)).toBe('index,checked,by\r\n0,agreed,a b\r\n');
+  expect([...csvChunks(results)]).toEqual([
+    'index,checked,error,by,took_ms,item_checked\r\n',
+    '0,1,,a b,2,agreed\r\n',
+  ]);
+  expect([...resultsTable([{ n: 5 }], results)]).toEqual([
+    'n,checked,error,item_checked\r\n',
+    '5,1,,agreed\r\n',
+  ]);
+  expect(new TextDecoder().decode(checksFile(results)[0]!.bytes)).toBe(
+    'index,checked,by\r\n0,agreed,a b\r\n',
+  );
   expect(checksFile([unchecked])).toEqual([]);
 });

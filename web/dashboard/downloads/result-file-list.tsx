@@ -7,7 +7,11 @@ import { blobOf } from '../formatting/program-output.ts';
 const shownMax = 50;
 
 /** Lists the files of a result, each with a Save button. */
-export function ResultFileList({ files }: { files: readonly (readonly [path: string, file: FileLike])[] }) {
+export function ResultFileList({
+  files,
+}: {
+  files: readonly (readonly [path: string, file: FileLike])[];
+}) {
   if (files.length === 0) return null;
   return (
     <ul className="file-list">
@@ -26,7 +30,9 @@ export function ResultFileList({ files }: { files: readonly (readonly [path: str
           </button>
         </li>
       ))}
-      {files.length > shownMax ? <li className="mute sm">and {files.length - shownMax} more: the ZIP has all of them.</li> : null}
+      {files.length > shownMax ? (
+        <li className="mute sm">and {files.length - shownMax} more: the ZIP has all of them.</li>
+      ) : null}
     </ul>
   );
 }

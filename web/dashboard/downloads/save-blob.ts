@@ -1,4 +1,7 @@
-/** Downloads a blob. The URL is revoked later, because some browsers start reading after the click has returned. */
+/**
+ * Downloads a blob. The URL is revoked later, because some browsers start reading after the click
+ * has returned.
+ */
 export function save(blob: Blob, name: string): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(blob);

@@ -4,7 +4,12 @@ import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.
 import type { Result } from '../../sdk/types.ts';
 import { csvChunks, fileNameOf, jsonChunks, ndjsonChunks } from './serialize-results.ts';
 
-const ok = (index: number, value: unknown): Result => ({ index, value, by: ['aa'], tookMs: 1.23456 });
+const ok = (index: number, value: unknown): Result => ({
+  index,
+  value,
+  by: ['aa'],
+  tookMs: 1.23456,
+});
 const csv = (results: Result[]) => [...csvChunks(results)].join('');
 
 describe('the CSV download', () => {
@@ -27,22 +32,37 @@ describe('the CSV download', () => {
   });
 
   it('writes numeric arrays as lists, bytes as base64, and an invalid date as an empty cell', () => {
-    expect(csv([ok(0, new Float32Array([0.5, 2])), ok(1, new Uint8Array([1, 2, 3]).buffer), ok(2, new Date('soon'))])).toBe(
+    expect(
+      csv([
+        ok(0, new Float32Array([0.5, 2])),
+        ok(1, new Uint8Array([1, 2, 3]).buffer),
+        ok(2, new Date('soon')),
+      ]),
+    ).toBe(
       'index,value,error,by,took_ms\r\n0,"[0.5,2]",,aa,1.235\r\n1,"{""base64"":""AQID""}",,aa,1.235\r\n2,,,aa,1.235\r\n',
     );
   });
 
   it('writes files with their name and type, and preserves negative zero', () => {
-    const file = decodeValue(encodeValue(makeFile(Uint8Array.of(1, 2, 3), 'a.bin', { type: 'a/b' })));
+    const file = decodeValue(
+      encodeValue(makeFile(Uint8Array.of(1, 2, 3), 'a.bin', { type: 'a/b' })),
+    );
     const results = [ok(0, file), ok(1, -0)];
     expect(csv(results)).toBe(
       'index,value,error,by,took_ms\r\n0,"{""name"":""a.bin"",""type"":""a/b"",""base64"":""AQID""}",,aa,1.235\r\n1,-0,,aa,1.235\r\n',
     );
-    expect(JSON.parse([...ndjsonChunks(results)][0]!)).toMatchObject({ value: { name: 'a.bin', type: 'a/b', base64: 'AQID' } });
+    expect(JSON.parse([...ndjsonChunks(results)][0]!)).toMatchObject({
+      value: { name: 'a.bin', type: 'a/b', base64: 'AQID' },
+    });
   });
 
   it('lists failed items with their message', () => {
-    const failed: Result = { index: 3, error: { message: 'no, never', name: 'Error', stack: '', input: 1 }, by: ['aa', 'bb'], tookMs: 2 };
+    const failed: Result = {
+      index: 3,
+      error: { message: 'no, never', name: 'Error', stack: '', input: 1 },
+      by: ['aa', 'bb'],
+      tookMs: 2,
+    };
     expect(csv([failed])).toBe('index,value,error,by,took_ms\r\n3,,"no, never",aa bb,2\r\n');
   });
 
@@ -84,7 +104,11 @@ describe('the JSON download', () => {
   });
 
   it('is valid JSON without results', () => {
-    expect(JSON.parse([...jsonChunks({ id: 'j', name: 'n', state: 'queued', items: 2 }, [], undefined)].join(''))).toMatchObject({
+    expect(
+      JSON.parse(
+        [...jsonChunks({ id: 'j', name: 'n', state: 'queued', items: 2 }, [], undefined)].join(''),
+      ),
+    ).toMatchObject({
       results: [],
     });
   });

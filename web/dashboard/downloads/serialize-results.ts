@@ -1,4 +1,5 @@
-// Serialises results as JSON, NDJSON or CSV. JSON has every field; CSV has one row per result, with objects spread over columns.
+// Serialises results as JSON, NDJSON or CSV. JSON has every field; CSV has one row per result, with
+// objects spread over columns.
 import type { Result } from '../../sdk/types.ts';
 import { csvColumnsOf, csvLine } from '../../text/csv/write-csv.ts';
 import { plainJsonReplacer } from '../../text/json/plain-json.ts';
@@ -10,8 +11,16 @@ export interface ExportHead {
   readonly items: number;
 }
 
-/** Yields `{ job, results, reduced? }` as JSON. Values without a JSON form are converted: bytes to `{ "base64": … }`, other typed arrays and sets to lists, maps to lists of pairs, files to `{ "name": …, "type": …, "base64": … }`, and big integers, NaN and infinities to strings. */
-export function* jsonChunks(head: ExportHead, results: Iterable<Result>, reduced: unknown): Generator<string> {
+/**
+ * Yields `{ job, results, reduced? }` as JSON. Values without a JSON form are converted: bytes to
+ * `{ "base64": … }`, other typed arrays and sets to lists, maps to lists of pairs, files to
+ * `{ "name": …, "type": …, "base64": … }`, and big integers, NaN and infinities to strings.
+ */
+export function* jsonChunks(
+  head: ExportHead,
+  results: Iterable<Result>,
+  reduced: unknown,
+): Generator<string> {
   yield `{"job":${JSON.stringify(head)},\n"results":[`;
   let first = true;
   for (const result of results) {
@@ -28,10 +37,17 @@ export function* ndjsonChunks(results: Iterable<Result>): Generator<string> {
   for (const result of results) yield `${JSON.stringify(result, plainJsonReplacer)}\n`;
 }
 
-/** Yields RFC 4180 CSV: index, the value's columns (or `value`), error, by, took_ms. If the value has a column of the same name, ours gets the prefix `item_`, because programs read only one of two equally named columns. */
+/**
+ * Yields RFC 4180 CSV: index, the value's columns (or `value`), error, by, took_ms. If the value
+ * has a column of the same name, ours gets the prefix `item_`, because programs read only one of
+ * two equally named columns.
+ */
 export function* csvChunks(results: readonly Result[]): Generator<string> {
-  const columns = csvColumnsOf(results.flatMap((result) => ('error' in result ? [] : [result.value])));
-  const uniqueName = (name: string): string => (columns?.includes(name) ? uniqueName(`item_${name}`) : name);
+  const columns = csvColumnsOf(
+    results.flatMap((result) => ('error' in result ? [] : [result.value])),
+  );
+  const uniqueName = (name: string): string =>
+    columns?.includes(name) ? uniqueName(`item_${name}`) : name;
   const isChecked = results.some(({ checked }) => checked !== undefined);
   yield csvLine([
     uniqueName('index'),
@@ -43,7 +59,10 @@ export function* csvChunks(results: readonly Result[]): Generator<string> {
   ]);
   for (const result of results) {
     const value = 'error' in result ? undefined : result.value;
-    const cells = columns === null ? [value] : columns.map((column) => (value as Record<string, unknown> | undefined)?.[column]);
+    const cells =
+      columns === null
+        ? [value]
+        : columns.map((column) => (value as Record<string, unknown> | undefined)?.[column]);
     yield csvLine([
       result.index,
       ...cells,

@@ -1,4 +1,5 @@
-// Converts results to ZIP entries: bytes with a detected extension, strings as text, everything else as JSON.
+// Converts results to ZIP entries: bytes with a detected extension, strings as text, everything
+// else as JSON.
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
 import type { Result } from '../../sdk/types.ts';
@@ -16,12 +17,18 @@ const magic: readonly (readonly [ending: string, ...begins: number[]])[] = [
   ['wasm', 0, 0x61, 0x73, 0x6d],
 ];
 
-const imageTypes: Readonly<Record<string, string>> = { png: 'image/png', jpg: 'image/jpeg', gif: 'image/gif' };
+const imageTypes: Readonly<Record<string, string>> = {
+  png: 'image/png',
+  jpg: 'image/jpeg',
+  gif: 'image/gif',
+};
 
 /** The MIME type of an image, from its magic bytes; null for other data. */
-export const imageTypeOf = (bytes: Uint8Array): string | null => imageTypes[extensionOf(bytes)] ?? null;
+export const imageTypeOf = (bytes: Uint8Array): string | null =>
+  imageTypes[extensionOf(bytes)] ?? null;
 
-const extensionOf = (bytes: Uint8Array) => magic.find(([, ...begins]) => begins.every((byte, i) => bytes[i] === byte))?.[0] ?? 'bin';
+const extensionOf = (bytes: Uint8Array) =>
+  magic.find(([, ...begins]) => begins.every((byte, i) => bytes[i] === byte))?.[0] ?? 'bin';
 
 const bytesOf = (value: unknown): Uint8Array<ArrayBuffer> | null => {
   const bytes = bytesIn(value);
@@ -36,7 +43,11 @@ const safeFileName = (name: string) =>
     .replace(/^[.\s]+/, '')
     .slice(0, 120);
 
-/** The ZIP entries of one result. `items` sets the padding of the index. A value `{ name, bytes }` or `{ name, text }` chooses its own name. A program's output becomes a text file, and the files it wrote go into a folder for the item. */
+/**
+ * The ZIP entries of one result. `items` sets the padding of the index. A value `{ name, bytes }`
+ * or `{ name, text }` chooses its own name. A program's output becomes a text file, and the files
+ * it wrote go into a folder for the item.
+ */
 export function zippedFiles(result: Result, items: number): ZipEntry[] {
   const output = 'error' in result ? null : programOutput(result.value);
   if (output === null) return [fileOf(result, items)];
@@ -52,8 +63,16 @@ export function zippedFiles(result: Result, items: number): ZipEntry[] {
 /** How each result was checked; no file for an unchecked job. */
 export function checksFile(results: readonly Result[]): ZipEntry[] {
   if (results.every(({ checked }) => checked === undefined)) return [];
-  const rows = [['index', 'checked', 'by'], ...results.map(({ index, checked, by }) => [index, checked, by.join(' ')])];
-  return [{ name: 'checks.csv', bytes: new TextEncoder().encode(rows.map((row) => csvLine(row)).join('')) }];
+  const rows = [
+    ['index', 'checked', 'by'],
+    ...results.map(({ index, checked, by }) => [index, checked, by.join(' ')]),
+  ];
+  return [
+    {
+      name: 'checks.csv',
+      bytes: new TextEncoder().encode(rows.map((row) => csvLine(row)).join('')),
+    },
+  ];
 }
 
 export const logText = ({ index, logs = [] }: Result): string =>
@@ -72,20 +91,40 @@ function fileOf(result: Result, items: number): ZipEntry {
   const number = String(result.index).padStart(String(Math.max(0, items - 1)).length, '0');
   const text = (content: string) => new TextEncoder().encode(content);
   if ('error' in result)
-    return { name: `${number}.error.txt`, bytes: text(`${result.error.name}: ${result.error.message}\n${result.error.stack}\n`) };
+    return {
+      name: `${number}.error.txt`,
+      bytes: text(`${result.error.name}: ${result.error.message}\n${result.error.stack}\n`),
+    };
   const { value } = result;
   if (isFile(value)) {
     const content = new Uint8Array(fileBytes(value)!);
     const name = safeFileName(value.name ?? '');
-    return { name: name === '' ? `${number}.${extensionOf(content)}` : `${number}-${name}`, bytes: content };
+    return {
+      name: name === '' ? `${number}.${extensionOf(content)}` : `${number}-${name}`,
+      bytes: content,
+    };
   }
   const bytes = bytesOf(value);
   if (bytes !== null) return { name: `${number}.${extensionOf(bytes)}`, bytes };
   if (typeof value === 'string') return { name: `${number}.txt`, bytes: text(value) };
-  if (typeof value === 'object' && value !== null && 'name' in value && typeof value.name === 'string' && safeFileName(value.name) !== '') {
+  if (
+    typeof value === 'object' &&
+    value !== null &&
+    'name' in value &&
+    typeof value.name === 'string' &&
+    safeFileName(value.name) !== ''
+  ) {
     const namedBytes =
-      'bytes' in value ? bytesOf(value.bytes) : 'text' in value && typeof value.text === 'string' ? text(value.text) : null;
-    if (namedBytes !== null) return { name: `${number}-${safeFileName(value.name)}`, bytes: namedBytes };
+      'bytes' in value
+        ? bytesOf(value.bytes)
+        : 'text' in value && typeof value.text === 'string'
+          ? text(value.text)
+          : null;
+    if (namedBytes !== null)
+      return { name: `${number}-${safeFileName(value.name)}`, bytes: namedBytes };
   }
-  return { name: `${number}.json`, bytes: text(`${JSON.stringify(value, plainJsonReplacer, 2) ?? 'null'}\n`) };
+  return {
+    name: `${number}.json`,
+    bytes: text(`${JSON.stringify(value, plainJsonReplacer, 2) ?? 'null'}\n`),
+  };
 }

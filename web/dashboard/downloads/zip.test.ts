@@ -10,7 +10,8 @@ import { zipChunks, zipEntriesMax } from './zip.ts';
 
 const text = (content: string) => new TextEncoder().encode(content);
 
-const listing = 'import sys,zipfile; z=zipfile.ZipFile(sys.argv[1]); print(z.testzip(), [(i.filename, i.file_size) for i in z.infolist()])';
+const listing =
+  'import sys,zipfile; z=zipfile.ZipFile(sys.argv[1]); print(z.testzip(), [(i.filename, i.file_size) for i in z.infolist()])';
 const contents = "None [('ä.txt', 5), ('b.bin', 3)]";
 
 describe('a ZIP of results', () => {
@@ -25,13 +26,17 @@ describe('a ZIP of results', () => {
     );
     writeFileSync(file, whole);
     try {
-      // Node has no ZIP reader, so check the entry count and the central directory's offset in the end record.
+      // Node has no ZIP reader, so check the entry count and the central directory's offset in the
+      // end record.
       expect(whole.readUInt16LE(whole.length - 12)).toBe(2);
       const list = whole.readUInt32LE(whole.length - 6);
       expect(whole.readUInt32LE(list)).toBe(0x02_01_4b_50);
       expect(whole.readUInt32LE(list + 16)).toBe(crc32(text('hello')));
       // Python's zipfile, if installed, must agree.
-      const listed = spawnSync('python3', ['-c', listing, file], { encoding: 'utf8', env: { ...process.env, PYTHONIOENCODING: 'utf8' } });
+      const listed = spawnSync('python3', ['-c', listing, file], {
+        encoding: 'utf8',
+        env: { ...process.env, PYTHONIOENCODING: 'utf8' },
+      });
       expect(listed.status === 0 ? listed.stdout.trim() : contents).toBe(contents);
     } finally {
       rmSync(folder, { recursive: true });
@@ -46,7 +51,10 @@ describe('a ZIP of results', () => {
   });
 
   it('holds the maximum number of entries, and rejects one more', () => {
-    const entries = Array.from({ length: zipEntriesMax }, (_, i) => ({ name: `${i}`, bytes: new Uint8Array(0) }));
+    const entries = Array.from({ length: zipEntriesMax }, (_, i) => ({
+      name: `${i}`,
+      bytes: new Uint8Array(0),
+    }));
     const end = Buffer.from(zipChunks(entries).at(-1)!);
     expect(end.readUInt16LE(end.length - 12)).toBe(zipEntriesMax);
     expect(() => zipChunks([...entries, entries[0]!])).toThrow(RangeError);
@@ -54,7 +62,10 @@ describe('a ZIP of results', () => {
 
   it('detects an image by its magic bytes', () => {
     expect(imageTypeOf(Uint8Array.of(0xff, 0xd8, 0xff, 0xe0))).toBe('image/jpeg');
-    expect([imageTypeOf(Uint8Array.of(0x25, 0x50, 0x44, 0x46)), imageTypeOf(new Uint8Array(0))]).toEqual([null, null]);
+    expect([
+      imageTypeOf(Uint8Array.of(0x25, 0x50, 0x44, 0x46)),
+      imageTypeOf(new Uint8Array(0)),
+    ]).toEqual([null, null]);
   });
 
   it('names files by their content, and prevents path traversal', () => {
@@ -69,15 +80,22 @@ describe('a ZIP of results', () => {
     expect(named({ name: '../../x/report.csv', text: 'a' })).toBe('007-_.._x_report.csv');
     const output = (stdout: string, ...paths: string[]) => ({
       stdout,
-      files: Object.fromEntries(paths.map((path) => [path, makeFile(new Uint8Array(1), path, { type: '' })])),
+      files: Object.fromEntries(
+        paths.map((path) => [path, makeFile(new Uint8Array(1), path, { type: '' })]),
+      ),
       exitCode: 0,
     });
     expect(named(output('(a,b);'))).toBe('007.txt');
-    expect(named(output('done', 'tree.nwk', '../logs/a.log'))).toBe('007.txt,007/tree.nwk,007/logs/a.log');
+    expect(named(output('done', 'tree.nwk', '../logs/a.log'))).toBe(
+      '007.txt,007/tree.nwk,007/logs/a.log',
+    );
     expect(named(output('', 'tree.nwk'))).toBe('007/tree.nwk');
     expect(named({ name: 'a.bin', bytes: new Uint8Array(2) })).toBe('007-a.bin');
-    expect(zippedFiles({ index: 1, error: { name: 'E', message: 'm', stack: '', input: 0 }, by: [], tookMs: 0 }, 3)[0]!.name).toBe(
-      '1.error.txt',
-    );
+    expect(
+      zippedFiles(
+        { index: 1, error: { name: 'E', message: 'm', stack: '', input: 0 }, by: [], tookMs: 0 },
+        3,
+      )[0]!.name,
+    ).toBe('1.error.txt');
   });
 });

@@ -15,11 +15,13 @@ const zipBytesMax = 0xf000_0000;
 const modifiedAt = new Date(1980, 0, 1);
 
 /**
- * The chunks of the archive, for a Blob. Uses the streaming API, because `zipSync` would copy all data and merge duplicate names.
+ * The chunks of the archive, for a Blob. Uses the streaming API, because `zipSync` would copy all
+ * data and merge duplicate names.
  * @throws RangeError if the entries exceed the limits of the format
  */
 export function zipChunks(entries: readonly ZipEntry[]): Uint8Array<ArrayBuffer>[] {
-  if (entries.length > zipEntriesMax) throw new RangeError(`A ZIP holds at most ${zipEntriesMax} files.`);
+  if (entries.length > zipEntriesMax)
+    throw new RangeError(`A ZIP holds at most ${zipEntriesMax} files.`);
   const chunks: Uint8Array<ArrayBuffer>[] = [];
   let size = 0;
   let failure: Error | null = null;

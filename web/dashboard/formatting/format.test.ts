@@ -19,13 +19,20 @@ import {
 describe('number formatting', () => {
   it('follows the locale', () => {
     const german = numberFormats('de-DE');
-    expect([german.count(43_200), german.decimal(1.25, 1), german.decimal(1_234.5, 2)]).toEqual(['43.200', '1,3', '1.234,50']);
-    expect(numberFormats('fr').decimal(0.5, 1)).toBe('0,5');
-    expect([numberFormats('en-GB').count(1_000_000), numberFormats('en').decimal(1_234.5, 1)]).toEqual([
-      '1\u202f000\u202f000',
-      '1\u202f234.5',
+    expect([german.count(43_200), german.decimal(1.25, 1), german.decimal(1_234.5, 2)]).toEqual([
+      '43.200',
+      '1,3',
+      '1.234,50',
     ]);
-    expect([numberFormats('en').figure(12_345, 3), german.figure(0.001_234, 2)]).toEqual(['12\u202f300', '0,0012']);
+    expect(numberFormats('fr').decimal(0.5, 1)).toBe('0,5');
+    expect([
+      numberFormats('en-GB').count(1_000_000),
+      numberFormats('en').decimal(1_234.5, 1),
+    ]).toEqual(['1\u202f000\u202f000', '1\u202f234.5']);
+    expect([numberFormats('en').figure(12_345, 3), german.figure(0.001_234, 2)]).toEqual([
+      '12\u202f300',
+      '0,0012',
+    ]);
   });
 
   it('groups digits and pluralises the noun', () => {
@@ -74,7 +81,9 @@ describe('number formatting', () => {
     [7_300, 'about 3 h left'],
     [400_000, 'about 5 days left'],
     [Number.POSITIVE_INFINITY, 'time left not known yet'],
-  ])('formats %s seconds left as %s', (seconds, said) => expect(formatTimeLeft(seconds)).toBe(said));
+  ])('formats %s seconds left as %s', (seconds, said) =>
+    expect(formatTimeLeft(seconds)).toBe(said),
+  );
 
   it('formats byte sizes, and rates with significant digits only', () => {
     expect([0, 640, 222_300_000, 1_180_000_000, 2 ** 30, 1_048_000].map(bytes)).toEqual([
@@ -85,7 +94,13 @@ describe('number formatting', () => {
       '1 GB',
       '1 MB',
     ]);
-    expect([0, 0.04, 1.27, 20.6, 1_204.4].map(rate)).toEqual(['0', '0.04', '1.3', '21', '1\u202f204']);
+    expect([0, 0.04, 1.27, 20.6, 1_204.4].map(rate)).toEqual([
+      '0',
+      '0.04',
+      '1.3',
+      '21',
+      '1\u202f204',
+    ]);
   });
 
   it('never rounds up to 100 percent', () => {
@@ -100,9 +115,15 @@ describe('number formatting', () => {
   });
 
   it('shows any value on one bounded line', () => {
-    expect(formatInline({ spiral: 0.91, bar: true, tags: ['a'] })).toBe('{ spiral: 0.91, bar: true, tags: ["a"] }');
-    expect(formatInline({ rgba: new Uint8Array(65_536), x: 0 })).toBe('{ rgba: 64 kB of data, x: 0 }');
-    expect(formatInline([new Float64Array([1.5, Number.NaN]), new ArrayBuffer(3)])).toBe('[[1.5, NaN], 3 B of data]');
+    expect(formatInline({ spiral: 0.91, bar: true, tags: ['a'] })).toBe(
+      '{ spiral: 0.91, bar: true, tags: ["a"] }',
+    );
+    expect(formatInline({ rgba: new Uint8Array(65_536), x: 0 })).toBe(
+      '{ rgba: 64 kB of data, x: 0 }',
+    );
+    expect(formatInline([new Float64Array([1.5, Number.NaN]), new ArrayBuffer(3)])).toBe(
+      '[[1.5, NaN], 3 B of data]',
+    );
     expect(formatInline(new Float32Array(21))).toBe(`[${'0, '.repeat(20)}…]`);
     expect(formatInline(new Date('soon'))).toBe('Invalid Date');
     expect(formatInline(undefined)).toBe('nothing');
@@ -122,8 +143,14 @@ describe('multi-line values', () => {
       '{\n  "a": [\n    1\n  ],\n  "rgba": "(2 kB of data)",\n  "m": [\n    [\n      "k",\n      "2n"\n    ]\n  ]\n}',
     );
     expect(formatMultiline('x'.repeat(9_000))).toHaveLength(8_000);
-    expect([undefined, 10n, Number.NaN].map((value) => formatMultiline(value))).toEqual(['nothing', '10n', 'NaN']);
-    expect(formatMultiline([new Int16Array([-1]), Infinity])).toBe('[\n  [\n    -1\n  ],\n  "Infinity"\n]');
+    expect([undefined, 10n, Number.NaN].map((value) => formatMultiline(value))).toEqual([
+      'nothing',
+      '10n',
+      'NaN',
+    ]);
+    expect(formatMultiline([new Int16Array([-1]), Infinity])).toBe(
+      '[\n  [\n    -1\n  ],\n  "Infinity"\n]',
+    );
   });
 });
 

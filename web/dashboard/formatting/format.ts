@@ -12,19 +12,27 @@ export interface NumberFormats {
   figure(n: number, digits: number): string;
 }
 
-/** Follows the user's locale. English groups digits with thin spaces, as scientific tables do, so that no comma is mistaken for a decimal comma. */
+/**
+ * Follows the user's locale. English groups digits with thin spaces, as scientific tables do, so
+ * that no comma is mistaken for a decimal comma.
+ */
 export function numberFormats(locale: string): NumberFormats {
   const english = /^en\b/i.test(locale);
   const of = (digits: number) =>
-    new Intl.NumberFormat(english ? 'en' : locale, { minimumFractionDigits: digits, maximumFractionDigits: digits });
+    new Intl.NumberFormat(english ? 'en' : locale, {
+      minimumFractionDigits: digits,
+      maximumFractionDigits: digits,
+    });
   const [integer, one, two] = [of(0), of(1), of(2)];
-  const significantFormat = (digits: number) => new Intl.NumberFormat(english ? 'en' : locale, { maximumSignificantDigits: digits });
+  const significantFormat = (digits: number) =>
+    new Intl.NumberFormat(english ? 'en' : locale, { maximumSignificantDigits: digits });
   const significantFormats: Intl.NumberFormat[] = [];
   const spaced = (text: string) => (english ? text.replaceAll(',', '\u202f') : text);
   return {
     count: (n) => spaced(integer.format(Math.round(n))),
     decimal: (n, digits) => spaced((digits === 0 ? integer : digits === 1 ? one : two).format(n)),
-    figure: (n, digits) => spaced((significantFormats[digits] ??= significantFormat(digits)).format(n)),
+    figure: (n, digits) =>
+      spaced((significantFormats[digits] ??= significantFormat(digits)).format(n)),
   };
 }
 
@@ -44,12 +52,22 @@ export function plural(n: number, one: string, many = `${one}s`): string {
 /** 0 s, < 1 ms, 0.3 s, 12 s, 4 min 12 s, 3 h 41 min, 2 d 4 h. */
 export function duration(ms: number): string {
   if (!Number.isFinite(ms) || ms < 0) return '–';
-  if (ms < 950) return ms === 0 ? '0 s' : ms < 1 ? '< 1 ms' : ms < 100 ? `${Math.round(ms)} ms` : `${decimal(ms / 1000, 1)} s`;
+  if (ms < 950)
+    return ms === 0
+      ? '0 s'
+      : ms < 1
+        ? '< 1 ms'
+        : ms < 100
+          ? `${Math.round(ms)} ms`
+          : `${decimal(ms / 1000, 1)} s`;
   if (ms < 9_950) return `${decimal(ms / 1000, 1)} s`;
   const seconds = Math.round(ms / 1000);
   if (seconds < 60) return `${seconds} s`;
   const minutes = Math.floor(seconds / 60);
-  if (minutes < 60) return seconds % 60 === 0 || minutes >= 10 ? `${minutes} min` : `${minutes} min ${seconds % 60} s`;
+  if (minutes < 60)
+    return seconds % 60 === 0 || minutes >= 10
+      ? `${minutes} min`
+      : `${minutes} min ${seconds % 60} s`;
   const hours = Math.floor(minutes / 60);
   if (hours < 24) return minutes % 60 === 0 ? `${hours} h` : `${hours} h ${minutes % 60} min`;
   const days = Math.floor(hours / 24);
@@ -84,7 +102,10 @@ export function formatTimeLeft(etaSeconds: number | null): string {
   return `about ${Math.ceil(hours / 24)} days left`;
 }
 
-/** 0 B, 640 kB, 212 MB, 1.1 GB. Units step by 1024, like limits and memory, and integers get no decimals. */
+/**
+ * 0 B, 640 kB, 212 MB, 1.1 GB. Units step by 1024, like limits and memory, and integers get no
+ * decimals.
+ */
 export function bytes(n: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB'];
   let value = Math.max(0, n);
@@ -112,7 +133,9 @@ export function percent(share: number): string {
 
 /** Items [first, end): '#17', '#120 – 239'. */
 export function formatItemRange(range: readonly [number, number]): string {
-  return range[1] - range[0] <= 1 ? `#${count(range[0])}` : `#${count(range[0])} – ${count(range[1] - 1)}`;
+  return range[1] - range[0] <= 1
+    ? `#${count(range[0])}`
+    : `#${count(range[0])} – ${count(range[1] - 1)}`;
 }
 
 /** A value on one line of at most `max` characters. Binary data is shown as its size. */
@@ -136,13 +159,16 @@ export function formatMultiline(value: unknown, max = 8_000): string {
     const data = bytesIn(each);
     return data === undefined ? each : `(${bytes(data.length)} of data)`;
   };
-  const fields = cellsOf(value)?.map((cell) => `  ${JSON.stringify(cell.column)}: ${asWritten(cell)}`);
+  const fields = cellsOf(value)?.map(
+    (cell) => `  ${JSON.stringify(cell.column)}: ${asWritten(cell)}`,
+  );
   const text = fields ? `{\n${fields.join(',\n')}\n}` : JSON.stringify(value, replacer, 2);
   return text.length > max ? `${text.slice(0, max)}\n…` : text;
 }
 
 /** A number in an input table keeps its spelling, such as 1.10. */
-const asWritten = ({ value, text }: TableCell) => (typeof value === 'number' ? text : JSON.stringify(value));
+const asWritten = ({ value, text }: TableCell) =>
+  typeof value === 'number' ? text : JSON.stringify(value);
 
 /** Describes a file by name and size, or a picture by its dimensions. */
 function describeBinary(value: unknown): string | undefined {
@@ -152,11 +178,14 @@ function describeBinary(value: unknown): string | undefined {
 
 function inline(value: unknown, depth: number): string {
   if (value === undefined) return 'nothing';
-  if (typeof value === 'string') return depth === 0 ? value.slice(0, 400) : JSON.stringify(value.slice(0, 200));
+  if (typeof value === 'string')
+    return depth === 0 ? value.slice(0, 400) : JSON.stringify(value.slice(0, 200));
   if (typeof value === 'bigint') return `${value}n`;
-  if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : String(value);
+  if (typeof value !== 'object' || value === null)
+    return Object.is(value, -0) ? '-0' : String(value);
   // `toISOString` throws for an invalid date.
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? String(value) : value.toISOString();
+  if (value instanceof Date)
+    return Number.isNaN(value.getTime()) ? String(value) : value.toISOString();
   const description = describeBinary(value);
   if (description !== undefined) return description;
   const isList = Array.isArray(value) || value instanceof Set || isNumericArray(value);
@@ -172,6 +201,8 @@ function inline(value: unknown, depth: number): string {
   }
   const entries = value instanceof Map ? [...value] : Object.entries(value);
   if (entries.length === 0) return '{}';
-  const shown = entries.slice(0, 20).map(([key, each]) => `${String(key)}: ${inline(each, depth + 1)}`);
+  const shown = entries
+    .slice(0, 20)
+    .map(([key, each]) => `${String(key)}: ${inline(each, depth + 1)}`);
   return `{ ${shown.join(', ')}${entries.length > 20 ? ', …' : ''} }`;
 }

@@ -6,7 +6,9 @@ import { Link } from '../shell/router.tsx';
 
 const key = 'lull-guide';
 
-const store = createStore<{ readonly on: boolean }>(() => ({ on: sessionStorageIfAllowed()?.getItem(key) === 'on' }));
+const store = createStore<{ readonly on: boolean }>(() => ({
+  on: sessionStorageIfAllowed()?.getItem(key) === 'on',
+}));
 
 export const guide = {
   begin: () => setActive(true),
@@ -25,7 +27,10 @@ function setActive(on: boolean): void {
 
 export type GuideStage = 'new-job' | 'waiting' | 'running' | 'done';
 
-const steps: Record<GuideStage, { readonly step: number; readonly title: string; readonly text: string }> = {
+const steps: Record<
+  GuideStage,
+  { readonly step: number; readonly title: string; readonly text: string }
+> = {
   'new-job': {
     step: 1,
     title: 'This is a complete job',

@@ -70,12 +70,25 @@ function MissingJob({ id, sentence: message }: { id: string; sentence: string })
     <>
       <div>
         <JobsBreadcrumb />
-        <Heading title="Job">{denied !== undefined ? 'This job is denied' : isId ? 'Job not found' : 'Invalid job address'}</Heading>
+        <Heading title="Job">
+          {denied !== undefined
+            ? 'This job is denied'
+            : isId
+              ? 'Job not found'
+              : 'Invalid job address'}
+        </Heading>
       </div>
       <div className="card">
-        <EmptyState title={denied ?? (isId ? message : 'Part of the address may have been lost when it was copied.')}>
+        <EmptyState
+          title={
+            denied ??
+            (isId ? message : 'Part of the address may have been lost when it was copied.')
+          }
+        >
           <p className="mute sm">
-            {isId && denied === undefined ? `If the job’s holders are offline, it returns when they do. ${otherNetworkHint(network)} ` : ''}
+            {isId && denied === undefined
+              ? `If the job’s holders are offline, it returns when they do. ${otherNetworkHint(network)} `
+              : ''}
             <Link to="/jobs">See your jobs.</Link>
           </p>
         </EmptyState>
@@ -101,21 +114,34 @@ function FoundJob({ job }: { job: Job }) {
   const shown =
     job.state === 'uploading'
       ? null
-      : displayStateOf({ state: job.state, ...job.progress }, idle ? false : job.progress.running > 0 ? true : null);
+      : displayStateOf(
+          { state: job.state, ...job.progress },
+          idle ? false : job.progress.running > 0 ? true : null,
+        );
   // If no donor is working on the job, any remaining claim has been released or its tab has closed.
   const spans = useMemo(
-    () => (idle ? (overview?.spans ?? []).map((span) => (span.state === 'claimed' ? unclaimed(span) : span)) : (overview?.spans ?? [])),
+    () =>
+      idle
+        ? (overview?.spans ?? []).map((span) => (span.state === 'claimed' ? unclaimed(span) : span))
+        : (overview?.spans ?? []),
     [overview, idle],
   );
   const tiles = picture === null || overview === null ? null : { overview, size: picture };
   const isDone = job.state === 'done';
-  // Checks can replace results, so they are refetched when a donor is caught, when an audit fails, and at the end.
+  // Checks can replace results, so they are refetched when a donor is caught, when an audit fails,
+  // and at the end.
   const resultsKey =
-    manifest === undefined || !isChecked(manifest) ? '' : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
+    manifest === undefined || !isChecked(manifest)
+      ? ''
+      : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">
       <h2>Items, in order</h2>
-      {overview === null ? <Skeleton lines={5} /> : <PartsGrid items={job.progress.items} spans={spans} />}
+      {overview === null ? (
+        <Skeleton lines={5} />
+      ) : (
+        <PartsGrid items={job.progress.items} spans={spans} />
+      )}
     </section>
   );
   const donorsCard = (
@@ -151,18 +177,38 @@ function FoundJob({ job }: { job: Job }) {
         </div>
         <JobActions job={job} mine={mine} />
       </div>
-      {mine ? <GuideStep at={ended ? 'done' : job.progress.committed > 0 && shown?.state === 'running' ? 'running' : 'waiting'} /> : null}
+      {mine ? (
+        <GuideStep
+          at={
+            ended
+              ? 'done'
+              : job.progress.committed > 0 && shown?.state === 'running'
+                ? 'running'
+                : 'waiting'
+          }
+        />
+      ) : null}
       <StatusNotice job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
       {isDone ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
-      <LongItemsCard job={job} standing={standing} mayMove={mine && manifest !== undefined && !isVoted(manifest)} />
-      {overview === null || manifest === undefined ? null : <ChecksCard job={job} manifest={manifest} overview={overview} own={own} />}
+      <LongItemsCard
+        job={job}
+        standing={standing}
+        mayMove={mine && manifest !== undefined && !isVoted(manifest)}
+      />
+      {overview === null || manifest === undefined ? null : (
+        <ChecksCard job={job} manifest={manifest} overview={overview} own={own} />
+      )}
       {summary === undefined ? null : <AuditCard summary={summary} />}
       {mine && job.open && job.state !== 'uploading' ? <AppendInputCard job={job} /> : null}
       {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
       {tiles === null && isDone ? null : (
         <div className="job-middle">
           <div className="job-column">
-            {tiles === null ? itemsCard : <TiledPicture key={resultsKey} job={job} overview={tiles.overview} {...tiles.size} />}
+            {tiles === null ? (
+              itemsCard
+            ) : (
+              <TiledPicture key={resultsKey} job={job} overview={tiles.overview} {...tiles.size} />
+            )}
           </div>
           <div className="job-column">
             {donorsCard}
@@ -181,7 +227,9 @@ function FoundJob({ job }: { job: Job }) {
           {donorsCard}
         </RunDetails>
       ) : null}
-      {ended || job.state === 'uploading' ? null : <MembersCard standing={standing} own={own} paused={job.state === 'paused'} />}
+      {ended || job.state === 'uploading' ? null : (
+        <MembersCard standing={standing} own={own} paused={job.state === 'paused'} />
+      )}
       {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
       <SourceCard job={job} manifest={manifest} />
       <StorageCard job={job} mine={mine} />

@@ -13,13 +13,18 @@ export function useJob(id: string): JobLookup {
   const [found, setFound] = useState<JobLookup>({ kind: 'looking' });
   const [, redraw] = useReducer((n: number) => n + 1, 0);
   // Retry when the job appears in the ledger: a new member may have brought it.
-  const isInLedger = useSnapshot((snapshot) => snapshot.jobs?.some((job) => job.id === id) ?? false);
+  const isInLedger = useSnapshot(
+    (snapshot) => snapshot.jobs?.some((job) => job.id === id) ?? false,
+  );
   useEffect(() => {
     let isActive = true;
     lull.ready
       .then(() => lull.job(id) ?? lull.find(id))
       .then((job) => isActive && setFound({ kind: 'found', job }))
-      .catch((error: unknown) => isActive && setFound({ kind: 'missing', sentence: userMessageOf(error) }));
+      .catch(
+        (error: unknown) =>
+          isActive && setFound({ kind: 'missing', sentence: userMessageOf(error) }),
+      );
     return () => {
       isActive = false;
     };
@@ -30,12 +35,17 @@ export function useJob(id: string): JobLookup {
 }
 
 const refetchMs = 700;
-/** The kernel shares the page's thread, so wait this many times as long as the last request took. */
+/**
+ * The kernel shares the page's thread, so wait this many times as long as the last request took.
+ */
 const refetchFactor = 12;
 /** A slower request was waiting for other groups, which costs the page nothing. */
 const refetchMsMax = 4_000;
 
-/** The job's overview; null until first loaded. Refetched as the job progresses, at most every `refetchMs`, and less often if requests are slow. */
+/**
+ * The job's overview; null until first loaded. Refetched as the job progresses, at most every
+ * `refetchMs`, and less often if requests are slow.
+ */
 export function useOverview(job: Job): Overview | null {
   const [overview, setOverview] = useState<Overview | null>(null);
   const { items, committed, failed, running } = job.progress;
@@ -67,7 +77,12 @@ export function useOverview(job: Job): Overview | null {
             tick();
           });
       },
-      Math.max(0, last.atMs + Math.max(refetchMs, Math.min(refetchMsMax, refetchFactor * last.tookMs)) - performance.now()),
+      Math.max(
+        0,
+        last.atMs +
+          Math.max(refetchMs, Math.min(refetchMsMax, refetchFactor * last.tookMs)) -
+          performance.now(),
+      ),
     );
     return () => clearTimeout(timer);
   }, [job, stamp, ticks]);

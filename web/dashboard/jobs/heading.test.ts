@@ -3,7 +3,9 @@ import { jobsHeadingOf } from './heading.ts';
 
 it('counts running and waiting jobs, and is neutral while loading', () =>
   expect(
-    [null, [], ['done'], ['running', 'queued'], ['queued'], ['queued', 'queued', 'paused']].map((mine) => jobsHeadingOf(mine as never)),
+    [null, [], ['done'], ['running', 'queued'], ['queued'], ['queued', 'queued', 'paused']].map(
+      (mine) => jobsHeadingOf(mine as never),
+    ),
   ).toEqual([
     'Your jobs',
     'You have no jobs yet',

@@ -7,8 +7,11 @@ export function jobsHeadingOf(mine: readonly DisplayState['state'][] | null): st
   if (mine.length === 0) return 'You have no jobs yet';
   const of = (state: DisplayState['state']) => mine.filter((each) => each === state).length;
   const [running, queued] = [of('running'), of('queued')];
-  if (running > 0) return running === 1 ? 'One of your jobs is running' : `${running} of your jobs are running`;
+  if (running > 0)
+    return running === 1 ? 'One of your jobs is running' : `${running} of your jobs are running`;
   if (queued > 0)
-    return queued === 1 ? 'One of your jobs is waiting for an idle machine' : `${queued} of your jobs are waiting for idle machines`;
+    return queued === 1
+      ? 'One of your jobs is waiting for an idle machine'
+      : `${queued} of your jobs are waiting for idle machines`;
   return 'None of your jobs is running';
 }

@@ -15,7 +15,10 @@ import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
 
 const pageRows = 25;
 
-/** A paged table of jobs, active ones first, with a name filter if there are many. `from` adds a submitter column. */
+/**
+ * A paged table of jobs, active ones first, with a name filter if there are many. `from` adds a
+ * submitter column.
+ */
 export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; from?: boolean }) {
   const [filter, setFilter] = useState('');
   const [requestedPage, setPage] = useState(0);
@@ -69,13 +72,18 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
   );
 }
 
-/** Memoised: the list is published up to ten times a second, and an unchanged summary keeps its identity. */
+/**
+ * Memoised: the list is published up to ten times a second, and an unchanged summary keeps its
+ * identity.
+ */
 const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boolean; now: number }) {
   const submitted = formatDateTime(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
   const done = job.committed + job.failed;
   const share = job.items === 0 ? 0 : done / job.items;
   const left = job.items - done;
-  const hasWorkers = useSnapshot((snapshot) => hasWorkersOf(job, joinedMembers(snapshot), snapshot.groups?.value));
+  const hasWorkers = useSnapshot((snapshot) =>
+    hasWorkersOf(job, joinedMembers(snapshot), snapshot.groups?.value),
+  );
   const shown = displayStateOf(job, hasWorkers);
   return (
     <tr>
@@ -93,7 +101,8 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
       <td>
         {from ? (
           <>
-            <Pill tone={shown.tone}>{shown.state}</Pill> <span className="sm mute">{shown.beside}</span>
+            <Pill tone={shown.tone}>{shown.state}</Pill>{' '}
+            <span className="sm mute">{shown.beside}</span>
           </>
         ) : (
           <JobStateBadge shown={shown} />
@@ -113,7 +122,9 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
         )}
       </td>
       <td className="num wide">
-        {job.failed > 0 && shown.beside === '' ? <span className="wrong">{count(job.failed)} failed · </span> : null}
+        {job.failed > 0 && shown.beside === '' ? (
+          <span className="wrong">{count(job.failed)} failed · </span>
+        ) : null}
         {done === job.items ? null : <>{count(done)} of </>}
         {count(job.items)}
       </td>

@@ -14,9 +14,13 @@ export function JobsPage() {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
-  const guests = jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
+  const guests =
+    jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
   // Jobs submitted from the user's other browsers arrive with the first members.
-  const isLoading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
+  const isLoading = useSnapshot(
+    (snapshot) =>
+      snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0),
+  );
   const groups = useSnapshot((snapshot) => snapshot.groups?.value);
   const members = useSnapshot(joinedMembers);
   const states = mine.map((job) => displayStateOf(job, hasWorkersOf(job, members, groups)).state);
@@ -26,7 +30,9 @@ export function JobsPage() {
         <div>
           <Heading title="Jobs">{jobsHeadingOf(isLoading ? null : states)}</Heading>
           {isLoading || mine.length > 0 ? null : (
-            <p className="mute">A job is your code, run once for each item of your input, in other people’s idle tabs.</p>
+            <p className="mute">
+              A job is your code, run once for each item of your input, in other people’s idle tabs.
+            </p>
           )}
         </div>
         <button type="button" className="btn" onClick={() => navigate('/jobs/new')}>
@@ -35,7 +41,13 @@ export function JobsPage() {
       </div>
       <Submissions />
       <section className="card" aria-label="Your jobs">
-        {isLoading ? <Skeleton lines={4} label="Loading jobs" /> : mine.length === 0 ? <NoJobs /> : <JobTable jobs={mine} />}
+        {isLoading ? (
+          <Skeleton lines={4} label="Loading jobs" />
+        ) : mine.length === 0 ? (
+          <NoJobs />
+        ) : (
+          <JobTable jobs={mine} />
+        )}
       </section>
       {others.length === 0 ? null : (
         <section className="card stack" aria-label="Other people’s jobs">
@@ -46,7 +58,9 @@ export function JobsPage() {
       {guests.length === 0 ? null : (
         <section className="card stack" aria-label="Jobs of other groups">
           <h2>Jobs of other groups</h2>
-          <p className="mute sm">This group computes a share of these jobs. Open one to see its progress.</p>
+          <p className="mute sm">
+            This group computes a share of these jobs. Open one to see its progress.
+          </p>
           <ul className="plain stack">
             {guests.map(({ id, manifest }) => (
               <li key={id}>
@@ -74,7 +88,8 @@ function NoJobs() {
         ))}
       </div>
       <p className="sm">
-        <Link to="/samples">All samples, each with its picture</Link>; or run one <Link to="/examples">from your own code</Link>
+        <Link to="/samples">All samples, each with its picture</Link>; or run one{' '}
+        <Link to="/examples">from your own code</Link>
       </p>
     </EmptyState>
   );

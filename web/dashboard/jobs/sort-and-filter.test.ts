@@ -30,7 +30,11 @@ test('active jobs come first, in scheduling order, whatever their age', () => {
 });
 
 test('the filter matches the words of a name in any order and case', () => {
-  const jobs = [job('Sweep of beta, 3rd', 'done', 1), job('sweep of gamma', 'done', 2), job('primes', 'done', 3)];
+  const jobs = [
+    job('Sweep of beta, 3rd', 'done', 1),
+    job('sweep of gamma', 'done', 2),
+    job('primes', 'done', 3),
+  ];
   expect(names(filterJobsByName(jobs, 'beta SWEEP'))).toEqual(['Sweep of beta, 3rd']);
   expect(names(filterJobsByName(jobs, '  '))).toEqual(names(jobs));
   expect(filterJobsByName(jobs, 'delta')).toEqual([]);

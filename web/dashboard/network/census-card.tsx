@@ -15,7 +15,10 @@ import { coresLabel, peerStatusOf } from './peer-status.ts';
 const pollMs = 3_000;
 const pageRows = 10;
 
-/** Lists every group of the network. Renders nothing if there is only one, which the rest of the page shows. */
+/**
+ * Lists every group of the network. Renders nothing if there is only one, which the rest of the
+ * page shows.
+ */
 export function CensusCard({ own }: { own: GroupId }) {
   const { value: census, problem } = usePolled(useDeps().network.census, pollMs);
   const [chosen, choose] = useState<GroupId | null>(null);
@@ -40,11 +43,18 @@ export function CensusCard({ own }: { own: GroupId }) {
             </div>
           ))}
         </dl>
-        {problem === '' ? null : <p className="sm mute">{problem} These figures may be out of date.</p>}
+        {problem === '' ? null : (
+          <p className="sm mute">{problem} These figures may be out of date.</p>
+        )}
         <GroupTable census={census} own={own} chosen={chosen} onChoose={choose} />
-        <p className="sm mute">Active jobs are queued or running. Each counts as one group’s own, though other groups may compute it.</p>
+        <p className="sm mute">
+          Active jobs are queued or running. Each counts as one group’s own, though other groups may
+          compute it.
+        </p>
       </section>
-      {chosen === null ? null : <GroupCard key={chosen} group={chosen} onClose={() => choose(null)} />}
+      {chosen === null ? null : (
+        <GroupCard key={chosen} group={chosen} onClose={() => choose(null)} />
+      )}
     </div>
   );
 }
@@ -60,7 +70,8 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
   const [filter, setFilter] = useState('');
   const [requestedPage, setPage] = useState(0);
   // Not by load, which would move the rows under the pointer on every poll.
-  const rank = ({ group, stats }: Census['groups'][number]) => (group === own ? 0 : stats?.jobs ? 1 : 2);
+  const rank = ({ group, stats }: Census['groups'][number]) =>
+    group === own ? 0 : stats?.jobs ? 1 : 2;
   const rows = groups
     .map((row) => ({ ...row, name: groupNameOf(row.group) }))
     .filter(({ name }) => name.toLowerCase().includes(filter.trim().toLowerCase()))
@@ -69,7 +80,14 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
   return (
     <>
       {groups.length <= pageRows && filter === '' ? null : (
-        <FilterField value={filter} change={setFilter} placeholder="Group name" found={rows.length} all={totals.groups} noun="group" />
+        <FilterField
+          value={filter}
+          change={setFilter}
+          placeholder="Group name"
+          found={rows.length}
+          all={totals.groups}
+          noun="group"
+        />
       )}
       <div className="scroll">
         <table>
@@ -84,31 +102,39 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
             ]}
           />
           <tbody>
-            {rows.slice(page * pageRows, (page + 1) * pageRows).map(({ group, name, members, stats }) => {
-              const load = stats?.cores ? stats.busy / stats.cores : 0;
-              return (
-                <tr key={group} className={group === chosen ? 'chosen' : undefined}>
-                  <td>
-                    <button
-                      type="button"
-                      className="link nowrap"
-                      aria-pressed={group === chosen}
-                      onClick={() => onChoose(group === chosen ? null : group)}
-                    >
-                      {name}
-                    </button>
-                    {group === own ? <span className="mute"> (yours)</span> : null}
-                  </td>
-                  <td className="num wide">{members}</td>
-                  <td className="num wide">{stats?.donors ?? '–'}</td>
-                  <td className="num">{stats === null ? '–' : `${stats.busy} / ${stats.cores}`}</td>
-                  <td className="wide">
-                    <SegmentedBar label={`Load of ${name}`} value={load} shares={[{ tone: 'tide', share: load }]} />
-                  </td>
-                  <td className="num">{stats?.jobs ?? '–'}</td>
-                </tr>
-              );
-            })}
+            {rows
+              .slice(page * pageRows, (page + 1) * pageRows)
+              .map(({ group, name, members, stats }) => {
+                const load = stats?.cores ? stats.busy / stats.cores : 0;
+                return (
+                  <tr key={group} className={group === chosen ? 'chosen' : undefined}>
+                    <td>
+                      <button
+                        type="button"
+                        className="link nowrap"
+                        aria-pressed={group === chosen}
+                        onClick={() => onChoose(group === chosen ? null : group)}
+                      >
+                        {name}
+                      </button>
+                      {group === own ? <span className="mute"> (yours)</span> : null}
+                    </td>
+                    <td className="num wide">{members}</td>
+                    <td className="num wide">{stats?.donors ?? '–'}</td>
+                    <td className="num">
+                      {stats === null ? '–' : `${stats.busy} / ${stats.cores}`}
+                    </td>
+                    <td className="wide">
+                      <SegmentedBar
+                        label={`Load of ${name}`}
+                        value={load}
+                        shares={[{ tone: 'tide', share: load }]}
+                      />
+                    </td>
+                    <td className="num">{stats?.jobs ?? '–'}</td>
+                  </tr>
+                );
+              })}
           </tbody>
         </table>
       </div>
@@ -149,7 +175,9 @@ function GroupCard({ group, onClose }: { group: GroupId; onClose: () => void }) 
               {status.jobs.map(({ id, name, done, items, home }) => (
                 <dd key={id}>
                   <Link to={`/jobs/${id}`}>{name || `job ${id.slice(0, 8)}`}</Link>{' '}
-                  <span className="mute">{home ? `its own, ${count(done)} of ${count(items)} done` : 'for another group'}</span>
+                  <span className="mute">
+                    {home ? `its own, ${count(done)} of ${count(items)} done` : 'for another group'}
+                  </span>
                 </dd>
               ))}
             </div>

@@ -27,16 +27,22 @@ export const routeLabels: Readonly<Record<LinkRoute, string>> = {
 
 const tryAnotherNetwork = 'Another network, such as a phone’s, may help.';
 const advice: Readonly<Record<Obstacle, string>> = {
-  'no-stun': 'This site can only connect tabs on the same local network. Its operator can fix that with a STUN server.',
+  'no-stun':
+    'This site can only connect tabs on the same local network. Its operator can fix that with a STUN server.',
   'no-udp': `This network seems to block UDP, which tabs use to connect. ${tryAnotherNetwork} The site’s operator can fix this with a TURN server.`,
   'no-turn': `The routers in between block direct connections. ${tryAnotherNetwork} The site’s operator can fix this with a TURN server.`,
   'turn-silent': `The routers in between block direct connections, and the site’s relay is not responding. ${tryAnotherNetwork} The site’s operator should check its TURN server.`,
-  'far-side': 'This tab’s connection is fine, so the problem is at the other end. Another network may help there.',
+  'far-side':
+    'This tab’s connection is fine, so the problem is at the other end. Another network may help there.',
 };
 
 /** Why other tabs cannot be reached; '' if all can. */
-export function formatUnreachable({ unreached, obstacle }: Pick<Connectivity, 'unreached' | 'obstacle'>): string {
+export function formatUnreachable({
+  unreached,
+  obstacle,
+}: Pick<Connectivity, 'unreached' | 'obstacle'>): string {
   if (unreached === 0) return '';
-  const subject = unreached === 1 ? 'One more tab is here, but it' : `${unreached} more tabs are here, but they`;
+  const subject =
+    unreached === 1 ? 'One more tab is here, but it' : `${unreached} more tabs are here, but they`;
   return `${subject} cannot be reached. ${obstacle === null ? 'Lull keeps retrying.' : advice[obstacle]}`;
 }

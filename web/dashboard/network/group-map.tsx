@@ -4,8 +4,21 @@ import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { plural } from '../formatting/format.ts';
-import { homeRadius, mapLayout, homePositionsOf, neighbourPositionsOf, type MapCircle, type MapPoint } from './map-layout.ts';
-import { legendEntries, peerStatusOf, remotePeerStatus, type StatusShape, type PeerStatus } from './peer-status.ts';
+import {
+  homeRadius,
+  mapLayout,
+  homePositionsOf,
+  neighbourPositionsOf,
+  type MapCircle,
+  type MapPoint,
+} from './map-layout.ts';
+import {
+  legendEntries,
+  peerStatusOf,
+  remotePeerStatus,
+  type StatusShape,
+  type PeerStatus,
+} from './peer-status.ts';
 import { reachabilityOf } from './neighbour-messages.ts';
 
 interface MapProps {
@@ -16,7 +29,10 @@ interface MapProps {
   readonly onSelect: (peer: string) => void;
 }
 
-/** Draws this tab's group in the middle, its neighbours around it, and bridge links as lines between tabs. */
+/**
+ * Draws this tab's group in the middle, its neighbours around it, and bridge links as lines between
+ * tabs.
+ */
 export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps) {
   const links = useSnapshot((snapshot) => snapshot.links);
   const { members } = group;
@@ -41,7 +57,14 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
         const { x, y, radius } = circles[i]!;
         return (
           <g key={neighbour.group}>
-            <circle className={reachabilityOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'} cx={x} cy={y} r={radius} />
+            <circle
+              className={
+                reachabilityOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'
+              }
+              cx={x}
+              cy={y}
+              r={radius}
+            />
             <text className="group-name" x={x} y={y - radius - 8}>
               {neighbour.name}
               {neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}
@@ -53,7 +76,14 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
         if (i === 0) return null;
         const position = positions[i]!;
         return (
-          <line key={peer} className={linked.has(peer) ? 'link-line' : 'link-line relayed'} x1={0} y1={0} x2={position.x} y2={position.y} />
+          <line
+            key={peer}
+            className={linked.has(peer) ? 'link-line' : 'link-line relayed'}
+            x1={0}
+            y1={0}
+            x2={position.x}
+            y2={position.y}
+          />
         );
       })}
       {neighbours.flatMap(({ group: id, bridges }) =>
@@ -61,7 +91,14 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
           const [from, to] = [at.get(bridge.here), at.get(bridge.there)];
           if (from === undefined || to === undefined) return null;
           return (
-            <line key={`${id} ${bridge.here} ${bridge.there}`} className="bridge-line" x1={from.x} y1={from.y} x2={to.x} y2={to.y}>
+            <line
+              key={`${id} ${bridge.here} ${bridge.there}`}
+              className="bridge-line"
+              x1={from.x}
+              y1={from.y}
+              x2={to.x}
+              y2={to.y}
+            >
               <title>{`Link from ${nameOf(bridge.here)} to ${nameOf(bridge.there)}`}</title>
             </line>
           );
@@ -107,7 +144,10 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
   );
 }
 
-function membersOn(neighbour: Neighbour, circle: MapCircle): { peer: string; position: MapPoint; status: PeerStatus }[] {
+function membersOn(
+  neighbour: Neighbour,
+  circle: MapCircle,
+): { peer: string; position: MapPoint; status: PeerStatus }[] {
   const rings = neighbourPositionsOf(neighbour.members.length, circle.radius);
   return neighbour.members.map(({ peer }, i) => ({
     peer,
@@ -181,7 +221,12 @@ function Dot({ shape, size }: { shape: StatusShape; size: number }) {
       return (
         <>
           <circle className="node-ring doubt" r={size - 1} />
-          <text className="node-mark" y={size * 0.45} style={{ fontSize: size * 1.3 }} textAnchor="middle">
+          <text
+            className="node-mark"
+            y={size * 0.45}
+            style={{ fontSize: size * 1.3 }}
+            textAnchor="middle"
+          >
             ?
           </text>
         </>

@@ -52,14 +52,18 @@ describe('a neighbour’s description', () => {
     expect(describeNeighbour({ ...neighbour, up: false, heardMsAgo: 25_000 }, 5_000)).toBe(
       'Cut off: last contact 30 s ago. Both groups continue independently.',
     );
-    expect(describeNeighbour({ ...neighbour, heardMsAgo: null }, 0)).toBe('No member has reached this group yet.');
+    expect(describeNeighbour({ ...neighbour, heardMsAgo: null }, 0)).toBe(
+      'No member has reached this group yet.',
+    );
     expect(reachabilityOf({ up: false, heardMsAgo: 25_000 }).word).toBe('cut off');
     expect(reachabilityOf({ up: false, heardMsAgo: null }).word).toBe('not reached yet');
   });
 
   it('gives its queued parts and spare cores', () => {
     expect(describeNeighbourLoad(neighbour)).toBe('3 parts are queued there; 1 core is spare.');
-    expect(describeNeighbourLoad({ spareWorkers: 0, waitingFunctions: 0 })).toBe('Nothing is queued there; no core is spare.');
+    expect(describeNeighbourLoad({ spareWorkers: 0, waitingFunctions: 0 })).toBe(
+      'Nothing is queued there; no core is spare.',
+    );
   });
 });
 
@@ -67,7 +71,10 @@ describe('a job’s description', () => {
   it('gives the recent history of its relation', () => {
     expect(formatRelationHistory(relation)).toBe('behind, then concurrent, then equal');
     expect(formatRelationHistory({ ...relation, history: [] })).toBe('equal');
-    const often = Array.from({ length: 16 }, (_, since) => ({ relation: since % 2 === 0 ? 'ahead' : 'equal', since }) as const);
+    const often = Array.from(
+      { length: 16 },
+      (_, since) => ({ relation: since % 2 === 0 ? 'ahead' : 'equal', since }) as const,
+    );
     expect(formatRelationHistory({ ...relation, relation: 'behind', history: often })).toBe(
       'ahead, then equal, then ahead, then equal, then behind',
     );
@@ -85,7 +92,10 @@ describe('a job’s description', () => {
   it('retains the last reported relation after all members have left', () => {
     const later = { ...relation, theirs: 12, relation: 'behind' as const };
     const elsewhere = { ...relation, group: groupId('d'.repeat(32)) };
-    const all = [[relation, elsewhere], [later], []].reduce<LedgerRelations>(withRelations, new Map());
+    const all = [[relation, elsewhere], [later], []].reduce<LedgerRelations>(
+      withRelations,
+      new Map(),
+    );
     expect([...all.values()]).toEqual([elsewhere, later]);
   });
 });

@@ -9,7 +9,12 @@ import { formatEstimate, count, plural } from '../formatting/format.ts';
 
 export type LedgerRelation = ClockRelationOfJob['relation'];
 
-export const toneOfRelation: Readonly<Record<LedgerRelation, Tone>> = { equal: 'tide', behind: 'dusk', ahead: 'dusk', concurrent: 'coral' };
+export const toneOfRelation: Readonly<Record<LedgerRelation, Tone>> = {
+  equal: 'tide',
+  behind: 'dusk',
+  ahead: 'dusk',
+  concurrent: 'coral',
+};
 
 const relationMessages: Readonly<Record<LedgerRelation, string>> = {
   equal: 'Both groups have the same events.',
@@ -20,11 +25,17 @@ const relationMessages: Readonly<Record<LedgerRelation, string>> = {
 export const describeRelation = (relation: LedgerRelation): string => relationMessages[relation];
 
 /** How much of a job's ledger each side has. */
-export const formatEventCounts = ({ ours, theirs }: Pick<ClockRelationOfJob, 'ours' | 'theirs'>): string =>
+export const formatEventCounts = ({
+  ours,
+  theirs,
+}: Pick<ClockRelationOfJob, 'ours' | 'theirs'>): string =>
   `${plural(ours, 'event')} here, ${count(theirs)} there`;
 
 /** A group that was never reached is not cut off: its first bridge is still connecting. */
-export const reachabilityOf = ({ up, heardMsAgo }: Pick<Neighbour, 'up' | 'heardMsAgo'>): { readonly word: string; readonly tone: Tone } =>
+export const reachabilityOf = ({
+  up,
+  heardMsAgo,
+}: Pick<Neighbour, 'up' | 'heardMsAgo'>): { readonly word: string; readonly tone: Tone } =>
   up
     ? { word: 'connected', tone: 'tide' }
     : heardMsAgo === null
@@ -32,20 +43,33 @@ export const reachabilityOf = ({ up, heardMsAgo }: Pick<Neighbour, 'up' | 'heard
       : { word: 'cut off', tone: 'coral' };
 
 /** @param ageMs how long ago the view was published */
-export function describeNeighbour({ up, heardMsAgo, bridges, members }: Neighbour, ageMs: number): string {
+export function describeNeighbour(
+  { up, heardMsAgo, bridges, members }: Neighbour,
+  ageMs: number,
+): string {
   if (heardMsAgo === null) return 'No member has reached this group yet.';
-  if (!up) return `Cut off: last contact ${formatEstimate(heardMsAgo + ageMs)} ago. Both groups continue independently.`;
+  if (!up)
+    return `Cut off: last contact ${formatEstimate(heardMsAgo + ageMs)} ago. Both groups continue independently.`;
   const ends = new Set(bridges.map(({ here }) => here)).size;
   return `${plural(members.length, 'tab')}, reached over ${plural(ends, 'bridge')}.`;
 }
 
-export function describeNeighbourLoad({ spareWorkers, waitingFunctions }: Pick<Neighbour, 'spareWorkers' | 'waitingFunctions'>): string {
-  const waits = waitingFunctions === 0 ? 'Nothing is queued there' : `${plural(waitingFunctions, 'part is', 'parts are')} queued there`;
+export function describeNeighbourLoad({
+  spareWorkers,
+  waitingFunctions,
+}: Pick<Neighbour, 'spareWorkers' | 'waitingFunctions'>): string {
+  const waits =
+    waitingFunctions === 0
+      ? 'Nothing is queued there'
+      : `${plural(waitingFunctions, 'part is', 'parts are')} queued there`;
   return `${waits}; ${spareWorkers === 0 ? 'no core is' : plural(spareWorkers, 'core is', 'cores are')} spare.`;
 }
 
 /** The recent relations without repeats, the latest last: 'ahead, then concurrent, then equal'. */
-export function formatRelationHistory({ history, relation }: Pick<ClockRelationOfJob, 'history' | 'relation'>): string {
+export function formatRelationHistory({
+  history,
+  relation,
+}: Pick<ClockRelationOfJob, 'history' | 'relation'>): string {
   const steps = [...history.map((step) => step.relation), relation];
   return steps
     .filter((step, i) => step !== steps[i - 1])
@@ -68,15 +92,23 @@ export function clockLines(clock: VectorClock): ClockLine[] {
       actor,
       name: nameOf(actor),
       events: intervals.reduce((sum, [first, last]) => sum + last - first + 1, 0),
-      held: intervals.map(([first, last]) => (first === last ? count(first) : `${count(first)}–${count(last)}`)).join(', '),
+      held: intervals
+        .map(([first, last]) => (first === last ? count(first) : `${count(first)}–${count(last)}`))
+        .join(', '),
     }))
     .toSorted((a, b) => b.events - a.events || (a.actor < b.actor ? -1 : 1));
 }
 
 export type LedgerRelations = ReadonlyMap<string, ClockRelationOfJob>;
 
-/** Retains the latest relation per job and group, even after the reporting member has left, so that it stays visible during a partition. */
-export function withRelations(before: LedgerRelations, reported: readonly ClockRelationOfJob[]): LedgerRelations {
+/**
+ * Retains the latest relation per job and group, even after the reporting member has left, so that
+ * it stays visible during a partition.
+ */
+export function withRelations(
+  before: LedgerRelations,
+  reported: readonly ClockRelationOfJob[],
+): LedgerRelations {
   const next = new Map(before);
   for (const relation of reported) {
     const key = `${relation.job} ${relation.group}`;

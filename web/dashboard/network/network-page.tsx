@@ -67,16 +67,35 @@ export function NetworkPage() {
       <div className="network-top">
         <section className="card stack" aria-label="Peers">
           <h2>Peers in {name}</h2>
-          <PeerTable members={members} ways={ways} chosen={remote?.peer.peer ?? shown.peer} onSelect={select} />
+          <PeerTable
+            members={members}
+            ways={ways}
+            chosen={remote?.peer.peer ?? shown.peer}
+            onSelect={select}
+          />
         </section>
         {remote === undefined ? (
-          <PeerCard member={shown} self={shown.peer === members[0]!.peer} way={ways.links.get(shown.peer)} />
+          <PeerCard
+            member={shown}
+            self={shown.peer === members[0]!.peer}
+            way={ways.links.get(shown.peer)}
+          />
         ) : (
-          <RemotePeerCard peer={remote.peer} neighbour={remote.neighbour} way={ways.links.get(remote.peer.peer)} />
+          <RemotePeerCard
+            peer={remote.peer}
+            neighbour={remote.neighbour}
+            way={ways.links.get(remote.peer.peer)}
+          />
         )}
       </div>
       <section className="card map" aria-label={`Map of ${name}`}>
-        <GroupMap group={group} name={name} neighbours={neighbours} chosen={remote?.peer.peer ?? shown.peer} onSelect={select} />
+        <GroupMap
+          group={group}
+          name={name}
+          neighbours={neighbours}
+          chosen={remote?.peer.peer ?? shown.peer}
+          onSelect={select}
+        />
         <MapLegend />
       </section>
       {neighbours.length === 0 ? null : (
@@ -98,7 +117,8 @@ function findRemotePeer(neighbours: readonly Neighbour[], selected: string | nul
 }
 
 function describeGroup(members: readonly Member[]): string {
-  if (members.length === 1) return 'Open this address in another browser, or send it to somebody: their tabs appear here.';
+  if (members.length === 1)
+    return 'Open this address in another browser, or send it to somebody: their tabs appear here.';
   const { donors, cores, busy } = groupStatsOf(members, 0);
   if (donors === 0)
     return members.some(({ offer }) => offer === null)
@@ -116,9 +136,12 @@ function NeighbourList({ neighbours }: { neighbours: readonly Neighbour[] }) {
       <ul className="plain neighbour-list">
         {neighbours.map((neighbour) => (
           <li key={neighbour.group}>
-            <b>{neighbour.name}</b> <Pill tone={reachabilityOf(neighbour).tone}>{reachabilityOf(neighbour).word}</Pill>
+            <b>{neighbour.name}</b>{' '}
+            <Pill tone={reachabilityOf(neighbour).tone}>{reachabilityOf(neighbour).word}</Pill>
             <span className="sm">{describeNeighbour(neighbour, Math.max(0, now - atMs))}</span>
-            {neighbour.up ? <span className="sm mute">{describeNeighbourLoad(neighbour)}</span> : null}
+            {neighbour.up ? (
+              <span className="sm mute">{describeNeighbourLoad(neighbour)}</span>
+            ) : null}
           </li>
         ))}
       </ul>
@@ -154,7 +177,12 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
             return (
               <tr key={member.peer} className={member.peer === chosen ? 'chosen' : undefined}>
                 <td>
-                  <button type="button" className="link nowrap" aria-pressed={member.peer === chosen} onClick={() => onSelect(member.peer)}>
+                  <button
+                    type="button"
+                    className="link nowrap"
+                    aria-pressed={member.peer === chosen}
+                    onClick={() => onSelect(member.peer)}
+                  >
                     <PeerName identity={member.identity} />
                   </button>
                   {i === 0 ? <span className="mute"> (you)</span> : null}
@@ -163,12 +191,22 @@ function PeerTable({ members, ways, chosen, onSelect }: PeerTableProps) {
                   <Pill tone={tone}>{word}</Pill>
                 </td>
                 <td className="num wide">{coresLabel(member)}</td>
-                <td className="num wide">{offer === null ? '–' : rate(offer.sandbox.itemsPerSecond)}</td>
                 <td className="num wide">
-                  {i === 0 ? <span className="mute">–</span> : formatPeerLink(member, ways.links.get(member.peer))}
+                  {offer === null ? '–' : rate(offer.sandbox.itemsPerSecond)}
                 </td>
                 <td className="num wide">
-                  {offer === null || !offer.storage.keeps ? <span className="mute">nothing</span> : bytes(offer.storage.usedMiB * 2 ** 20)}
+                  {i === 0 ? (
+                    <span className="mute">–</span>
+                  ) : (
+                    formatPeerLink(member, ways.links.get(member.peer))
+                  )}
+                </td>
+                <td className="num wide">
+                  {offer === null || !offer.storage.keeps ? (
+                    <span className="mute">nothing</span>
+                  ) : (
+                    bytes(offer.storage.usedMiB * 2 ** 20)
+                  )}
                 </td>
               </tr>
             );

@@ -1,4 +1,5 @@
-// The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons, vector clocks, routes and the census. They run only while the page is open.
+// The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons,
+// vector clocks, routes and the census. They run only while the page is open.
 import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Census } from '../../kernel/protocol/signaling/census.ts';
@@ -16,14 +17,20 @@ import type { Connectivity } from './connectivity.ts';
 export interface PeerActivity {
   /** null until the peer has responded. */
   readonly running: readonly Running[] | null;
-  readonly kept: Pick<PublicationOf<typeof blocksContract, 'usage'>, 'objects' | 'usedBytes'> | null;
+  readonly kept: Pick<
+    PublicationOf<typeof blocksContract, 'usage'>,
+    'objects' | 'usedBytes'
+  > | null;
 }
 
 export interface NetworkSource {
   /** Subscribes to what a peer runs and stores. */
   watchPeer(peer: string, listen: (activity: PeerActivity) => void): () => void;
   /** Subscribes to how a member's ledgers compare with other groups'. */
-  watchRelations(member: string, listen: (relations: readonly ClockRelationOfJob[]) => void): () => void;
+  watchRelations(
+    member: string,
+    listen: (relations: readonly ClockRelationOfJob[]) => void,
+  ): () => void;
   /** Rejects with a message for the user. */
   clockOf(job: string): Promise<VectorClock>;
   /** The current routes of this tab's links. Rejects with a message for the user. */
@@ -54,27 +61,42 @@ export function networkSource(bus: () => Bus): NetworkSource {
       return census;
     },
     async groupStatus(requested) {
-      const { group, contacts, online } = unwrap(await bus().ask(trackerContract, 'contacts', 'get', { group: requested })).body;
+      const { group, contacts, online } = unwrap(
+        await bus().ask(trackerContract, 'contacts', 'get', { group: requested }),
+      ).body;
       if (online && contacts.length === 0) throw new Error('All members of this group have left.');
-      const status = await statusFrom(group, lastContact?.group === group ? [lastContact.peer, ...contacts] : contacts);
+      const status = await statusFrom(
+        group,
+        lastContact?.group === group ? [lastContact.peer, ...contacts] : contacts,
+      );
       if (status === undefined)
-        throw new Error('No member of this group responds. They may be unreachable, or run an older version of Lull.');
+        throw new Error(
+          'No member of this group responds. They may be unreachable, or run an older version of Lull.',
+        );
       return status;
     },
     watchPeer(peer, listen) {
       const options = { peer: peerId(peer) };
       let activity: PeerActivity = { running: null, kept: null };
-      const notify = (update: Partial<PeerActivity>) => listen((activity = { ...activity, ...update }));
+      const notify = (update: Partial<PeerActivity>) =>
+        listen((activity = { ...activity, ...update }));
       const cancels = [
         bus().watch(executorContract, 'running', ({ running }) => notify({ running }), options),
-        bus().watch(blocksContract, 'usage', ({ objects, usedBytes }) => notify({ kept: { objects, usedBytes } }), options),
+        bus().watch(
+          blocksContract,
+          'usage',
+          ({ objects, usedBytes }) => notify({ kept: { objects, usedBytes } }),
+          options,
+        ),
       ];
       return () => {
         for (const cancel of cancels) cancel();
       };
     },
     watchRelations: (member, listen) =>
-      bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), { peer: peerId(member) }),
+      bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), {
+        peer: peerId(member),
+      }),
     async clockOf(job) {
       const reply = await bus().ask(ledgerContract, 'decisions', 'get', { job: jobId(job) });
       if (!reply.ok) throw new Error(reply.fault.message);
@@ -89,7 +111,8 @@ export function networkSource(bus: () => Bus): NetworkSource {
       const { routes, obstacle } = unwrap(ways).body;
       const by = new Map(routes.map(({ peer, route }) => [peer, route]));
       const open = unwrap(links).body.links.map(
-        ({ peer, bytesIn, bytesOut }) => [peer, { route: by.get(peer) ?? null, bytesIn, bytesOut }] as const,
+        ({ peer, bytesIn, bytesOut }) =>
+          [peer, { route: by.get(peer) ?? null, bytesIn, bytesOut }] as const,
       );
       return { links: new Map(open), obstacle, unreached: unwrap(others).body.peers };
     },

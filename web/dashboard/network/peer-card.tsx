@@ -9,17 +9,38 @@ import { Link } from '../shell/router.tsx';
 import { bytes, count, formatItemRange, plural } from '../formatting/format.ts';
 import type { PeerActivity } from './network-source.ts';
 import { routeLabels, type LinkDetails } from './connectivity.ts';
-import { activeParts, describePeerStatus, peerStatusOf, remotePeerStatus, withLiveWork, type PeerStatus } from './peer-status.ts';
+import {
+  activeParts,
+  describePeerStatus,
+  peerStatusOf,
+  remotePeerStatus,
+  withLiveWork,
+  type PeerStatus,
+} from './peer-status.ts';
 
 /** '12 ms', prefixed with 'via relay' if the link uses TURN. */
 export const formatPeerLink = ({ rttMs }: Pick<Member, 'rttMs'>, way?: LinkDetails) =>
-  rttMs === null ? 'via a peer' : `${way?.route === 'relay' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
+  rttMs === null
+    ? 'via a peer'
+    : `${way?.route === 'relay' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
 
-/** What this tab knows about a peer of its group, and what that peer reports running and storing. */
-export function PeerCard({ member: offered, self, way }: { member: Member; self: boolean; way: LinkDetails | undefined }) {
+/**
+ * What this tab knows about a peer of its group, and what that peer reports running and storing.
+ */
+export function PeerCard({
+  member: offered,
+  self,
+  way,
+}: {
+  member: Member;
+  self: boolean;
+  way: LinkDetails | undefined;
+}) {
   const activity = usePeerActivity(offered.peer);
   const member = withLiveWork(offered, activity.running);
-  const reason = useSnapshot((snapshot) => (self ? (snapshot.resources?.value.reason.sentence ?? '') : ''));
+  const reason = useSnapshot((snapshot) =>
+    self ? (snapshot.resources?.value.reason.sentence ?? '') : '',
+  );
   const bridgeTo = useSnapshot((snapshot) =>
     (snapshot.groups?.value.neighbours ?? [])
       .filter(({ bridges }) => bridges.some(({ here }) => here === member.peer))
@@ -28,7 +49,12 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
   );
   const { offer } = member;
   return (
-    <Card peer={member.peer} identity={member.identity} status={peerStatusOf(member)} mark={self ? '(you)' : ''}>
+    <Card
+      peer={member.peer}
+      identity={member.identity}
+      status={peerStatusOf(member)}
+      mark={self ? '(you)' : ''}
+    >
       <p className="sm">{reason || describePeerStatus(member)}</p>
       <dl className="facts">
         {offer === null ? null : (
@@ -37,15 +63,17 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
               <dt>Machine</dt>
               <dd>
                 {plural(offer.machine.cores, 'core')}
-                {offer.machine.memoryMiB === null ? '' : `, ${bytes(offer.machine.memoryMiB * 2 ** 20)} of memory`}
+                {offer.machine.memoryMiB === null
+                  ? ''
+                  : `, ${bytes(offer.machine.memoryMiB * 2 ** 20)} of memory`}
               </dd>
             </div>
             {offer.state === 'off' ? null : (
               <div>
                 <dt>Workload</dt>
                 <dd>
-                  {offer.sandbox.workersRunning} of {plural(offer.sandbox.workersAllowed, 'core')} allowed,{' '}
-                  {plural(offer.sandbox.claimed, 'part')} claimed
+                  {offer.sandbox.workersRunning} of {plural(offer.sandbox.workersAllowed, 'core')}{' '}
+                  allowed, {plural(offer.sandbox.claimed, 'part')} claimed
                 </dd>
               </div>
             )}
@@ -75,7 +103,10 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
               <>
                 {way?.route ? <dd>{routeLabels[way.route]}</dd> : null}
                 <dd>
-                  {formatPeerLink(member)} round trip{way === undefined ? '' : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
+                  {formatPeerLink(member)} round trip
+                  {way === undefined
+                    ? ''
+                    : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
                 </dd>
               </>
             )}
@@ -87,7 +118,15 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
 }
 
 /** The card for a peer of another group. */
-export function RemotePeerCard({ peer, neighbour, way }: { peer: RemotePeer; neighbour: Neighbour; way: LinkDetails | undefined }) {
+export function RemotePeerCard({
+  peer,
+  neighbour,
+  way,
+}: {
+  peer: RemotePeer;
+  neighbour: Neighbour;
+  way: LinkDetails | undefined;
+}) {
   const status = remotePeerStatus(
     neighbour,
     neighbour.members.findIndex((other) => other.peer === peer.peer),
@@ -163,7 +202,13 @@ const runsShown = 3;
 function usePeerActivity(peer: string | null): PeerActivity {
   const { network } = useDeps();
   const [reported, setReported] = useState<{ peer: string; activity: PeerActivity }>();
-  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (activity) => setReported({ peer, activity }))), [network, peer]);
+  useEffect(
+    () =>
+      peer === null
+        ? undefined
+        : network.watchPeer(peer, (activity) => setReported({ peer, activity })),
+    [network, peer],
+  );
   return reported?.peer === peer ? reported.activity : { running: null, kept: null };
 }
 
@@ -189,12 +234,15 @@ function Activity({ activity }: { activity: PeerActivity }) {
               {running.slice(0, runsShown).map((run) => (
                 <li key={run.record}>
                   <Link to={`/jobs/${run.job}`}>
-                    {jobs?.find(({ id }) => id === run.job)?.manifest.name || `job ${run.job.slice(0, 8)}`}
+                    {jobs?.find(({ id }) => id === run.job)?.manifest.name ||
+                      `job ${run.job.slice(0, 8)}`}
                   </Link>
                   , {formatItemRange(run.range)}
                 </li>
               ))}
-              {running.length > runsShown ? <li className="mute">and {plural(running.length - runsShown, 'more part')}</li> : null}
+              {running.length > runsShown ? (
+                <li className="mute">and {plural(running.length - runsShown, 'more part')}</li>
+              ) : null}
             </ul>
           )}
         </dd>

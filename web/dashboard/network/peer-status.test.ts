@@ -1,10 +1,18 @@
 import { expect, it } from 'vitest';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { Offer } from '../../kernel/protocol/donors/offer.ts';
-import { activeParts, peerStatusOf, peerStatusOfIdentity, remotePeerStatus, withLiveWork } from './peer-status.ts';
+import {
+  activeParts,
+  peerStatusOf,
+  peerStatusOfIdentity,
+  remotePeerStatus,
+  withLiveWork,
+} from './peer-status.ts';
 
 const offering = (state: Offer['state'], workersRunning: number) =>
-  ({ status: 'alive', offer: { state, sandbox: { workersRunning } } }) as Parameters<typeof peerStatusOf>[0];
+  ({ status: 'alive', offer: { state, sandbox: { workersRunning } } }) as Parameters<
+    typeof peerStatusOf
+  >[0];
 
 it('a computing tab is not labelled idle', () => {
   expect(peerStatusOf(offering('idle', 1)).word).toBe('computing');
@@ -14,24 +22,42 @@ it('a computing tab is not labelled idle', () => {
 
 it('members of an unreachable group are shown as not responding', () => {
   const states = ['idle', 'off'] as const;
-  expect(remotePeerStatus({ up: true, states: [...states] }, 0)).toMatchObject({ word: 'donating', shape: 'full' });
+  expect(remotePeerStatus({ up: true, states: [...states] }, 0)).toMatchObject({
+    word: 'donating',
+    shape: 'full',
+  });
   expect(remotePeerStatus({ up: true, states: [...states] }, 1).word).toBe('not donating');
-  expect(remotePeerStatus({ up: false, states: [...states] }, 0)).toMatchObject({ word: 'not responding', shape: 'doubt' });
+  expect(remotePeerStatus({ up: false, states: [...states] }, 0)).toMatchObject({
+    word: 'not responding',
+    shape: 'doubt',
+  });
 });
 
 it('a part that waits for a core is not active', () => {
-  const claimed = (['running', 'waiting', 'stopping', 'fetching'] as const).map((phase) => ({ phase }) as Running);
+  const claimed = (['running', 'waiting', 'stopping', 'fetching'] as const).map(
+    (phase) => ({ phase }) as Running,
+  );
   expect(activeParts(claimed).map(({ phase }) => phase)).toEqual(['running', 'stopping']);
 });
 
 it('an identity has the status of its donating tab', () => {
-  const here = [{ identity: 'a', ...offering('idle', 1) }] as unknown as Parameters<typeof peerStatusOfIdentity>[1];
+  const here = [{ identity: 'a', ...offering('idle', 1) }] as unknown as Parameters<
+    typeof peerStatusOfIdentity
+  >[1];
   // Their other tab only watches.
-  expect(peerStatusOfIdentity('a', [{ identity: 'a', ...offering('off', 0) } as never, ...here])?.word).toBe('computing');
-  expect(['a', 'b'].map((identity) => peerStatusOfIdentity(identity, here)?.word)).toEqual(['computing', undefined]);
+  expect(
+    peerStatusOfIdentity('a', [{ identity: 'a', ...offering('off', 0) } as never, ...here])?.word,
+  ).toBe('computing');
+  expect(['a', 'b'].map((identity) => peerStatusOfIdentity(identity, here)?.word)).toEqual([
+    'computing',
+    undefined,
+  ]);
 });
 
 it('a peer that has just finished its part is not computing, although its offer still says so', () => {
   const member = offering('idle', 1) as Parameters<typeof withLiveWork>[0];
-  expect([null, []].map((claimed) => peerStatusOf(withLiveWork(member, claimed)).word)).toEqual(['computing', 'idle']);
+  expect([null, []].map((claimed) => peerStatusOf(withLiveWork(member, claimed)).word)).toEqual([
+    'computing',
+    'idle',
+  ]);
 });

@@ -7,7 +7,10 @@ import { isStoreNode } from '../../kernel/protocol/donors/offer.ts';
 import { remoteReasonMessage } from '../../kernel/protocol/donors/idle-reasons.ts';
 import type { Tone } from '../components/widgets.tsx';
 
-/** full: ready or computing; half: yielding to its user; hollow: not computing; doubt: not responding. */
+/**
+ * full: ready or computing; half: yielding to its user; hollow: not computing; doubt: not
+ * responding.
+ */
 export type StatusShape = 'full' | 'half' | 'hollow' | 'doubt';
 
 export interface PeerStatus {
@@ -36,14 +39,20 @@ export const legendEntries: readonly (readonly [shape: StatusShape, tone: Tone, 
 ];
 
 /** The status of member `at` of another group, as that group reports it while it is reachable. */
-export function remotePeerStatus({ up, states }: Pick<Neighbour, 'up' | 'states'>, at: number): PeerStatus {
+export function remotePeerStatus(
+  { up, states }: Pick<Neighbour, 'up' | 'states'>,
+  at: number,
+): PeerStatus {
   const state = up ? (states[at] ?? 'unknown') : 'suspect';
   // Groups do not report whether a member is actually computing.
   return state === 'idle' ? { ...statuses.idle, word: 'donating' } : statuses[state];
 }
 
 /** The status of an identity, if it is in this group. */
-export function peerStatusOfIdentity(identity: string, members: readonly Member[]): PeerStatus | undefined {
+export function peerStatusOfIdentity(
+  identity: string,
+  members: readonly Member[],
+): PeerStatus | undefined {
   const theirs = members.filter((each) => each.identity === identity);
   // Only one tab of a browser donates; the others just watch.
   const member = theirs.find(({ offer }) => offer !== null && offer.state !== 'off') ?? theirs[0];
@@ -54,12 +63,16 @@ export function peerStatusOf({ status, offer }: Pick<Member, 'status' | 'offer'>
   if (status === 'suspect') return statuses.suspect;
   if (offer === null) return statuses.unknown;
   if (isStoreNode(offer)) return { word: 'storing', tone: 'tide', shape: 'hollow' };
-  if (offer.state === 'stopped' && offer.sandbox.workersRunning > 0) return { word: 'finishing', tone: 'dusk', shape: 'half' };
-  return offer.state === 'idle' && offer.sandbox.workersRunning > 0 ? { ...statuses.idle, word: 'computing' } : statuses[offer.state];
+  if (offer.state === 'stopped' && offer.sandbox.workersRunning > 0)
+    return { word: 'finishing', tone: 'dusk', shape: 'half' };
+  return offer.state === 'idle' && offer.sandbox.workersRunning > 0
+    ? { ...statuses.idle, word: 'computing' }
+    : statuses[offer.state];
 }
 
 export function describePeerStatus({ status, offer }: Pick<Member, 'status' | 'offer'>): string {
-  if (status === 'suspect') return 'This peer is not responding. Its work is reassigned if it stays silent.';
+  if (status === 'suspect')
+    return 'This peer is not responding. Its work is reassigned if it stays silent.';
   if (offer === null) return 'This peer has just joined and has not yet reported what it offers.';
   if (offer.reason !== '') return remoteReasonMessage(offer.reason);
   return offer.sandbox.workersRunning > 0
@@ -71,13 +84,23 @@ export function describePeerStatus({ status, offer }: Pick<Member, 'status' | 'o
 export const activeParts = (claimed: readonly Running[]): readonly Running[] =>
   claimed.filter(({ phase }) => phase === 'running' || phase === 'stopping');
 
-/** An offer's figures lag by a moment, so those of `claimed`, which the peer reports live, replace them. */
+/**
+ * An offer's figures lag by a moment, so those of `claimed`, which the peer reports live, replace
+ * them.
+ */
 export function withLiveWork(member: Member, claimed: readonly Running[] | null): Member {
   const { offer } = member;
   if (offer === null || claimed === null) return member;
   return {
     ...member,
-    offer: { ...offer, sandbox: { ...offer.sandbox, workersRunning: activeParts(claimed).length, claimed: claimed.length } },
+    offer: {
+      ...offer,
+      sandbox: {
+        ...offer.sandbox,
+        workersRunning: activeParts(claimed).length,
+        claimed: claimed.length,
+      },
+    },
   };
 }
 

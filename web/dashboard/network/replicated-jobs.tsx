@@ -34,7 +34,9 @@ function useRelations(): readonly ClockRelationOfJob[] {
   useEffect(() => {
     const peers = key === '' ? [] : key.split(' ');
     const cancels = peers.map((peer) =>
-      network.watchRelations(peer, (reported) => setRelations((before) => withRelations(before, reported))),
+      network.watchRelations(peer, (reported) =>
+        setRelations((before) => withRelations(before, reported)),
+      ),
     );
     return () => {
       for (const cancel of cancels) cancel();
@@ -49,7 +51,8 @@ interface ReplicatedJobsProps {
 }
 
 /** Reachability is monitored only for neighbours. */
-const isCutOff = (id: string, neighbours: readonly Neighbour[]) => neighbours.some(({ group, up }) => group === id && !up);
+const isCutOff = (id: string, neighbours: readonly Neighbour[]) =>
+  neighbours.some(({ group, up }) => group === id && !up);
 
 /** The jobs whose ledgers this group exchanges with others, and how the copies compare. */
 export function ReplicatedJobs({ group, neighbours }: ReplicatedJobsProps) {
@@ -64,7 +67,8 @@ export function ReplicatedJobs({ group, neighbours }: ReplicatedJobsProps) {
       <h2>Jobs between groups</h2>
       {shared.length === 0 ? (
         <p className="mute">
-          This group replicates no job now. A large job’s ledger is stored by its home, two standby groups, and anyone who opens the job.
+          This group replicates no job now. A large job’s ledger is stored by its home, two standby
+          groups, and anyone who opens the job.
         </p>
       ) : (
         <div className="scroll">
@@ -98,7 +102,11 @@ export function ReplicatedJobs({ group, neighbours }: ReplicatedJobsProps) {
                   <td className="wide">{job.home === group ? 'here' : groupNameOf(job.home)}</td>
                   <td>
                     {relationsOf(job).map((relation) => (
-                      <RelationLine key={relation.group} relation={relation} up={!isCutOff(relation.group, neighbours)} />
+                      <RelationLine
+                        key={relation.group}
+                        relation={relation}
+                        up={!isCutOff(relation.group, neighbours)}
+                      />
                     ))}
                   </td>
                 </tr>
@@ -107,7 +115,14 @@ export function ReplicatedJobs({ group, neighbours }: ReplicatedJobsProps) {
           </table>
         </div>
       )}
-      {chosen === undefined ? null : <JobClock key={chosen.id} job={chosen} neighbours={neighbours} relations={relationsOf(chosen)} />}
+      {chosen === undefined ? null : (
+        <JobClock
+          key={chosen.id}
+          job={chosen}
+          neighbours={neighbours}
+          relations={relationsOf(chosen)}
+        />
+      )}
     </section>
   );
 }
@@ -115,7 +130,8 @@ export function ReplicatedJobs({ group, neighbours }: ReplicatedJobsProps) {
 function RelationLine({ relation, up }: { relation: ClockRelationOfJob; up: boolean }) {
   return (
     <div title={describeRelation(relation.relation)}>
-      {groupNameOf(relation.group)} <Pill tone={toneOfRelation[relation.relation]}>{relation.relation}</Pill>{' '}
+      {groupNameOf(relation.group)}{' '}
+      <Pill tone={toneOfRelation[relation.relation]}>{relation.relation}</Pill>{' '}
       <span className="mute sm">{up ? formatEventCounts(relation) : 'at last contact'}</span>
     </div>
   );
@@ -130,7 +146,10 @@ interface JobClockProps {
 /** Shows a job's vector clock and its latest merges. */
 function JobClock({ job, neighbours, relations }: JobClockProps) {
   const { network } = useDeps();
-  const load = useCallback(async () => clockLines(await network.clockOf(job.id)), [network, job.id]);
+  const load = useCallback(
+    async () => clockLines(await network.clockOf(job.id)),
+    [network, job.id],
+  );
   const { value: lines, problem } = usePolled(load, 2_000);
   const events = lines?.reduce((sum, line) => sum + line.events, 0) ?? 0;
   return (
@@ -146,7 +165,10 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
               ? 'That group is cut off: each side continues independently.'
               : relation.words || describeRelation(relation.relation)}
             {relation.lastMergeAt === null ? null : (
-              <span className="mute"> Last merge at {new Date(relation.lastMergeAt).toLocaleTimeString()}.</span>
+              <span className="mute">
+                {' '}
+                Last merge at {new Date(relation.lastMergeAt).toLocaleTimeString()}.
+              </span>
             )}
           </li>
         ))}
@@ -163,7 +185,9 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
                 <span>{name}</span> <span className="mono">{held}</span>
               </li>
             ))}
-            {lines.length > clockLinesShown ? <li className="mute">and {plural(lines.length - clockLinesShown, 'more tab')}</li> : null}
+            {lines.length > clockLinesShown ? (
+              <li className="mute">and {plural(lines.length - clockLinesShown, 'more tab')}</li>
+            ) : null}
           </ul>
         </>
       )}

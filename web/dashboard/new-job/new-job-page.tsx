@@ -10,7 +10,14 @@ import { Notice } from '../shell/shell.tsx';
 import { bytes } from '../formatting/format.ts';
 import { CodeCard } from './form/code-card.tsx';
 import { CodeField } from './editor/code-field.tsx';
-import { validateDraft, codeOf, forTrial, type Draft, type DraftField, type DraftProblem } from './draft/draft.ts';
+import {
+  validateDraft,
+  codeOf,
+  forTrial,
+  type Draft,
+  type DraftField,
+  type DraftProblem,
+} from './draft/draft.ts';
 import { draftFromFragment } from './draft/draft-serialization.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
@@ -30,7 +37,8 @@ import { TrialBar } from './trial/trial-bar.tsx';
 
 const newJobPath = '/jobs/new';
 const argsHint = 'JSON that every call sees as task.args.';
-const reduceHint = (runtime: Runtime) => `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
+const reduceHint = (runtime: Runtime) =>
+  `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
 
 interface FormMessage {
   readonly tone: 'coral' | 'dusk' | 'tide';
@@ -68,14 +76,18 @@ export function NewJobPage() {
   const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
     setMessage(null);
     try {
-      const { change: taken, said: sentence } = await importFiles(draftStore.current().draft, await chosen);
+      const { change: taken, said: sentence } = await importFiles(
+        draftStore.current().draft,
+        await chosen,
+      );
       change(taken);
       if (sentence !== '') setMessage({ tone: 'tide', sentence });
     } catch (error) {
       setMessage({ tone: 'coral', sentence: userMessageOf(error) });
     }
   };
-  const fillSample = (sample: Sample) => fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
+  const fillSample = (sample: Sample) =>
+    fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
   const fillFromAddress = () => {
     const params = new URLSearchParams(location.search);
     const sample = sampleById(params.get('sample'));
@@ -96,7 +108,8 @@ export function NewJobPage() {
         from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
       }));
     // Clear the URL, so that a reload keeps later edits.
-    if (location.search !== '' || location.hash !== '') history.replaceState(null, '', location.pathname);
+    if (location.search !== '' || location.hash !== '')
+      history.replaceState(null, '', location.pathname);
   };
   useEffect(() => {
     fillFromAddress();
@@ -114,7 +127,9 @@ export function NewJobPage() {
     const checked = validateDraft(checkedDraft);
     setProblems(checked.ok ? [] : checked.problems);
     if (!checked.ok)
-      requestAnimationFrame(() => form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus());
+      requestAnimationFrame(() =>
+        form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus(),
+      );
     return checked;
   };
   const submit = async (event: FormEvent) => {
@@ -122,12 +137,16 @@ export function NewJobPage() {
     const checked = check();
     if (!checked.ok) return;
     draftStore.cancelFill();
-    // Request persistent storage: a returning submitter is recognised by the identity stored in this browser.
+    // Request persistent storage: a returning submitter is recognised by the identity stored in
+    // this browser.
     void durable.ask();
     const reduce = draft.reduce.trim();
     const job = await submissions.start(
       lull,
-      { lookUp: (object) => objects.reference(object), generate: (body) => trials.generate(body, checked.args) },
+      {
+        lookUp: (object) => objects.reference(object),
+        generate: (body) => trials.generate(body, checked.args),
+      },
       {
         name: draft.name.trim(),
         runtime: draft.runtime,
@@ -136,7 +155,9 @@ export function NewJobPage() {
         open: draft.open,
         ...(reduce === '' ? {} : { reduce }),
         ...checked.options,
-        ...(checked.keepMs !== null && { expiresAt: new Date(Date.now() - snapshots.getState().clockAheadMs + checked.keepMs) }),
+        ...(checked.keepMs !== null && {
+          expiresAt: new Date(Date.now() - snapshots.getState().clockAheadMs + checked.keepMs),
+        }),
       },
       checked.inputs,
       () => resolveDraftFiles(draft, deps),
@@ -147,7 +168,8 @@ export function NewJobPage() {
     // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
   };
-  const wrong = (field: DraftField) => problems.find((problem) => problem.field === field)?.sentence;
+  const wrong = (field: DraftField) =>
+    problems.find((problem) => problem.field === field)?.sentence;
 
   return (
     <>
@@ -171,10 +193,19 @@ export function NewJobPage() {
       />
       <Banner guided={guided} held={held} said={message} />
       <form ref={form} className="new-job" onSubmit={(event) => void submit(event)} noValidate>
-        <CodeCard draft={draft} wrong={wrong} onChange={change} onFiles={(files) => void addFiles(files)}>
+        <CodeCard
+          draft={draft}
+          wrong={wrong}
+          onChange={change}
+          onFiles={(files) => void addFiles(files)}
+        >
           <details
             className="field"
-            open={draft.reduce !== '' || draft.args !== '' || problems.some(({ field }) => field === 'Reduce' || field === 'Arguments')}
+            open={
+              draft.reduce !== '' ||
+              draft.args !== '' ||
+              problems.some(({ field }) => field === 'Reduce' || field === 'Arguments')
+            }
           >
             <summary>Arguments and reduce step (optional)</summary>
             <CodeField
@@ -215,14 +246,20 @@ export function NewJobPage() {
               </span>
             </div>
             <FileAccessLogField draft={draft} onChange={change} />
-            <CheckingField draft={draft} trial={trial} problem={wrong('Comparison')} onChange={change} />
+            <CheckingField
+              draft={draft}
+              trial={trial}
+              problem={wrong('Comparison')}
+              onChange={change}
+            />
             <OptionFields draft={draft} wrong={wrong} onChange={change} />
           </div>
         </div>
         <TrialBar draft={draft} onTried={setTrial} check={() => check(forTrial(draft))}>
           {submission === undefined ? (
             <p className="sm mute">
-              Donors can read the job’s code and input. For confidential data, use <Link to="/settings">private networks</Link>.
+              Donors can read the job’s code and input. For confidential data, use{' '}
+              <Link to="/settings">private networks</Link>.
             </p>
           ) : (
             <SubmissionProgress step={submission.step} />
@@ -236,7 +273,9 @@ export function NewJobPage() {
   );
 }
 
-/** Reports the latest change to the form. While the guide is active, it announces a prefill itself. */
+/**
+ * Reports the latest change to the form. While the guide is active, it announces a prefill itself.
+ */
 function Banner({
   guided,
   held: { draft, before, from, left },
@@ -263,7 +302,8 @@ function Banner({
   if (left === null || !isPristine(draft) || from !== '') return null;
   return (
     <Notice tone="tide">
-      You wrote a job in another tab{left.name.trim() === '' ? '' : `, “${left.name.trim()}”,`} and did not submit it.{' '}
+      You wrote a job in another tab{left.name.trim() === '' ? '' : `, “${left.name.trim()}”,`} and
+      did not submit it.{' '}
       <button type="button" className="link" onClick={draftStore.restoreUnsubmitted}>
         Restore it
       </button>{' '}
@@ -278,7 +318,11 @@ function Banner({
 function SubmissionProgress({ step }: { step: SubmissionStep }) {
   if (step.kind === 'failed') return <Notice tone="coral">{step.sentence}</Notice>;
   const share =
-    step.kind === 'uploading' && step.allBytes > 0 ? step.doneBytes / step.allBytes : step.kind === 'handing-over' && !step.doing ? 1 : 0;
+    step.kind === 'uploading' && step.allBytes > 0
+      ? step.doneBytes / step.allBytes
+      : step.kind === 'handing-over' && !step.doing
+        ? 1
+        : 0;
   return (
     <div className="handover" aria-live="polite">
       <span className="sm">

@@ -2,7 +2,13 @@
 import { useId, useState } from 'react';
 import { identityId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { contactCharsMax, rights, rightLabels, type AccessList, type Right } from '../../kernel/protocol/operator/access-list.ts';
+import {
+  contactCharsMax,
+  rights,
+  rightLabels,
+  type AccessList,
+  type Right,
+} from '../../kernel/protocol/operator/access-list.ts';
 import { accessListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { withoutId } from '../donate/moderation/id-lists.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
@@ -16,8 +22,17 @@ interface Props {
   readonly change: (change: (list: AccessList) => Partial<AccessList>) => Promise<void>;
 }
 
-export function AccessTab({ session, access }: { session: OperatorSession; access: AccessList | null }) {
-  const props: Props = { list: access ?? accessListKind.empty, change: (change) => session.change(accessListKind, change) };
+export function AccessTab({
+  session,
+  access,
+}: {
+  session: OperatorSession;
+  access: AccessList | null;
+}) {
+  const props: Props = {
+    list: access ?? accessListKind.empty,
+    change: (change) => session.change(accessListKind, change),
+  };
   return (
     <>
       <Rules {...props} />
@@ -31,9 +46,13 @@ function Rules({ list, change }: Props) {
   const [pendingRight, setPendingRight] = useState<Right>();
   const [contact, setContact] = useState(list.contact);
   const close = () => setPendingRight(undefined);
-  const open = (right: Right) => change(({ restricted }) => ({ restricted: withoutId(restricted, right) }));
+  const open = (right: Right) =>
+    change(({ restricted }) => ({ restricted: withoutId(restricted, right) }));
   const restrict = (right: Right) =>
-    change(({ restricted }) => ({ restricted: [...withoutId(restricted, right), right], contact: contact.trim() }));
+    change(({ restricted }) => ({
+      restricted: [...withoutId(restricted, right), right],
+      contact: contact.trim(),
+    }));
   return (
     <section className="card stack" aria-label="Rules">
       <h2>Who may use this site</h2>
@@ -43,7 +62,8 @@ function Rules({ list, change }: Props) {
           return (
             <li key={right}>
               <span>
-                <b>{isOpen ? 'Anybody' : 'Only people with a credential'}</b> may {rightLabels[right]}.
+                <b>{isOpen ? 'Anybody' : 'Only people with a credential'}</b> may{' '}
+                {rightLabels[right]}.
               </span>
               <button
                 type="button"
@@ -67,8 +87,9 @@ function Rules({ list, change }: Props) {
           onNo={close}
         >
           <p>
-            Existing {pendingRight === 'host' ? 'apps' : 'jobs'} of people without one are suspended, this browser’s own too. Nothing is
-            deleted: they resume once you grant a credential or open the site again.
+            Existing {pendingRight === 'host' ? 'apps' : 'jobs'} of people without one are
+            suspended, this browser’s own too. Nothing is deleted: they resume once you grant a
+            credential or open the site again.
           </p>
           <Field
             label="How to get a credential"
@@ -84,7 +105,8 @@ function Rules({ list, change }: Props) {
   );
 }
 
-const formatRights = (may: readonly Right[]) => may.map((right) => rightLabels[right]).join(' and ');
+const formatRights = (may: readonly Right[]) =>
+  may.map((right) => rightLabels[right]).join(' and ');
 const choices: readonly Right[][] = [[...rights], ...rights.map((right) => [right])];
 
 function Credentials({ list, change }: Props) {
@@ -92,22 +114,32 @@ function Credentials({ list, change }: Props) {
   const members = useSnapshot((snapshot) => snapshot.group?.members);
   const [revoking, setRevoking] = useState<string>();
   const close = () => setRevoking(undefined);
-  const others = ({ credentials }: AccessList, identity: string) => credentials.filter((credential) => credential.identity !== identity);
+  const others = ({ credentials }: AccessList, identity: string) =>
+    credentials.filter((credential) => credential.identity !== identity);
   const grant = (entered: FormValues) => {
     const identity = identityId(pastedId(entered('key'), 'A public key'));
-    return change((before) => ({ credentials: [...others(before, identity), { identity, may: choices[Number(entered('may'))]! }] }));
+    return change((before) => ({
+      credentials: [
+        ...others(before, identity),
+        { identity, may: choices[Number(entered('may'))]! },
+      ],
+    }));
   };
   return (
     <section className="card stack" aria-label="Credentials">
       <h2>Credentials</h2>
       {list.credentials.length === 0 ? (
-        <p className="mute">No credentials yet. People find their public key in Settings, and in the error when they are refused.</p>
+        <p className="mute">
+          No credentials yet. People find their public key in Settings, and in the error when they
+          are refused.
+        </p>
       ) : (
         <ul className="file-list">
           {list.credentials.map(({ identity, may }) => (
             <li key={identity}>
               <span>
-                <PeerName identity={identity} /> <span className="mute sm">may {formatRights(may)}</span>
+                <PeerName identity={identity} />{' '}
+                <span className="mute sm">may {formatRights(may)}</span>
               </span>
               <button
                 type="button"
@@ -122,7 +154,13 @@ function Credentials({ list, change }: Props) {
         </ul>
       )}
       <AddForm action="Grant credential" add={grant}>
-        <Field label="Public key" name="key" required list={`${id}-here`} placeholder="paste it, or pick somebody here" />
+        <Field
+          label="Public key"
+          name="key"
+          required
+          list={`${id}-here`}
+          placeholder="paste it, or pick somebody here"
+        />
         <datalist id={`${id}-here`}>
           {[...new Set(members?.map(({ identity }) => identity))].map((identity) => (
             <option key={identity} value={identity}>

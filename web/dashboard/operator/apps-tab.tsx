@@ -28,12 +28,18 @@ export function AppsTab({ session, denied }: Props) {
     session.apps().then(setApps, (error: unknown) => setProblem(userMessageOf(error)));
   }, [session]);
   if (apps !== undefined) return <AppList session={session} denied={denied} apps={apps} />;
-  return <div className="card">{problem === '' ? <Skeleton label="Joining as the operator" /> : <Problem>{problem}</Problem>}</div>;
+  return (
+    <div className="card">
+      {problem === '' ? <Skeleton label="Joining as the operator" /> : <Problem>{problem}</Problem>}
+    </div>
+  );
 }
 
 function AppList({ session, denied, apps }: Props & { apps: Apps }) {
   const all = useApps(apps);
-  const [view, setView] = useState<{ start?: AppTemplate; manage?: string; suspect?: DenyTarget }>({});
+  const [view, setView] = useState<{ start?: AppTemplate; manage?: string; suspect?: DenyTarget }>(
+    {},
+  );
   const managed = all.find(({ id }) => id === view.manage);
   const back = (
     <span className="mute">
@@ -73,9 +79,15 @@ function AppList({ session, denied, apps }: Props & { apps: Apps }) {
   const action = ({ id, name, owner, codeHash }: AppInfo) => {
     const suspect = { name, job: id, code: codeHash, identity: owner };
     if (isDenied(suspect, denied.entries)) return <Pill tone="coral">denied</Pill>;
-    const [verb, next] = owner === denied.operator ? ['Manage', { manage: id }] : ['Deny', { suspect }];
+    const [verb, next] =
+      owner === denied.operator ? ['Manage', { manage: id }] : ['Deny', { suspect }];
     return (
-      <button type="button" className="btn ghost small" aria-label={`${verb} ${name}`} onClick={() => setView(next)}>
+      <button
+        type="button"
+        className="btn ghost small"
+        aria-label={`${verb} ${name}`}
+        onClick={() => setView(next)}
+      >
         {verb}
       </button>
     );
@@ -83,14 +95,23 @@ function AppList({ session, denied, apps }: Props & { apps: Apps }) {
   return (
     <>
       <section className="card" aria-label="Apps in this group">
-        {all.length === 0 ? <p className="mute">Nobody in this group hosts an app.</p> : <AppTable apps={all} action={action} />}
+        {all.length === 0 ? (
+          <p className="mute">Nobody in this group hosts an app.</p>
+        ) : (
+          <AppTable apps={all} action={action} />
+        )}
       </section>
       <section className="stack" aria-label="Add an app">
         <h2>Add an app as the operator</h2>
         <AppTemplateTiles onStart={(start) => setView({ start })} />
-        <p className="hint">The app belongs to the operator’s key, so you can configure and upgrade it from any browser.</p>
+        <p className="hint">
+          The app belongs to the operator’s key, so you can configure and upgrade it from any
+          browser.
+        </p>
       </section>
-      {view.suspect === undefined ? null : <DenyDialog session={session} suspect={view.suspect} onClose={() => setView({})} />}
+      {view.suspect === undefined ? null : (
+        <DenyDialog session={session} suspect={view.suspect} onClose={() => setView({})} />
+      )}
     </>
   );
 }

@@ -1,7 +1,11 @@
 // The dialog that adds a job, an app, its code or its owner to the deny list.
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { deniedKinds, type DeniedKind, type DenyEntry } from '../../kernel/protocol/operator/deny-list.ts';
+import {
+  deniedKinds,
+  type DeniedKind,
+  type DenyEntry,
+} from '../../kernel/protocol/operator/deny-list.ts';
 import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Field } from '../components/form-fields.tsx';
@@ -11,22 +15,39 @@ import type { OperatorSession } from './operator-session.ts';
 export type DenyTarget = Readonly<Record<DeniedKind | 'name', string>>;
 
 export async function addDenyEntry(session: OperatorSession, entry: DenyEntry): Promise<void> {
-  if (entry.reason === '') throw new Error('A reason is required. It is shown to everyone affected.');
-  await session.change(denyListKind, ({ entries }) => ({ entries: [...entries.filter(({ id }) => id !== entry.id), entry] }));
+  if (entry.reason === '')
+    throw new Error('A reason is required. It is shown to everyone affected.');
+  await session.change(denyListKind, ({ entries }) => ({
+    entries: [...entries.filter(({ id }) => id !== entry.id), entry],
+  }));
 }
 
 export const isDenied = (suspect: DenyTarget, entries: readonly DenyEntry[]): boolean =>
   entries.some(({ what, id }) => suspect[what] === id);
 
-export function DenyDialog({ session, suspect, onClose }: { session: OperatorSession; suspect: DenyTarget; onClose: () => void }) {
+export function DenyDialog({
+  session,
+  suspect,
+  onClose,
+}: {
+  session: OperatorSession;
+  suspect: DenyTarget;
+  onClose: () => void;
+}) {
   const [what, setWhat] = useState<DeniedKind>('job');
   const [reason, setReason] = useState('');
-  const labels = { job: 'Only this one', code: 'Everything with the same code', identity: `Everything from ${nameOf(suspect.identity)}` };
+  const labels = {
+    job: 'Only this one',
+    code: 'Everything with the same code',
+    identity: `Everything from ${nameOf(suspect.identity)}`,
+  };
   return (
     <ConfirmDialog
       title={`Deny “${suspect.name}”?`}
       action="Add to deny list"
-      yes={() => addDenyEntry(session, { what, id: suspect[what], reason: reason.trim() }).then(onClose)}
+      yes={() =>
+        addDenyEntry(session, { what, id: suspect[what], reason: reason.trim() }).then(onClose)
+      }
       onNo={onClose}
     >
       <p>Tabs stop running it and delete its data.</p>
@@ -34,7 +55,13 @@ export function DenyDialog({ session, suspect, onClose }: { session: OperatorSes
         <legend className="h2">What to deny</legend>
         {deniedKinds.map((kind) => (
           <label key={kind} className="tick">
-            <input type="radio" name="what" checked={kind === what} onChange={() => setWhat(kind)} /> {labels[kind]}
+            <input
+              type="radio"
+              name="what"
+              checked={kind === what}
+              onChange={() => setWhat(kind)}
+            />{' '}
+            {labels[kind]}
           </label>
         ))}
       </fieldset>

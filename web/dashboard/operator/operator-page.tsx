@@ -29,13 +29,23 @@ export function OperatorPage() {
         <div className="page-head">
           <div>
             <Heading title="Operator">
-              {denied?.operator === null ? 'This site has no operator' : 'The operator’s console is locked'}
+              {denied?.operator === null
+                ? 'This site has no operator'
+                : 'The operator’s console is locked'}
             </Heading>
-            <p className="mute">The site’s operator reads reports here, manages its apps, and decides who may use it.</p>
+            <p className="mute">
+              The site’s operator reads reports here, manages its apps, and decides who may use it.
+            </p>
           </div>
         </div>
         <div className="card stack console-key">
-          {denied === null ? <Skeleton /> : denied.operator === null ? <SetUp /> : <Unlock operator={denied.operator} />}
+          {denied === null ? (
+            <Skeleton />
+          ) : denied.operator === null ? (
+            <SetUp />
+          ) : (
+            <Unlock operator={denied.operator} />
+          )}
         </div>
       </>
     );
@@ -48,7 +58,9 @@ export function OperatorPage() {
       <div className="page-head">
         <div>
           <Heading title="Operator">{`You operate ${location.hostname}`}</Heading>
-          <p className="mute">Changes are signed in this browser, and tabs pass them on to each other.</p>
+          <p className="mute">
+            Changes are signed in this browser, and tabs pass them on to each other.
+          </p>
         </div>
         <button type="button" className="btn ghost" onClick={lock}>
           Lock
@@ -81,17 +93,27 @@ function Unlock({ operator }: { operator: string }) {
   const { openOperator } = useDeps();
   const { run, problem } = useCommand();
   const unlock = async (file: File) =>
-    useUnlocked.setState({ session: await openOperator(await file.slice(0, keyFileBytesMax).text(), operator) });
+    useUnlocked.setState({
+      session: await openOperator(await file.slice(0, keyFileBytesMax).text(), operator),
+    });
   return (
     <>
       <p>
-        Unlock the console with <code>operator.key</code>, the file that <code className="nowrap">npx lull operator key</code> created.
+        Unlock the console with <code>operator.key</code>, the file that{' '}
+        <code className="nowrap">npx lull operator key</code> created.
       </p>
       <div>
-        <ChooseFiles words="Choose the key file" label="Key file" onFiles={([chosen]) => run(() => unlock(chosen!.file))} />
+        <ChooseFiles
+          words="Choose the key file"
+          label="Key file"
+          onFiles={([chosen]) => run(() => unlock(chosen!.file))}
+        />
       </div>
       <Problem>{problem}</Problem>
-      <p className="hint">The key is not uploaded and not stored. This page forgets it when you lock, reload or close it.</p>
+      <p className="hint">
+        The key is not uploaded and not stored. This page forgets it when you lock, reload or close
+        it.
+      </p>
     </>
   );
 }

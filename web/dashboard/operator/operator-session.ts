@@ -1,4 +1,5 @@
-// The console's operations once it has the operator's key. Every method rejects with a message for the user.
+// The console's operations once it has the operator's key. Every method rejects with a message for
+// the user.
 import type { Report } from '../../kernel/protocol/operator/deny-list.ts';
 import type { ListKind, Versioned } from '../../kernel/protocol/operator/signed-lists.ts';
 import type { Apps } from '../../sdk/app-types.ts';
@@ -6,8 +7,14 @@ import type { Apps } from '../../sdk/app-types.ts';
 export interface OperatorSession {
   reports(): Promise<Report[]>;
   /** Signs the next version of the list, sends it to the server and passes it on to other tabs. */
-  change<List extends Versioned>(kind: ListKind<List>, change: (list: List) => Partial<List>): Promise<void>;
-  /** Joins the network with the key as identity, so that its apps belong to the key and not to one browser. */
+  change<List extends Versioned>(
+    kind: ListKind<List>,
+    change: (list: List) => Partial<List>,
+  ): Promise<void>;
+  /**
+   * Joins the network with the key as identity, so that its apps belong to the key and not to one
+   * browser.
+   */
   apps(): Promise<Apps>;
   close(): void;
 }

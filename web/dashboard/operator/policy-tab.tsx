@@ -20,8 +20,17 @@ interface Props {
 
 const abbreviated = (hash: string) => hash.slice(0, 12);
 
-export function PolicyTab({ session, policy }: { session: OperatorSession; policy: CodePolicy | null }) {
-  const props: Props = { policy: policy ?? codePolicyKind.empty, change: (change) => session.change(codePolicyKind, change) };
+export function PolicyTab({
+  session,
+  policy,
+}: {
+  session: OperatorSession;
+  policy: CodePolicy | null;
+}) {
+  const props: Props = {
+    policy: policy ?? codePolicyKind.empty,
+    change: (change) => session.change(codePolicyKind, change),
+  };
   return (
     <>
       <Approvals {...props} />
@@ -40,13 +49,17 @@ function Approvals({ policy, change }: Props) {
   return (
     <section className="card stack" aria-label="Approved code">
       <h2>Approved code</h2>
-      <p className="mute">Where access is restricted, anybody may still submit or host this JavaScript. Refusals name the hash.</p>
+      <p className="mute">
+        Where access is restricted, anybody may still submit or host this JavaScript. Refusals name
+        the hash.
+      </p>
       {policy.approved.length === 0 ? null : (
         <ul className="file-list">
           {policy.approved.map(({ hash, note }) => (
             <li key={hash}>
               <span>
-                <code title={hash}>{abbreviated(hash)}</code> <span className="mute sm">{note}</span>
+                <code title={hash}>{abbreviated(hash)}</code>{' '}
+                <span className="mute sm">{note}</span>
               </span>
               <button
                 type="button"
@@ -64,7 +77,12 @@ function Approvals({ policy, change }: Props) {
       <Problem>{problem}</Problem>
       <AddForm action="Approve" add={approve}>
         <Field label="Code hash" name="hash" required />
-        <Field label="Note" name="note" maxLength={noteCharsMax} placeholder="everybody can read it" />
+        <Field
+          label="Note"
+          name="note"
+          maxLength={noteCharsMax}
+          placeholder="everybody can read it"
+        />
       </AddForm>
     </section>
   );
@@ -74,11 +92,15 @@ function MinimumVersions({ policy, change }: Props) {
   const listId = useId();
   const apps = useApps(useDeps().lull);
   const { run, busy, problem } = useCommand();
-  const set = (app: string, version: number) => change((before) => withMinimumVersion(before, app, version));
+  const set = (app: string, version: number) =>
+    change((before) => withMinimumVersion(before, app, version));
   return (
     <section className="card stack" aria-label="Forced upgrades">
       <h2>Forced upgrades</h2>
-      <p className="mute">An app below its minimum version keeps its state, but rejects calls until its owner upgrades it.</p>
+      <p className="mute">
+        An app below its minimum version keeps its state, but rejects calls until its owner upgrades
+        it.
+      </p>
       {policy.minimumVersions.length === 0 ? null : (
         <ul className="file-list">
           {policy.minimumVersions.map(({ app, version }) => {
@@ -108,8 +130,17 @@ function MinimumVersions({ policy, change }: Props) {
         </ul>
       )}
       <Problem>{problem}</Problem>
-      <AddForm action="Require" add={(entered) => set(pastedId(entered('app'), 'An app’s id'), Number(entered('version')))}>
-        <Field label="App" name="app" required list={listId} placeholder="paste its link, or pick one here" />
+      <AddForm
+        action="Require"
+        add={(entered) => set(pastedId(entered('app'), 'An app’s id'), Number(entered('version')))}
+      >
+        <Field
+          label="App"
+          name="app"
+          required
+          list={listId}
+          placeholder="paste its link, or pick one here"
+        />
         <datalist id={listId}>
           {apps.map(({ id, name, version }) => (
             <option key={id} value={id}>
@@ -117,7 +148,13 @@ function MinimumVersions({ policy, change }: Props) {
             </option>
           ))}
         </datalist>
-        <Field label="Minimum version" name="version" required inputMode="numeric" pattern="[1-9][0-9]{0,8}" />
+        <Field
+          label="Minimum version"
+          name="version"
+          required
+          inputMode="numeric"
+          pattern="[1-9][0-9]{0,8}"
+        />
       </AddForm>
     </section>
   );

@@ -25,7 +25,11 @@ import type { OperatorSession } from './operator-session.ts';
 const pollEveryMs = 30_000;
 const pageRows = 10;
 const reportsShownMax = 5;
-const kindLabels: Readonly<Record<DeniedKind, string>> = { job: 'Job or app', code: 'Code', identity: 'Person' };
+const kindLabels: Readonly<Record<DeniedKind, string>> = {
+  job: 'Job or app',
+  code: 'Code',
+  identity: 'Person',
+};
 
 interface Props {
   readonly session: OperatorSession;
@@ -48,7 +52,12 @@ export function ReportsTab({ session, entries }: Props) {
         {value === null && problem === '' ? <Skeleton lines={2} label="Loading reports" /> : null}
         {value?.length === 0 ? <p className="mute">No reports.</p> : null}
         {jobs.slice(page * pageRows, (page + 1) * pageRows).map((reports) => (
-          <ReportedJob key={reports[0]!.job} session={session} entries={entries} reports={reports} />
+          <ReportedJob
+            key={reports[0]!.job}
+            session={session}
+            entries={entries}
+            reports={reports}
+          />
         ))}
         <Pager rows={jobs.length} pageRows={pageRows} page={page} turn={setPage} />
       </section>
@@ -76,7 +85,12 @@ function ReportedJob({ session, entries, reports }: Props & { reports: readonly 
         {isDenied(suspect, entries) ? (
           <Pill tone="coral">denied</Pill>
         ) : (
-          <button type="button" className="btn ghost small" aria-label={`Deny ${name}`} onClick={() => setDenying(true)}>
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-label={`Deny ${name}`}
+            onClick={() => setDenying(true)}
+          >
             Deny
           </button>
         )}
@@ -89,7 +103,9 @@ function ReportedJob({ session, entries, reports }: Props & { reports: readonly 
           </span>
         </p>
       ))}
-      {denying ? <DenyDialog session={session} suspect={suspect} onClose={() => setDenying(false)} /> : null}
+      {denying ? (
+        <DenyDialog session={session} suspect={suspect} onClose={() => setDenying(false)} />
+      ) : null}
     </div>
   );
 }
@@ -97,7 +113,10 @@ function ReportedJob({ session, entries, reports }: Props & { reports: readonly 
 function Denials({ session, entries }: Props) {
   const { run, busy, problem } = useCommand();
   const field = useId();
-  const allow = (id: string) => session.change(denyListKind, (list) => ({ entries: list.entries.filter((entry) => entry.id !== id) }));
+  const allow = (id: string) =>
+    session.change(denyListKind, (list) => ({
+      entries: list.entries.filter((entry) => entry.id !== id),
+    }));
   return (
     <section className="card stack" aria-label="Denied">
       <h2>Denied on this site</h2>
@@ -113,7 +132,12 @@ function Denials({ session, entries }: Props) {
                   {kindLabels[what]} {what === 'identity' ? nameOf(id) : `${id.slice(0, 12)}…`}
                 </span>
               </span>
-              <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => allow(id))}>
+              <button
+                type="button"
+                className="btn ghost small"
+                disabled={busy}
+                onClick={() => run(() => allow(id))}
+              >
                 Allow again
               </button>
             </li>
@@ -124,7 +148,11 @@ function Denials({ session, entries }: Props) {
       <AddForm
         action="Deny"
         add={(entered) =>
-          addDenyEntry(session, { what: entered('what') as DeniedKind, id: pastedId(entered('id'), 'An id'), reason: entered('reason') })
+          addDenyEntry(session, {
+            what: entered('what') as DeniedKind,
+            id: pastedId(entered('id'), 'An id'),
+            reason: entered('reason'),
+          })
         }
       >
         <div className="field">
@@ -138,7 +166,13 @@ function Denials({ session, entries }: Props) {
           </select>
         </div>
         <Field label="ID or link" name="id" required />
-        <Field label="Reason" name="reason" required maxLength={200} placeholder="everybody can read it" />
+        <Field
+          label="Reason"
+          name="reason"
+          required
+          maxLength={200}
+          placeholder="everybody can read it"
+        />
       </AddForm>
     </section>
   );

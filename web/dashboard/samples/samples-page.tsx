@@ -13,7 +13,8 @@ export function SamplesPage() {
           <JobsBreadcrumb />
           <Heading title="Samples">Six jobs that end in a picture</Heading>
           <p className="mute">
-            Open one, change what you like, and submit it. To start from your own code, see the <Link to="/examples">SDK examples</Link>.
+            Open one, change what you like, and submit it. To start from your own code, see the{' '}
+            <Link to="/examples">SDK examples</Link>.
           </p>
         </div>
       </div>

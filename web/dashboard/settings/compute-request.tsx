@@ -1,18 +1,32 @@
-// An invite may ask its recipient to compute even while they use their machine. Nothing starts without an explicit yes.
+// An invite may ask its recipient to compute even while they use their machine. Nothing starts
+// without an explicit yes.
 import { useState, type ReactNode } from 'react';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { inUseLimits } from './in-use-limits.ts';
 
-const question = 'The person who invited you asks: may this machine compute for the others, even while you use it?';
-const whatYesMeans = 'On one core while you use it, on more while nobody does, and on battery too. Stop it at any time on the Donate page.';
+const question =
+  'The person who invited you asks: may this machine compute for the others, even while you use it?';
+const whatYesMeans =
+  'On one core while you use it, on more while nobody does, and on battery too. Stop it at any time on the Donate page.';
 
-/** The question for a dialog. `accepted` throws a message for the user until they have chosen, because there is no default. */
-export function useComputeRequest(asked: boolean): { readonly question: ReactNode; readonly accepted: () => boolean } {
+/**
+ * The question for a dialog. `accepted` throws a message for the user until they have chosen,
+ * because there is no default.
+ */
+export function useComputeRequest(asked: boolean): {
+  readonly question: ReactNode;
+  readonly accepted: () => boolean;
+} {
   const [answer, setAnswer] = useState<boolean | null>(null);
   const option = (value: boolean, words: ReactNode) => (
     <label>
-      <input type="radio" name="compute" checked={answer === value} onChange={() => setAnswer(value)} />
+      <input
+        type="radio"
+        name="compute"
+        checked={answer === value}
+        onChange={() => setAnswer(value)}
+      />
       <span>{words}</span>
     </label>
   );
@@ -41,12 +55,16 @@ export function useComputeRequest(asked: boolean): { readonly question: ReactNod
   };
 }
 
-/** For a user who is already in the network: a notice, so that the linked page stays visible. Renders nothing if they already compute while in use. */
+/**
+ * For a user who is already in the network: a notice, so that the linked page stays visible.
+ * Renders nothing if they already compute while in use.
+ */
 export function ComputeRequestNotice() {
   const { lull, profile } = useDeps();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value);
   const { run, busy, problem } = useCommand();
-  if (resources === undefined || (resources.donating && resources.limits.coresInUse > 0)) return null;
+  if (resources === undefined || (resources.donating && resources.limits.coresInUse > 0))
+    return null;
   const yes = async () => {
     await lull.donate(true, inUseLimits(resources.limits));
     profile.invite.refuse();

@@ -1,6 +1,9 @@
 import { useId, useState, type FormEvent } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { displayNameCharsMax, sanitizeDisplayName } from '../../kernel/lib/identity/display-name.ts';
+import {
+  displayNameCharsMax,
+  sanitizeDisplayName,
+} from '../../kernel/lib/identity/display-name.ts';
 import { useCommand, useDeps } from '../shell/deps.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */

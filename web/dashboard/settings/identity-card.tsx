@@ -14,7 +14,13 @@ import type { IdentityState } from './profile-source.ts';
 import { identitySwitchMessages } from './messages.ts';
 
 /** The current identity, its export as a phrase or file, and this browser's other identities. */
-export function IdentityCard({ state, onChange }: { state: IdentityState | null; onChange: () => void }) {
+export function IdentityCard({
+  state,
+  onChange,
+}: {
+  state: IdentityState | null;
+  onChange: () => void;
+}) {
   if (state === null) {
     return (
       <section className="card stack" aria-label="Your identity">
@@ -33,10 +39,14 @@ export function IdentityCard({ state, onChange }: { state: IdentityState | null;
         </details>
       </div>
       <DisplayNameField identity={state.identity} />
-      <p className="sm">Your jobs belong to a key in this browser. You need that key to change them or to accept their results.</p>
+      <p className="sm">
+        Your jobs belong to a key in this browser. You need that key to change them or to accept
+        their results.
+      </p>
       {state.kept ? null : (
         <Notice tone="dusk">
-          This browser keeps no data, so this identity is lost when the page closes. Save its phrase if you submit a job.
+          This browser keeps no data, so this identity is lost when the page closes. Save its phrase
+          if you submit a job.
         </Notice>
       )}
       <Export identity={state.identity} />
@@ -59,7 +69,8 @@ function Export({ identity }: { identity: string }) {
     <>
       <h3>Export to another browser</h3>
       <p className="sm mute">
-        As a phrase of {phraseWordCount} words, or a file. Anyone who has either can act as you, so store it like a password.
+        As a phrase of {phraseWordCount} words, or a file. Anyone who has either can act as you, so
+        store it like a password.
       </p>
       <div className="actions leading">
         {phrase === null ? (
@@ -74,7 +85,9 @@ function Export({ identity }: { identity: string }) {
         <button type="button" className="btn ghost" onClick={saveFile}>
           Save as a file
         </button>
-        {phrase === null ? null : <CopyButton label="Copy the phrase" text={phrase.join(' ')} small={false} />}
+        {phrase === null ? null : (
+          <CopyButton label="Copy the phrase" text={phrase.join(' ')} small={false} />
+        )}
       </div>
       {phrase === null ? null : (
         <ol className="phrase" aria-label="The phrase">
@@ -94,7 +107,10 @@ function Export({ identity }: { identity: string }) {
 
 function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: () => void }) {
   const { profile } = useDeps();
-  const [pending, setPending] = useState<{ readonly what: 'become' | 'remove'; readonly other: string } | null>(null);
+  const [pending, setPending] = useState<{
+    readonly what: 'become' | 'remove';
+    readonly other: string;
+  } | null>(null);
   const stop = () => setPending(null);
   return (
     <>
@@ -125,7 +141,12 @@ function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: 
         ))}
       </ul>
       {pending?.what === 'become' ? (
-        <BecomeDialog from={state.identity} to={pending.other} yes={() => profile.become(pending.other)} onNo={stop} />
+        <BecomeDialog
+          from={state.identity}
+          to={pending.other}
+          yes={() => profile.become(pending.other)}
+          onNo={stop}
+        />
       ) : null}
       {pending?.what === 'remove' ? (
         <ConfirmDialog
@@ -139,8 +160,8 @@ function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: 
           onNo={stop}
         >
           <p className="sm">
-            Unless its phrase or file is saved elsewhere, the identity {nameOf(pending.other)} is lost for good, and nobody can change its
-            jobs or accept their results.
+            Unless its phrase or file is saved elsewhere, the identity {nameOf(pending.other)} is
+            lost for good, and nobody can change its jobs or accept their results.
           </p>
         </ConfirmDialog>
       ) : null}
@@ -148,14 +169,31 @@ function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: 
   );
 }
 
-function BecomeDialog({ from, to, yes, onNo }: { from: string; to: string; yes: () => Promise<void>; onNo: () => void }) {
+function BecomeDialog({
+  from,
+  to,
+  yes,
+  onNo,
+}: {
+  from: string;
+  to: string;
+  yes: () => Promise<void>;
+  onNo: () => void;
+}) {
   const unfinished = useSnapshot(
     (snapshot) =>
-      snapshot.jobs?.filter(({ manifest, state }) => manifest.submitter === from && ['queued', 'running', 'paused'].includes(state))
-        .length ?? 0,
+      snapshot.jobs?.filter(
+        ({ manifest, state }) =>
+          manifest.submitter === from && ['queued', 'running', 'paused'].includes(state),
+      ).length ?? 0,
   );
   return (
-    <ConfirmDialog title={`Become ${nameOf(to)}?`} action={`Become ${nameOf(to)}`} yes={yes} onNo={onNo}>
+    <ConfirmDialog
+      title={`Become ${nameOf(to)}?`}
+      action={`Become ${nameOf(to)}`}
+      yes={yes}
+      onNo={onNo}
+    >
       <ul className="confirm-words sm">
         {identitySwitchMessages(from, to, unfinished).map((line) => (
           <li key={line}>{line}</li>
@@ -172,12 +210,17 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const file = useRef<HTMLInputElement>(null);
   const [text, setText] = useState('');
   const [problem, setProblem] = useState('');
-  const [found, setFound] = useState<{ readonly seed: Uint8Array; readonly identity: string } | null>(null);
+  const [found, setFound] = useState<{
+    readonly seed: Uint8Array;
+    readonly identity: string;
+  } | null>(null);
   if (state === null) return null;
   const offer = async (seed: Uint8Array, claimed?: string) => {
     const identity = await profile.identityOf(seed);
-    if (claimed !== undefined && claimed !== identity) setProblem('This file is damaged: its phrase does not match its key.');
-    else if (identity === state.identity) setProblem(`You are already using this identity, ${nameOf(identity)}.`);
+    if (claimed !== undefined && claimed !== identity)
+      setProblem('This file is damaged: its phrase does not match its key.');
+    else if (identity === state.identity)
+      setProblem(`You are already using this identity, ${nameOf(identity)}.`);
     else setFound({ seed, identity });
   };
   const submit = (event: FormEvent) => {
@@ -190,14 +233,20 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
     if (chosen === undefined) return;
     setProblem('');
     // Do not read a file that is too large to be an identity: it may be gigabytes.
-    const read = readIdentityFile(chosen.size > identityFileBytesMax ? ' '.repeat(identityFileBytesMax + 1) : await chosen.text());
+    const read = readIdentityFile(
+      chosen.size > identityFileBytesMax
+        ? ' '.repeat(identityFileBytesMax + 1)
+        : await chosen.text(),
+    );
     if (!read.ok) setProblem(read.sentence);
     else await offer(read.seed, read.identity);
   };
   return (
     <section className="card stack" aria-label="Bring in an identity">
       <h2>Bring in an identity</h2>
-      <p className="sm mute">From another browser, to see its jobs and collect their results here.</p>
+      <p className="sm mute">
+        From another browser, to see its jobs and collect their results here.
+      </p>
       <form className="field" onSubmit={submit} noValidate>
         <label htmlFor={id}>Phrase</label>
         <textarea
@@ -242,7 +291,12 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
         />
       </form>
       {found === null ? null : (
-        <BecomeDialog from={state.identity} to={found.identity} yes={() => profile.bringIn(found.seed)} onNo={() => setFound(null)} />
+        <BecomeDialog
+          from={state.identity}
+          to={found.identity}
+          yes={() => profile.bringIn(found.seed)}
+          onNo={() => setFound(null)}
+        />
       )}
     </section>
   );

@@ -7,11 +7,16 @@ const kind = 'lull identity';
 
 export interface IdentityFile {
   readonly seed: Uint8Array;
-  /** The public key that the file claims, as 64 hex digits. The caller checks it against the seed. */
+  /**
+   * The public key that the file claims, as 64 hex digits. The caller checks it against the seed.
+   */
   readonly identity: string;
 }
 
-export function identityFileOf(seed: Uint8Array, identity: string): { readonly name: string; readonly text: string } {
+export function identityFileOf(
+  seed: Uint8Array,
+  identity: string,
+): { readonly name: string; readonly text: string } {
   const file = {
     file: kind,
     version: 1,
@@ -20,12 +25,18 @@ export function identityFileOf(seed: Uint8Array, identity: string): { readonly n
     note: 'Keep this file secret: anyone who has it can act as you on Lull. Bring it in on the Settings page of another browser.',
     phrase: phraseOf(seed).join(' '),
   };
-  return { name: `lull-${nameOf(identity).replaceAll(/[^a-z]+/g, '-')}.json`, text: `${JSON.stringify(file, null, 2)}\n` };
+  return {
+    name: `lull-${nameOf(identity).replaceAll(/[^a-z]+/g, '-')}.json`,
+    text: `${JSON.stringify(file, null, 2)}\n`,
+  };
 }
 
-export function readIdentityFile(text: string): (PhraseParseResult & { readonly ok: false }) | ({ readonly ok: true } & IdentityFile) {
+export function readIdentityFile(
+  text: string,
+): (PhraseParseResult & { readonly ok: false }) | ({ readonly ok: true } & IdentityFile) {
   const invalid = (sentence: string) => ({ ok: false as const, sentence });
-  if (text.length > identityFileBytesMax) return invalid('This file is too large to be a saved identity.');
+  if (text.length > identityFileBytesMax)
+    return invalid('This file is too large to be a saved identity.');
   let file: unknown;
   try {
     file = JSON.parse(text);
@@ -34,9 +45,13 @@ export function readIdentityFile(text: string): (PhraseParseResult & { readonly 
   }
   if (typeof file !== 'object' || file === null || !('file' in file) || file.file !== kind)
     return invalid('This is not a Lull identity file.');
-  if (!('version' in file) || file.version !== 1) return invalid('A newer version of Lull saved this file. Reload the page.');
+  if (!('version' in file) || file.version !== 1)
+    return invalid('A newer version of Lull saved this file. Reload the page.');
   const { phrase, identity } = file as { phrase?: unknown; identity?: unknown };
-  if (typeof phrase !== 'string' || typeof identity !== 'string') return invalid('Part of this file is missing.');
+  if (typeof phrase !== 'string' || typeof identity !== 'string')
+    return invalid('Part of this file is missing.');
   const read = parsePhrase(phrase);
-  return read.ok ? { ...read, identity } : invalid(`The phrase in this file is damaged. ${read.sentence}`);
+  return read.ok
+    ? { ...read, identity }
+    : invalid(`The phrase in this file is damaged. ${read.sentence}`);
 }

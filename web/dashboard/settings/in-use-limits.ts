@@ -1,7 +1,10 @@
 // The limits that apply once the user agrees to compute while using the machine.
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 
-/** At least one core while in use, and also on battery, since few laptops in a classroom are plugged in. */
+/**
+ * At least one core while in use, and also on battery, since few laptops in a classroom are plugged
+ * in.
+ */
 export const inUseLimits = (now: Limits | undefined): Partial<Limits> => ({
   coresInUse: Math.max(1, now?.coresInUse ?? 0),
   onBattery: true,

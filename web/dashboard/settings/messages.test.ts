@@ -1,19 +1,29 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { identitySwitchMessages, otherNetworkHint, settingsPageHeading, networkSwitchMessages, networkDisplayName } from './messages.ts';
+import {
+  identitySwitchMessages,
+  otherNetworkHint,
+  settingsPageHeading,
+  networkSwitchMessages,
+  networkDisplayName,
+} from './messages.ts';
 
 const network = { network: 'abcdef01'.repeat(8), key: '00'.repeat(32), name: 'Class 10b' };
 
 test('a network is shown by its name, or else by its id', () => {
-  expect([networkDisplayName(null), networkDisplayName(network), networkDisplayName({ ...network, name: '' })]).toEqual([
-    'the public network',
-    'Class 10b',
-    'network abcdef01',
-  ]);
+  expect([
+    networkDisplayName(null),
+    networkDisplayName(network),
+    networkDisplayName({ ...network, name: '' }),
+  ]).toEqual(['the public network', 'Class 10b', 'network abcdef01']);
 });
 
 test('the heading names the identity and the network', () => {
-  expect([settingsPageHeading(null, null), settingsPageHeading('calm otter', null), settingsPageHeading('calm otter', network)]).toEqual([
+  expect([
+    settingsPageHeading(null, null),
+    settingsPageHeading('calm otter', null),
+    settingsPageHeading('calm otter', network),
+  ]).toEqual([
     'This browser is in the public network',
     'You are calm otter, in the public network',
     'You are calm otter, in Class 10b',
@@ -26,19 +36,29 @@ test('switching identity explains what happens to the old jobs and key', () => {
   expect(identitySwitchMessages(from, to, 0)[1]).toContain(
     `Jobs of ${nameOf(from)} and their results stay in the network until they expire`,
   );
-  expect(identitySwitchMessages(from, to, 1)[1]).toContain(`1 job of ${nameOf(from)} is not finished. It continues without you`);
-  expect(identitySwitchMessages(from, to, 3)[1]).toContain(`3 jobs of ${nameOf(from)} are not finished. They continue without you`);
-  expect(identitySwitchMessages(from, to, 3)[2]).toContain(`The key of ${nameOf(from)} stays in this browser`);
+  expect(identitySwitchMessages(from, to, 1)[1]).toContain(
+    `1 job of ${nameOf(from)} is not finished. It continues without you`,
+  );
+  expect(identitySwitchMessages(from, to, 3)[1]).toContain(
+    `3 jobs of ${nameOf(from)} are not finished. They continue without you`,
+  );
+  expect(identitySwitchMessages(from, to, 3)[2]).toContain(
+    `The key of ${nameOf(from)} stays in this browser`,
+  );
 });
 
 test('switching network explains that donating stops and is chosen again', () => {
   expect(networkSwitchMessages(null, network, true).join(' ')).toContain(
     'This browser stops donating to the public network. Donating to Class 10b is a separate choice.',
   );
-  expect(networkSwitchMessages(network, null, false).at(-1)).toBe('Donating to the public network is a separate choice.');
+  expect(networkSwitchMessages(network, null, false).at(-1)).toBe(
+    'Donating to the public network is a separate choice.',
+  );
 });
 
 test('the hint about other networks names the current one', () => {
-  expect(otherNetworkHint(null)).toContain('open the invite link of that network first: this browser is in the public one');
+  expect(otherNetworkHint(null)).toContain(
+    'open the invite link of that network first: this browser is in the public one',
+  );
   expect(otherNetworkHint(network)).toContain('this browser is in Class 10b');
 });

@@ -5,13 +5,24 @@ import { plural } from '../formatting/format.ts';
 
 /** A network's name, or its abbreviated id if it has none. */
 export const networkDisplayName = (network: SavedNetwork | null): string =>
-  network === null ? 'the public network' : network.name === '' ? `network ${network.network.slice(0, 8)}` : network.name;
+  network === null
+    ? 'the public network'
+    : network.name === ''
+      ? `network ${network.network.slice(0, 8)}`
+      : network.name;
 
 export const settingsPageHeading = (name: string | null, network: SavedNetwork | null): string =>
-  `${name === null ? 'This browser is' : `You are ${name}`}, in ${networkDisplayName(network)}`.replace('is, in', 'is in');
+  `${name === null ? 'This browser is' : `You are ${name}`}, in ${networkDisplayName(network)}`.replace(
+    'is, in',
+    'is in',
+  );
 
 /** The consequences of switching identity, for the confirmation dialog. */
-export function identitySwitchMessages(from: string, to: string, unfinished: number): readonly string[] {
+export function identitySwitchMessages(
+  from: string,
+  to: string,
+  unfinished: number,
+): readonly string[] {
   const [before, after] = [nameOf(from), nameOf(to)];
   return [
     `All tabs of this browser reload as ${after}. Any handover in progress in one of them is lost.`,
@@ -22,8 +33,15 @@ export function identitySwitchMessages(from: string, to: string, unfinished: num
   ];
 }
 
-/** The consequences of switching network. `donating` is whether this browser donates in the current one. */
-export function networkSwitchMessages(from: SavedNetwork | null, to: SavedNetwork | null, donating: boolean): readonly string[] {
+/**
+ * The consequences of switching network. `donating` is whether this browser donates in the current
+ * one.
+ */
+export function networkSwitchMessages(
+  from: SavedNetwork | null,
+  to: SavedNetwork | null,
+  donating: boolean,
+): readonly string[] {
   return [
     `All tabs of this browser reload in ${networkDisplayName(to)}. Any handover in progress in one of them is lost.`,
     `The data that this browser stores for ${networkDisplayName(from)} stays on this disk, but nobody can fetch it from here until you come back. Your jobs there continue without you.`,

@@ -1,5 +1,9 @@
 import { useId, useState } from 'react';
-import { networkTitleCharsMax, networkTitleOf, type SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import {
+  networkTitleCharsMax,
+  networkTitleOf,
+  type SavedNetwork,
+} from '../../kernel/lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { CreateForm } from '../components/create-form.tsx';
 import { Pill } from '../components/widgets.tsx';
@@ -9,7 +13,12 @@ import { SwitchNetworkDialog } from './switch-network-dialog.tsx';
 import { networkDisplayName } from './messages.ts';
 
 type PendingDialog =
-  | { readonly what: 'move'; readonly to: SavedNetwork | null; readonly title: string; readonly action: string }
+  | {
+      readonly what: 'move';
+      readonly to: SavedNetwork | null;
+      readonly title: string;
+      readonly action: string;
+    }
   | { readonly what: 'invite' | 'forget'; readonly network: SavedNetwork };
 
 /** Lists this browser's networks, and lets the user create, switch, invite and forget. */
@@ -20,13 +29,18 @@ export function NetworksCard() {
   const stop = () => setPending(null);
   const here = profile.network;
   const move = (to: SavedNetwork | null) =>
-    setPending({ what: 'move', to, title: `Switch to ${networkDisplayName(to)}?`, action: 'Switch' });
+    setPending({
+      what: 'move',
+      to,
+      title: `Switch to ${networkDisplayName(to)}?`,
+      action: 'Switch',
+    });
   return (
     <section className="card stack" aria-label="Networks">
       <h2>Networks</h2>
       <p className="sm">
-        Only people with the invite link see a private network’s jobs, data and members. Whether and how much this browser donates is set
-        separately for each network.
+        Only people with the invite link see a private network’s jobs, data and members. Whether and
+        how much this browser donates is set separately for each network.
       </p>
       <ul className="rows" aria-label="Networks this browser knows">
         <Row network={null} here={here === null} onMove={() => move(null)} />
@@ -43,12 +57,19 @@ export function NetworksCard() {
       </ul>
       {here === null ? null : (
         <p className="sm mute">
-          Anyone with the invite link can join and invite others. Members cannot be removed: create a new network and send new invites
-          instead.{' '}
+          Anyone with the invite link can join and invite others. Members cannot be removed: create
+          a new network and send new invites instead.{' '}
           <button
             type="button"
             className="link"
-            onClick={() => setPending({ what: 'move', to: null, title: `Leave ${networkDisplayName(here)}?`, action: 'Leave' })}
+            onClick={() =>
+              setPending({
+                what: 'move',
+                to: null,
+                title: `Leave ${networkDisplayName(here)}?`,
+                action: 'Leave',
+              })
+            }
           >
             Leave for the public network
           </button>
@@ -56,11 +77,25 @@ export function NetworksCard() {
       )}
       <CreateNetwork
         onMade={(to) =>
-          setPending({ what: 'move', to, title: `Create ${networkDisplayName(to)} and switch to it?`, action: 'Create and switch' })
+          setPending({
+            what: 'move',
+            to,
+            title: `Create ${networkDisplayName(to)} and switch to it?`,
+            action: 'Create and switch',
+          })
         }
       />
-      {pending?.what === 'move' ? <SwitchNetworkDialog to={pending.to} title={pending.title} action={pending.action} onNo={stop} /> : null}
-      {pending?.what === 'invite' ? <InviteDialog network={pending.network} onClose={stop} /> : null}
+      {pending?.what === 'move' ? (
+        <SwitchNetworkDialog
+          to={pending.to}
+          title={pending.title}
+          action={pending.action}
+          onNo={stop}
+        />
+      ) : null}
+      {pending?.what === 'invite' ? (
+        <InviteDialog network={pending.network} onClose={stop} />
+      ) : null}
       {pending?.what === 'forget' ? (
         <ConfirmDialog
           title={`Forget ${networkDisplayName(pending.network)}?`}
@@ -73,8 +108,8 @@ export function NetworksCard() {
           onNo={stop}
         >
           <p className="sm">
-            The network’s key and all its data in this browser are deleted. Without an invite link you cannot come back; if nobody else has
-            the key, everything in the network is lost.
+            The network’s key and all its data in this browser are deleted. Without an invite link
+            you cannot come back; if nobody else has the key, everything in the network is lost.
           </p>
         </ConfirmDialog>
       ) : null}
@@ -104,7 +139,12 @@ function Row({
       </span>
       <span className="row-actions">
         {onInvite === undefined ? null : (
-          <button type="button" className="btn ghost small" aria-describedby={id} onClick={onInvite}>
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-describedby={id}
+            onClick={onInvite}
+          >
             Invite
           </button>
         )}
@@ -114,7 +154,12 @@ function Row({
           </button>
         )}
         {here || onForget === undefined ? null : (
-          <button type="button" className="btn ghost small" aria-describedby={id} onClick={onForget}>
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-describedby={id}
+            onClick={onForget}
+          >
             Forget
           </button>
         )}

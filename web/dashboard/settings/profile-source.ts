@@ -5,7 +5,12 @@ import { useDeps } from '../shell/deps.ts';
 
 /** An invite link that the user has opened but not yet accepted or declined. */
 export type PendingInvite =
-  | { readonly kind: 'invite'; readonly network: SavedNetwork; readonly known: boolean; readonly inUse: boolean }
+  | {
+      readonly kind: 'invite';
+      readonly network: SavedNetwork;
+      readonly known: boolean;
+      readonly inUse: boolean;
+    }
   /** For the current network; it only asks to compute while the machine is in use. */
   | { readonly kind: 'wish' }
   /** The link is truncated. */
@@ -19,7 +24,10 @@ export interface IdentityState {
   readonly others: readonly string[];
 }
 
-/** Changing the profile reloads all its tabs, so no code runs after that. Every method rejects with a message for the user. */
+/**
+ * Changing the profile reloads all its tabs, so no code runs after that. Every method rejects with
+ * a message for the user.
+ */
 export interface ProfileSource {
   /** The private network this page is in; null: the public one. */
   readonly network: SavedNetwork | null;
@@ -31,7 +39,9 @@ export interface ProfileSource {
   make(name: string): Promise<SavedNetwork>;
   /** `agreed`: also donate there, even while the machine is in use. */
   moveTo(network: SavedNetwork | null, agreed?: boolean): Promise<void>;
-  /** Deletes the network's key and its data in this browser. Not allowed for the current network. */
+  /**
+   * Deletes the network's key and its data in this browser. Not allowed for the current network.
+   */
   forget(network: SavedNetwork): Promise<void>;
 
   readonly invite: {

@@ -13,7 +13,10 @@ const sentenceOf = (text: string) => {
 /** The vectors of BIP39 for 256 bits. */
 const vectors = [
   ['00'.repeat(32), `${'abandon '.repeat(23)}art`],
-  ['7f'.repeat(32), `${'legal winner thank year wave sausage worth useful '.repeat(2)}legal winner thank year wave sausage worth title`],
+  [
+    '7f'.repeat(32),
+    `${'legal winner thank year wave sausage worth useful '.repeat(2)}legal winner thank year wave sausage worth title`,
+  ],
   ['ff'.repeat(32), `${'zoo '.repeat(23)}vote`],
   [
     '68a79eaca2324873eacc50cb9c6eca8cc68ea5d936f98787c60c7ebc74e6ce7c',
@@ -35,7 +38,9 @@ describe('a phrase', () => {
         fc.boolean(),
         fc.boolean(),
         (seed, between, numbered, capitals) => {
-          const words = phraseOf(seed).map((word, i) => (numbered ? `${i + 1}. ` : '') + (capitals ? word.toUpperCase() : word));
+          const words = phraseOf(seed).map(
+            (word, i) => (numbered ? `${i + 1}. ` : '') + (capitals ? word.toUpperCase() : word),
+          );
           expect(parsePhrase(`  ${words.join(between)}\n`)).toEqual({ ok: true, seed });
         },
       ),
@@ -58,11 +63,15 @@ describe('a phrase', () => {
 
   test('with two words in the wrong order is refused: 255 of 256 are', () => {
     const swapped = Array.from({ length: 200 }, (_, n) => {
-      const words = [...phraseOf(Uint8Array.from({ length: 32 }, (_byte, i) => (i * 37 + n * 101) & 255))];
+      const words = [
+        ...phraseOf(Uint8Array.from({ length: 32 }, (_byte, i) => (i * 37 + n * 101) & 255)),
+      ];
       [words[3], words[9]] = [words[9]!, words[3]!];
       return sentenceOf(words.join(' '));
     });
-    const refused = swapped.filter((sentence) => sentence.includes('one word is wrong, or two are in the wrong order'));
+    const refused = swapped.filter((sentence) =>
+      sentence.includes('one word is wrong, or two are in the wrong order'),
+    );
     expect(refused.length).toBeGreaterThan(190);
     expect(phraseWordCount).toBe(24);
   });
@@ -85,14 +94,22 @@ describe('a file', () => {
     ['a picture', '\u0089PNG', 'This is not a Lull identity file.'],
     ['other JSON', '{"results":[]}', 'This is not a Lull identity file.'],
     ['null', 'null', 'This is not a Lull identity file.'],
-    ['a later one', good.replace('"version": 1', '"version": 2'), 'A newer version of Lull saved this file. Reload the page.'],
+    [
+      'a later one',
+      good.replace('"version": 1', '"version": 2'),
+      'A newer version of Lull saved this file. Reload the page.',
+    ],
     ['half of one', good.replace('"identity"', '"identiti"'), 'Part of this file is missing.'],
     [
       'a damaged one',
       good.replace('abandon', 'abandoned'),
       'The phrase in this file is damaged. Word 1, “abandoned”, is not in the list. Is it “abandon”?',
     ],
-    ['a large one', ' '.repeat(identityFileBytesMax + 1), 'This file is too large to be a saved identity.'],
+    [
+      'a large one',
+      ' '.repeat(identityFileBytesMax + 1),
+      'This file is too large to be a saved identity.',
+    ],
   ])('that is %s is rejected with a message', (_, text, sentence) => {
     expect(readIdentityFile(text)).toEqual({ ok: false, sentence });
   });

@@ -1,4 +1,5 @@
-// An identity's secret as 24 words (BIP39, English list): 32 bytes and an 8-bit checksum. Errors name the offending word, because users copy phrases from paper.
+// An identity's secret as 24 words (BIP39, English list): 32 bytes and an 8-bit checksum. Errors
+// name the offending word, because users copy phrases from paper.
 import { entropyToMnemonic, mnemonicToEntropy } from '@scure/bip39';
 import { wordlist } from '@scure/bip39/wordlists/english.js';
 
@@ -6,15 +7,19 @@ export const phraseWordCount = 24;
 /** A phrase has about 150 characters; much longer input is rejected without parsing. */
 export const phraseCharsMax = 2_000;
 
-export type PhraseParseResult = { readonly ok: true; readonly seed: Uint8Array } | { readonly ok: false; readonly sentence: string };
+export type PhraseParseResult =
+  | { readonly ok: true; readonly seed: Uint8Array }
+  | { readonly ok: false; readonly sentence: string };
 const invalid = (sentence: string): PhraseParseResult => ({ ok: false, sentence });
 
 /** @param seed 32 bytes */
-export const phraseOf = (seed: Uint8Array): readonly string[] => entropyToMnemonic(seed, wordlist).split(' ');
+export const phraseOf = (seed: Uint8Array): readonly string[] =>
+  entropyToMnemonic(seed, wordlist).split(' ');
 
 /** Accepts words as people paste them: numbered, with commas, in capitals, over several lines. */
 export function parsePhrase(text: string): PhraseParseResult {
-  if (text.length > phraseCharsMax) return invalid(`This text is much longer than a phrase of ${phraseWordCount} words.`);
+  if (text.length > phraseCharsMax)
+    return invalid(`This text is much longer than a phrase of ${phraseWordCount} words.`);
   const words = text
     .normalize('NFKD')
     .toLowerCase()
@@ -25,13 +30,18 @@ export function parsePhrase(text: string): PhraseParseResult {
   const at = words.findIndex((word) => !validWords.has(word));
   if (at >= 0) {
     const likely = closestWord(words[at]!);
-    return invalid(`Word ${at + 1}, “${words[at]!.slice(0, 20)}”, is not in the list.${likely === undefined ? '' : ` Is it “${likely}”?`}`);
+    return invalid(
+      `Word ${at + 1}, “${words[at]!.slice(0, 20)}”, is not in the list.${likely === undefined ? '' : ` Is it “${likely}”?`}`,
+    );
   }
-  if (words.length !== phraseWordCount) return invalid(`A phrase has ${phraseWordCount} words, but this one has ${words.length}.`);
+  if (words.length !== phraseWordCount)
+    return invalid(`A phrase has ${phraseWordCount} words, but this one has ${words.length}.`);
   try {
     return { ok: true, seed: mnemonicToEntropy(words.join(' '), wordlist) };
   } catch {
-    return invalid('All words are in the list, but the phrase is invalid: one word is wrong, or two are in the wrong order.');
+    return invalid(
+      'All words are in the list, but the phrase is invalid: one word is wrong, or two are in the wrong order.',
+    );
   }
 }
 
@@ -42,7 +52,9 @@ const uniquePrefixLength = 4;
 /** The word that was probably meant; undefined if none is close. */
 function closestWord(word: string): string | undefined {
   const sameHead =
-    word.length >= uniquePrefixLength ? wordlist.find((each) => each.startsWith(word.slice(0, uniquePrefixLength))) : undefined;
+    word.length >= uniquePrefixLength
+      ? wordlist.find((each) => each.startsWith(word.slice(0, uniquePrefixLength)))
+      : undefined;
   return sameHead ?? wordlist.find((each) => oneEditApart(each, word));
 }
 
@@ -51,5 +63,9 @@ function oneEditApart(a: string, b: string): boolean {
   if (Math.abs(a.length - b.length) > 1) return false;
   let same = 0;
   while (same < a.length && a[same] === b[same]) same++;
-  return a.slice(same + 1) === b.slice(same + 1) || a.slice(same + 1) === b.slice(same) || a.slice(same) === b.slice(same + 1);
+  return (
+    a.slice(same + 1) === b.slice(same + 1) ||
+    a.slice(same + 1) === b.slice(same) ||
+    a.slice(same) === b.slice(same + 1)
+  );
 }

@@ -22,7 +22,9 @@ export function SettingsPage() {
     <>
       <div className="page-head">
         <div>
-          <Heading title="Settings">{settingsPageHeading(state === null ? null : nameOf(state.identity), profile.network)}</Heading>
+          <Heading title="Settings">
+            {settingsPageHeading(state === null ? null : nameOf(state.identity), profile.network)}
+          </Heading>
           <p className="mute">All tabs of this browser share one identity and one network.</p>
         </div>
       </div>

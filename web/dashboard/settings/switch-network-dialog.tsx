@@ -1,6 +1,10 @@
 // Dialogs that confirm switching to another network, which interrupts donating.
 import { useId, useState } from 'react';
-import { networkTitleCharsMax, networkTitleOf, type SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import {
+  networkTitleCharsMax,
+  networkTitleOf,
+  type SavedNetwork,
+} from '../../kernel/lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -25,7 +29,12 @@ export function SwitchNetworkDialog({
   const { profile } = useDeps();
   const computeRequest = useComputeRequest(inUse);
   return (
-    <ConfirmDialog title={title} action={action} yes={async () => profile.moveTo(to, computeRequest.accepted())} onNo={onNo}>
+    <ConfirmDialog
+      title={title}
+      action={action}
+      yes={async () => profile.moveTo(to, computeRequest.accepted())}
+      onNo={onNo}
+    >
       <SwitchConsequences to={to} />
       {computeRequest.question}
     </ConfirmDialog>
@@ -99,8 +108,8 @@ function JoinDialog({ network, inUse }: { network: SavedNetwork; inUse: boolean 
           onChange={(event) => setName(event.target.value)}
         />
         <span id={`${id}-hint`} className="hint">
-          The link suggests this name; only you see the one you choose. Anyone with the link can join the network, so join only if you know
-          who sent it.
+          The link suggests this name; only you see the one you choose. Anyone with the link can
+          join the network, so join only if you know who sent it.
         </span>
       </div>
       <SwitchConsequences to={named} />

@@ -17,7 +17,9 @@ export function QrCode({ text, label }: { text: string; label: string }) {
     import('uqr').then(
       ({ encode }) => {
         const { size, data } = encode(text, { border: quietModules });
-        const path = data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ''))).join('');
+        const path = data
+          .flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : '')))
+          .join('');
         if (!cancelled) setDrawing({ size, path });
       },
       () => cancelled || setDrawing('absent'),
@@ -26,7 +28,8 @@ export function QrCode({ text, label }: { text: string; label: string }) {
       cancelled = true;
     };
   }, [text]);
-  if (drawing === 'absent') return <p className="sm mute">The QR code could not be loaded. The link works without it.</p>;
+  if (drawing === 'absent')
+    return <p className="sm mute">The QR code could not be loaded. The link works without it.</p>;
   return (
     <svg
       className="qr-code"

@@ -23,14 +23,30 @@ export function InviteDialog({ network, onClose }: { network: SavedNetwork; onCl
   );
 }
 
-/** Shares a job's or an app's page. In a private network the link includes an invite, unless the user unticks that. */
-export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app'; id: string; name: string; onClose: () => void }) {
+/**
+ * Shares a job's or an app's page. In a private network the link includes an invite, unless the
+ * user unticks that.
+ */
+export function PageLinkDialog({
+  what,
+  id,
+  name,
+  onClose,
+}: {
+  what: 'job' | 'app';
+  id: string;
+  name: string;
+  onClose: () => void;
+}) {
   const { profile } = useDeps();
   const { network } = profile;
   const [withInvite, setWithInvite] = useState(true);
   const [inUse, setInUse] = useState(false);
   const path = `/${what}s/${id}`;
-  const link = network === null || !withInvite ? location.origin + path : profile.linkOf(network, path, { inUse });
+  const link =
+    network === null || !withInvite
+      ? location.origin + path
+      : profile.linkOf(network, path, { inUse });
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
       {network === null ? null : (
@@ -48,7 +64,13 @@ export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app
   );
 }
 
-const ComputeRequestField = ({ on, onChange }: { on: boolean; onChange: (on: boolean) => void }) => (
+const ComputeRequestField = ({
+  on,
+  onChange,
+}: {
+  on: boolean;
+  onChange: (on: boolean) => void;
+}) => (
   <Check
     label="Ask them to compute while they use their machines"
     hint="For a class, where everybody is at the keyboard. Each is asked, and may say no."
@@ -57,11 +79,27 @@ const ComputeRequestField = ({ on, onChange }: { on: boolean; onChange: (on: boo
   />
 );
 
-function Check({ label, hint, on, onChange }: { label: string; hint: string; on: boolean; onChange: (on: boolean) => void }) {
+function Check({
+  label,
+  hint,
+  on,
+  onChange,
+}: {
+  label: string;
+  hint: string;
+  on: boolean;
+  onChange: (on: boolean) => void;
+}) {
   const id = useId();
   return (
     <div className="check">
-      <input id={id} type="checkbox" checked={on} aria-describedby={`${id}-hint`} onChange={(event) => onChange(event.target.checked)} />
+      <input
+        id={id}
+        type="checkbox"
+        checked={on}
+        aria-describedby={`${id}-hint`}
+        onChange={(event) => onChange(event.target.checked)}
+      />
       <label htmlFor={id}>{label}</label>
       <span id={`${id}-hint`} className="hint">
         {hint}

@@ -1,13 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { createSnapshotStore, type DashboardSnapshot } from '../snapshots.ts';
-import { reloadOnNewerSite, quietMsMin, reloadDelayMsMax, reloadDelayMsMin } from './auto-reload.ts';
+import {
+  reloadOnNewerSite,
+  quietMsMin,
+  reloadDelayMsMax,
+  reloadDelayMsMin,
+} from './auto-reload.ts';
 
 const me = 'a'.repeat(64);
 const group = (signaling: string) => ({ signaling }) as DashboardSnapshot['group'];
 const resources = (change: object = {}, atMs = 0) =>
-  ({ value: { donating: true, quietMs: 0, reasons: [], ...change }, atMs }) as unknown as DashboardSnapshot['resources'];
-const job = (submitter: string) => [{ manifest: { submitter }, state: 'running' }] as unknown as DashboardSnapshot['jobs'];
+  ({
+    value: { donating: true, quietMs: 0, reasons: [], ...change },
+    atMs,
+  }) as unknown as DashboardSnapshot['resources'];
+const job = (submitter: string) =>
+  [{ manifest: { submitter }, state: 'running' }] as unknown as DashboardSnapshot['jobs'];
 const donor: Partial<DashboardSnapshot> = {
   siteVersion: 'old',
   siteOffered: 'old',
@@ -26,7 +35,10 @@ function open(state: Partial<DashboardSnapshot> = {}, remembered = new Map<strin
   reloadOnNewerSite(snapshots, {
     clock,
     random: { fraction: () => 0.5, bytes: (count) => new Uint8Array(count) },
-    memory: { getItem: (key) => remembered.get(key) ?? null, setItem: (key, value) => void remembered.set(key, value) },
+    memory: {
+      getItem: (key) => remembered.get(key) ?? null,
+      setItem: (key, value) => void remembered.set(key, value),
+    },
     isHeld: () => tab.held,
     reload: () => void tab.reloads++,
   });
@@ -58,13 +70,21 @@ describe('a tab whose server has a newer site', () => {
     ['is not donating', { resources: resources({ donating: false }) }],
     ['waits for a job of its own', { jobs: job(me) }],
     ['has no persistent storage', { storageProblem: 'No room.' }],
-    ['is a second tab, with data in memory only', { resources: resources({ reasons: [{ code: 'other-tab', sentence: '' }] }) }],
+    [
+      'is a second tab, with data in memory only',
+      { resources: resources({ reasons: [{ code: 'other-tab', sentence: '' }] }) },
+    ],
     ['cannot reach the server', { group: group('down') }],
   ])('does not reload if it %s', async (_, state) => {
     const tab = open({ siteOffered: 'new', ...state });
     await tab.clock.advance(3 * reloadDelayMsMax);
     expect(tab.reloads).toBe(0);
-    tab.snapshots.setState({ ...donor, siteOffered: 'new', jobs: job('b'.repeat(64)), storageProblem: '' });
+    tab.snapshots.setState({
+      ...donor,
+      siteOffered: 'new',
+      jobs: job('b'.repeat(64)),
+      storageProblem: '',
+    });
     await tab.clock.advance(reloadDelayMsMax);
     expect(tab.reloads).toBe(1);
   });

@@ -1,4 +1,6 @@
-// Detects that the server has a newer site than this page. The page offers a reload, and an unattended donor tab reloads by itself: one that stays open for weeks would otherwise never get fixes, and would eventually be incompatible with its peers.
+// Detects that the server has a newer site than this page. The page offers a reload, and an
+// unattended donor tab reloads by itself: one that stays open for weeks would otherwise never get
+// fixes, and would eventually be incompatible with its peers.
 import type { Clock, Random } from '../../kernel/platform.ts';
 import type { DashboardSnapshot, SnapshotStore } from '../snapshots.ts';
 
@@ -10,15 +12,28 @@ export const quietMsMin = 5 * 60_000;
 const key = 'lull-loaded-for';
 
 /** The server's site version, if it differs from this page's. */
-export const newerSiteVersion = ({ siteVersion, siteOffered }: DashboardSnapshot): string | undefined =>
+export const newerSiteVersion = ({
+  siteVersion,
+  siteOffered,
+}: DashboardSnapshot): string | undefined =>
   siteVersion === '' || siteOffered === '' || siteOffered === siteVersion ? undefined : siteOffered;
 
-/** Whether a reload would disturb nobody. Data held only in memory, as in a browser's second tab, would be lost. */
-export function isSafeToReload({ self, resources, jobs, storageProblem, storageClosed }: DashboardSnapshot, nowMs: number): boolean {
-  if (resources === null || jobs === null || storageProblem !== '' || storageClosed !== '') return false;
+/**
+ * Whether a reload would disturb nobody. Data held only in memory, as in a browser's second tab,
+ * would be lost.
+ */
+export function isSafeToReload(
+  { self, resources, jobs, storageProblem, storageClosed }: DashboardSnapshot,
+  nowMs: number,
+): boolean {
+  if (resources === null || jobs === null || storageProblem !== '' || storageClosed !== '')
+    return false;
   const { donating, quietMs, reasons } = resources.value;
   const isSecond = reasons.some(({ code }) => code === 'other-tab');
-  const awaits = jobs.some(({ manifest, state }) => manifest.submitter === self?.identity && (state === 'queued' || state === 'running'));
+  const awaits = jobs.some(
+    ({ manifest, state }) =>
+      manifest.submitter === self?.identity && (state === 'queued' || state === 'running'),
+  );
   return donating && !isSecond && !awaits && quietMs + nowMs - resources.atMs >= quietMsMin;
 }
 
@@ -33,8 +48,14 @@ export interface AutoReloadDeps {
   readonly reload: () => void;
 }
 
-/** Reloads at most once per version, because two servers behind one name may alternate between two sites. */
-export function reloadOnNewerSite(snapshots: SnapshotStore, { clock, random, memory, isHeld, reload }: AutoReloadDeps): void {
+/**
+ * Reloads at most once per version, because two servers behind one name may alternate between two
+ * sites.
+ */
+export function reloadOnNewerSite(
+  snapshots: SnapshotStore,
+  { clock, random, memory, isHeld, reload }: AutoReloadDeps,
+): void {
   let found: { readonly version: string; readonly dueMs: number } | undefined;
   const check = () => {
     const now = clock.now();
@@ -42,7 +63,10 @@ export function reloadOnNewerSite(snapshots: SnapshotStore, { clock, random, mem
     const version = newerSiteVersion(state);
     if (version === undefined) found = undefined;
     else if (found?.version !== version)
-      found = { version, dueMs: now + reloadDelayMsMin + random.fraction() * (reloadDelayMsMax - reloadDelayMsMin) };
+      found = {
+        version,
+        dueMs: now + reloadDelayMsMin + random.fraction() * (reloadDelayMsMax - reloadDelayMsMin),
+      };
     else if (
       now >= found.dueMs &&
       state.group?.signaling === 'up' &&

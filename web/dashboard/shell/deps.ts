@@ -46,8 +46,12 @@ export function useDeps(): DashboardDeps {
   return deps;
 }
 
-/** Subscribes to part of the snapshot. `select` must return a stable value, such as a field, a number or a string. */
-export const useSnapshot = <T>(select: (snapshot: DashboardSnapshot) => T): T => useStore(useDeps().snapshots, select);
+/**
+ * Subscribes to part of the snapshot. `select` must return a stable value, such as a field, a
+ * number or a string.
+ */
+export const useSnapshot = <T>(select: (snapshot: DashboardSnapshot) => T): T =>
+  useStore(useDeps().snapshots, select);
 
 /** performance.now(), updated every `everyMs` while `on`. */
 export function useNow(everyMs: number, on = true): number {
@@ -61,7 +65,11 @@ export function useNow(everyMs: number, on = true): number {
 }
 
 /** Runs an async command, and tracks whether it is in progress and its error message. */
-export function useCommand(): { run: (command: () => Promise<unknown>) => void; busy: boolean; problem: string } {
+export function useCommand(): {
+  run: (command: () => Promise<unknown>) => void;
+  busy: boolean;
+  problem: string;
+} {
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
   const run = (command: () => Promise<unknown>) => {
@@ -74,4 +82,5 @@ export function useCommand(): { run: (command: () => Promise<unknown>) => void; 
   return { run, busy, problem };
 }
 
-export const userMessageOf = (error: unknown): string => (error instanceof Error && error.message !== '' ? error.message : String(error));
+export const userMessageOf = (error: unknown): string =>
+  error instanceof Error && error.message !== '' ? error.message : String(error);

@@ -1,10 +1,14 @@
-// Lazily loaded pages. Once a page's script has loaded, it renders immediately, without a flash of the fallback.
+// Lazily loaded pages. Once a page's script has loaded, it renders immediately, without a flash of
+// the fallback.
 import { lazy, Suspense, useState, type ComponentType } from 'react';
 import { Skeleton } from '../components/widgets.tsx';
 
 const loaders: (() => Promise<unknown>)[] = [];
 
-/** Prefetches the pages one by one, so that navigation is instant. A page that fails now is fetched again when it is opened. */
+/**
+ * Prefetches the pages one by one, so that navigation is instant. A page that fails now is fetched
+ * again when it is opened.
+ */
 export async function prefetchPages(): Promise<void> {
   for (const fetch of loaders) {
     await idle();
@@ -15,11 +19,14 @@ export async function prefetchPages(): Promise<void> {
 /** Safari has no requestIdleCallback. */
 const idle = () =>
   new Promise<void>((resolve) => {
-    if (typeof requestIdleCallback === 'function') requestIdleCallback(() => resolve(), { timeout: 5_000 });
+    if (typeof requestIdleCallback === 'function')
+      requestIdleCallback(() => resolve(), { timeout: 5_000 });
     else setTimeout(resolve, 500);
   });
 
-export function lazyPage<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
+export function lazyPage<P extends object>(
+  load: () => Promise<ComponentType<P>>,
+): ComponentType<P> {
   let loaded: ComponentType<P> | undefined;
   const fetch = async () => ({ default: (loaded ??= await load()) });
   const LazyComponent = lazy(fetch);

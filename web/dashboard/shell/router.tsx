@@ -1,9 +1,27 @@
 // A router on the History API: deep links, the back button, and focus on the new page's heading.
-import { useEffect, useRef, useSyncExternalStore, type AnchorHTMLAttributes, type MouseEvent } from 'react';
+import {
+  useEffect,
+  useRef,
+  useSyncExternalStore,
+  type AnchorHTMLAttributes,
+  type MouseEvent,
+} from 'react';
 import { setPageTitle } from './title.ts';
 
 export type Route =
-  | { readonly page: 'donate' | 'jobs' | 'new-job' | 'samples' | 'examples' | 'usage' | 'network' | 'data' | 'settings' | 'not-found' }
+  | {
+      readonly page:
+        | 'donate'
+        | 'jobs'
+        | 'new-job'
+        | 'samples'
+        | 'examples'
+        | 'usage'
+        | 'network'
+        | 'data'
+        | 'settings'
+        | 'not-found';
+    }
   | { readonly page: 'apps' | 'new-app' | 'operator' }
   | { readonly page: 'job' | 'object' | 'app'; readonly id: string };
 
@@ -15,10 +33,12 @@ export function routeOf(path: string): Route {
   if (parts[0] === 'samples' && parts.length === 1) return { page: 'samples' };
   if (parts[0] === 'examples' && parts.length === 1) return { page: 'examples' };
   if (parts[0] === 'settings' && parts.length === 1) return { page: 'settings' };
-  if (parts[0] === 'data' && parts.length <= 2) return parts.length === 1 ? { page: 'data' } : { page: 'object', id: parts[1]! };
+  if (parts[0] === 'data' && parts.length <= 2)
+    return parts.length === 1 ? { page: 'data' } : { page: 'object', id: parts[1]! };
   if (parts[0] === 'operator' && parts.length === 1) return { page: 'operator' };
   if (parts[0] === 'apps' && parts.length === 1) return { page: 'apps' };
-  if (parts[0] === 'apps' && parts.length === 2) return parts[1] === 'new' ? { page: 'new-app' } : { page: 'app', id: parts[1]! };
+  if (parts[0] === 'apps' && parts.length === 2)
+    return parts[1] === 'new' ? { page: 'new-app' } : { page: 'app', id: parts[1]! };
   if (parts[0] !== 'jobs' || parts.length > 2) return { page: 'not-found' };
   if (parts.length === 1) return { page: 'jobs' };
   return parts[1] === 'new' ? { page: 'new-job' } : { page: 'job', id: parts[1]! };
@@ -53,24 +73,41 @@ export function navigate(path: string, how: 'push' | 'replace' = 'push'): void {
 }
 
 /** A link within the site. Modified clicks are left to the browser: a new tab is a new peer. */
-export function Link({ to, onClick, ...rest }: { to: string } & Omit<AnchorHTMLAttributes<HTMLAnchorElement>, 'href'>) {
+export function Link({
+  to,
+  onClick,
+  ...rest
+}: { to: string } & Omit<AnchorHTMLAttributes<HTMLAnchorElement>, 'href'>) {
   const follow = (event: MouseEvent<HTMLAnchorElement>) => {
     onClick?.(event);
-    if (event.defaultPrevented || event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;
+    if (
+      event.defaultPrevented ||
+      event.button !== 0 ||
+      event.metaKey ||
+      event.ctrlKey ||
+      event.shiftKey ||
+      event.altKey
+    )
+      return;
     event.preventDefault();
     navigate(to);
   };
   return <a href={to} onClick={follow} {...rest} />;
 }
 
-/** A page's heading. It takes the focus after in-page navigation, so that a screen reader announces the page; a full page load leaves the focus alone. */
+/**
+ * A page's heading. It takes the focus after in-page navigation, so that a screen reader announces
+ * the page; a full page load leaves the focus alone.
+ */
 export function Heading({ children, title }: { children: string; title?: string }) {
   const ref = useRef<HTMLHeadingElement>(null);
   const path = usePath();
   useEffect(() => {
     if (navigated.to !== path) return;
-    // A page may replace its heading when it finishes loading: the focus follows unless the user has moved it.
-    if (navigated.fresh || document.activeElement === document.body) ref.current?.focus({ preventScroll: true });
+    // A page may replace its heading when it finishes loading: the focus follows unless the user
+    // has moved it.
+    if (navigated.fresh || document.activeElement === document.body)
+      ref.current?.focus({ preventScroll: true });
     navigated.fresh = false;
   }, [path]);
   useEffect(() => {

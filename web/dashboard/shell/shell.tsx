@@ -9,7 +9,12 @@ import { Link, type Route } from './router.tsx';
 
 const navEntries = [
   { to: '/', label: 'Donate', pages: ['donate'], icon: 'M12 3a9 9 0 1 0 9 9M12 8v4l3 2' },
-  { to: '/jobs', label: 'Jobs', pages: ['jobs', 'new-job', 'job', 'samples', 'examples'], icon: 'M4 6h16M4 12h16M4 18h10' },
+  {
+    to: '/jobs',
+    label: 'Jobs',
+    pages: ['jobs', 'new-job', 'job', 'samples', 'examples'],
+    icon: 'M4 6h16M4 12h16M4 18h10',
+  },
   {
     to: '/apps',
     label: 'Apps',
@@ -47,7 +52,10 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const unfinished = useSnapshot(
     (snapshot) =>
-      snapshot.jobs?.filter((job) => job.manifest.submitter === own && (job.state === 'running' || job.state === 'queued')).length ?? 0,
+      snapshot.jobs?.filter(
+        (job) =>
+          job.manifest.submitter === own && (job.state === 'running' || job.state === 'queued'),
+      ).length ?? 0,
   );
   return (
     <div className="frame">
@@ -61,8 +69,18 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
         </Link>
         <nav aria-label="Pages">
           {navEntries.map(({ to, label, pages, icon }) => (
-            <Link key={to} to={to} aria-current={(pages as readonly string[]).includes(route.page) ? 'page' : undefined}>
-              <svg className="nav-icon" viewBox="0 0 24 24" width={20} height={20} aria-hidden="true">
+            <Link
+              key={to}
+              to={to}
+              aria-current={(pages as readonly string[]).includes(route.page) ? 'page' : undefined}
+            >
+              <svg
+                className="nav-icon"
+                viewBox="0 0 24 24"
+                width={20}
+                height={20}
+                aria-hidden="true"
+              >
                 <path d={icon} />
               </svg>
               <span>{label}</span>
@@ -162,8 +180,9 @@ function ClockNotice() {
   const aheadMs = useSnapshot((snapshot) => snapshot.clockAheadMs);
   return aheadMs === 0 ? null : (
     <Notice tone="dusk">
-      The clock of this machine is wrong: it is {formatDurationLong(Math.abs(aheadMs))} {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the
-      correct time instead. Fix the date and time in your system settings, then reload this page.
+      The clock of this machine is wrong: it is {formatDurationLong(Math.abs(aheadMs))}{' '}
+      {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the correct time instead. Fix the date and time
+      in your system settings, then reload this page.
     </Notice>
   );
 }
@@ -173,7 +192,8 @@ function RelayNotice() {
   const isCutOff = useSnapshot(({ relay }) => relay !== null && relay.only && !relay.offered);
   return isCutOff ? (
     <Notice tone="dusk">
-      You chose to hide your address, but this site has no relay, so this tab cannot connect to others.{' '}
+      You chose to hide your address, but this site has no relay, so this tab cannot connect to
+      others.{' '}
       <button type="button" className="link" onClick={() => chooseRelayOnly(false)}>
         Show my address and connect
       </button>
@@ -188,21 +208,25 @@ function StorageNotice() {
   if (!identityKept)
     return (
       <Notice tone="dusk">
-        This browser keeps no data for this site, so you get a new identity each time you open it. Jobs continue when this tab is closed,
-        but only this tab can change them: keep their links to see the results. To keep your identity, allow cookies and site data here.
+        This browser keeps no data for this site, so you get a new identity each time you open it.
+        Jobs continue when this tab is closed, but only this tab can change them: keep their links
+        to see the results. To keep your identity, allow cookies and site data here.
       </Notice>
     );
   if (closed !== '')
     return (
       <Notice tone="coral">
-        {closed} Reload the page to keep data again. Until then this tab works, but its data is lost when it closes.{' '}
+        {closed} Reload the page to keep data again. Until then this tab works, but its data is lost
+        when it closes.{' '}
         <button type="button" className="link" onClick={() => location.reload()}>
           Reload
         </button>
       </Notice>
     );
   return problem === '' ? null : (
-    <Notice tone="dusk">{problem} This tab works, but it keeps nothing: its data is lost when it closes.</Notice>
+    <Notice tone="dusk">
+      {problem} This tab works, but it keeps nothing: its data is lost when it closes.
+    </Notice>
   );
 }
 
@@ -210,30 +234,39 @@ function StorageNotice() {
 function PhaseNotice() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
-  if (phase.kind === 'failed') return <Notice tone="coral">Lull could not start: {phase.sentence}</Notice>;
+  if (phase.kind === 'failed')
+    return <Notice tone="coral">Lull could not start: {phase.sentence}</Notice>;
   if (phase.kind === 'refused')
     return (
       <Notice tone="coral">
-        Could not join a group: {phase.sentence || 'the server refused this tab.'} Jobs still run here, in this tab only.
+        Could not join a group: {phase.sentence || 'the server refused this tab.'} Jobs still run
+        here, in this tab only.
       </Notice>
     );
   if (phase.kind === 'alone')
     return (
       <Notice tone="dusk">
-        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}, so this one works on its own. It
-        rejoins automatically when it can.
+        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}
+        , so this one works on its own. It rejoins automatically when it can.
       </Notice>
     );
   if (phase.kind === 'joined' && signaling === 'down')
     return (
       <Notice tone="dusk">
-        The server that introduces tabs cannot be reached right now. Running jobs continue, but new tabs cannot join.
+        The server that introduces tabs cannot be reached right now. Running jobs continue, but new
+        tabs cannot join.
       </Notice>
     );
   return null;
 }
 
-export function Notice({ tone, children }: { tone: 'tide' | 'dusk' | 'coral'; children: ReactNode }) {
+export function Notice({
+  tone,
+  children,
+}: {
+  tone: 'tide' | 'dusk' | 'coral';
+  children: ReactNode;
+}) {
   return (
     <div className={`notice ${tone}`} role={tone === 'coral' ? 'alert' : undefined}>
       {children}

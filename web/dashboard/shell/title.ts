@@ -1,4 +1,5 @@
-// The tab's title: what a donating tab is doing, then the page's name. The state comes first because a narrow tab shows little else.
+// The tab's title: what a donating tab is doing, then the page's name. The state comes first
+// because a narrow tab shows little else.
 import type { DashboardSnapshot, SnapshotStore } from '../snapshots.ts';
 
 const title = { state: '', page: '' };

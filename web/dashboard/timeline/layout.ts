@@ -4,7 +4,10 @@ import { groupBy, runsOf, type Interval, type Task } from './tasks.ts';
 export const stragglerFactor = 3;
 /** A shorter task delays nobody. */
 const stragglerMsMin = 500;
-/** A part is dated when its result has been stored, so successive parts of one core may seem to overlap by this share. */
+/**
+ * A part is dated when its result has been stored, so successive parts of one core may seem to
+ * overlap by this share.
+ */
 const overlapTolerance = 0.3;
 
 export interface Lane {
@@ -22,11 +25,15 @@ export function markStragglers(tasks: readonly Task[], copies: number): Task[] {
     .toSorted((a, b) => a - b);
   const limit = stragglerFactor * (times[(times.length - 1) >> 1] ?? Infinity);
   return tasks.map((task) =>
-    task.state === 'done' && task.cpuMs >= stragglerMsMin && perItem(task) >= limit ? { ...task, state: 'straggler' } : task,
+    task.state === 'done' && task.cpuMs >= stragglerMsMin && perItem(task) >= limit
+      ? { ...task, state: 'straggler' }
+      : task,
   );
 }
 
-/** Lanes in the order in which they began. Concurrent tasks of a lane get up to `tracksMax` tracks. */
+/**
+ * Lanes in the order in which they began. Concurrent tasks of a lane get up to `tracksMax` tracks.
+ */
 export function lanesOf(tasks: readonly Task[], tracksMax: number): Lane[] {
   const byLane = groupBy(
     tasks.toSorted((a, b) => a.start - b.start),
@@ -35,7 +42,9 @@ export function lanesOf(tasks: readonly Task[], tracksMax: number): Lane[] {
   return [...byLane].map(([id, own]) => {
     const ends: number[] = [];
     const placed = own.map((task) => {
-      const free = ends.findIndex((end) => end <= task.start + overlapTolerance * (task.end - task.start));
+      const free = ends.findIndex(
+        (end) => end <= task.start + overlapTolerance * (task.end - task.start),
+      );
       const track = free >= 0 ? free : Math.min(ends.length, tracksMax - 1);
       ends[track] = Math.max(ends[track] ?? task.end, task.end);
       return { ...task, track };
@@ -52,19 +61,31 @@ export function busyPeriods(tasks: readonly Load[]): readonly Load[] {
   for (const task of tasks) {
     const last = periods.at(-1);
     if (last === undefined || task.start >= last.end) periods.push(task);
-    else periods[periods.length - 1] = { start: last.start, end: Math.max(last.end, task.end), cpuMs: last.cpuMs + task.cpuMs };
+    else
+      periods[periods.length - 1] = {
+        start: last.start,
+        end: Math.max(last.end, task.end),
+        cpuMs: last.cpuMs + task.cpuMs,
+      };
   }
   return periods;
 }
 
-export const activeMs = ({ tasks }: Lane): number => busyPeriods(tasks).reduce((sum, { start, end }) => sum + end - start, 0);
+export const activeMs = ({ tasks }: Lane): number =>
+  busyPeriods(tasks).reduce((sum, { start, end }) => sum + end - start, 0);
 
 /** Cuts off what lies before `from`. */
 export const tasksSince = (tasks: readonly Task[], from: number): Task[] =>
   tasks
     .filter(({ end }) => end >= from)
     .map((task) =>
-      task.start >= from ? task : { ...task, start: from, cpuMs: (task.cpuMs * (task.end - from)) / (task.end - task.start) },
+      task.start >= from
+        ? task
+        : {
+            ...task,
+            start: from,
+            cpuMs: (task.cpuMs * (task.end - from)) / (task.end - task.start),
+          },
     );
 
 /** The mean number of busy cores in each of `buckets` equal steps. */
@@ -87,13 +108,19 @@ const units = [
   { name: 'h', ms: 3_600_000, steps: [1, 2, 6, 12, 24, 48, 168] },
 ];
 
-/** Up to five round times, with their positions from 0 to 1. None is so far right that its label would not fit. */
+/**
+ * Up to five round times, with their positions from 0 to 1. None is so far right that its label
+ * would not fit.
+ */
 export function ticksOf(spanMs: number): { readonly at: number; readonly label: string }[] {
   for (const { name, ms, steps } of units) {
     const step = steps.find((each) => spanMs <= 5 * each * ms);
     if (step !== undefined)
       return [0, 1, 2, 3, 4]
-        .map((n) => ({ at: (n * step * ms) / spanMs, label: n === 0 ? '0' : `${n * step} ${name}` }))
+        .map((n) => ({
+          at: (n * step * ms) / spanMs,
+          label: n === 0 ? '0' : `${n * step} ${name}`,
+        }))
         .filter(({ at }) => at < 0.92);
   }
   return [];

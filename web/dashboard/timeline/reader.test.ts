@@ -15,18 +15,40 @@ function finishedJob(groups: number, rounds: number) {
     const at = Math.floor(n / groups) * shardMs;
     return [
       { ...common, kind: 'leased', event: common.lease, at, group: String(n % groups) },
-      { ...common, kind: 'delivered', event: String(n), at: at + shardMs, tookMs: cores * shardMs, failed: false },
+      {
+        ...common,
+        kind: 'delivered',
+        event: String(n),
+        at: at + shardMs,
+        tookMs: cores * shardMs,
+        failed: false,
+      },
     ];
   }).flat();
   const fetched: string[] = [];
-  const ask = async (_contract: unknown, resource: string, _verb: string, { from = 0, event = '' }) => {
+  const ask = async (
+    _contract: unknown,
+    resource: string,
+    _verb: string,
+    { from = 0, event = '' },
+  ) => {
     if (resource === 'deliveries') fetched.push(event);
     const page = resource === 'history' ? changes.slice(from, from + 1_000) : [];
     return success({ body: { changes: page, parts: [], next: from + page.length, now: 1e9 } });
   };
   const items = groups * rounds;
-  const summary = { state: 'done', items, committed: items, failed: 0, manifest: { createdAt: 0, redundancy: 1 } } as JobSummary;
-  return { reader: new TimelineReader({ ask } as unknown as Bus, jobId('a'.repeat(64))), summary, fetched };
+  const summary = {
+    state: 'done',
+    items,
+    committed: items,
+    failed: 0,
+    manifest: { createdAt: 0, redundancy: 1 },
+  } as JobSummary;
+  return {
+    reader: new TimelineReader({ ask } as unknown as Bus, jobId('a'.repeat(64))),
+    summary,
+    fetched,
+  };
 }
 
 test('10 000 donors are shown by group without a fetch, and one group costs only its own bundles', async () => {
@@ -40,6 +62,10 @@ test('10 000 donors are shown by group without a fetch, and one group costs only
 test('bundles load in steps, and the axis begins after those that are left out', async () => {
   const { reader, summary, fetched } = finishedJob(1, 100);
   for (const loading of [72, 48, 24, 0])
-    expect(await reader.read(summary, { by: 'donor' })).toMatchObject({ loading, isComplete: loading === 0, axis: { start: 4 * shardMs } });
+    expect(await reader.read(summary, { by: 'donor' })).toMatchObject({
+      loading,
+      isComplete: loading === 0,
+      axis: { start: 4 * shardMs },
+    });
   expect(fetched).toHaveLength(96);
 });

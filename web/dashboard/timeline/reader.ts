@@ -1,9 +1,14 @@
-// Reads a job's timeline from the ledger, incrementally. Only the view by donor fetches bundles, and only the latest.
+// Reads a job's timeline from the ledger, incrementally. Only the view by donor fetches bundles,
+// and only the latest.
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import { ledgerContract, type ComputedPart, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type ComputedPart,
+  type JobSummary,
+} from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { markStragglers, tasksSince } from './layout.ts';
@@ -15,7 +20,9 @@ const concurrency = 6;
 const fetchTimeoutMs = 5_000;
 
 /** Groups, all donors, or the donors of one group. */
-export type TimelineView = { readonly by: 'group' } | { readonly by: 'donor'; readonly group?: string };
+export type TimelineView =
+  | { readonly by: 'group' }
+  | { readonly by: 'donor'; readonly group?: string };
 
 export interface Timeline {
   readonly by: TimelineView['by'];
@@ -64,20 +71,34 @@ export class TimelineReader {
     const end = isAtRest ? Math.max(lastResultAt, createdAt + 1) : bounds.end;
     // The end of a job closes its leases without an event.
     const leased = leases.map((task): Task =>
-      isAtRest && task.state === 'running' ? { ...task, state: 'revoked', end: Math.max(task.start, end) } : task,
+      isAtRest && task.state === 'running'
+        ? { ...task, state: 'revoked', end: Math.max(task.start, end) }
+        : task,
     );
     const ofGroups = [...direct.map((task) => ({ ...task, lane: home })), ...leased];
     const copies = quorumOf(summary.manifest);
     const by = leased.length > 0 ? view.by : 'donor';
     const isShown = (group: string) => view.by === 'group' || (view.group ?? group) === group;
-    const deliveries = by === 'group' ? [] : inOrderOfEnd(leased.filter(({ delivery, lane }) => delivery && isShown(lane)));
+    const deliveries =
+      by === 'group'
+        ? []
+        : inOrderOfEnd(leased.filter(({ delivery, lane }) => delivery && isShown(lane)));
     const bundles = await this.#fetch(deliveries.slice(-bundlesMax));
     const loading = bundles.filter((bundle) => bundle === undefined).length;
     const tasks = inOrderOfEnd(
-      by === 'group' ? ofGroups : [...(isShown(home) ? direct : []), ...bundles.flatMap((bundle) => bundle ?? [])],
+      by === 'group'
+        ? ofGroups
+        : [...(isShown(home) ? direct : []), ...bundles.flatMap((bundle) => bundle ?? [])],
     );
     // Work that is left out must not look like idle time, so the axis begins after it.
-    const start = Math.min(end - 1, Math.max(createdAt, deliveries.at(-bundlesMax - 1)?.end ?? 0, tasks.at(-tasksMax - 1)?.end ?? 0));
+    const start = Math.min(
+      end - 1,
+      Math.max(
+        createdAt,
+        deliveries.at(-bundlesMax - 1)?.end ?? 0,
+        tasks.at(-tasksMax - 1)?.end ?? 0,
+      ),
+    );
     return {
       by,
       axis: { start, end },
@@ -93,11 +114,15 @@ export class TimelineReader {
   async #catchUp(): Promise<void> {
     const { bus, job } = this;
     await readPages(this.#parts, async (from) => {
-      const { parts, next } = unwrap(await bus.ask(ledgerContract, 'events', 'query', { job, from })).body;
+      const { parts, next } = unwrap(
+        await bus.ask(ledgerContract, 'events', 'query', { job, from }),
+      ).body;
       return { values: parts, next };
     });
     await readPages(this.#changes, async (from) => {
-      const { changes, next, now } = unwrap(await bus.ask(ledgerContract, 'history', 'query', { job, from })).body;
+      const { changes, next, now } = unwrap(
+        await bus.ask(ledgerContract, 'history', 'query', { job, from }),
+      ).body;
       this.#now = now;
       return { values: changes, next };
     });
@@ -111,12 +136,20 @@ export class TimelineReader {
       entry: this.#bundles.get(delivery!.event) ?? { attempts: 0 },
     }));
     this.#bundles = new Map(requested.map(({ event, entry }) => [event, entry]));
-    const missing = requested.filter(({ entry }) => entry.tasks === undefined).toSorted((a, b) => a.entry.attempts - b.entry.attempts);
+    const missing = requested
+      .filter(({ entry }) => entry.tasks === undefined)
+      .toSorted((a, b) => a.entry.attempts - b.entry.attempts);
     const queue = missing.slice(0, 4 * concurrency).values();
     const work = async () => {
       for (const { event, leasedAt, end, entry } of queue) {
         entry.attempts++;
-        const reply = await this.bus.ask(ledgerContract, 'deliveries', 'get', { job: this.job, event }, { timeoutMs: fetchTimeoutMs });
+        const reply = await this.bus.ask(
+          ledgerContract,
+          'deliveries',
+          'get',
+          { job: this.job, event },
+          { timeoutMs: fetchTimeoutMs },
+        );
         if (!reply.ok) return;
         entry.tasks = partTasks(reply.value.body.parts, { start: leasedAt, end });
       }
@@ -133,7 +166,10 @@ interface Pages<T> {
   next: number;
 }
 
-async function readPages<T>(read: Pages<T>, pageAt: (from: number) => Promise<Pages<T>>): Promise<void> {
+async function readPages<T>(
+  read: Pages<T>,
+  pageAt: (from: number) => Promise<Pages<T>>,
+): Promise<void> {
   for (let from = -1; from !== read.next;) {
     from = read.next;
     const { values, next } = await pageAt(from);

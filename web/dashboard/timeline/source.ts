@@ -13,7 +13,8 @@ export const timelineSource =
     return async (summary, view) => {
       const module = await import('./reader.ts');
       const { peer } = bus().self;
-      if (current?.peer !== peer) current = { peer, reader: new module.TimelineReader(bus(), summary.id) };
+      if (current?.peer !== peer)
+        current = { peer, reader: new module.TimelineReader(bus(), summary.id) };
       return current.reader.read(summary, view);
     };
   };

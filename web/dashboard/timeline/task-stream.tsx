@@ -1,7 +1,16 @@
 import { memo, useMemo, useState, type KeyboardEvent, type MouseEvent } from 'react';
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { count, duration, percent, plural } from '../formatting/format.ts';
-import { activeMs, busyCores, busyPeriods, lanesOf, stragglerFactor, ticksOf, type Lane, type Load } from './layout.ts';
+import {
+  activeMs,
+  busyCores,
+  busyPeriods,
+  lanesOf,
+  stragglerFactor,
+  ticksOf,
+  type Lane,
+  type Load,
+} from './layout.ts';
 import type { Timeline } from './reader.ts';
 import { taskStates, type Interval, type TaskState } from './tasks.ts';
 
@@ -25,10 +34,20 @@ interface Cursor {
   readonly task: number;
 }
 
-const clamp = (index: number, { length }: readonly unknown[]) => Math.max(0, Math.min(length - 1, index));
+const clamp = (index: number, { length }: readonly unknown[]) =>
+  Math.max(0, Math.min(length - 1, index));
 
-/** A lane for each donor or group, and a bar for each task. The pointer or the arrow keys select one. */
-export function TaskStream({ timeline, openGroup }: { timeline: Timeline; openGroup: (group: string) => void }) {
+/**
+ * A lane for each donor or group, and a bar for each task. The pointer or the arrow keys select
+ * one.
+ */
+export function TaskStream({
+  timeline,
+  openGroup,
+}: {
+  timeline: Timeline;
+  openGroup: (group: string) => void;
+}) {
   const { by, axis, tasks, isComplete } = timeline;
   // A group's leases overlap because it prefetches them, which says nothing about its cores.
   const lanes = useMemo(() => lanesOf(tasks, by === 'group' ? 1 : 8), [tasks, by]);
@@ -45,12 +64,20 @@ export function TaskStream({ timeline, openGroup }: { timeline: Timeline; openGr
   const nearest = (y: number, at: number): Cursor => {
     const row = clamp(Math.floor(y), lanes);
     const { tasks: own, tracks } = lanes[row]!;
-    const distances = own.map(({ start, end, track }) => Math.max(0, start - at, at - end) + Math.abs(track + 0.5 - (y - row) * tracks));
+    const distances = own.map(
+      ({ start, end, track }) =>
+        Math.max(0, start - at, at - end) + Math.abs(track + 0.5 - (y - row) * tracks),
+    );
     return { lane: row, task: distances.indexOf(Math.min(...distances)) };
   };
   const point = ({ currentTarget, clientX, clientY }: MouseEvent) => {
     const box = currentTarget.getBoundingClientRect();
-    setCursor(nearest(((clientY - box.top) / box.height) * lanes.length, axis.start + ((clientX - box.left) / box.width) * spanMs));
+    setCursor(
+      nearest(
+        ((clientY - box.top) / box.height) * lanes.length,
+        axis.start + ((clientX - box.left) / box.width) * spanMs,
+      ),
+    );
   };
   const open = () => by === 'group' && lane !== undefined && openGroup(lane.id);
   const keyDown = (event: KeyboardEvent) => {
@@ -60,7 +87,8 @@ export function TaskStream({ timeline, openGroup }: { timeline: Timeline; openGr
     if (along === undefined && across === undefined) return;
     event.preventDefault();
     if (!cursor || !lane || !task) setCursor({ lane: 0, task: 0 });
-    else if (along !== undefined) setCursor({ ...cursor, task: clamp(cursor.task + along, lane.tasks) });
+    else if (along !== undefined)
+      setCursor({ ...cursor, task: clamp(cursor.task + along, lane.tasks) });
     else setCursor(nearest(cursor.lane + across!, (task.start + task.end) / 2));
   };
 
@@ -94,7 +122,9 @@ export function TaskStream({ timeline, openGroup }: { timeline: Timeline; openGr
           onKeyDown={keyDown}
         >
           <Bars lanes={lanes} axis={axis} />
-          {cursor && task ? <rect className="task-cursor" {...boxOf(task, lanes, cursor.lane, axis)} /> : null}
+          {cursor && task ? (
+            <rect className="task-cursor" {...boxOf(task, lanes, cursor.lane, axis)} />
+          ) : null}
         </svg>
         <div className="lane-labels lane-idle" aria-hidden="true">
           {rated.map((each) => (
@@ -134,22 +164,39 @@ export function TaskStream({ timeline, openGroup }: { timeline: Timeline; openGr
 
 const marginOf = (lanes: readonly Lane[]) => (lanes.length <= 4 * labelledLanesMax ? 0.16 : 0);
 
-function boxOf({ start, end, track, state }: Lane['tasks'][number], lanes: readonly Lane[], row: number, axis: Interval) {
-  const xOf = (at: number) => Math.min(width, ((at - axis.start) / (axis.end - axis.start)) * width);
+function boxOf(
+  { start, end, track, state }: Lane['tasks'][number],
+  lanes: readonly Lane[],
+  row: number,
+  axis: Interval,
+) {
+  const xOf = (at: number) =>
+    Math.min(width, ((at - axis.start) / (axis.end - axis.start)) * width);
   const margin = marginOf(lanes);
   const height = (1 - 2 * margin) / lanes[row]!.tracks;
   // States differ in height too, for those who cannot tell the colours apart.
-  const inset = margin * height * { straggler: -1, done: 0, incomplete: 1, running: 1.5, revoked: 2.2 }[state];
-  return { x: xOf(start), y: row + margin + track * height + inset, width: Math.max(1, xOf(end) - xOf(start)), height: height - 2 * inset };
+  const inset =
+    margin * height * { straggler: -1, done: 0, incomplete: 1, running: 1.5, revoked: 2.2 }[state];
+  return {
+    x: xOf(start),
+    y: row + margin + track * height + inset,
+    width: Math.max(1, xOf(end) - xOf(start)),
+    height: height - 2 * inset,
+  };
 }
 
 /** One path for each state, so that ten thousand bars are a handful of elements. */
 const Bars = memo(function Bars({ lanes, axis }: { lanes: readonly Lane[]; axis: Interval }) {
   const margin = marginOf(lanes);
-  const boxes = lanes.flatMap(({ tasks }, row) => tasks.map((task) => ({ state: task.state, ...boxOf(task, lanes, row, axis) })));
+  const boxes = lanes.flatMap(({ tasks }, row) =>
+    tasks.map((task) => ({ state: task.state, ...boxOf(task, lanes, row, axis) })),
+  );
   const outline = (box: ReturnType<typeof boxOf>) =>
     `M${box.x.toFixed(1)} ${box.y.toFixed(2)}h${box.width.toFixed(1)}v${box.height.toFixed(2)}H${box.x.toFixed(1)}z`;
-  const separated = lanes.length > labelledLanesMax ? [] : boxes.filter((box) => box.width >= 8 && box.state !== 'revoked');
+  const separated =
+    lanes.length > labelledLanesMax
+      ? []
+      : boxes.filter((box) => box.width >= 8 && box.state !== 'revoked');
   return (
     <>
       <path
@@ -158,7 +205,12 @@ const Bars = memo(function Bars({ lanes, axis }: { lanes: readonly Lane[]; axis:
           .map(({ at }) => `M${at * width} 0V${lanes.length}`)
           .join('')}
       />
-      <path className="task-idle" d={lanes.map((_, row) => outline({ x: 0, y: row + margin, width, height: 1 - 2 * margin })).join('')} />
+      <path
+        className="task-idle"
+        d={lanes
+          .map((_, row) => outline({ x: 0, y: row + margin, width, height: 1 - 2 * margin }))
+          .join('')}
+      />
       {taskStates.map((state) => (
         <path
           key={state}
@@ -169,14 +221,26 @@ const Bars = memo(function Bars({ lanes, axis }: { lanes: readonly Lane[]; axis:
             .join('')}
         />
       ))}
-      <path className="task-ends" d={separated.map((box) => `M${box.x + box.width} ${box.y}v${box.height}`).join('')} />
+      <path
+        className="task-ends"
+        d={separated.map((box) => `M${box.x + box.width} ${box.y}v${box.height}`).join('')}
+      />
     </>
   );
 });
 
-const Concurrency = memo(function Concurrency({ lanes, timeline: { by, axis } }: { lanes: readonly Lane[]; timeline: Timeline }) {
-  // A prefetched shard waits for an unknown part of its lease, so only the mean over overlapping leases is known.
-  const loads = lanes.flatMap<Load>(({ tasks }) => (by === 'group' ? busyPeriods(tasks.filter(({ cpuMs }) => cpuMs > 0)) : tasks));
+const Concurrency = memo(function Concurrency({
+  lanes,
+  timeline: { by, axis },
+}: {
+  lanes: readonly Lane[];
+  timeline: Timeline;
+}) {
+  // A prefetched shard waits for an unknown part of its lease, so only the mean over overlapping
+  // leases is known.
+  const loads = lanes.flatMap<Load>(({ tasks }) =>
+    by === 'group' ? busyPeriods(tasks.filter(({ cpuMs }) => cpuMs > 0)) : tasks,
+  );
   const cores = busyCores(loads, axis, buckets);
   const peak = Math.max(1, ...cores);
   const steps = cores.map((busy) => `V${(1 - busy / peak).toFixed(3)}h1`).join('');

@@ -40,18 +40,36 @@ export const extentOf = (intervals: readonly Interval[]): Interval => ({
   end: intervals.reduce((max, { end }) => Math.max(max, end), -Infinity),
 });
 
-/** Authors' clocks differ, so each author's intervals are shifted together, by the smallest offset that puts them within `bounds`. */
-function aligned<T extends Interval & { readonly by: string }>(intervals: readonly T[], bounds: Interval): T[] {
+/**
+ * Authors' clocks differ, so each author's intervals are shifted together, by the smallest offset
+ * that puts them within `bounds`.
+ */
+function aligned<T extends Interval & { readonly by: string }>(
+  intervals: readonly T[],
+  bounds: Interval,
+): T[] {
   const clamp = (at: number) => Math.max(bounds.start, Math.min(bounds.end, at));
   return [...groupBy(intervals, ({ by }) => by).values()].flatMap((own) => {
     const { start, end } = extentOf(own);
     const shift = Math.min(Math.max(0, bounds.start - start), bounds.end - end);
-    return own.map((interval) => ({ ...interval, start: clamp(interval.start + shift), end: clamp(interval.end + shift) }));
+    return own.map((interval) => ({
+      ...interval,
+      start: clamp(interval.start + shift),
+      end: clamp(interval.end + shift),
+    }));
   });
 }
 
-export function partTasks(parts: readonly Pick<ComputedPart, 'by' | 'at' | 'tookMs' | 'range' | 'partial'>[], bounds: Interval): Task[] {
-  const intervals = parts.map((part) => ({ by: part.by, start: part.at - part.tookMs, end: part.at, part }));
+export function partTasks(
+  parts: readonly Pick<ComputedPart, 'by' | 'at' | 'tookMs' | 'range' | 'partial'>[],
+  bounds: Interval,
+): Task[] {
+  const intervals = parts.map((part) => ({
+    by: part.by,
+    start: part.at - part.tookMs,
+    end: part.at,
+    part,
+  }));
   return aligned(intervals, bounds).map(({ by, start, end, part: { range, partial } }) => ({
     lane: by,
     start,
@@ -63,7 +81,10 @@ export function partTasks(parts: readonly Pick<ComputedPart, 'by' | 'at' | 'took
   }));
 }
 
-/** A task for each delivery, and one for the rest of a lease that is still open or ended by revocation. */
+/**
+ * A task for each delivery, and one for the rest of a lease that is still open or ended by
+ * revocation.
+ */
 export function leaseTasks(changes: readonly LeaseChange[], bounds: Interval): Task[] {
   const timed = aligned(
     changes.map((change) => ({ ...change, start: change.at, end: change.at })),
@@ -92,7 +113,10 @@ export function leaseTasks(changes: readonly LeaseChange[], bounds: Interval): T
       if (change.kind === 'leased' || ranges.length === 0) continue;
       open = subtract(open, ranges);
       if (change.kind === 'delivered')
-        add(change.failed ? 'incomplete' : 'done', end, ranges, { cpuMs: change.tookMs, delivery: { event, leasedAt: lease.start } });
+        add(change.failed ? 'incomplete' : 'done', end, ranges, {
+          cpuMs: change.tookMs,
+          delivery: { event, leasedAt: lease.start },
+        });
       else if (open.length === 0) add('revoked', end, ranges);
     }
     if (open.length > 0) add('running', bounds.end, open);
@@ -101,9 +125,13 @@ export function leaseTasks(changes: readonly LeaseChange[], bounds: Interval): T
 }
 
 /** A delivery of a checked job holds the time of all `copies` of its items. */
-export const runsOf = ({ items, delivery }: Task, copies: number): number => items * (delivery ? copies : 1);
+export const runsOf = ({ items, delivery }: Task, copies: number): number =>
+  items * (delivery ? copies : 1);
 
-/** The time one core would need for `items` at the donors' mean speed. Surplus work and the `copies` of a checked job add nothing. */
+/**
+ * The time one core would need for `items` at the donors' mean speed. Surplus work and the `copies`
+ * of a checked job add nothing.
+ */
 export function serialMs(tasks: readonly Task[], items: number, copies: number): number {
   const finished = tasks.filter(({ state }) => state !== 'running' && state !== 'revoked');
   const runs = finished.reduce((sum, task) => sum + runsOf(task, copies), 0);

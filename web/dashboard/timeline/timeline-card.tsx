@@ -29,7 +29,11 @@ export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
       <div className="between">
         <h2>Timeline</h2>
         {timeline === null || timeline.groups.length === 0 ? null : (
-          <select aria-label="Timeline lanes" value={choice} onChange={(event) => choose(event.target.value)}>
+          <select
+            aria-label="Timeline lanes"
+            value={choice}
+            onChange={(event) => choose(event.target.value)}
+          >
             <option value="group">By group</option>
             <option value="donor" disabled={timeline.groups.length > allDonorsGroupsMax}>
               By donor
@@ -42,7 +46,9 @@ export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
           </select>
         )}
       </div>
-      {problem === '' ? null : <p className="sm wrong">The timeline could not be read: {problem}</p>}
+      {problem === '' ? null : (
+        <p className="sm wrong">The timeline could not be read: {problem}</p>
+      )}
       {timeline === null ? (
         <Skeleton lines={4} />
       ) : (
@@ -56,12 +62,26 @@ export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
   );
 }
 
-function SpeedUp({ timeline: { serialMs, elapsedMs }, ended }: { timeline: Timeline; ended: boolean }) {
+function SpeedUp({
+  timeline: { serialMs, elapsedMs },
+  ended,
+}: {
+  timeline: Timeline;
+  ended: boolean;
+}) {
   if (serialMs === 0) return null;
   const factor = serialMs / elapsedMs;
   return (
     <p className="speed-up">
-      <b>{factor >= 10 ? count(factor) : factor < 0.1 ? `< ${formatSignificant(0.1, 2)}` : formatSignificant(factor, 2)}×</b> speed-up
+      <b>
+        {factor >= 10
+          ? count(factor)
+          : factor < 0.1
+            ? `< ${formatSignificant(0.1, 2)}`
+            : formatSignificant(factor, 2)}
+        ×
+      </b>{' '}
+      speed-up
       {ended ? '' : ' so far'}{' '}
       <span className="mute sm">
         {duration(serialMs)} of work for one core in {duration(elapsedMs)}
@@ -70,13 +90,22 @@ function SpeedUp({ timeline: { serialMs, elapsedMs }, ended }: { timeline: Timel
   );
 }
 
-function Caveats({ timeline: { axis, elapsedMs, tasks, groups, loading }, ended }: { timeline: Timeline; ended: boolean }) {
+function Caveats({
+  timeline: { axis, elapsedMs, tasks, groups, loading },
+  ended,
+}: {
+  timeline: Timeline;
+  ended: boolean;
+}) {
   const caveats = [
     loading > 0 && `Waiting for the records of ${plural(loading, 'shard')}.`,
-    axis.end - axis.start < elapsedMs && `The timeline shows the last ${duration(axis.end - axis.start)}.`,
+    axis.end - axis.start < elapsedMs &&
+      `The timeline shows the last ${duration(axis.end - axis.start)}.`,
     ended && tasks.length + loading === 0 && 'No work is on record.',
     !ended &&
-      (groups.length > 0 ? 'Work counts once its group has delivered it, up to a minute later.' : 'A part appears when it has finished.'),
+      (groups.length > 0
+        ? 'Work counts once its group has delivered it, up to a minute later.'
+        : 'A part appears when it has finished.'),
   ].filter(Boolean);
   return caveats.length === 0 ? null : <p className="mute sm">{caveats.join(' ')}</p>;
 }

@@ -12,15 +12,32 @@ const part = (donor: string, at: number, tookMs = 1_000) => ({
   range: [0, 1] as [number, number],
   partial: false,
 });
-const drawn = (tasks: readonly Task[]) => tasks.map(({ state, start, end }) => `${state} ${start}-${end}`);
+const drawn = (tasks: readonly Task[]) =>
+  tasks.map(({ state, start, end }) => `${state} ${start}-${end}`);
 
 test('a wrong clock shifts only its own donor, and keeps durations and gaps', () => {
-  const parts = [part('a', 5_000), part('b', -60_000), part('b', -57_000), part('c', 90_000), part('c', 92_000)];
-  expect(drawn(partTasks(parts, bounds))).toEqual(['done 4000-5000', 'done 0-1000', 'done 3000-4000', 'done 7000-8000', 'done 9000-10000']);
+  const parts = [
+    part('a', 5_000),
+    part('b', -60_000),
+    part('b', -57_000),
+    part('c', 90_000),
+    part('c', 92_000),
+  ];
+  expect(drawn(partTasks(parts, bounds))).toEqual([
+    'done 4000-5000',
+    'done 0-1000',
+    'done 3000-4000',
+    'done 7000-8000',
+    'done 9000-10000',
+  ]);
 });
 
 test('a lease is drawn as its deliveries and its rest, in any order of arrival', () => {
-  const ids = { event: eventId('1'.repeat(64)), lease: eventId('1'.repeat(64)), by: peerId(`${'2'.repeat(32)}-${'2'.repeat(16)}`) };
+  const ids = {
+    event: eventId('1'.repeat(64)),
+    lease: eventId('1'.repeat(64)),
+    by: peerId(`${'2'.repeat(32)}-${'2'.repeat(16)}`),
+  };
   const changes: LeaseChange[] = [
     { ...ids, kind: 'delivered', at: 4_000, ranges: [[0, 4]], tookMs: 8_000, failed: false },
     { ...ids, kind: 'leased', at: 1_000, ranges: [[0, 10]], group: groupId('3'.repeat(32)) },
@@ -37,14 +54,24 @@ test('surplus work does not raise the speed-up', () => {
 });
 
 test('computes busy cores, idle time and stragglers', () => {
-  const tasks = partTasks([part('a', 1_000), part('a', 2_000), part('a', 4_000, 4_000), part('a', 9_000)], bounds);
+  const tasks = partTasks(
+    [part('a', 1_000), part('a', 2_000), part('a', 4_000, 4_000), part('a', 9_000)],
+    bounds,
+  );
   expect(lanesOf(tasks, 8).map((lane) => [lane.tracks, activeMs(lane)])).toEqual([[2, 5_000]]);
   expect(busyCores(tasks, bounds, 5)).toEqual([2, 1, 0, 0, 0.5]);
-  expect(markStragglers(tasks, 1).map(({ state }) => state)).toEqual(['done', 'done', 'straggler', 'done']);
+  expect(markStragglers(tasks, 1).map(({ state }) => state)).toEqual([
+    'done',
+    'done',
+    'straggler',
+    'done',
+  ]);
 });
 
 test('a clipped task still counts as one busy core', () => {
-  expect(tasksSince(partTasks([part('a', 1_000), part('a', 6_000, 4_000)], bounds), 5_000)).toMatchObject([{ start: 5_000, cpuMs: 1_000 }]);
+  expect(
+    tasksSince(partTasks([part('a', 1_000), part('a', 6_000, 4_000)], bounds), 5_000),
+  ).toMatchObject([{ start: 5_000, cpuMs: 1_000 }]);
 });
 
 test('ticks are round times', () => {

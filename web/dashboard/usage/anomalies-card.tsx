@@ -6,7 +6,13 @@ import { count } from '../formatting/format.ts';
 const shownMax = 5;
 
 /** Lists the findings about a job or app; renders nothing if there are none. */
-export function AnomaliesCard({ of, everyMs = 2_000 }: { of: Pick<Job, 'findings'>; everyMs?: number }) {
+export function AnomaliesCard({
+  of,
+  everyMs = 2_000,
+}: {
+  of: Pick<Job, 'findings'>;
+  everyMs?: number;
+}) {
   const load = useCallback(() => of.findings(), [of]);
   const findings = usePolled(load, everyMs).value ?? [];
   if (findings.length === 0) return null;
@@ -16,7 +22,9 @@ export function AnomaliesCard({ of, everyMs = 2_000 }: { of: Pick<Job, 'findings
       {findings.slice(0, shownMax).map(({ sentence }) => (
         <p key={sentence}>{sentence}</p>
       ))}
-      {findings.length <= shownMax ? null : <p className="mute sm">And {count(findings.length - shownMax)} more, which deviate less.</p>}
+      {findings.length <= shownMax ? null : (
+        <p className="mute sm">And {count(findings.length - shownMax)} more, which deviate less.</p>
+      )}
     </section>
   );
 }

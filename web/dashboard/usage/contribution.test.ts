@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import type { Receipt } from '../donate/donor-source.ts';
-import { contributionByDay, daysSince, receiptsCsv, machineContributionOf, formatShareText, formatSince } from './contribution.ts';
+import {
+  contributionByDay,
+  daysSince,
+  receiptsCsv,
+  machineContributionOf,
+  formatShareText,
+  formatSince,
+} from './contribution.ts';
 
 const hour = 3_600_000;
 const noon = new Date(2026, 10, 21, 12).getTime();
@@ -44,7 +51,10 @@ describe('a machine’s contribution', () => {
 
   it('is spread over days without loss', () => {
     const days = contributionByDay(
-      [receipt({ firstAt: noon - 24 * hour, lastAt: noon, cpuMs: 1_000 }), receipt({ firstAt: noon, lastAt: noon, cpuMs: 500 })],
+      [
+        receipt({ firstAt: noon - 24 * hour, lastAt: noon, cpuMs: 1_000 }),
+        receipt({ firstAt: noon, lastAt: noon, cpuMs: 500 }),
+      ],
       noon,
       7,
     );
@@ -66,10 +76,15 @@ describe('a machine’s contribution', () => {
 
   it('is shared without the user’s own jobs', () => {
     const given = machineContributionOf([receipt({}), receipt({ submitter: 'me' as never })], 'me');
-    expect(formatShareText('quiet-otter', given)).toContain('donated 5.0 s of idle computer time to 1 job of other people: 2 parts');
-    expect(formatShareText('quiet-otter', machineContributionOf([receipt({ submitter: 'me' as never })], 'me'))).toContain(
-      'donated 5.0 s of idle computer time to Lull: 2 parts',
+    expect(formatShareText('quiet-otter', given)).toContain(
+      'donated 5.0 s of idle computer time to 1 job of other people: 2 parts',
     );
+    expect(
+      formatShareText(
+        'quiet-otter',
+        machineContributionOf([receipt({ submitter: 'me' as never })], 'me'),
+      ),
+    ).toContain('donated 5.0 s of idle computer time to Lull: 2 parts');
   });
 
   it('is exported as CSV without names becoming formulas', () => {
@@ -81,6 +96,8 @@ describe('a machine’s contribution', () => {
 it('counts days by the calendar', () => {
   const now = new Date(2026, 2, 30, 0, 30).getTime();
   expect(
-    [new Date(2026, 2, 30, 0, 10), new Date(2026, 2, 29, 23, 50), new Date(2026, 2, 1, 12)].map((at) => daysSince(at.getTime(), now)),
+    [new Date(2026, 2, 30, 0, 10), new Date(2026, 2, 29, 23, 50), new Date(2026, 2, 1, 12)].map(
+      (at) => daysSince(at.getTime(), now),
+    ),
   ).toEqual([1, 2, 30]);
 });

@@ -1,4 +1,5 @@
-// Derives this machine's contribution from its receipts: totals, time per day, a shareable summary and a CSV file.
+// Derives this machine's contribution from its receipts: totals, time per day, a shareable summary
+// and a CSV file.
 import type { Receipt } from '../donate/donor-source.ts';
 import { count, duration, plural } from '../formatting/format.ts';
 
@@ -17,9 +18,13 @@ export interface MachineContribution {
   readonly since: number | null;
 }
 
-export function machineContributionOf(receipts: readonly Receipt[], self: string): MachineContribution {
+export function machineContributionOf(
+  receipts: readonly Receipt[],
+  self: string,
+): MachineContribution {
   const others = receipts.filter(({ submitter }) => submitter !== self);
-  const sum = (of: (receipt: Receipt) => number, over = receipts) => over.reduce((all, receipt) => all + of(receipt), 0);
+  const sum = (of: (receipt: Receipt) => number, over = receipts) =>
+    over.reduce((all, receipt) => all + of(receipt), 0);
   return {
     jobs: receipts.length,
     helped: others.length,
@@ -27,9 +32,18 @@ export function machineContributionOf(receipts: readonly Receipt[], self: string
     parts: sum(({ parts }) => parts),
     items: sum(({ items }) => items),
     cpuMs: sum(({ cpuMs }) => cpuMs),
-    forOthers: { parts: sum(({ parts }) => parts, others), cpuMs: sum(({ cpuMs }) => cpuMs, others) },
+    forOthers: {
+      parts: sum(({ parts }) => parts, others),
+      cpuMs: sum(({ cpuMs }) => cpuMs, others),
+    },
     bytes: sum(({ bytes }) => bytes),
-    since: receipts.length === 0 ? null : receipts.reduce((earliest, { firstAt }) => Math.min(earliest, firstAt), Number.POSITIVE_INFINITY),
+    since:
+      receipts.length === 0
+        ? null
+        : receipts.reduce(
+            (earliest, { firstAt }) => Math.min(earliest, firstAt),
+            Number.POSITIVE_INFINITY,
+          ),
   };
 }
 
@@ -41,8 +55,15 @@ export interface DailyContribution {
   readonly cpuMs: number;
 }
 
-/** CPU time of the last `days` days, today last. A receipt that spans several days is spread over them by time. */
-export function contributionByDay(receipts: readonly Receipt[], now: number, days: number): DailyContribution[] {
+/**
+ * CPU time of the last `days` days, today last. A receipt that spans several days is spread over
+ * them by time.
+ */
+export function contributionByDay(
+  receipts: readonly Receipt[],
+  now: number,
+  days: number,
+): DailyContribution[] {
   const today = new Date(now);
   const starts = Array.from({ length: days + 1 }, (_, i) =>
     new Date(today.getFullYear(), today.getMonth(), today.getDate() - days + 1 + i).getTime(),
@@ -61,7 +82,9 @@ export function contributionByDay(receipts: readonly Receipt[], now: number, day
 
 /** The number of calendar days from `since` to `now`, inclusive. */
 export function daysSince(since: number, now: number): number {
-  const [first, last] = [new Date(since), new Date(now)].map((date) => Date.UTC(date.getFullYear(), date.getMonth(), date.getDate()));
+  const [first, last] = [new Date(since), new Date(now)].map((date) =>
+    Date.UTC(date.getFullYear(), date.getMonth(), date.getDate()),
+  );
   return Math.max(1, (last! - first!) / dayMs + 1);
 }
 
@@ -70,14 +93,20 @@ export function formatSince(since: number, now: number): string {
   const date = new Date(since);
   if (now - since < 6 * dayMs) {
     const same = new Date(now).toDateString() === date.toDateString();
-    return same ? 'since today' : `since ${new Intl.DateTimeFormat('en', { weekday: 'long' }).format(date)}`;
+    return same
+      ? 'since today'
+      : `since ${new Intl.DateTimeFormat('en', { weekday: 'long' }).format(date)}`;
   }
-  const year = new Date(now).getFullYear() === date.getFullYear() ? {} : ({ year: 'numeric' } as const);
+  const year =
+    new Date(now).getFullYear() === date.getFullYear() ? {} : ({ year: 'numeric' } as const);
   return `since ${new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', ...year }).format(date)}`;
 }
 
 /** A sentence to share. It counts only other people's jobs, if there are any. */
-export function formatShareText(name: string, { cpuMs, parts, helped, forOthers }: MachineContribution): string {
+export function formatShareText(
+  name: string,
+  { cpuMs, parts, helped, forOthers }: MachineContribution,
+): string {
   const shown = helped === 0 ? { cpuMs, parts } : forOthers;
   return `${name} donated ${duration(shown.cpuMs)} of idle computer time to ${helped === 0 ? 'Lull' : `${plural(helped, 'job')} of other people`}: ${count(shown.parts)} ${shown.parts === 1 ? 'part' : 'parts'} computed while nobody was using the machine.`;
 }
@@ -102,6 +131,18 @@ export function receiptsCsv(receipts: readonly Receipt[]): string {
     Math.round(each.cpuMs) / 1_000,
     each.bytes,
   ]);
-  const head = ['job', 'name', 'submitter', 'code_hash', 'from', 'until', 'parts', 'items', 'items_failed', 'cpu_seconds', 'result_bytes'];
+  const head = [
+    'job',
+    'name',
+    'submitter',
+    'code_hash',
+    'from',
+    'until',
+    'parts',
+    'items',
+    'items_failed',
+    'cpu_seconds',
+    'result_bytes',
+  ];
   return [head, ...rows].map((row) => `${row.map(cell).join(',')}\r\n`).join('');
 }

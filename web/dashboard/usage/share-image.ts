@@ -1,11 +1,16 @@
-// Draws a shareable image of this machine's contribution. It shows only the totals and the two-word name.
+// Draws a shareable image of this machine's contribution. It shows only the totals and the two-word
+// name.
 import { duration, plural } from '../formatting/format.ts';
 import type { MachineContribution } from './contribution.ts';
 
 const [width, height] = [1200, 630];
 
 /** A PNG; null if the browser cannot create one. */
-export function renderShareImage(contribution: MachineContribution, name: string, host: string): Promise<Blob | null> {
+export function renderShareImage(
+  contribution: MachineContribution,
+  name: string,
+  host: string,
+): Promise<Blob | null> {
   const canvas = document.createElement('canvas');
   canvas.width = width;
   canvas.height = height;
@@ -22,7 +27,14 @@ export function renderShareImage(contribution: MachineContribution, name: string
   context.beginPath();
   context.arc(width - 190, height - 120, 210, 0, Math.PI * 2);
   context.fill();
-  const text = (content: string, x: number, y: number, size: number, weight: number, colour: string) => {
+  const text = (
+    content: string,
+    x: number,
+    y: number,
+    size: number,
+    weight: number,
+    colour: string,
+  ) => {
     context.font = `${weight} ${size}px system-ui, sans-serif`;
     context.fillStyle = colour;
     context.fillText(content, x, y);

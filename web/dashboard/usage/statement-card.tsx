@@ -1,4 +1,5 @@
-// Collapsible usage statements. They may have to fetch measurements from other tabs, so they poll only while expanded.
+// Collapsible usage statements. They may have to fetch measurements from other tabs, so they poll
+// only while expanded.
 import { useCallback, useMemo, useState, type ReactNode } from 'react';
 import type { Usage, UsageOptions } from '../../sdk/usage-types.ts';
 import { usePolled } from '../data/use-polled.ts';
@@ -11,7 +12,11 @@ import { UsageTable } from './usage-table.tsx';
 
 const pollEveryMs = 5_000;
 const monthsOffered = 13;
-const scopes = { all: 'The whole network', giver: 'What you donated', taker: 'What you used' } as const;
+const scopes = {
+  all: 'The whole network',
+  giver: 'What you donated',
+  taker: 'What you used',
+} as const;
 
 /** The usage of one job or app. */
 export const StatementCard = ({ of }: { of: string }) => (
@@ -27,7 +32,15 @@ export const OverallUsageCard = () => (
   </Collapsible>
 );
 
-function Collapsible({ title, hint, children }: { title: string; hint: string; children: ReactNode }) {
+function Collapsible({
+  title,
+  hint,
+  children,
+}: {
+  title: string;
+  hint: string;
+  children: ReactNode;
+}) {
   const [open, setOpen] = useState(false);
   return (
     <details className="card fold" onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -49,7 +62,14 @@ function Statement({ of }: { of: string | undefined }) {
   const months = useMemo(() => lastMonths(), []);
   const load = useCallback(() => {
     const whose: UsageOptions = scope === 'all' ? {} : { [scope]: self };
-    return lull.usage({ of, by, month: month || undefined, teams: team === null ? [] : [teams.linkOf(team)], files: true, ...whose });
+    return lull.usage({
+      of,
+      by,
+      month: month || undefined,
+      teams: team === null ? [] : [teams.linkOf(team)],
+      files: true,
+      ...whose,
+    });
   }, [lull, of, by, month, scope, self, team, teams]);
   const { value: usage, problem } = usePolled(load, pollEveryMs);
   const rowChoices = Object.entries(usageRowTitles).filter(
@@ -61,13 +81,27 @@ function Statement({ of }: { of: string | undefined }) {
         <Choice label="Rows" value={by} choices={rowChoices} onChange={setBy} />
         {of === undefined ? (
           <>
-            <Choice label="Scope" value={scope} choices={Object.entries(scopes)} onChange={setScope} />
-            <Choice label="Month" value={month} choices={[['', 'All months'], ...months]} onChange={setMonth} />
+            <Choice
+              label="Scope"
+              value={scope}
+              choices={Object.entries(scopes)}
+              onChange={setScope}
+            />
+            <Choice
+              label="Month"
+              value={month}
+              choices={[['', 'All months'], ...months]}
+              onChange={setMonth}
+            />
           </>
         ) : null}
       </div>
       {problem === '' ? null : <Notice tone="dusk">{problem}</Notice>}
-      {usage !== null ? <UsageTable usage={usage} /> : problem === '' ? <Skeleton lines={4} /> : null}
+      {usage !== null ? (
+        <UsageTable usage={usage} />
+      ) : problem === '' ? (
+        <Skeleton lines={4} />
+      ) : null}
     </div>
   );
 }
@@ -103,6 +137,9 @@ function lastMonths(): Choices {
   const now = new Date();
   return Array.from({ length: monthsOffered }, (_, ago) => {
     const first = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - ago));
-    return [first.toISOString().slice(0, 7), first.toLocaleDateString('en', { month: 'long', year: 'numeric', timeZone: 'UTC' })];
+    return [
+      first.toISOString().slice(0, 7),
+      first.toLocaleDateString('en', { month: 'long', year: 'numeric', timeZone: 'UTC' }),
+    ];
   });
 }

@@ -13,7 +13,11 @@ interface Column {
 const allColumns: readonly Column[] = [
   { title: 'Items or calls', field: 'calls', format: count },
   { title: 'Processor', field: 'cpuMs', format: duration },
-  { title: 'Memory over time', field: 'memoryMiBMs', format: (amount) => `${bytes((amount / 1_000) * 2 ** 20)}·s` },
+  {
+    title: 'Memory over time',
+    field: 'memoryMiBMs',
+    format: (amount) => `${bytes((amount / 1_000) * 2 ** 20)}·s`,
+  },
   { title: 'Peak memory', field: 'memoryPeakBytes', format: bytes },
   { title: 'Input', field: 'inputBytes', format: bytes },
   { title: 'Output', field: 'outputBytes', format: bytes },
@@ -33,9 +37,13 @@ export const usageRowTitles: Readonly<Record<Usage['by'], string>> = {
   month: 'Month',
 };
 
-/** The columns of the resources that were measured. The cost comes first, so that a narrow screen still shows it. */
+/**
+ * The columns of the resources that were measured. The cost comes first, so that a narrow screen
+ * still shows it.
+ */
 export function usageColumnsOf({ total, rates }: Usage): Column[] {
-  const format = (cost: number) => formatSignificant(cost, Math.min(21, Math.max(3, Math.floor(Math.log10(cost)) + 3)));
+  const format = (cost: number) =>
+    formatSignificant(cost, Math.min(21, Math.max(3, Math.floor(Math.log10(cost)) + 3)));
   const cost: Column = { title: `Cost (${rates?.unit})`, field: 'cost', format };
   return [cost, ...allColumns].filter(({ field }) => total[field] !== null);
 }
@@ -46,8 +54,12 @@ export const formatUsageCell = ({ field, format }: Column, { [field]: amount }: 
 /** Footnotes: what the figures omit, and the rates. */
 export function usageNotesOf(usage: Usage): string[] {
   const { total, rows, rates, complete } = usage;
-  const absent = allColumns.filter(({ field }) => total[field] === null).map(({ title }) => title.toLowerCase());
-  const hasGaps = usageColumnsOf(usage).some(({ field }) => rows.some((row) => row[field] === null));
+  const absent = allColumns
+    .filter(({ field }) => total[field] === null)
+    .map(({ title }) => title.toLowerCase());
+  const hasGaps = usageColumnsOf(usage).some(({ field }) =>
+    rows.some((row) => row[field] === null),
+  );
   return [
     absent.length > 0 && `Not measured: ${absent.join(', ')}.`,
     hasGaps && 'A dash means not measured.',
@@ -57,7 +69,14 @@ export function usageNotesOf(usage: Usage): string[] {
   ].filter((note) => note !== false);
 }
 
-function formatRates({ unit, cpuHour, memoryGiBHour, transferGiB, fileGiB, thousandCalls }: NonNullable<Usage['rates']>): string {
+function formatRates({
+  unit,
+  cpuHour,
+  memoryGiBHour,
+  transferGiB,
+  fileGiB,
+  thousandCalls,
+}: NonNullable<Usage['rates']>): string {
   const prices = [
     [cpuHour, 'processor hour'],
     [memoryGiBHour, 'GB of memory for an hour'],
@@ -65,14 +84,19 @@ function formatRates({ unit, cpuHour, memoryGiBHour, transferGiB, fileGiB, thous
     [fileGiB, 'GB read or written'],
     [thousandCalls, 'thousand items or calls'],
   ] as const;
-  const set = prices.filter(([price]) => price > 0).map(([price, what]) => `${formatSignificant(price, 6)} per ${what}`);
+  const set = prices
+    .filter(([price]) => price > 0)
+    .map(([price, what]) => `${formatSignificant(price, 6)} per ${what}`);
   return `Rates in ${unit}: ${set.join(', ') || 'none'}.`;
 }
 
 /** With exact figures. An unmeasured amount is an empty cell. */
 export function usageCsv({ by, rows, rates }: Usage): string {
   const fields = ['name', ...resources, 'cost'] as const;
-  return [[by, ...fields, 'unit'], ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit])]
+  return [
+    [by, ...fields, 'unit'],
+    ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit]),
+  ]
     .map((row) => csvLine(row))
     .join('');
 }

@@ -29,14 +29,18 @@ export function TeamCard({ self }: { self: string }) {
           {left === null ? null : (
             <Notice tone="tide">
               You left {teamDisplayName(left)}: from now on you donate in your own name.{' '}
-              <button type="button" className="link" onClick={() => run(async () => source.join(left))}>
+              <button
+                type="button"
+                className="link"
+                onClick={() => run(async () => source.join(left))}
+              >
                 Undo
               </button>
             </Notice>
           )}
           <p className="sm">
-            A team is a link. Anyone who opens it can donate in the team’s name and see the team’s total. Your donations still count as
-            yours, and you can leave whenever you like.
+            A team is a link. Anyone who opens it can donate in the team’s name and see the team’s
+            total. Your donations still count as yours, and you can leave whenever you like.
           </p>
           <CreateTeam />
         </>
@@ -48,7 +52,11 @@ export function TeamCard({ self }: { self: string }) {
               <button type="button" className="btn ghost small" onClick={() => setInviting(true)}>
                 Invite
               </button>
-              <button type="button" className="btn ghost small" onClick={() => run(async () => source.leave())}>
+              <button
+                type="button"
+                className="btn ghost small"
+                onClick={() => run(async () => source.leave())}
+              >
                 Leave team
               </button>
             </span>
@@ -105,7 +113,8 @@ function TeamTotals({ team, self }: { team: Team; self: string }) {
             {(all ? members : members.slice(0, membersShown)).map((member) => (
               <tr key={member.identity}>
                 <td>
-                  {nameOf(member.identity)} {member.identity === self ? <span className="mute">(you)</span> : null}
+                  {nameOf(member.identity)}{' '}
+                  {member.identity === self ? <span className="mute">(you)</span> : null}
                 </td>
                 <td className="num">{count(member.items)}</td>
                 <td className="num">{count(member.parts)}</td>
@@ -115,14 +124,19 @@ function TeamTotals({ team, self }: { team: Team; self: string }) {
           </tbody>
         </table>
         {members.length > membersShown ? (
-          <button type="button" className="link sm" aria-expanded={all} onClick={() => setAll(!all)}>
+          <button
+            type="button"
+            className="link sm"
+            aria-expanded={all}
+            onClick={() => setAll(!all)}
+          >
             {all ? 'Show fewer' : `Show ${count(members.length - membersShown)} more`}
           </button>
         ) : null}
       </div>
       <p className="mute sm">
-        Counted from the signed results of the jobs that this network still stores. Time is not shown, because the time that another machine
-        reports cannot be verified.
+        Counted from the signed results of the jobs that this network still stores. Time is not
+        shown, because the time that another machine reports cannot be verified.
       </p>
     </>
   );

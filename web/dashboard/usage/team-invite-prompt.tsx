@@ -24,7 +24,15 @@ export function TeamInvitePrompt() {
   return <JoinTeam key={invite.team.key} invited={invite.team} here={invite.here} before={team} />;
 }
 
-function JoinTeam({ invited, here, before }: { invited: Team; here: boolean; before: Team | null }) {
+function JoinTeam({
+  invited,
+  here,
+  before,
+}: {
+  invited: Team;
+  here: boolean;
+  before: Team | null;
+}) {
   const { team: source } = useDeps();
   const id = useId();
   const [name, setName] = useState(invited.name);

@@ -6,7 +6,9 @@ const gift = (identity: string, job: string, items: number, parts: number) =>
   ({ identity, job, items, parts, team: '' }) as unknown as TeamContribution;
 
 test('totals the members’ contributions, counting a shared job once', () => {
-  expect(teamTotalOf([gift('ann', 'a', 10, 1), gift('bob', 'a', 5, 2), gift('bob', 'b', 20, 4)], 'ann')).toEqual({
+  expect(
+    teamTotalOf([gift('ann', 'a', 10, 1), gift('bob', 'a', 5, 2), gift('bob', 'b', 20, 4)], 'ann'),
+  ).toEqual({
     members: [
       { identity: 'bob', items: 25, parts: 6, jobs: 2 },
       { identity: 'ann', items: 10, parts: 1, jobs: 1 },
@@ -18,5 +20,10 @@ test('totals the members’ contributions, counting a shared job once', () => {
 });
 
 test('includes this browser even if it has contributed nothing', () => {
-  expect(teamTotalOf([], 'me')).toEqual({ members: [{ identity: 'me', items: 0, parts: 0, jobs: 0 }], items: 0, parts: 0, jobs: 0 });
+  expect(teamTotalOf([], 'me')).toEqual({
+    members: [{ identity: 'me', items: 0, parts: 0, jobs: 0 }],
+    items: 0,
+    parts: 0,
+    jobs: 0,
+  });
 });

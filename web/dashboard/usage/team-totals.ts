@@ -28,9 +28,16 @@ export function teamTotalOf(contributions: readonly TeamContribution[], self: st
     member.parts += parts;
     member.jobs.add(job);
   }
-  const list = [...members].map(([identity, { items, parts, jobs }]) => ({ identity, items, parts, jobs: jobs.size }));
+  const list = [...members].map(([identity, { items, parts, jobs }]) => ({
+    identity,
+    items,
+    parts,
+    jobs: jobs.size,
+  }));
   return {
-    members: list.toSorted((a, b) => b.items - a.items || b.parts - a.parts || (a.identity < b.identity ? -1 : 1)),
+    members: list.toSorted(
+      (a, b) => b.items - a.items || b.parts - a.parts || (a.identity < b.identity ? -1 : 1),
+    ),
     items: list.reduce((sum, { items }) => sum + items, 0),
     parts: list.reduce((sum, { parts }) => sum + parts, 0),
     jobs: new Set(contributions.map(({ job }) => job)).size,

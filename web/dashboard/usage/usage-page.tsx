@@ -26,10 +26,14 @@ import { OverallUsageCard } from './statement-card.tsx';
 
 const daysMax = 30;
 /** Days since the first receipt, including today. */
-const daysOf = ({ since }: MachineContribution, at: number) => Math.min(daysMax, daysSince(since ?? at, at));
+const daysOf = ({ since }: MachineContribution, at: number) =>
+  Math.min(daysMax, daysSince(since ?? at, at));
 const dayName = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
 
-/** The Thanks page: this machine's contribution in total and over time, usage statements, and the team. */
+/**
+ * The Thanks page: this machine's contribution in total and over time, usage statements, and the
+ * team.
+ */
 export function UsagePage() {
   const self = useSnapshot((snapshot) => snapshot.self);
   const kept = useSnapshot((snapshot) => snapshot.kept);
@@ -60,7 +64,9 @@ export function UsagePage() {
               : `Counted in this browser ${formatSince(contribution.since, at)}.`}
           </p>
         </div>
-        {contribution.jobs === 0 ? null : <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />}
+        {contribution.jobs === 0 ? null : (
+          <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />
+        )}
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
       {contribution.jobs === 0 ? (
@@ -72,7 +78,8 @@ export function UsagePage() {
           ) : (
             <EmptyState title="No donations yet.">
               <p className="mute sm">
-                <Link to="/">Start donating</Link> and leave the machine alone for a while: what it does for others appears here.
+                <Link to="/">Start donating</Link> and leave the machine alone for a while: what it
+                does for others appears here.
               </p>
             </EmptyState>
           )}
@@ -80,13 +87,25 @@ export function UsagePage() {
       ) : (
         <>
           <dl className="card sums large">
-            <Tile label="Time donated" value={duration(contribution.cpuMs)} below={`${plural(contribution.items, 'item')} computed`} />
+            <Tile
+              label="Time donated"
+              value={duration(contribution.cpuMs)}
+              below={`${plural(contribution.items, 'item')} computed`}
+            />
             <Tile
               label="Jobs helped"
               value={count(contribution.helped)}
-              below={contribution.helped === 0 ? 'so far only your own' : `of ${plural(contribution.people, 'person', 'people')}`}
+              below={
+                contribution.helped === 0
+                  ? 'so far only your own'
+                  : `of ${plural(contribution.people, 'person', 'people')}`
+              }
             />
-            <Tile label="Parts done" value={count(contribution.parts)} below={`${bytes(contribution.bytes)} of results`} />
+            <Tile
+              label="Parts done"
+              value={count(contribution.parts)}
+              below={`${bytes(contribution.bytes)} of results`}
+            />
             <Tile
               label="Data stored here"
               value={kept === null ? '…' : bytes(kept.usedBytes)}
@@ -132,7 +151,14 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
     <Plot
       label={`Time donated by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(cpuMsMax)} on the best day`}
       x={all.map((_, i) => i - days + 1)}
-      series={[{ name: 'minutes', y: all.map(({ cpuMs }) => cpuMs / 60_000), colour: '--tide', kind: 'bars' }]}
+      series={[
+        {
+          name: 'minutes',
+          y: all.map(({ cpuMs }) => cpuMs / 60_000),
+          colour: '--tide',
+          kind: 'bars',
+        },
+      ]}
       xLabel=""
       yLabel="minutes"
       height={200}
@@ -143,7 +169,15 @@ function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number
 }
 
 /** Buttons to share or download the contribution. */
-function Share({ contribution, name, receipts }: { contribution: MachineContribution; name: string; receipts: readonly Receipt[] }) {
+function Share({
+  contribution,
+  name,
+  receipts,
+}: {
+  contribution: MachineContribution;
+  name: string;
+  receipts: readonly Receipt[];
+}) {
   const [feedback, setFeedback] = useState('');
   const sentence = formatShareText(name, contribution);
   const copy = () =>
@@ -167,7 +201,9 @@ function Share({ contribution, name, receipts }: { contribution: MachineContribu
         <button
           type="button"
           className="btn ghost small"
-          onClick={() => save(new Blob([receiptsCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')}
+          onClick={() =>
+            save(new Blob([receiptsCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')
+          }
         >
           Download CSV
         </button>

@@ -6,7 +6,14 @@ import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { bytes, count } from '../formatting/format.ts';
 import { save } from '../downloads/save-blob.ts';
-import { formatUsageCell, usageColumnsOf, usageNotesOf, usageRowTitles, usageCsv, usageJson } from './statement-format.ts';
+import {
+  formatUsageCell,
+  usageColumnsOf,
+  usageNotesOf,
+  usageRowTitles,
+  usageCsv,
+  usageJson,
+} from './statement-format.ts';
 
 const rowsAtFirst = 12;
 const rowsMore = 100;
@@ -16,7 +23,13 @@ export function UsageTable({ usage }: { usage: Usage }) {
   const [shown, setShown] = useState(rowsAtFirst);
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0)
-    return <p className="mute sm">{usage.complete ? 'Nothing has been counted here yet.' : 'No peer with these figures is responding.'}</p>;
+    return (
+      <p className="mute sm">
+        {usage.complete
+          ? 'Nothing has been counted here yet.'
+          : 'No peer with these figures is responding.'}
+      </p>
+    );
   const columns = usageColumnsOf(usage);
   const cells = (amounts: Amounts) =>
     columns.map((column) => (
@@ -28,12 +41,18 @@ export function UsageTable({ usage }: { usage: Usage }) {
     <>
       <div className="scroll" role="group" aria-label="Usage by resource" tabIndex={0}>
         <table className="compact statement">
-          <TableHead columns={[usageRowTitles[by], ...columns.map(({ title }) => [title, 'num'] as const)]} />
+          <TableHead
+            columns={[usageRowTitles[by], ...columns.map(({ title }) => [title, 'num'] as const)]}
+          />
           <tbody>
             {rows.slice(0, shown).map((row) => (
               <tr key={row.id}>
                 <td>
-                  {by === 'giver' || by === 'taker' ? <PeerName identity={row.id} self={self} /> : <bdi title={row.name}>{row.name}</bdi>}
+                  {by === 'giver' || by === 'taker' ? (
+                    <PeerName identity={row.id} self={self} />
+                  ) : (
+                    <bdi title={row.name}>{row.name}</bdi>
+                  )}
                 </td>
                 {cells(row)}
               </tr>
@@ -61,14 +80,18 @@ export function UsageTable({ usage }: { usage: Usage }) {
           <button
             type="button"
             className="btn ghost small"
-            onClick={() => save(new Blob([usageCsv(usage)], { type: 'text/csv' }), 'lull-usage.csv')}
+            onClick={() =>
+              save(new Blob([usageCsv(usage)], { type: 'text/csv' }), 'lull-usage.csv')
+            }
           >
             Save as CSV
           </button>
           <button
             type="button"
             className="btn ghost small"
-            onClick={() => save(new Blob([usageJson(usage)], { type: 'application/json' }), 'lull-usage.json')}
+            onClick={() =>
+              save(new Blob([usageJson(usage)], { type: 'application/json' }), 'lull-usage.json')
+            }
           >
             Save as JSON
           </button>

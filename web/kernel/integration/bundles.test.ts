@@ -21,26 +21,58 @@ async function setUp(sizes: readonly number[], groupSize = 3) {
   const { expires } = net;
   const insert = async (bytes: Uint8Array, type = resultType(undefined)) => {
     const request = { name: '', type, expires, segments: [0] };
-    return unwrap(await author.kernel.bus.ask(blocksContract, 'objects', 'insert', request, { buffers: [bytes], timeoutMs: 60_000 })).body
-      .id;
+    return unwrap(
+      await author.kernel.bus.ask(blocksContract, 'objects', 'insert', request, {
+        buffers: [bytes],
+        timeoutMs: 60_000,
+      }),
+    ).body.id;
   };
   const data = sizes.map((size, i) => bytesOf(size, `result ${i}`));
   const ids = await net.clock.finish(Promise.all(data.map((bytes) => insert(bytes))));
   await net.clock.advance(2_000);
   const groups = [groupOf(author)];
   const pack = async (objects = ids) =>
-    (await net.call(packer, 'bundles', 'create', { objects, header: 0, expires }, { buffers: [header] })).body;
+    (
+      await net.call(
+        packer,
+        'bundles',
+        'create',
+        { objects, header: 0, expires },
+        { buffers: [header] },
+      )
+    ).body;
   const open = (tab: UplinkedPeer, id: ObjectId) => net.call(tab, 'bundles', 'get', { id, groups });
   const dropLoose = async (tabs = home, which = ids, by = author.kernel.self.identity) => {
-    for (const tab of tabs) await net.call(tab, 'bundles', 'delete', { results: which.map((id) => ({ id, by })) });
+    for (const tab of tabs)
+      await net.call(tab, 'bundles', 'delete', { results: which.map((id) => ({ id, by })) });
   };
   const stored = async (tab: UplinkedPeer) =>
-    (await net.call(tab, 'objects', 'query', { of: 'all', max: 1_000 })).body.objects.map(({ id }) => id);
-  return { net, home, author, packer, reader, data, ids, groups, insert, pack, open, dropLoose, stored };
+    (await net.call(tab, 'objects', 'query', { of: 'all', max: 1_000 })).body.objects.map(
+      ({ id }) => id,
+    );
+  return {
+    net,
+    home,
+    author,
+    packer,
+    reader,
+    data,
+    ids,
+    groups,
+    insert,
+    pack,
+    open,
+    dropLoose,
+    stored,
+  };
 }
 
 test('300 results are bundled in about a second, replace their loose copies, and are read from another group', async () => {
-  const { net, home, reader, data, ids, pack, open, dropLoose, stored } = await setUp(Array<number>(300).fill(40), 8);
+  const { net, home, reader, data, ids, pack, open, dropLoose, stored } = await setUp(
+    Array<number>(300).fill(40),
+    8,
+  );
   const startedAt = net.clock.now();
   const { id, missing } = await pack();
   expect(net.clock.now() - startedAt).toBeLessThan(1_200);
@@ -51,12 +83,16 @@ test('300 results are bundled in about a second, replace their loose copies, and
   await dropLoose(home.slice(4));
   expect(await open(reader, id)).toMatchObject({ body: { objects: ids }, buffers: [header] });
   for (const [i, member] of ids.entries()) expect(await net.read(reader, member)).toEqual(data[i]);
-  expect((await net.call(reader, 'objects', 'lookup', { id: ids[0]!, abroad: true })).body.online).toBe(6);
+  expect(
+    (await net.call(reader, 'objects', 'lookup', { id: ids[0]!, abroad: true })).body.online,
+  ).toBe(6);
   for (const tab of net.tabs) expect(await stored(tab)).toEqual([id]);
 });
 
 test('opening fetches only the directory, and pinned members outlive their group', async () => {
-  const { net, home, reader, data, ids, pack, open, dropLoose } = await setUp(Array<number>(20).fill(60_000));
+  const { net, home, reader, data, ids, pack, open, dropLoose } = await setUp(
+    Array<number>(20).fill(60_000),
+  );
   const unknown = objectId('0'.repeat(64));
   const { id, missing } = await pack([unknown, ...ids]);
   expect(missing).toEqual([unknown]);
@@ -69,11 +105,15 @@ test('opening fetches only the directory, and pinned members outlive their group
   for (const tab of home) await net.crash(tab);
   await net.clock.advance(130_000);
   expect((await open(reader, id)).buffers).toEqual([header]);
-  for (const [i, member] of ids.entries()) expect(hex(await net.read(reader, member))).toBe(hex(data[i]!));
+  for (const [i, member] of ids.entries())
+    expect(hex(await net.read(reader, member))).toBe(hex(data[i]!));
 });
 
 test('only small results of the named author are deleted, and they can be stored again', async () => {
-  const { net, home, packer, data, ids, insert, dropLoose, stored } = await setUp([10, smallBytesMax + 1]);
+  const { net, home, packer, data, ids, insert, dropLoose, stored } = await setUp([
+    10,
+    smallBytesMax + 1,
+  ]);
   const all = [...ids, await net.clock.finish(insert(header, 'text/plain'))];
   await dropLoose(home, all, packer.kernel.self.identity);
   expect(await stored(packer)).toEqual(all.toSorted());
@@ -86,11 +126,16 @@ test('only small results of the named author are deleted, and they can be stored
 test('a backup needs a consenting member with room, includes referenced objects, and is spread by repair', async () => {
   const { net, home, author, reader, data, ids, groups, pack, open } = await setUp([10, 100_000]);
   const { id } = await pack();
-  const backUp = (to: UplinkedPeer) => net.call(author, 'backups', 'create', { ids: [id], groups }, { peer: to.kernel.self.peer });
+  const backUp = (to: UplinkedPeer) =>
+    net.call(author, 'backups', 'create', { ids: [id], groups }, { peer: to.kernel.self.peer });
   await expect(backUp(reader)).rejects.toMatchObject({ code: 'refused' });
   const keeper = (await net.open(1))[0]!;
   const limit = async (storageMiB: number) => {
-    unwrap(await net.clock.finish(keeper.kernel.bus.ask(resourcesContract, 'limits', 'update', { storageMiB })));
+    unwrap(
+      await net.clock.finish(
+        keeper.kernel.bus.ask(resourcesContract, 'limits', 'update', { storageMiB }),
+      ),
+    );
     await net.clock.advance(3_000);
   };
   await limit(0);
@@ -100,7 +145,8 @@ test('a backup needs a consenting member with room, includes referenced objects,
   await net.open(1);
   for (const tab of [...home, keeper]) await net.crash(tab);
   await open(reader, id);
-  for (const [i, member] of ids.entries()) expect(hex(await net.read(reader, member))).toBe(hex(data[i]!));
+  for (const [i, member] of ids.entries())
+    expect(hex(await net.read(reader, member))).toBe(hex(data[i]!));
 });
 
 test('an invalid bundle is malformed, and cannot hide a valid one', async () => {
@@ -111,14 +157,18 @@ test('an invalid bundle is malformed, and cannot hide a valid one', async () => 
   const flipped = (at: number) => bytes.with(at, bytes.at(at)! ^ 0xff);
   const malformed = { code: 'malformed' };
   for (const broken of [bytes.slice(1), bytes.slice(0, 2), flipped(-1), flipped(-5)])
-    await expect(open(reader, await net.upload(author, [broken], bundleType))).rejects.toMatchObject(malformed);
+    await expect(
+      open(reader, await net.upload(author, [broken], bundleType)),
+    ).rejects.toMatchObject(malformed);
   await expect(open(reader, objectId('0'.repeat(64)))).rejects.toMatchObject({ code: 'not-found' });
   await open(packer, id);
   for (const broken of [flipped(0), flipped(20)]) {
     const forged = await net.upload(author, [broken], bundleType);
     for (const tab of [reader, packer]) await open(tab, forged);
     await expect(net.read(reader, ids[0]!)).rejects.toMatchObject(malformed);
-    await expect(net.call(packer, 'backups', 'create', { ids: [forged], groups: [] })).rejects.toMatchObject(malformed);
+    await expect(
+      net.call(packer, 'backups', 'create', { ids: [forged], groups: [] }),
+    ).rejects.toMatchObject(malformed);
     expect(await net.read(packer, ids[0]!)).toEqual(data[0]);
   }
 });

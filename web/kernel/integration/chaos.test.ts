@@ -1,4 +1,5 @@
-// One job while donors repeatedly crash and restart, and the group is partitioned. Each seed is one run.
+// One job while donors repeatedly crash and restart, and the group is partitioned. Each seed is one
+// run.
 import { describe, expect, it } from 'vitest';
 import { decodeValue } from '../lib/encoding/value-codec.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
@@ -9,8 +10,11 @@ const faults = 8;
 const names = ['submitter', 'donor 0', 'donor 1', 'donor 2', 'donor 3', 'donor 4'];
 /** Every 97th item throws wherever it is tried. */
 const throws = (index: number) => index % 97 === 3;
-const script = (index: number) => (throws(index) ? { ms: 3, error: `no ${index}` } : { ms: 10 + (index % 7) * 5, value: index * 2 });
-const expected = Array.from({ length: items }, (_, index) => (throws(index) ? `no ${index}` : index * 2));
+const script = (index: number) =>
+  throws(index) ? { ms: 3, error: `no ${index}` } : { ms: 10 + (index % 7) * 5, value: index * 2 };
+const expected = Array.from({ length: items }, (_, index) =>
+  throws(index) ? `no ${index}` : index * 2,
+);
 
 describe('a job under crashes and partitions', () => {
   it.each(['a', 'b', 'c', 'd', 'e'])(
@@ -18,7 +22,11 @@ describe('a job under crashes and partitions', () => {
     async (seed) => {
       const random = seededRandom(`chaos ${seed}`);
       const below = (ms: number) => random.fraction() * ms;
-      const group = new TestGroup({ seed: `chaos ${seed}`, network: { delayMs: 5, jitterMs: below(80) }, script });
+      const group = new TestGroup({
+        seed: `chaos ${seed}`,
+        network: { delayMs: 5, jitterMs: below(80) },
+        script,
+      });
       const peers: TestPeer[] = [];
       for (const name of names) peers.push(await group.start(name));
       for (const donor of peers.slice(1)) await group.donate(donor);
@@ -40,7 +48,9 @@ describe('a job under crashes and partitions', () => {
       }
       await group.ended(peers[0]!, job, 200_000);
       const results = await group.results(peers[0]!, job);
-      expect(results.map((result) => (typeof result === 'string' ? result : decodeValue(result)))).toEqual(expected);
+      expect(
+        results.map((result) => (typeof result === 'string' ? result : decodeValue(result))),
+      ).toEqual(expected);
       expect(peers.flatMap(({ bugs }) => bugs)).toEqual([]);
     },
     30_000,

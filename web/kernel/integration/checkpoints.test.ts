@@ -1,4 +1,5 @@
-// An item with checkpoints resumes on another donor, whatever happens to the first. Uses full kernels.
+// An item with checkpoints resumes on another donor, whatever happens to the first. Uses full
+// kernels.
 import { describe, expect, it } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -15,7 +16,12 @@ const steps = 60;
 const itemMs = 600_000;
 const saving = { v: 2, checkpoints: true, itemMs } as const;
 /** A stoppable program: its state is saved on request, and later checkpoints are incremental. */
-const program = { role: 'stoppable', path: 'program.wasm', object: objectId('7'.repeat(64)), bytes: 1 } as const;
+const program = {
+  role: 'stoppable',
+  path: 'program.wasm',
+  object: objectId('7'.repeat(64)),
+  bytes: 1,
+} as const;
 const stoppable = { v: 2 as const, shared: [program], itemMs };
 
 /** One item of a minute, a watching submitter, and donors that join one after the other. */
@@ -38,15 +44,19 @@ async function value(group: TestGroup, peer: TestPeer, job: JobId) {
 }
 
 const itemsAt = async (group: TestGroup, { kernel }: TestPeer, job: JobId) =>
-  unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'items', 'query', { job }))).body.items;
+  unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'items', 'query', { job })))
+    .body.items;
 
 /** The remaining checkpoints: in the queue's index, and as objects. */
 async function leftOf(group: TestGroup, peers: readonly TestPeer[]) {
   const left: string[] = [];
   for (const { name, kernel, storage } of peers) {
-    for (const key of unwrap(await group.clock.finish(storage.keys('meta', 'checkpoint/')))) left.push(`${name}: ${key}`);
+    for (const key of unwrap(await group.clock.finish(storage.keys('meta', 'checkpoint/'))))
+      left.push(`${name}: ${key}`);
     const { objects } = unwrap(
-      await group.clock.finish(kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 })),
+      await group.clock.finish(
+        kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 }),
+      ),
     ).body;
     for (const { type } of objects) if (type.includes('checkpoint')) left.push(`${name}: ${type}`);
   }
@@ -88,7 +98,11 @@ describe.each([
     const told: HandoverProgress['state'][] = [];
     donor.kernel.bus.watch(schedulerContract, 'handOver', ({ state }) => void told.push(state));
     await group.clock.advance(25_400);
-    unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false })));
+    unwrap(
+      await group.clock.finish(
+        donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+      ),
+    );
     await group.donate(second);
     expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
     expect(computed()).toBe(steps);
@@ -102,12 +116,22 @@ describe.each([
     await group.donate(heir);
     await group.joined([submitter, donor, heir], 2);
     const move = (by: TestPeer) =>
-      group.clock.finish(by.kernel.bus.ask(schedulerContract, 'items', 'delete', { job, item: 0 }, { peer: donor.kernel.bus.self.peer }));
+      group.clock.finish(
+        by.kernel.bus.ask(
+          schedulerContract,
+          'items',
+          'delete',
+          { job, item: 0 },
+          { peer: donor.kernel.bus.self.peer },
+        ),
+      );
     expect(await move(heir)).toMatchObject({ fault: { code: 'refused' } });
     expect(unwrap(await move(submitter)).body.left).toBe(true);
     if (fate === 'dies') await group.crash(heir);
     await group.clock.advance(20_000);
-    expect(await itemsAt(group, fate === 'dies' ? donor : heir, job)).toMatchObject([{ item: 0, moving: false }]);
+    expect(await itemsAt(group, fate === 'dies' ? donor : heir, job)).toMatchObject([
+      { item: 0, moving: false },
+    ]);
     expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));
     expect(computed()).toBe(steps);
   });
@@ -115,7 +139,14 @@ describe.each([
   it('is released at its next checkpoint by a donor that finishes work before it stops', async () => {
     const { group, submitter, donor, job, computed } = await longItem('finishes', manifest);
     await group.clock.advance(5_500);
-    unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true })));
+    unwrap(
+      await group.clock.finish(
+        donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', {
+          donating: false,
+          finish: true,
+        }),
+      ),
+    );
     await group.clock.advance(20_000);
     expect(computed()).toBeLessThanOrEqual(7);
     await group.donate(donor);
@@ -128,10 +159,16 @@ it('the next donor builds on the restored state, and does not store it again', a
   const { group, submitter, donor, job } = await longItem('inherited', stoppable);
   const second = await group.start('second');
   await group.clock.advance(5_000);
-  unwrap(await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false })));
+  unwrap(
+    await group.clock.finish(
+      donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+    ),
+  );
   await group.donate(second);
   await group.clock.advance(15_000);
-  const found = await group.clock.finish(submitter.kernel.bus.ask(queueContract, 'checkpoints', 'lookup', { job, range: [0, 1] }));
+  const found = await group.clock.finish(
+    submitter.kernel.bus.ask(queueContract, 'checkpoints', 'lookup', { job, range: [0, 1] }),
+  );
   const [latest, first] = unwrap(found).body.checkpoints;
   expect(latest!.before).toEqual([first!.object]);
   expect((await itemsAt(group, second, job))[0]!.unsavedMsMax / 1_000).toBeCloseTo(10, 0);
@@ -143,9 +180,14 @@ it.each([
 ] as const)('a straggler %s', async (_, otherItemMs, where) => {
   const group = new TestGroup({
     seed: 'straggler',
-    script: (index) => (index === 0 ? { steps: 200, stepMs: 1_000, seed: 7 } : { ms: otherItemMs, value: 0 }),
+    script: (index) =>
+      index === 0 ? { steps: 200, stepMs: 1_000, seed: 7 } : { ms: otherItemMs, value: 0 },
   });
-  const [idle, slow, quick] = [await group.start('idle'), await group.start('slow'), await group.start('quick')];
+  const [idle, slow, quick] = [
+    await group.start('idle'),
+    await group.start('slow'),
+    await group.start('quick'),
+  ];
   await group.donate(slow);
   await group.joined([idle, slow, quick], 1);
   const job = await group.submit(idle, 2, [[0, 2]], true, stoppable);

@@ -22,7 +22,9 @@ const copiesSent = (tabs: readonly UplinkedPeer[]) =>
 const never = () => new Promise<never>(() => {});
 
 /** Options for a tab with some of its blocks handlers replaced. */
-function overriding(replace: (real: Handlers<typeof blocksContract>) => Partial<Handlers<typeof blocksContract>>) {
+function overriding(
+  replace: (real: Handlers<typeof blocksContract>) => Partial<Handlers<typeof blocksContract>>,
+) {
   const faulty: typeof blocksService = (context) => {
     const service = blocksService(context);
     return { ...service, handlers: { ...service.handlers, ...replace(service.handlers) } };
@@ -34,7 +36,9 @@ describe('locating an object', () => {
   test('beyond the neighbours, a file is found by the tracker and a result by a hint', async () => {
     const net = new MultiGroupNetwork(1);
     const [reader, ...others] = (await net.open(10)) as [UplinkedPeer, ...UplinkedPeer[]];
-    const { neighbours } = unwrap(await reader.kernel.bus.ask(groupsContract, 'neighbours', 'query', {})).body;
+    const { neighbours } = unwrap(
+      await reader.kernel.bus.ask(groupsContract, 'neighbours', 'query', {}),
+    ).body;
     const far = others.find((tab) => neighbours.every(({ group }) => group !== groupOf(tab)))!;
     const file = await net.upload(far, [small]);
     const result = await net.upload(far, [bytesOf(10)], resultType(undefined));
@@ -50,7 +54,10 @@ describe('locating an object', () => {
     const [author, , reader] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
     await net.open(
       1,
-      overriding(({ manifests, slices }) => ({ manifests: { ...manifests, get: never }, slices: { ...slices, query: never } })),
+      overriding(({ manifests, slices }) => ({
+        manifests: { ...manifests, get: never },
+        slices: { ...slices, query: never },
+      })),
     );
     const id = await net.upload(author, [small], resultType(undefined));
     await net.call(reader, 'locations', 'update', { ids: [id], groups: [groupOf(author)] });
@@ -65,10 +72,16 @@ describe('locating an object', () => {
     const reader = (await net.open(1))[0]!;
     const id = await net.upload(author, [small]);
     // Halving three times leaves every tab alone.
-    for (let i = 0; i < 3; i++) for (const [group, peers] of net.directory.groups()) if (peers.length > 1) net.directory.split(group);
+    for (let i = 0; i < 3; i++)
+      for (const [group, peers] of net.directory.groups())
+        if (peers.length > 1) net.directory.split(group);
     await net.crash(author);
     await net.clock.advance(15_000);
-    for (const tab of holders) expect((await net.call(tab, 'objects', 'lookup', { id })).body).toMatchObject({ k: 2, online: 1 });
+    for (const tab of holders)
+      expect((await net.call(tab, 'objects', 'lookup', { id })).body).toMatchObject({
+        k: 2,
+        online: 1,
+      });
     expect(await net.read(reader, id)).toEqual(small);
   });
 });
@@ -104,7 +117,10 @@ describe('a shared file', () => {
 
   test.each([
     ['forge it', () => new WithBuffers({ referral: null }, [new Uint8Array(segmentSize)])],
-    ['predate the protocol', () => Promise.reject(new FaultError('unknown-uri', 'No such resource.'))],
+    [
+      'predate the protocol',
+      () => Promise.reject(new FaultError('unknown-uri', 'No such resource.')),
+    ],
     ['never reply', never],
   ])('arrives intact when gateways %s', async (_, get) => {
     const net = new MultiGroupNetwork(2);
@@ -157,7 +173,9 @@ describe('handover', () => {
     const [heir, , lone] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
     const heirs = heirsOf(lone);
     await net.upload(lone, [small]);
-    unwrap(await lone.kernel.bus.ask(resourcesContract, 'limits', 'update', { uploadMiBPerDay: 0 }));
+    unwrap(
+      await lone.kernel.bus.ask(resourcesContract, 'limits', 'update', { uploadMiBPerDay: 0 }),
+    );
     await net.clock.advance(30_000);
     expect(heirs).toEqual([null, groupOf(heir)]);
     expect(lone.uplink.sentBytes).toBe(0);

@@ -25,21 +25,32 @@ async function working(seed: string) {
   const group = new TestGroup({ seed, script: () => ({ ms: 400, value: 1 }) });
   const desk = new FakeOperatorClient();
   const peers: TestPeer[] = [];
-  for (const name of ['submitter', 'ann', 'bob', 'cyd']) peers.push(await group.start(name, { operator: desk }));
+  for (const name of ['submitter', 'ann', 'bob', 'cyd'])
+    peers.push(await group.start(name, { operator: desk }));
   const [submitter, ...donors] = peers as [TestPeer, TestPeer, TestPeer, TestPeer];
   for (const peer of donors) await group.donate(peer);
   await group.joined(peers, 3);
   const job = await group.submit(submitter, 2_000);
-  await group.clock.until(async () => ((await group.summary(submitter, job))?.committed ?? 0) > 4, minute, 'first results');
+  await group.clock.until(
+    async () => ((await group.summary(submitter, job))?.committed ?? 0) > 4,
+    minute,
+    'first results',
+  );
   /** Starts a tab that has just fetched this list, and waits until it has spread. */
   const deny = async (version: number, entries: DenyEntry[]) => {
     // A denied tab may be disconnected before it gets the list.
-    const versions = peers.filter(({ kernel }) => entries.every(({ id }) => id !== kernel.self.identity)).map(deniedAt);
+    const versions = peers
+      .filter(({ kernel }) => entries.every(({ id }) => id !== kernel.self.identity))
+      .map(deniedAt);
     const informed = new FakeOperatorClient();
     informed.list = await signedList(version, entries);
     desk.list = informed.list;
     await group.start(`messenger ${version}`, { operator: informed });
-    await group.clock.until(() => versions.every((at) => at()?.version === version), minute, 'the list everywhere');
+    await group.clock.until(
+      () => versions.every((at) => at()?.version === version),
+      minute,
+      'the list everywhere',
+    );
     await group.clock.advance(soonMs);
   };
   return { group, desk, submitter, donors, peers, job, deny };
@@ -52,29 +63,40 @@ function deniedAt(peer: TestPeer): () => DeniedState | undefined {
 }
 
 const runsOf = async ({ kernel: { bus } }: TestPeer, job: JobId) =>
-  unwrap(await bus.ask(executorContract, 'runs', 'query', {})).body.running.filter((run) => run.job === job).length;
+  unwrap(await bus.ask(executorContract, 'runs', 'query', {})).body.running.filter(
+    (run) => run.job === job,
+  ).length;
 const recordsOf = async ({ kernel: { bus } }: TestPeer, job: JobId) =>
   unwrap(await bus.ask(queueContract, 'records', 'query', { job })).body.records.length;
-const noBugs = (peers: readonly TestPeer[]) => expect(peers.flatMap(({ bugs }) => bugs)).toEqual([]);
+const noBugs = (peers: readonly TestPeer[]) =>
+  expect(peers.flatMap(({ bugs }) => bugs)).toEqual([]);
 
 test('a denied job stops everywhere and is neither stored nor claimed; its submitter sees why; it resumes once allowed', async () => {
   const { group, submitter, donors, peers, job, deny } = await working('deny a job');
   const { code } = (await group.summary(submitter, job))!.manifest;
   const holdsCode = async ({ kernel: { bus } }: TestPeer) =>
-    unwrap(await bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 })).body.objects.some(({ id }) => id === code);
+    unwrap(
+      await bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 }),
+    ).body.objects.some(({ id }) => id === code);
   expect(await Promise.all(donors.map(holdsCode))).toContain(true);
 
   await deny(1, [{ what: 'job', id: job, reason }]);
   for (const donor of donors) {
     expect(await group.summary(donor, job)).toBeUndefined();
-    expect([await runsOf(donor, job), await recordsOf(donor, job), await holdsCode(donor)]).toEqual([0, 0, false]);
+    expect([await runsOf(donor, job), await recordsOf(donor, job), await holdsCode(donor)]).toEqual(
+      [0, 0, false],
+    );
   }
   const why = `The operator of this site has denied this job: ${reason}`;
   const denied = (await group.summary(submitter, job))!;
   expect([denied.state, denied.reason]).toEqual(['failed', why]);
-  const signed = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job })).body;
+  const signed = unwrap(
+    await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job }),
+  ).body;
   const insisted = await group.clock.finish(
-    submitter.kernel.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: donors[0]!.kernel.self.peer }),
+    submitter.kernel.bus.ask(ledgerContract, 'jobs', 'insert', signed, {
+      peer: donors[0]!.kernel.self.peer,
+    }),
   );
   expect(insisted).toMatchObject({ ok: false, fault: { code: 'refused', message: why } });
 
@@ -99,16 +121,24 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   const { identity, peer } = submitter.kernel.self;
   await deny(1, [{ what: 'identity', id: identity, reason }]);
   for (const donor of donors) {
-    const { members } = unwrap(await donor.kernel.bus.ask(membershipContract, 'members', 'query', {})).body;
+    const { members } = unwrap(
+      await donor.kernel.bus.ask(membershipContract, 'members', 'query', {}),
+    ).body;
     expect(members.some((member) => member.peer === peer && member.status === 'alive')).toBe(false);
     expect(await group.summary(donor, job)).toBeUndefined();
-    const { objects } = unwrap(await donor.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 })).body;
+    const { objects } = unwrap(
+      await donor.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 }),
+    ).body;
     expect(objects.filter(({ by }) => by === identity)).toEqual([]);
   }
   await group.crash(submitter);
   const again = await group.start('submitter', { operator: desk });
   const why = async () => (await group.summary(again, job))?.reason;
-  await group.clock.until(async () => (await why())?.includes('denied all work from this submitter') === true, soonMs, 'the reason');
+  await group.clock.until(
+    async () => (await why())?.includes('denied all work from this submitter') === true,
+    soonMs,
+    'the reason',
+  );
 });
 
 test('a list spreads between tabs without the server, also to tabs that join later', async () => {
@@ -117,16 +147,27 @@ test('a list spreads between tabs without the server, also to tabs that join lat
   cut.away = true;
   const informed = new FakeOperatorClient();
   informed.list = await signedList(7, [{ what: 'job', id: 'a'.repeat(64), reason }]);
-  const others = [await group.start('ann', { operator: cut }), await group.start('bob', { operator: cut })];
+  const others = [
+    await group.start('ann', { operator: cut }),
+    await group.start('bob', { operator: cut }),
+  ];
   const first = await group.start('cyd', { operator: informed });
   await group.joined([...others, first], 0);
   const versions = [...others, first].map((peer) => deniedAt(peer));
-  await group.clock.until(() => versions.every((at) => at()?.version === 7), soonMs, 'the list everywhere');
+  await group.clock.until(
+    () => versions.every((at) => at()?.version === 7),
+    soonMs,
+    'the list everywhere',
+  );
   const late = deniedAt(await group.start('dot', { operator: cut }));
   await group.clock.until(() => late()?.version === 7, minute, 'the list at the newcomer');
 
   informed.list = await signedList(8, []);
-  await group.clock.until(() => versions[0]!()?.version === 8 && late()?.version === 8, 2 * denyListFetchEveryMs, 'the newer list');
+  await group.clock.until(
+    () => versions[0]!()?.version === 8 && late()?.version === 8,
+    2 * denyListFetchEveryMs,
+    'the newer list',
+  );
 });
 
 test('a forged or older list is refused and reported, and stored lists survive a restart', async () => {
@@ -139,10 +180,21 @@ test('a forged or older list is refused and reported, and stored lists survive a
   await group.clock.until(() => state()?.version === 5, minute, 'the list');
 
   desk.list = await signedList(4, []);
-  await group.clock.until(() => state()!.refused.length === 1, 2 * denyListFetchEveryMs, 'the older list refused');
-  expect(state()!.refused[0]).toMatchObject({ by: null, why: 'Version 4 is older than the current version 5.' });
+  await group.clock.until(
+    () => state()!.refused.length === 1,
+    2 * denyListFetchEveryMs,
+    'the older list refused',
+  );
+  expect(state()!.refused[0]).toMatchObject({
+    by: null,
+    why: 'Version 4 is older than the current version 5.',
+  });
   desk.list = await signedList(6, [], testSigner('somebody else'));
-  await group.clock.until(() => state()!.refused.length === 2, 2 * denyListFetchEveryMs, 'the forged list refused');
+  await group.clock.until(
+    () => state()!.refused.length === 2,
+    2 * denyListFetchEveryMs,
+    'the forged list refused',
+  );
   expect(state()!.refused[1]!.why).toBe("The list is not signed by this site's operator.");
   expect(state()!.entries).toEqual(entries);
 
@@ -157,30 +209,54 @@ test('a member with a forged list is queried only once', async () => {
   const another = testSigner('another operator');
   const forged = success(await signedList(9, [], another));
   const never = () => Promise.reject(new Error('nobody reports here'));
-  const liarDesk = { key: another.identity, fetchList: () => Promise.resolve(forged), sendReport: never };
+  const liarDesk = {
+    key: another.identity,
+    fetchList: () => Promise.resolve(forged),
+    sendReport: never,
+  };
   const honest = new FakeOperatorClient();
-  const peers = [await group.start('ann', { operator: honest }), await group.start('liar', { operator: liarDesk })];
+  const peers = [
+    await group.start('ann', { operator: honest }),
+    await group.start('liar', { operator: liarDesk }),
+  ];
   await group.joined(peers, 0);
   const state = deniedAt(peers[0]!);
   await group.clock.advance(5 * minute);
-  expect(state()).toMatchObject({ version: 0, refused: [{ by: peers[1]!.kernel.self.peer, why: expect.stringMatching('not signed') }] });
+  expect(state()).toMatchObject({
+    version: 0,
+    refused: [{ by: peers[1]!.kernel.self.peer, why: expect.stringMatching('not signed') }],
+  });
   expect(state()!.refused).toHaveLength(1);
 });
 
 const manifestOf = async ({ kernel }: TestPeer, job: string) =>
-  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(({ id }) => id === job)!.manifest;
+  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(
+    ({ id }) => id === job,
+  )!.manifest;
 
 test('a donor never runs a job that it has reported, and the report reaches the operator once the server is up', async () => {
   const { group, desk, submitter, donors, job } = await working('report');
   const donor = donors[0]!;
   const { bus, self } = donor.kernel;
   desk.away = true;
-  const report = { job, manifest: await manifestOf(donor, job), reason: 'mines' as const, words: 'It looks for coins.', submitter: true };
-  const first = unwrap(await group.clock.finish(bus.ask(abuseContract, 'reports', 'create', report))).body;
+  const report = {
+    job,
+    manifest: await manifestOf(donor, job),
+    reason: 'mines' as const,
+    words: 'It looks for coins.',
+    submitter: true,
+  };
+  const first = unwrap(
+    await group.clock.finish(bus.ask(abuseContract, 'reports', 'create', report)),
+  ).body;
   expect(first).toEqual({ sent: false, why: 'The server is away.' });
   const { limits } = unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body;
   expect(limits.never).toEqual([job, submitter.kernel.self.identity]);
-  await group.clock.until(async () => (await runsOf(donor, job)) === 0, soonMs, 'nothing of it running');
+  await group.clock.until(
+    async () => (await runsOf(donor, job)) === 0,
+    soonMs,
+    'nothing of it running',
+  );
   expect(desk.reports).toEqual([]);
 
   await group.crash(donor);
@@ -218,7 +294,9 @@ test('a site without an operator accepts no reports or lists, but a reported job
     }),
   );
   expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
-  expect(unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body.limits.never).toEqual([job]);
+  expect(unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body.limits.never).toEqual([
+    job,
+  ]);
   expect(state()).toMatchObject({ operator: null, version: 0 });
 });
 
@@ -228,17 +306,34 @@ test('if submitting needs a credential, tabs accept jobs of its holders until it
   /** One tab fetches the list, and the others get it from that tab. */
   const publish = async (...list: Parameters<typeof signedAccess>) => {
     desk.access = await signedAccess(...list);
-    unwrap(await group.clock.finish(donors[0]!.kernel.bus.ask(abuseContract, 'lists', 'update', {})));
+    unwrap(
+      await group.clock.finish(donors[0]!.kernel.bus.ask(abuseContract, 'lists', 'update', {})),
+    );
     await group.clock.advance(soonMs);
   };
-  await publish({ version: 1, restricted: ['submit'], credentials: [{ identity, may: ['submit'] }] });
+  await publish({
+    version: 1,
+    restricted: ['submit'],
+    credentials: [{ identity, may: ['submit'] }],
+  });
   await publish({ version: 2, restricted: ['submit'] }, testSigner('somebody else'));
   expect((await group.summary(donors[1]!, job))!.state).toBe('running');
   await expect(group.submit(donors[1]!, 1)).rejects.toThrow('you need a credential');
 
   const contact = 'Ask at the front desk.'.padEnd(contactCharsMax, '!');
-  await publish({ version: 2, restricted: ['submit'], contact, credentials: [{ identity, may: ['host'] }] });
-  for (const donor of donors) expect([(await group.summary(donor, job))?.state, await runsOf(donor, job)]).toEqual(['paused', 0]);
-  expect((await group.summary(submitter, job))!.reason).toContain(`to submit jobs. The owner's public key is ${identity}. ${contact}`);
+  await publish({
+    version: 2,
+    restricted: ['submit'],
+    contact,
+    credentials: [{ identity, may: ['host'] }],
+  });
+  for (const donor of donors)
+    expect([(await group.summary(donor, job))?.state, await runsOf(donor, job)]).toEqual([
+      'paused',
+      0,
+    ]);
+  expect((await group.summary(submitter, job))!.reason).toContain(
+    `to submit jobs. The owner's public key is ${identity}. ${contact}`,
+  );
   noBugs(peers);
 });

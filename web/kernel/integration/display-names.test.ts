@@ -1,4 +1,5 @@
-// Display names spread within the group and to its neighbours, but not to tabs that lack the service. Uses full kernels.
+// Display names spread within the group and to its neighbours, but not to tabs that lack the
+// service. Uses full kernels.
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
@@ -14,13 +15,25 @@ function namesAt(peer: TestPeer, all: readonly TestPeer[]): Promise<Record<strin
     const cancel = peer.kernel.bus.watch(namesContract, 'names', ({ names }) => {
       cancel();
       resolve(
-        Object.fromEntries(names.map(({ identity, name }) => [all.find(({ kernel }) => kernel.self.identity === identity)!.name, name])),
+        Object.fromEntries(
+          names.map(({ identity, name }) => [
+            all.find(({ kernel }) => kernel.self.identity === identity)!.name,
+            name,
+          ]),
+        ),
       );
     });
   });
 }
 const call = async (group: TestGroup, peer: TestPeer, name: string) =>
-  unwrap(await group.clock.finish(peer.kernel.bus.ask(namesContract, 'own', 'replace', { name, at: Math.floor(group.clock.wall()) })));
+  unwrap(
+    await group.clock.finish(
+      peer.kernel.bus.ask(namesContract, 'own', 'replace', {
+        name,
+        at: Math.floor(group.clock.wall()),
+      }),
+    ),
+  );
 
 test('a name reaches current members, later ones and neighbours; the latest wins, and a tab without the service keeps working', async () => {
   const group = new TestGroup({ seed: 'names', script: quick, directory: { groupPeersMax: 3 } });
@@ -31,7 +44,11 @@ test('a name reaches current members, later ones and neighbours; the latest wins
   const cleo = await group.start('cleo');
   const dora = await group.start('dora');
   const all = [ann, old, ben, cleo, dora];
-  await group.clock.until(() => new Set(all.map(({ kernel }) => kernel.self.group())).size === 2, 10_000, 'two groups');
+  await group.clock.until(
+    () => new Set(all.map(({ kernel }) => kernel.self.group())).size === 2,
+    10_000,
+    'two groups',
+  );
   await call(group, cleo, 'Cleo\u202E');
   const everybody = { ann: 'Ann', cleo: 'Cleo' };
   const know = (peer: TestPeer, wanted: object) =>
@@ -52,14 +69,35 @@ test('a name reaches current members, later ones and neighbours; the latest wins
 
 test('a peer cannot set the name of another', async () => {
   const group = new TestGroup({ seed: 'forged names', script: quick });
-  const [ann, eve, ben] = [await group.start('ann'), await group.start('eve'), await group.start('ben')];
+  const [ann, eve, ben] = [
+    await group.start('ann'),
+    await group.start('eve'),
+    await group.start('ben'),
+  ];
   await group.joined([ann, eve, ben], 0);
   const { identity } = ann.kernel.self;
-  const forged = { identity, name: 'Fool', at: Math.floor(group.clock.wall()) + 1_000_000, signature: encodeWire('x'.repeat(62)) };
+  const forged = {
+    identity,
+    name: 'Fool',
+    at: Math.floor(group.clock.wall()) + 1_000_000,
+    signature: encodeWire('x'.repeat(62)),
+  };
   expect(forged.signature).toHaveLength(64);
   unwrap(
-    await group.clock.finish(eve.kernel.bus.ask(namesContract, 'told', 'update', { names: [forged] }, { peer: ben.kernel.self.peer })),
+    await group.clock.finish(
+      eve.kernel.bus.ask(
+        namesContract,
+        'told',
+        'update',
+        { names: [forged] },
+        { peer: ben.kernel.self.peer },
+      ),
+    ),
   );
   await call(group, ann, 'Ann');
-  await group.clock.until(async () => (await namesAt(ben, [ann, eve, ben]))['ann'] === 'Ann', 10_000, 'the true name');
+  await group.clock.until(
+    async () => (await namesAt(ben, [ann, eve, ben]))['ann'] === 'Ann',
+    10_000,
+    'the true name',
+  );
 });

@@ -1,6 +1,12 @@
-// Erasure-coded objects in a group of full kernels: tabs die, leave and return, and nothing is lost while k of n slices remain.
+// Erasure-coded objects in a group of full kernels: tabs die, leave and return, and nothing is lost
+// while k of n slices remain.
 import { afterEach, describe, expect, it } from 'vitest';
-import { recodeUpAfterMs, repairBurstBytes, repairBytesPerSecond, segmentBytes } from '../limits.ts';
+import {
+  recodeUpAfterMs,
+  repairBurstBytes,
+  repairBytesPerSecond,
+  segmentBytes,
+} from '../limits.ts';
 import { bytesOfHex } from '../lib/bytes/bytes.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
@@ -34,7 +40,13 @@ describe('a large object', () => {
     const reader = await world.open('zoe');
     expect(same(await world.get(reader, id), bytes)).toBe(true);
     const eve = world.live.get('eve')!;
-    const took = await world.untilHealth(eve, id, ({ k, online }) => k === 2 && online === 5, 30_000, 'a slice on each of five');
+    const took = await world.untilHealth(
+      eve,
+      id,
+      ({ k, online }) => k === 2 && online === 5,
+      30_000,
+      'a slice on each of five',
+    );
     await world.kill('eve', 'fay');
     const late = await world.open('yan');
     expect(same(await world.get(late, id), bytes)).toBe(true);
@@ -61,7 +73,13 @@ describe('a large object', () => {
       expect(same(await world.get(world.live.get(name)!, id), bytes)).toBe(true);
     }
     await world.clock.advance(recodeUpAfterMs + 60_000);
-    await world.untilHealth(ida, id, ({ k, held }) => k === 2 && held === 6, 60_000, '2 of 6 again');
+    await world.untilHealth(
+      ida,
+      id,
+      ({ k, held }) => k === 2 && held === 6,
+      60_000,
+      '2 of 6 again',
+    );
     // Slices of the previous coding are dropped.
     await world.clock.advance(300_000);
     await world.kill('ann', 'bea', 'cid', 'dan');
@@ -73,7 +91,8 @@ describe('a large object', () => {
     const [ann] = await world.start(...nine);
     const files = await Promise.all([0, 1, 2].map(async (i) => bytesOf(300_000, `file ${i}`)));
     const ids = [];
-    for (const [i, file] of files.entries()) ids.push(await world.put(world.live.get(nine[i]!)!, file));
+    for (const [i, file] of files.entries())
+      ids.push(await world.put(world.live.get(nine[i]!)!, file));
     await world.clock.advance(10_000);
     expect(world.repairedBytes()).toBe(0);
     for (const name of nine) await world.kill(name);
@@ -84,7 +103,11 @@ describe('a large object', () => {
     await world.clock.advance(120_000);
     expect(world.repairedBytes()).toBe(0);
     for (const [i, id] of ids.entries()) {
-      expect(await world.health(world.live.get('dan')!, id)).toMatchObject({ k: 2, held: 6, online: 6 });
+      expect(await world.health(world.live.get('dan')!, id)).toMatchObject({
+        k: 2,
+        held: 6,
+        online: 6,
+      });
       expect(same(await world.get(world.live.get('dan')!, id), files[i]!)).toBe(true);
     }
     void ann;
@@ -153,7 +176,9 @@ describe('a large object', () => {
     const sends = async () => world.repairedBytes() - before;
     await world.clock.until(async () => (await sends()) >= 24 * MiB, 60_000, 'half of it');
     const seconds = (world.clock.now() - began) / 1_000;
-    expect(((await sends()) - repairBurstBytes) / seconds).toBeLessThan(repairBytesPerSecond * 1.05);
+    expect(((await sends()) - repairBurstBytes) / seconds).toBeLessThan(
+      repairBytesPerSecond * 1.05,
+    );
     await world.clock.until(async () => (await sends()) === 48 * MiB, 60_000, 'two copies');
   }, 180_000);
 });
@@ -189,7 +214,10 @@ describe('repair', () => {
     await world.untilHealth(ann, id, ({ held }) => held === 6, 5_000, 'six slices');
     await world.kill('ann', 'bea', 'cid');
     const working = () =>
-      [...world.usage].find(([name, { repair }]) => world.live.has(name) && repair.running > 0 && repair.doneBytes > 6 * MiB)?.[0];
+      [...world.usage].find(
+        ([name, { repair }]) =>
+          world.live.has(name) && repair.running > 0 && repair.doneBytes > 6 * MiB,
+      )?.[0];
     await world.clock.until(() => working() !== undefined, 30_000, 'a steward at work');
     await world.kill(working()!);
     const [anybody] = world.peers;
@@ -215,13 +243,23 @@ describe('repair', () => {
     const claims = encodeSlots([0, 1, 2, 3, 4, 5].map((index) => ({ object: id, k: 2, index })));
     const set = new SlotSet();
     for (let index = 0; index < 6; index++) set.add({ object: id, k: 2, index });
-    const request = { store: boaster.storage.store, added: claims, removed: new Uint8Array(), digest: set.digest() };
+    const request = {
+      store: boaster.storage.store,
+      added: claims,
+      removed: new Uint8Array(),
+      digest: set.digest(),
+    };
     for (const { kernel } of world.peers) {
       const { peer } = kernel.self;
       if (peer !== boaster.kernel.self.peer)
-        unwrap(await world.clock.finish(boaster.kernel.bus.ask(blocksContract, 'holdings', 'update', request, { peer })));
+        unwrap(
+          await world.clock.finish(
+            boaster.kernel.bus.ask(blocksContract, 'holdings', 'update', request, { peer }),
+          ),
+        );
     }
-    for (const name of ['ann', 'cid', 'dan', 'eve', 'fay']) expect(same(await world.get(world.live.get(name)!, id), bytes)).toBe(true);
+    for (const name of ['ann', 'cid', 'dan', 'eve', 'fay'])
+      expect(same(await world.get(world.live.get(name)!, id), bytes)).toBe(true);
     await world.clock.advance(30_000);
     // Members that tried to read from it, or queried its holdings, have corrected their index.
     const late = await world.open('late');
@@ -238,8 +276,20 @@ describe('repair', () => {
     const [a, b] = [await world.put(ann, large), await world.putSmall(ann, small)];
     expect(await world.health(ann, a)).toMatchObject({ copies: 0, held: 1 });
     await world.start('bea', 'cid');
-    const took = await world.untilHealth(ann, a, ({ copies }) => copies >= 2, 10_000, 'two copies of the large one');
-    await world.untilHealth(ann, b, ({ copies }) => copies >= 2, 10_000, 'two copies of the small one');
+    const took = await world.untilHealth(
+      ann,
+      a,
+      ({ copies }) => copies >= 2,
+      10_000,
+      'two copies of the large one',
+    );
+    await world.untilHealth(
+      ann,
+      b,
+      ({ copies }) => copies >= 2,
+      10_000,
+      'two copies of the small one',
+    );
     expect(took).toBeLessThan(5_000);
     await world.kill('ann');
     expect(same(await world.get(world.live.get('bea')!, a), large)).toBe(true);
@@ -253,14 +303,22 @@ describe('a re-coding for a larger group', () => {
     const [ann] = await world.start('ann', 'bea', 'cid');
     const bytes = bytesOf(300_000);
     const id = await world.put(ann!, bytes);
-    await world.untilHealth(ann!, id, ({ k, held }) => k === 1 && held === 3, 5_000, 'three copies');
+    await world.untilHealth(
+      ann!,
+      id,
+      ({ k, held }) => k === 1 && held === 3,
+      5_000,
+      'three copies',
+    );
     await world.start('dan', 'eve', 'fay');
     await world.clock.advance(recodeUpAfterMs - 120_000);
     expect(await world.health(ann!, id)).toMatchObject({ k: 1, held: 3 });
     await world.clock.advance(180_000);
     await world.untilHealth(ann!, id, ({ k, held }) => k === 2 && held === 6, 60_000, '2 of 6');
     const copies = async () => {
-      const whole = await Promise.all(world.peers.map(async ({ storage }) => sizeOf(unwrap(await storage.entries('slices', '')))));
+      const whole = await Promise.all(
+        world.peers.map(async ({ storage }) => sizeOf(unwrap(await storage.entries('slices', '')))),
+      );
       return whole.filter((size) => size >= bytes.length).length;
     };
     // Ann uploaded it and keeps a cached copy; the other two drop theirs.
@@ -280,33 +338,68 @@ describe('a re-coding for a larger group', () => {
     const id = await world.put(ann!, bytes);
     await world.start('dan', 'eve');
     const liar = world.live.get('eve')!;
-    const { manifest } = unwrap(await world.clock.finish(liar.kernel.bus.ask(blocksContract, 'objects', 'get', { id }))).body;
+    const { manifest } = unwrap(
+      await world.clock.finish(liar.kernel.bus.ask(blocksContract, 'objects', 'get', { id })),
+    ).body;
     const false6 = Array.from({ length: 6 }, (_, i) => bytesOf(150_000, `no slice ${i}`));
     const hashes = await Promise.all(false6.map((slice) => leafHash(testDigest, slice)));
-    const recoding = { v: 1, object: id, k: 2, n: 6, slices: [bytesOfHex(hashes.join(''))], by: liar.kernel.self.identity };
+    const recoding = {
+      v: 1,
+      object: id,
+      k: 2,
+      n: 6,
+      slices: [bytesOfHex(hashes.join(''))],
+      by: liar.kernel.self.identity,
+    };
     const document = encodeWire(recoding);
-    const signature = await testSigner('liar eve').sign(await recodingMessage(testDigest, document));
+    const signature = await testSigner('liar eve').sign(
+      await recodingMessage(testDigest, document),
+    );
     expect(manifest.k).toBe(1);
     const ask = { peer: ann!.kernel.self.peer };
-    const given = unwrap(await world.clock.finish(liar.kernel.bus.ask(blocksContract, 'manifests', 'get', { id }, ask)));
+    const given = unwrap(
+      await world.clock.finish(
+        liar.kernel.bus.ask(blocksContract, 'manifests', 'get', { id }, ask),
+      ),
+    );
     for (const [i, { kernel }] of world.peers.entries()) {
       const options = { peer: kernel.self.peer, timeoutMs: 20_000 };
       const slice = { hash: hashes[i]!, expires: manifest.expires, size: 150_000, data: 0 };
       const { bus } = liar.kernel;
       unwrap(
-        await world.clock.finish(bus.ask(blocksContract, 'manifests', 'insert', { manifest: 0 }, { ...options, buffers: given.buffers })),
+        await world.clock.finish(
+          bus.ask(
+            blocksContract,
+            'manifests',
+            'insert',
+            { manifest: 0 },
+            { ...options, buffers: given.buffers },
+          ),
+        ),
       );
-      unwrap(await world.clock.finish(bus.ask(blocksContract, 'slices', 'insert', slice, { ...options, buffers: [false6[i]!] })));
       unwrap(
         await world.clock.finish(
-          bus.ask(blocksContract, 'recodings', 'insert', { recoding: 0, signature }, { ...options, buffers: [document] }),
+          bus.ask(blocksContract, 'slices', 'insert', slice, { ...options, buffers: [false6[i]!] }),
+        ),
+      );
+      unwrap(
+        await world.clock.finish(
+          bus.ask(
+            blocksContract,
+            'recodings',
+            'insert',
+            { recoding: 0, signature },
+            { ...options, buffers: [document] },
+          ),
         ),
       );
     }
     await world.clock.advance(300_000);
     for (const peer of world.peers) expect(same(await world.get(peer, id), bytes)).toBe(true);
     expect((await world.health(ann!, id)).k).toBe(1);
-    const named = [...world.usage.values()].flatMap(({ forgers }) => forgers.map(({ identity }) => identity));
+    const named = [...world.usage.values()].flatMap(({ forgers }) =>
+      forgers.map(({ identity }) => identity),
+    );
     expect(new Set(named)).toEqual(new Set([liar.kernel.self.identity]));
   }, 120_000);
 });
@@ -320,7 +413,9 @@ describe('many small objects', () => {
     world = new StorageGroup('manyc');
     await world.start('ann', 'bea', 'cid', 'dan', 'eve', 'fay', 'gus');
     const ann = world.live.get('ann')!;
-    const puts = Array.from({ length: 400 }, (_, i) => world.putSmallSoon(ann, bytesOf(64, `small ${i}`)));
+    const puts = Array.from({ length: 400 }, (_, i) =>
+      world.putSmallSoon(ann, bytesOf(64, `small ${i}`)),
+    );
     const ids = await world.clock.finish(Promise.all(puts), 60_000);
     await world.clock.advance(15_000);
     const held = await Promise.all(ids.map(async (id) => (await world.health(ann, id)).held));
@@ -334,20 +429,26 @@ describe('many small objects', () => {
     const ann = world.live.get('ann')!;
     const ids: Awaited<ReturnType<StorageGroup['putSmall']>>[] = [];
     for (let at = 0; at < count; at += 500) {
-      const batch = Array.from({ length: 500 }, (_, i) => world.putSmallSoon(ann, bytesOf(64, `small ${at + i}`)));
+      const batch = Array.from({ length: 500 }, (_, i) =>
+        world.putSmallSoon(ann, bytesOf(64, `small ${at + i}`)),
+      );
       ids.push(...(await world.clock.finish(Promise.all(batch), 120_000)));
     }
     await world.clock.advance(20_000);
     expect((await world.health(ann, ids[0]!)).held).toBe(4);
     const before = { ...world.sent };
     await world.clock.advance(20_000);
-    const idle = { messages: world.sent.messages - before.messages, bytes: world.sent.bytes - before.bytes };
+    const idle = {
+      messages: world.sent.messages - before.messages,
+      bytes: world.sent.bytes - before.bytes,
+    };
     Object.assign(before, world.sent);
     const [began, wall] = [world.clock.now(), performance.now()];
     await world.kill('gus');
     const probes = ids.filter((_, i) => i % 97 === 0);
     await world.clock.advance(20_000);
-    for (const id of probes) await world.untilHealth(ann, id, ({ online }) => online >= 4, 120_000, 'four copies again');
+    for (const id of probes)
+      await world.untilHealth(ann, id, ({ online }) => online >= 4, 120_000, 'four copies again');
     const seconds = (world.clock.now() - began) / 1_000;
     const messages = world.sent.messages - before.messages - (idle.messages * seconds) / 20;
     console.info(

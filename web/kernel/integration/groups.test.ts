@@ -1,4 +1,5 @@
-// Several groups of full kernels: bridges, their re-election, and groups that merge and split while a job runs.
+// Several groups of full kernels: bridges, their re-election, and groups that merge and split while
+// a job runs.
 import { describe, expect, test } from 'vitest';
 import { bridgesPerNeighbour } from '../limits.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -16,14 +17,22 @@ class Town extends TestGroup {
   readonly peers: TestPeer[] = [];
 
   constructor(seed: string, itemMs = 200, peersMax = groupPeersMax) {
-    super({ seed, directory: { groupPeersMax: peersMax }, script: (index) => ({ ms: itemMs, value: index * index }) });
+    super({
+      seed,
+      directory: { groupPeersMax: peersMax },
+      script: (index) => ({ ms: itemMs, value: index * index }),
+    });
   }
 
   async open(count: number): Promise<TestPeer[]> {
     const opened: TestPeer[] = [];
     for (let i = 0; i < count; i++) opened.push(await this.start(`tab ${this.peers.length + i}`));
     this.peers.push(...opened);
-    await this.clock.until(() => opened.every(({ kernel }) => this.directory.groups().has(kernel.self.group())), 5_000, 'their groups');
+    await this.clock.until(
+      () => opened.every(({ kernel }) => this.directory.groups().has(kernel.self.group())),
+      5_000,
+      'their groups',
+    );
     return opened;
   }
 
@@ -45,12 +54,21 @@ class Town extends TestGroup {
   }
 
   /** What all tabs see of all their neighbours. */
-  async neighbours(): Promise<{ readonly peer: TestPeer; readonly view: GroupsView; readonly neighbour: Neighbour }[]> {
-    const seen = await Promise.all(this.peers.map(async (peer) => ({ peer, view: await this.view(peer) })));
-    return seen.flatMap(({ peer, view }) => view.neighbours.map((neighbour) => ({ peer, view, neighbour })));
+  async neighbours(): Promise<
+    { readonly peer: TestPeer; readonly view: GroupsView; readonly neighbour: Neighbour }[]
+  > {
+    const seen = await Promise.all(
+      this.peers.map(async (peer) => ({ peer, view: await this.view(peer) })),
+    );
+    return seen.flatMap(({ peer, view }) =>
+      view.neighbours.map((neighbour) => ({ peer, view, neighbour })),
+    );
   }
 
-  /** Waits until every tab sees every other group up, with all its bridges and members. Returns the elapsed time. */
+  /**
+   * Waits until every tab sees every other group up, with all its bridges and members. Returns the
+   * elapsed time.
+   */
   async bridged(withinMs: number): Promise<number> {
     const since = this.clock.now();
     const complete = async () => {
@@ -60,14 +78,19 @@ class Town extends TestGroup {
       return all.every(({ view, neighbour }) => {
         const heres = new Set(neighbour.bridges.map(({ here }) => here));
         const due = Math.min(bridgesPerNeighbour, this.inGroup(view.group).length);
-        return heres.size >= due && neighbour.members.length === this.inGroup(neighbour.group).length;
+        return (
+          heres.size >= due && neighbour.members.length === this.inGroup(neighbour.group).length
+        );
       });
     };
     await this.clock.until(complete, withinMs, 'bridges between all groups');
     return this.clock.now() - since;
   }
 
-  /** Kills a bridge of `group`, and waits until the remaining members see two bridges again. Returns the elapsed time. */
+  /**
+   * Kills a bridge of `group`, and waits until the remaining members see two bridges again. Returns
+   * the elapsed time.
+   */
   async replaced(group: GroupId, withinMs: number): Promise<number> {
     const since = this.clock.now();
     const { neighbours } = await this.view(this.inGroup(group)[0]!);
@@ -85,11 +108,15 @@ class Town extends TestGroup {
   }
 
   linksOf(peer: TestPeer): Promise<PeerId[]> {
-    return peer.kernel.bus.ask(networkContract, 'links', 'query', {}).then((answer) => unwrap(answer).body.links.map((link) => link.peer));
+    return peer.kernel.bus
+      .ask(networkContract, 'links', 'query', {})
+      .then((answer) => unwrap(answer).body.links.map((link) => link.peer));
   }
 
   async members(peer: TestPeer): Promise<PeerId[]> {
-    const { members } = unwrap(await peer.kernel.bus.ask(membershipContract, 'members', 'query', {})).body;
+    const { members } = unwrap(
+      await peer.kernel.bus.ask(membershipContract, 'members', 'query', {}),
+    ).body;
     return members.map((member) => member.peer);
   }
 }
@@ -107,7 +134,8 @@ describe('three groups of five', () => {
     const atTwo = (ends: readonly PeerId[]) => new Set(ends).size === bridgesPerNeighbour;
     const tidy = async () =>
       (await town.neighbours()).every(
-        ({ neighbour: { bridges } }) => atTwo(bridges.map(({ here }) => here)) && atTwo(bridges.map(({ there }) => there)),
+        ({ neighbour: { bridges } }) =>
+          atTwo(bridges.map(({ here }) => here)) && atTwo(bridges.map(({ there }) => there)),
       );
     await town.clock.until(tidy, 60_000, 'two bridges between two groups');
     await town.clock.advance(60_000);
@@ -116,7 +144,8 @@ describe('three groups of five', () => {
       expect(await town.members(peer)).toHaveLength(groupPeersMax);
       // Links that no bridge uses are closed again.
       const foreign = (await town.linksOf(peer)).filter(
-        (other) => !town.inGroup(peer.kernel.self.group()).some((is) => is.kernel.self.peer === other),
+        (other) =>
+          !town.inGroup(peer.kernel.self.group()).some((is) => is.kernel.self.peer === other),
       );
       expect(foreign.length).toBeLessThanOrEqual(2 * bridgesPerNeighbour);
     }
@@ -145,7 +174,9 @@ describe('three groups of five', () => {
     await town.clock.advance(30_000);
     await town.bridged(1_000);
     for (let times = 0; times < 2; times++)
-      console.info(`without signaling a bridge was replaced after ${await town.replaced(town.groups[0]!, 15_000)} ms`);
+      console.info(
+        `without signaling a bridge was replaced after ${await town.replaced(town.groups[0]!, 15_000)} ms`,
+      );
     town.network.introduce(true);
     town.directory.up();
     await town.clock.advance(10_000);
@@ -160,7 +191,9 @@ describe('a job continues', () => {
   const squares = Array.from({ length: items }, (_, index) => encodeValue(index * index));
 
   /** All tabs donate, and one of the last group submits. Waits until a tenth is done. */
-  const underWay = async (town: Town): Promise<{ readonly submitter: TestPeer; readonly job: JobId }> => {
+  const underWay = async (
+    town: Town,
+  ): Promise<{ readonly submitter: TestPeer; readonly job: JobId }> => {
     for (const peer of town.peers) await town.donate(peer);
     await town.clock.advance(4_000);
     const submitter = town.peers.at(-1)!;
@@ -185,17 +218,25 @@ describe('a job continues', () => {
     const [large, small] = [town.peers[0]!.kernel.self.group(), submitter.kernel.self.group()];
     expect(large).not.toBe(small);
     town.directory.merge(small, large);
-    const knows = async (peer: TestPeer) => (await town.view(peer)).answersFor.join() === [large, small].join();
+    const knows = async (peer: TestPeer) =>
+      (await town.view(peer)).answersFor.join() === [large, small].join();
     const one = async () => {
       const all = await Promise.all(
-        town.peers.map(async (peer) => (await knows(peer)) && (await town.members(peer)).length === town.peers.length),
+        town.peers.map(
+          async (peer) =>
+            (await knows(peer)) && (await town.members(peer)).length === town.peers.length,
+        ),
       );
       return all.every(Boolean);
     };
     await town.clock.until(one, 10_000, 'one group');
     await finished(town, submitter, job);
     const everywhere = async () =>
-      (await Promise.all(town.peers.map(async (peer) => (await town.summary(peer, job))?.state === 'done'))).every(Boolean);
+      (
+        await Promise.all(
+          town.peers.map(async (peer) => (await town.summary(peer, job))?.state === 'done'),
+        )
+      ).every(Boolean);
     await town.clock.until(everywhere, 20_000, 'its end known to all');
   }, 120_000);
 
@@ -205,7 +246,10 @@ describe('a job continues', () => {
     const { submitter, job } = await underWay(town);
     const group = submitter.kernel.self.group();
     const half = town.directory.split(group);
-    const apart = async () => (await Promise.all(town.peers.map((peer) => town.members(peer)))).every((members) => members.length === 4);
+    const apart = async () =>
+      (await Promise.all(town.peers.map((peer) => town.members(peer)))).every(
+        (members) => members.length === 4,
+      );
     await town.clock.until(apart, 10_000, 'two halves');
     expect([town.inGroup(group).length, town.inGroup(half).length]).toEqual([4, 4]);
     await town.bridged(20_000);
@@ -237,7 +281,9 @@ test('a job submitted by a lone tab moves its home to the group that the tab joi
   town.peers.push(alone);
   await town.clock.until(() => town.groups.length === 1, 20_000, 'one group');
   const home = async () =>
-    (await Promise.all(others.map((peer) => town.summary(peer, job)))).every((known) => known?.home === town.groups[0]);
+    (await Promise.all(others.map((peer) => town.summary(peer, job)))).every(
+      (known) => known?.home === town.groups[0],
+    );
   await town.clock.until(home, 10_000, 'its home');
   // Alone it would have taken 40 s.
   const since = town.clock.now();
@@ -249,7 +295,10 @@ test('a job submitted by a lone tab moves its home to the group that the tab joi
 test('a tab learns from other members which groups were absorbed, if the directory does not say', async () => {
   const town = new Town('forgetful directory');
   await town.open(groupPeersMax + 1);
-  const [large, small] = [town.peers[0]!.kernel.self.group(), town.peers.at(-1)!.kernel.self.group()];
+  const [large, small] = [
+    town.peers[0]!.kernel.self.group(),
+    town.peers.at(-1)!.kernel.self.group(),
+  ];
   town.directory.merge(small, large);
   await town.clock.advance(3_000);
   await town.gone(town.peers[0]!);
@@ -290,7 +339,10 @@ test.each([
     const atMerge = await committed();
     expect(atMerge).toBeLessThan(items - 40);
     // One worker computes the remaining items, at 400 ms each.
-    expect(await town.ended(submitter!, job, (items - atMerge) * 400 + 30_000)).toMatchObject({ state: 'done', committed: items });
+    expect(await town.ended(submitter!, job, (items - atMerge) * 400 + 30_000)).toMatchObject({
+      state: 'done',
+      committed: items,
+    });
     expect(bugsOf(town)).toEqual([]);
   },
   60_000,
@@ -303,11 +355,21 @@ test('a lookup reports the health of an object in a neighbouring group, and no h
   await town.donate(other);
   await town.bridged(12_000);
   const put = { name: 'tides', type: '', expires: town.clock.wall() + 3_600_000, segments: [0] };
-  const insert = one.kernel.bus.ask(blocksContract, 'objects', 'insert', put, { buffers: [encodeValue('six')] });
+  const insert = one.kernel.bus.ask(blocksContract, 'objects', 'insert', put, {
+    buffers: [encodeValue('six')],
+  });
   const { id } = unwrap(await town.clock.finish(insert)).body;
-  const stranger = town.peers.find(({ kernel }) => kernel.self.group() !== one.kernel.self.group())!;
+  const stranger = town.peers.find(
+    ({ kernel }) => kernel.self.group() !== one.kernel.self.group(),
+  )!;
   const held = async (abroad: boolean) => {
-    const lookup = stranger.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id, abroad }, { timeoutMs: 20_000 });
+    const lookup = stranger.kernel.bus.ask(
+      blocksContract,
+      'objects',
+      'lookup',
+      { id, abroad },
+      { timeoutMs: 20_000 },
+    );
     const { k, online } = unwrap(await town.clock.finish(lookup)).body;
     return { k, online };
   };

@@ -12,7 +12,10 @@ const doubled = (items: number) => Array.from({ length: items }, (_, index) => i
 const valuesOf = (results: readonly (Uint8Array | string)[]) =>
   results.map((result) => (typeof result === 'string' ? result : decodeValue(result)));
 
-async function groupOf(group: TestGroup, donors: number): Promise<{ submitter: TestPeer; donors: TestPeer[] }> {
+async function groupOf(
+  group: TestGroup,
+  donors: number,
+): Promise<{ submitter: TestPeer; donors: TestPeer[] }> {
   const submitter = await group.start('submitter');
   const givers: TestPeer[] = [];
   for (let i = 0; i < donors; i++) givers.push(await group.start(`donor ${i}`));
@@ -66,7 +69,8 @@ describe('a group of kernels', () => {
     await group.clock.advance(1_500);
     for (const peer of [submitter, ...donors]) await group.crash(peer);
     const back = [];
-    for (const name of ['donor 2', 'submitter', 'donor 0', 'donor 1']) back.push(await group.start(name));
+    for (const name of ['donor 2', 'submitter', 'donor 0', 'donor 1'])
+      back.push(await group.start(name));
     const summary = await group.ended(back[1]!, job, 120_000);
     expect(summary.state).toBe('done');
     expect(valuesOf(await group.results(back[1]!, job))).toEqual(doubled(600));
@@ -108,11 +112,30 @@ describe('a group of kernels', () => {
     await group.joined([submitter, ...donors, hoarder], 2);
     const job = await group.submit(submitter, 200);
     const { bus, self } = hoarder.kernel;
-    const label = { job, lineage: `${self.peer}.1`, round: 0, k: 1, holders: [hoarder.storage.store] };
-    const { id: record, slices } = await encodeRecord(testDigest, { ...label, range: [0, 200] }, new Uint8Array(16));
-    const labels = { ...label, functions: [{ record, range: [0, 200] as [number, number], slice: slices[0]! }] };
-    for (const peer of [self.peer, submitter.kernel.self.peer, ...donors.map((donor) => donor.kernel.self.peer)]) {
-      const told = unwrap(await group.clock.finish(bus.ask(queueContract, 'records', 'insert', labels, { peer })));
+    const label = {
+      job,
+      lineage: `${self.peer}.1`,
+      round: 0,
+      k: 1,
+      holders: [hoarder.storage.store],
+    };
+    const { id: record, slices } = await encodeRecord(
+      testDigest,
+      { ...label, range: [0, 200] },
+      new Uint8Array(16),
+    );
+    const labels = {
+      ...label,
+      functions: [{ record, range: [0, 200] as [number, number], slice: slices[0]! }],
+    };
+    for (const peer of [
+      self.peer,
+      submitter.kernel.self.peer,
+      ...donors.map((donor) => donor.kernel.self.peer),
+    ]) {
+      const told = unwrap(
+        await group.clock.finish(bus.ask(queueContract, 'records', 'insert', labels, { peer })),
+      );
       expect(told.body.refused).toBe(0);
     }
     const hold = () => {

@@ -1,4 +1,5 @@
-// A job's status as any member reports it, and which members its steward allocates to it. Uses full kernels.
+// A job's status as any member reports it, and which members its steward allocates to it. Uses full
+// kernels.
 import { describe, expect, test } from 'vitest';
 import type { JobId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -17,7 +18,15 @@ async function groupAtWork(seed: string) {
   const job = await group.submit(peers[3]!, 200);
   await group.clock.advance(6_000);
   const standing = async (at: TestPeer, of: JobId = job) =>
-    group.clock.finish(at.kernel.bus.ask(schedulerContract, 'standings', 'query', { job: of }, { timeoutMs: 10_000 }));
+    group.clock.finish(
+      at.kernel.bus.ask(
+        schedulerContract,
+        'standings',
+        'query',
+        { job: of },
+        { timeoutMs: 10_000 },
+      ),
+    );
   return { group, peers, job, standing };
 }
 
@@ -25,20 +34,32 @@ describe('the status of a job', () => {
   test('is reported by any member: the ledger state, who runs the job, and why the others do not', async () => {
     const { peers, standing } = await groupAtWork('standing');
     for (const at of peers) {
-      const { members, state, items, committed, waiting, claimed } = unwrap(await standing(at)).body;
+      const { members, state, items, committed, waiting, claimed } = unwrap(
+        await standing(at),
+      ).body;
       expect({ state, items }).toEqual({ state: 'running', items: 200 });
       expect(committed).toBeGreaterThan(5);
       expect(waiting).toBeGreaterThan(0);
       expect(claimed).toBeGreaterThan(0);
-      const of = (peer: TestPeer) => members.find((member) => member.peer === peer.kernel.self.peer)!.standing!;
+      const of = (peer: TestPeer) =>
+        members.find((member) => member.peer === peer.kernel.self.peer)!.standing!;
       expect(members).toHaveLength(4);
       for (const donor of peers.slice(0, 3)) {
         expect(of(donor)).toMatchObject({ known: true, allocated: true, excludedBy: '' });
         expect(of(donor).runs.length).toBeGreaterThan(0);
       }
-      expect(of(peers[3]!)).toMatchObject({ known: true, allocated: null, claimed: 0, runs: [], excludedBy: 'not-asked' });
+      expect(of(peers[3]!)).toMatchObject({
+        known: true,
+        allocated: null,
+        claimed: 0,
+        runs: [],
+        excludedBy: 'not-asked',
+      });
     }
-    expect(await standing(peers[0]!, 'f'.repeat(64) as JobId)).toMatchObject({ ok: false, fault: { code: 'not-found' } });
+    expect(await standing(peers[0]!, 'f'.repeat(64) as JobId)).toMatchObject({
+      ok: false,
+      fault: { code: 'not-found' },
+    });
   }, 60_000);
 
   test('lists members that have not responded', async () => {
@@ -53,10 +74,14 @@ describe('the status of a job', () => {
 test('a member that stops computing is deallocated within two heartbeats, and reallocated when it resumes', async () => {
   const { group, peers, job, standing } = await groupAtWork('let go');
   const allocated = async (peer: TestPeer) =>
-    unwrap(await group.clock.finish(peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job }))).body.allocated;
+    unwrap(
+      await group.clock.finish(peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job })),
+    ).body.allocated;
   expect(await allocated(peers[0]!)).toBe(true);
   const consent = (donating: boolean) =>
-    group.clock.finish(peers[0]!.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
+    group.clock.finish(
+      peers[0]!.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }),
+    );
   unwrap(await consent(false));
   await group.clock.advance(2 * probeEveryMs);
   expect(await allocated(peers[0]!)).toBe(false);
@@ -69,21 +94,34 @@ test('a member whose user declines the job reports that, and others are allocate
   const { group, peers, job } = await groupAtWork('declined');
   const submitter = peers[3]!.kernel.self.identity;
   const standingAt = async (peer: TestPeer, of: JobId) =>
-    unwrap(await group.clock.finish(peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job: of }))).body;
+    unwrap(
+      await group.clock.finish(
+        peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job: of }),
+      ),
+    ).body;
   const never = (list: readonly string[]) =>
-    group.clock.finish(peers[0]!.kernel.bus.ask(resourcesContract, 'limits', 'update', { never: [...list] }));
+    group.clock.finish(
+      peers[0]!.kernel.bus.ask(resourcesContract, 'limits', 'update', { never: [...list] }),
+    );
   expect((await standingAt(peers[0]!, job)).allocated).toBe(true);
   unwrap(await never([submitter]));
   await group.clock.advance(probeEveryMs);
-  expect(await standingAt(peers[0]!, job)).toMatchObject({ allocated: false, excludedBy: 'not-chosen' });
+  expect(await standingAt(peers[0]!, job)).toMatchObject({
+    allocated: false,
+    excludedBy: 'not-chosen',
+  });
   // The next job's allocation is the same, whichever member is its steward.
   for (const other of [peers[3]!, peers[1]!]) {
     const next = await group.submit(other, 200);
     await group.clock.advance(4_000);
     const declined = other === peers[3];
     expect((await standingAt(peers[0]!, next)).allocated).toBe(!declined);
-    for (const peer of peers.slice(1, 3)) expect((await standingAt(peer, next)).allocated).toBe(true);
+    for (const peer of peers.slice(1, 3))
+      expect((await standingAt(peer, next)).allocated).toBe(true);
   }
   unwrap(await never([]));
-  await group.clock.until(async () => (await standingAt(peers[0]!, job)).allocated === true, declineCooldownMs + 10_000);
+  await group.clock.until(
+    async () => (await standingAt(peers[0]!, job)).allocated === true,
+    declineCooldownMs + 10_000,
+  );
 }, 60_000);

@@ -27,15 +27,25 @@ test('a new donor commits the finished items of its first part early, and every 
   await group.donate(donor);
   await group.clock.until(async () => (await given(donor)).running > 0, 10_000, 'a part that runs');
   const began = group.clock.now();
-  await group.clock.until(async () => (await given(donor)).partsDone === 1, 10_000, 'something handed in');
+  await group.clock.until(
+    async () => (await given(donor)).partsDone === 1,
+    10_000,
+    'something handed in',
+  );
   const tookMs = group.clock.now() - began;
   const early = (await given(donor)).itemsDone;
   expect(early).toBeGreaterThan(0);
   expect(early * itemMs).toBeLessThan(500);
   expect(tookMs).toBeLessThan(500);
   // The rest of that part does not become a new part, and later parts are committed in full.
-  await group.clock.until(async () => (await given(donor)).partsDone === 2, 10_000, 'a second part');
+  await group.clock.until(
+    async () => (await given(donor)).partsDone === 2,
+    10_000,
+    'a second part',
+  );
   expect((await given(donor)).itemsDone * itemMs).toBeGreaterThan(1_000);
-  const told = unwrap(await group.clock.finish(submitter.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job }))).body;
+  const told = unwrap(
+    await group.clock.finish(submitter.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })),
+  ).body;
   expect(told.surplusItems).toBe(0);
 }, 60_000);

@@ -1,4 +1,5 @@
-// Full kernels of several networks on one transport and directory, and one identity on two machines.
+// Full kernels of several networks on one transport and directory, and one identity on two
+// machines.
 import { expect, it } from 'vitest';
 import { equalBytes } from '../lib/bytes/bytes.ts';
 import { networkIdOf } from '../lib/identity/network-key.ts';
@@ -29,16 +30,23 @@ async function seen(peer: TestPeer) {
     members: unwrap(await bus.ask(membershipContract, 'members', 'query', {}))
       .body.members.map((member) => member.peer)
       .toSorted(),
-    links: unwrap(await bus.ask(networkContract, 'links', 'query', {})).body.links.map((link) => link.peer),
+    links: unwrap(await bus.ask(networkContract, 'links', 'query', {})).body.links.map(
+      (link) => link.peer,
+    ),
     jobs: unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.length,
   };
 }
-const peersOf = (peers: readonly TestPeer[]) => peers.map((peer) => peer.kernel.self.peer).toSorted();
+const peersOf = (peers: readonly TestPeer[]) =>
+  peers.map((peer) => peer.kernel.self.peer).toSorted();
 
 it('two networks on one transport share no members, links or jobs', async () => {
   const group = new TestGroup({ seed: 'two networks', script: quick });
   const network = await made(1);
-  const inside = [await group.start('ann', { network }), await group.start('ben', { network }), await group.start('cat', { network })];
+  const inside = [
+    await group.start('ann', { network }),
+    await group.start('ben', { network }),
+    await group.start('cat', { network }),
+  ];
   const outside = [await group.start('dan'), await group.start('eve')];
   for (const peer of [...inside.slice(1), ...outside]) await group.donate(peer);
   await group.joined(inside, 2);
@@ -70,9 +78,15 @@ it('a tab with the name of the network but a false key gets no links and sees no
   await group.submit(inside[0]!, 50);
   const own = encodeWire(['lull network v1', wrong]);
   const digest: Digest = {
-    sha256: (bytes) => testDigest.sha256(equalBytes(bytes, own) ? encodeWire(['lull network v1', network.networkKey]) : bytes),
+    sha256: (bytes) =>
+      testDigest.sha256(
+        equalBytes(bytes, own) ? encodeWire(['lull network v1', network.networkKey]) : bytes,
+      ),
   };
-  const liar = await group.start('liar', { network: { network: network.network, networkKey: wrong }, digest });
+  const liar = await group.start('liar', {
+    network: { network: network.network, networkKey: wrong },
+    digest,
+  });
   await group.clock.advance(20_000);
   expect(await seen(liar)).toMatchObject({ links: [], jobs: 0 });
   for (const peer of inside) {
@@ -92,7 +106,9 @@ it('an identity imported on another machine finds its jobs and collects their re
   await group.crash(submitter);
   const elsewhere = await group.start('elsewhere', { identityOf: 'submitter' });
   expect(elsewhere.storage.store).not.toBe(submitter.storage.store);
-  expect((await group.ended(elsewhere, job, 60_000)).manifest.submitter).toBe(elsewhere.kernel.self.identity);
+  expect((await group.ended(elsewhere, job, 60_000)).manifest.submitter).toBe(
+    elsewhere.kernel.self.identity,
+  );
   expect(valuesOf(await group.results(elsewhere, job))).toEqual(doubled(300));
 });
 
@@ -101,12 +117,20 @@ it('a kernel does not start in a private network with a missing or wrong key', a
   const group = new TestGroup({ seed: 'keyless', script: quick });
   const refusal = 'The network key does not match the network.';
   await expect(group.start('no key', { network: { network } })).rejects.toThrow(refusal);
-  await expect(group.start('another key', { network: { network, networkKey: new Uint8Array(32) } })).rejects.toThrow(refusal);
-  await expect(group.start('public', { network: { network: 'public', networkKey } })).rejects.toThrow(refusal);
+  await expect(
+    group.start('another key', { network: { network, networkKey: new Uint8Array(32) } }),
+  ).rejects.toThrow(refusal);
+  await expect(
+    group.start('public', { network: { network: 'public', networkKey } }),
+  ).rejects.toThrow(refusal);
 });
 
 it('groups are neighbours, and have bridges, only inside their network', async () => {
-  const group = new TestGroup({ seed: 'two towns', script: quick, directory: { groupPeersMax: 3 } });
+  const group = new TestGroup({
+    seed: 'two towns',
+    script: quick,
+    directory: { groupPeersMax: 3 },
+  });
   const network = await made(1);
   const inside: TestPeer[] = [];
   const outside: TestPeer[] = [];
@@ -118,7 +142,10 @@ it('groups are neighbours, and have bridges, only inside their network', async (
     unwrap(await kernel.bus.ask(groupsContract, 'neighbours', 'query', {})).body.neighbours;
   for (const town of [inside, outside]) {
     await group.clock.until(
-      async () => (await Promise.all(town.map(neighboursOf))).every((neighbours) => neighbours.some(({ bridges }) => bridges.length > 0)),
+      async () =>
+        (await Promise.all(town.map(neighboursOf))).every((neighbours) =>
+          neighbours.some(({ bridges }) => bridges.length > 0),
+        ),
       60_000,
       'bridges',
     );
@@ -127,9 +154,13 @@ it('groups are neighbours, and have bridges, only inside their network', async (
     expect(groups.size).toBe(2);
     for (const peer of town) {
       const neighbours = await neighboursOf(peer);
-      expect(neighbours.map((neighbour) => neighbour.group)).toEqual([...groups].filter((each) => each !== peer.kernel.self.group()));
+      expect(neighbours.map((neighbour) => neighbour.group)).toEqual(
+        [...groups].filter((each) => each !== peer.kernel.self.group()),
+      );
       expect(peers).toEqual(
-        expect.arrayContaining(neighbours.flatMap(({ bridges }) => bridges.flatMap(({ here, there }) => [here, there]))),
+        expect.arrayContaining(
+          neighbours.flatMap(({ bridges }) => bridges.flatMap(({ here, there }) => [here, there])),
+        ),
       );
       expect(peers).toEqual(expect.arrayContaining((await seen(peer)).links));
     }

@@ -12,16 +12,27 @@ const minute = 60_000;
 const quick = (index: number) => ({ ms: 20, value: index * 2 });
 
 async function spansAt({ kernel }: TestPeer, job: JobId): Promise<readonly DecidedSpan[]> {
-  return unwrap(await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 })).body.spans;
+  return unwrap(
+    await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }),
+  ).body.spans;
 }
 const byItem = (spans: readonly DecidedSpan[]) =>
-  new Map(spans.flatMap(({ range, event }) => Array.from({ length: range[1] - range[0] }, (_, i) => [range[0] + i, event] as const)));
-const jobsAt = async ({ kernel }: TestPeer) => unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
+  new Map(
+    spans.flatMap(({ range, event }) =>
+      Array.from({ length: range[1] - range[0] }, (_, i) => [range[0] + i, event] as const),
+    ),
+  );
+const jobsAt = async ({ kernel }: TestPeer) =>
+  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
 
 async function left(seed: string, items: number) {
   const group = new TestGroup({ seed, script: quick });
   const submitter = await group.start('submitter');
-  const donors = [await group.start('donor 0'), await group.start('donor 1'), await group.start('donor 2')];
+  const donors = [
+    await group.start('donor 0'),
+    await group.start('donor 1'),
+    await group.start('donor 2'),
+  ];
   for (const donor of donors) await group.donate(donor);
   await group.joined([submitter, ...donors], 3);
   const job = await group.submit(submitter, items);
@@ -30,10 +41,17 @@ async function left(seed: string, items: number) {
 
 it('results read on another machine during the job are the same at its end, there and on the submitting machine', async () => {
   const { group, submitter, donors, job } = await left('taken', 800);
-  await group.clock.until(async () => ((await group.summary(donors[0]!, job))?.committed ?? 0) > 100, 30_000);
+  await group.clock.until(
+    async () => ((await group.summary(donors[0]!, job))?.committed ?? 0) > 100,
+    30_000,
+  );
   await group.crash(submitter);
   const elsewhere = await group.start('elsewhere', { identityOf: 'submitter' });
-  await group.clock.until(async () => ((await group.summary(elsewhere, job))?.committed ?? 0) > 100, 30_000, 'its job found there');
+  await group.clock.until(
+    async () => ((await group.summary(elsewhere, job))?.committed ?? 0) > 100,
+    30_000,
+    'its job found there',
+  );
   expect((await group.summary(elsewhere, job))!.state).toBe('running');
 
   const taken = (await spansAt(elsewhere, job)).map(({ range, event }) => ({ range, event }));
@@ -72,7 +90,8 @@ it('results stay available until the job expires, whoever is offline, and are de
   const results = [...new Set((await spansAt(submitter, job)).map(({ result }) => result))];
   await group.crash(submitter);
 
-  // Expiry depends only on wall clocks, so an hour passes on them while the tabs run for only a minute.
+  // Expiry depends only on wall clocks, so an hour passes on them while the tabs run for only a
+  // minute.
   const wall = group.clock.wall.bind(group.clock);
   group.clock.wall = () => wall() + 55 * minute;
   await group.clock.advance(1.1 * minute);
@@ -81,7 +100,15 @@ it('results stay available until the job expires, whoever is offline, and are de
   expect(await group.results(elsewhere, job)).toHaveLength(200);
   for (const id of results) {
     const { k, online } = unwrap(
-      await group.clock.finish(elsewhere.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id }, { timeoutMs: 20_000 })),
+      await group.clock.finish(
+        elsewhere.kernel.bus.ask(
+          blocksContract,
+          'objects',
+          'lookup',
+          { id },
+          { timeoutMs: 20_000 },
+        ),
+      ),
     ).body;
     // One more than needed, so that another donor may leave.
     expect(online).toBeGreaterThan(k);
@@ -91,7 +118,9 @@ it('results stay available until the job expires, whoever is offline, and are de
   await group.clock.advance(2.1 * minute);
   for (const peer of [elsewhere, ...donors]) {
     expect(await jobsAt(peer)).toEqual([]);
-    const { objects } = unwrap(await peer.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 })).body;
+    const { objects } = unwrap(
+      await peer.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 1_000 }),
+    ).body;
     expect(objects).toEqual([]);
     expect(unwrap(await peer.storage.keys('slices', ''))).toEqual([]);
     expect(unwrap(await peer.storage.keys('events', ''))).toEqual([]);
@@ -100,7 +129,10 @@ it('results stay available until the job expires, whoever is offline, and are de
 
 it('a donor that imports the identity of the submitter keeps its store, keeps computing, and collects the results', async () => {
   const { group, submitter, donors, job } = await left('becomes', 600);
-  await group.clock.until(async () => ((await group.summary(donors[0]!, job))?.committed ?? 0) > 50, 30_000);
+  await group.clock.until(
+    async () => ((await group.summary(donors[0]!, job))?.committed ?? 0) > 50,
+    30_000,
+  );
   const kept = unwrap(await donors[0]!.storage.keys('slices', '')).length;
   expect(kept).toBeGreaterThan(0);
   for (const peer of [submitter, donors[0]!]) await group.crash(peer);
@@ -109,12 +141,13 @@ it('a donor that imports the identity of the submitter keeps its store, keeps co
   expect(became.kernel.self.identity).toBe(submitter.kernel.self.identity);
   expect(became.storage.store).toBe(donors[0]!.storage.store);
   expect((await group.ended(became, job, 5 * minute)).state).toBe('done');
-  expect((await group.results(became, job)).map((bytes) => decodeValue(bytes as Uint8Array))).toEqual(
-    Array.from({ length: 600 }, (_, index) => index * 2),
-  );
+  expect(
+    (await group.results(became, job)).map((bytes) => decodeValue(bytes as Uint8Array)),
+  ).toEqual(Array.from({ length: 600 }, (_, index) => index * 2));
   // Others see its new identity, and that it still donates.
   await group.joined([became, donors[1]!, donors[2]!], 3);
-  const done = unwrap(await donors[1]!.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })).body.contributors;
+  const done = unwrap(await donors[1]!.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job }))
+    .body.contributors;
   expect(done.map(({ identity }) => identity)).toEqual(
     expect.arrayContaining([became.kernel.self.identity, donors[0]!.kernel.self.identity]),
   );

@@ -6,9 +6,15 @@ import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 const itemMs = 500;
 
-async function groupOf(seed: string): Promise<{ group: TestGroup; submitter: TestPeer; donors: TestPeer[] }> {
+async function groupOf(
+  seed: string,
+): Promise<{ group: TestGroup; submitter: TestPeer; donors: TestPeer[] }> {
   const group = new TestGroup({ seed, script: () => ({ ms: itemMs, value: 1 }) });
-  const [submitter, ...donors] = [await group.start('submitter'), await group.start('ann'), await group.start('bob')];
+  const [submitter, ...donors] = [
+    await group.start('submitter'),
+    await group.start('ann'),
+    await group.start('bob'),
+  ];
   for (const donor of donors) await group.donate(donor);
   await group.joined([submitter, ...donors], 2);
   return { group, submitter, donors };
@@ -26,7 +32,9 @@ test('a job that exceeds its processor time ends everywhere with that reason, ke
   await group.clock.advance(3_000);
   for (const donor of donors) {
     expect((await group.summary(donor, job))!.reason).toBe(reason);
-    expect(unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running).toEqual([]);
+    expect(
+      unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running,
+    ).toEqual([]);
   }
 }, 30_000);
 

@@ -25,10 +25,14 @@ async function network(tabCount: number, directory: MemoryDirectoryOptions) {
         await bus.ask(trackerContract, 'keys', 'replace', { owner, keys, shared });
         await clock.advance(300);
       },
-      lookup: async (key: string) => unwrap(await clock.finish(bus.ask(trackerContract, 'groups', 'lookup', { key }))).body,
-      contacts: async (group: GroupId) => unwrap(await clock.finish(bus.ask(trackerContract, 'contacts', 'get', { group }))).body,
+      lookup: async (key: string) =>
+        unwrap(await clock.finish(bus.ask(trackerContract, 'groups', 'lookup', { key }))).body,
+      contacts: async (group: GroupId) =>
+        unwrap(await clock.finish(bus.ask(trackerContract, 'contacts', 'get', { group }))).body,
       demand: (...digits: string[]) =>
-        bus.ask(trackerContract, 'demand', 'replace', { jobs: digits.map((digit) => jobId(digit.repeat(64))) }),
+        bus.ask(trackerContract, 'demand', 'replace', {
+          jobs: digits.map((digit) => jobId(digit.repeat(64))),
+        }),
       async subscribe() {
         const lists: GroupDemand[][] = [];
         bus.watch(trackerContract, 'demand', ({ groups }) => lists.push(groups));
@@ -41,14 +45,27 @@ async function network(tabCount: number, directory: MemoryDirectoryOptions) {
   const tabs: Awaited<ReturnType<typeof start>>[] = [];
   for (let i = 0; i < tabCount; i++) tabs.push(await start(`tab ${i}`));
   await clock.advance(5_000);
-  return { world, clock, directory: world.directory, start, tabs, first: tabs[0]!, last: tabs.at(-1)! };
+  return {
+    world,
+    clock,
+    directory: world.directory,
+    start,
+    tabs,
+    first: tabs[0]!,
+    last: tabs.at(-1)!,
+  };
 }
 
 test('a tab that has just started finds a key, announcer first, until it is withdrawn', async () => {
   const { first, start } = await network(3, { groupPeersMax: 3, delayMs: 40 });
   await first.announce(['a', 'b']);
   const fresh = await start('fresh');
-  const found = { online: true, groups: [{ group: first.group(), contacts: [first.peer, expect.any(String), expect.any(String)] }] };
+  const found = {
+    online: true,
+    groups: [
+      { group: first.group(), contacts: [first.peer, expect.any(String), expect.any(String)] },
+    ],
+  };
   expect(await fresh.lookup('a')).toEqual(found);
   expect(await first.lookup('a')).toEqual({ online: true, groups: [] });
   await first.announce(['b']);
@@ -73,7 +90,8 @@ test('older tabs come last among the contacts', async () => {
   const { first, start, clock } = await network(1, {});
   for (let i = 0; i < 5; i++) await start(`older ${i}`, { without: ['tracker'] });
   await clock.advance(100);
-  for (let i = 0; i < 5; i++) expect((await first.contacts(first.group())).contacts[0]).toBe(first.peer);
+  for (let i = 0; i < 5; i++)
+    expect((await first.contacts(first.group())).contacts[0]).toBe(first.peer);
 });
 
 test('keys and merges survive a restart, and no group is reported gone during recovery', async () => {
@@ -85,7 +103,11 @@ test('keys and merges survive a restart, and no group is reported gone during re
   expect(await last.contacts(merged)).toMatchObject({ group: into, online: true });
   await clock.advance(15_000);
   directory.down();
-  expect(await last.contacts(merged)).toMatchObject({ group: into, contacts: expect.arrayContaining([first.peer]), online: false });
+  expect(await last.contacts(merged)).toMatchObject({
+    group: into,
+    contacts: expect.arrayContaining([first.peer]),
+    online: false,
+  });
   expect(await last.lookup('unknown')).toMatchObject({ groups: [{ group: into }], online: false });
   directory.up();
   await clock.advance(500);
@@ -98,11 +120,16 @@ test('keys and merges survive a restart, and no group is reported gone during re
 });
 
 test("at a quota each owner's first keys are announced, and the rest follow when there is room", async () => {
-  const trackerLimits = { trackerKeysMax: 4, trackerKeysPerAddressMax: 4, trackerKeysGuaranteed: 0 };
+  const trackerLimits = {
+    trackerKeysMax: 4,
+    trackerKeysPerAddressMax: 4,
+    trackerKeysGuaranteed: 0,
+  };
   const { first, last, clock } = await network(2, { groupPeersMax: 1, trackerLimits });
   const found = async () => {
     const keys = [];
-    for (const key of ['a', 'b', 'c', 'z']) if ((await last.lookup(key)).groups.length > 0) keys.push(key);
+    for (const key of ['a', 'b', 'c', 'z'])
+      if ((await last.lookup(key)).groups.length > 0) keys.push(key);
     return keys;
   };
   await last.announce(['x', 'y']);
@@ -117,15 +144,21 @@ test("at a quota each owner's first keys are announced, and the rest follow when
 test('a burst of lookups is paced, and all are answered', async () => {
   const { first, clock } = await network(1, {});
   const began = clock.now();
-  const lookups = Array.from({ length: 160 }, (_, i) => first.bus.ask(trackerContract, 'groups', 'lookup', { key: `key ${i}` }));
-  expect((await clock.finish(Promise.all(lookups))).every((reply) => unwrap(reply).body.online)).toBe(true);
+  const lookups = Array.from({ length: 160 }, (_, i) =>
+    first.bus.ask(trackerContract, 'groups', 'lookup', { key: `key ${i}` }),
+  );
+  expect(
+    (await clock.finish(Promise.all(lookups))).every((reply) => unwrap(reply).body.online),
+  ).toBe(true);
   expect(clock.now() - began).toBeGreaterThan(1_900);
 });
 
 test('networks do not see each other, and hash the same key differently', async () => {
   const { first, start, directory } = await network(1, {});
   const networkKey = new Uint8Array(32).fill(7);
-  const insider = await start('insider', { network: { networkKey, network: await networkIdOf(testDigest.sha256, networkKey) } });
+  const insider = await start('insider', {
+    network: { networkKey, network: await networkIdOf(testDigest.sha256, networkKey) },
+  });
   for (const tab of [first, insider]) await tab.announce(['a']);
   expect(new Set(directory.tracker.snapshot().flatMap(({ change }) => change.add)).size).toBe(2);
   expect((await first.contacts(insider.group())).contacts).toEqual([]);
@@ -136,9 +169,9 @@ test('only differences are sent', async () => {
   await first.announce(['a', 'b']);
   const receive = vi.spyOn(directory.tracker, 'receive');
   await first.announce(['c', 'b', 'a']);
-  expect(receive.mock.calls.map(([, request]) => request).filter(({ type }) => type === 'announce')).toEqual([
-    { type: 'announce', change: { add: [expect.any(String)] } },
-  ]);
+  expect(
+    receive.mock.calls.map(([, request]) => request).filter(({ type }) => type === 'announce'),
+  ).toEqual([{ type: 'announce', change: { add: [expect.any(String)] } }]);
 });
 
 test('demand is pushed within 200 ms, changes version with its jobs, and outlasts an outage', async () => {
@@ -165,11 +198,25 @@ test('any group is counted in the census, and can be dialled for its status', as
   await world.donate(first, 1);
   const job = await world.submit(first, 1, undefined, false);
   await clock.advance(6_000);
-  const { census } = unwrap(await clock.finish(last.bus.ask(trackerContract, 'census', 'get', {}))).body;
-  expect(census?.totals).toEqual({ groups: tabs.length, members: tabs.length, donors: 1, cores: 1, busy: 1, jobs: 1 });
+  const { census } = unwrap(
+    await clock.finish(last.bus.ask(trackerContract, 'census', 'get', {})),
+  ).body;
+  expect(census?.totals).toEqual({
+    groups: tabs.length,
+    members: tabs.length,
+    donors: 1,
+    cores: 1,
+    busy: 1,
+    jobs: 1,
+  });
   for (const tab of tabs) {
     const peer = (await tab.contacts(first.group())).contacts[0]!;
-    const status = unwrap(await clock.finish(tab.bus.ask(trackerContract, 'status', 'get', {}, { peer }))).body;
-    expect(status).toMatchObject({ members: [{ peer: first.peer }], jobs: [{ id: job, home: true }] });
+    const status = unwrap(
+      await clock.finish(tab.bus.ask(trackerContract, 'status', 'get', {}, { peer })),
+    ).body;
+    expect(status).toMatchObject({
+      members: [{ peer: first.peer }],
+      jobs: [{ id: job, home: true }],
+    });
   }
 });

@@ -1,4 +1,5 @@
-// Work shedding with full kernels: a donor shares a long part with idle donors, and no crash loses or duplicates a result.
+// Work shedding with full kernels: a donor shares a long part with idle donors, and no crash loses
+// or duplicates a result.
 import { describe, expect, it } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../lib/encoding/value-codec.ts';
@@ -10,13 +11,25 @@ const items = 100;
 const script = (index: number) => ({ ms: 200, value: index * 2 });
 const expected = Array.from({ length: items }, (_, index) => index * 2);
 
-async function results(group: TestGroup, peer: TestPeer, job: Awaited<ReturnType<TestGroup['submit']>>) {
-  return (await group.results(peer, job)).map((result) => (typeof result === 'string' ? result : decodeValue(result)));
+async function results(
+  group: TestGroup,
+  peer: TestPeer,
+  job: Awaited<ReturnType<TestGroup['submit']>>,
+) {
+  return (await group.results(peer, job)).map((result) =>
+    typeof result === 'string' ? result : decodeValue(result),
+  );
 }
 
 /** How many computed events cover each item: more than one is work done twice. */
-async function surplusOf(group: TestGroup, peer: TestPeer, job: Awaited<ReturnType<TestGroup['submit']>>) {
-  const detail = unwrap(await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job }))).body;
+async function surplusOf(
+  group: TestGroup,
+  peer: TestPeer,
+  job: Awaited<ReturnType<TestGroup['submit']>>,
+) {
+  const detail = unwrap(
+    await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })),
+  ).body;
   return { surplus: detail.surplusItems, donors: detail.contributors.length };
 }
 
@@ -24,7 +37,12 @@ async function surplusOf(group: TestGroup, peer: TestPeer, job: Awaited<ReturnTy
 async function longFunction(
   seed: string,
   cores = 1,
-): Promise<{ group: TestGroup; submitter: TestPeer; donor: TestPeer; job: Awaited<ReturnType<TestGroup['submit']>> }> {
+): Promise<{
+  group: TestGroup;
+  submitter: TestPeer;
+  donor: TestPeer;
+  job: Awaited<ReturnType<TestGroup['submit']>>;
+}> {
   const group = new TestGroup({ seed, script });
   const submitter = await group.start('submitter');
   const donor = await group.start('donor');
@@ -56,7 +74,9 @@ describe('a donor with one long part', () => {
     expect(await surplusOf(group, submitter, job)).toEqual({ surplus: 0, donors: 2 });
     await group.clock.advance(10_000);
     for (const peer of [submitter, donor, second]) {
-      expect(unwrap(await peer.kernel.bus.ask(queueContract, 'records', 'query', { job })).body.records).toEqual([]);
+      expect(
+        unwrap(await peer.kernel.bus.ask(queueContract, 'records', 'query', { job })).body.records,
+      ).toEqual([]);
       expect(peer.bugs).toEqual([]);
     }
   });
@@ -103,7 +123,8 @@ describe('a donor with one long part', () => {
       await group.clock.advance(2_000);
       const second = await group.start('second');
       await group.donate(second);
-      // Shedding starts about a second after the second donor joins, so this crashes before, during and after it.
+      // Shedding starts about a second after the second donor joins, so this crashes before, during
+      // and after it.
       await group.clock.advance(900 + 180 * seed);
       await group.crash(seed % 2 === 0 ? donor : second);
       const third = await group.start('third');

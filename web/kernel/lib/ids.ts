@@ -1,4 +1,5 @@
-// Branded ids. Each type has one function that makes it and checks its form; all other code trusts the type.
+// Branded ids. Each type has one function that makes it and checks its form; all other code trusts
+// the type.
 import { hexOf } from './bytes/bytes.ts';
 
 export declare const brand: unique symbol;
@@ -7,8 +8,9 @@ export type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 /** Ed25519 public key as 64 hex digits. */
 export type IdentityId = Brand<string, 'IdentityId'>;
 /**
- * One page load of a peer, and its address on the network: the first 32 hex digits of the identity's public key, a dash, and 16 random hex
- * digits. The prefix ties the peer to its identity: only that identity can sign for it.
+ * One page load of a peer, and its address on the network: the first 32 hex digits of the
+ * identity's public key, a dash, and 16 random hex digits. The prefix ties the peer to its
+ * identity: only that identity can sign for it.
  */
 export type PeerId = Brand<string, 'PeerId'>;
 /** The database of one browser profile: 32 random hex digits, chosen when the database is made. */
@@ -24,10 +26,16 @@ export type EventId = Brand<string, 'EventId'>;
 /** 32 hex digits, chosen by the directory. A tab without a network is a group of its own. */
 export type GroupId = Brand<string, 'GroupId'>;
 
-/** Valid ids are cached, since most recur. The cache is cleared when full, so that untrusted ids cannot pile up. */
+/**
+ * Valid ids are cached, since most recur. The cache is cleared when full, so that untrusted ids
+ * cannot pile up.
+ */
 const passedMax = 32_768;
 
-/** Creates a memoised test for this pattern. It takes 0.3 us for 64 digits, and each message has several ids, mostly the same as the previous message. */
+/**
+ * Creates a memoised test for this pattern. It takes 0.3 us for 64 digits, and each message has
+ * several ids, mostly the same as the previous message.
+ */
 function form(pattern: RegExp): (text: string) => boolean {
   const passed = new Set<string>();
   return (text) => {
@@ -44,7 +52,10 @@ export const isHex64 = hex(64);
 export const isHex32 = hex(32);
 export const isPeerId = form(/^[0-9a-f]{32}-[0-9a-f]{16}$/);
 
-function maker<T extends string>(name: string, fits: (text: string) => boolean): (text: string) => T {
+function maker<T extends string>(
+  name: string,
+  fits: (text: string) => boolean,
+): (text: string) => T {
   return (text) => {
     if (!fits(text)) throw new TypeError(`not a ${name}: ${text.slice(0, 80)}`);
     return text as T;

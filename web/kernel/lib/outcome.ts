@@ -18,13 +18,17 @@ export interface Fault {
   readonly code: FaultCode;
   /** A message for the user. */
   readonly message: string;
-  /** Set by the Storage port when it is full, so that freeing space helps. Never leaves this tab. */
+  /**
+   * Set by the Storage port when it is full, so that freeing space helps. Never leaves this tab.
+   */
   readonly full?: true;
   /** Set by the Storage port when it is permanently closed. Never leaves this tab. */
   readonly closed?: true;
 }
 
-export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly fault: Fault };
+export type Outcome<T> =
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly fault: Fault };
 
 export const success = <T>(value: T): Outcome<T> => ({ ok: true, value });
 export const failure = (code: FaultCode, message: string): { ok: false; fault: Fault } => ({

@@ -2,4 +2,8 @@
 import { decodeWire, encodeWireShared } from '../lib/encoding/wire-codec.ts';
 import type { Binding } from './binding.ts';
 
-export const msgpackBinding: Binding = { name: 'msgpack', encode: encodeWireShared, decode: decodeWire };
+export const msgpackBinding: Binding = {
+  name: 'msgpack',
+  encode: encodeWireShared,
+  decode: decodeWire,
+};

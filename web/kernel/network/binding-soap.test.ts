@@ -45,7 +45,10 @@ test.each(frames)('a frame round-trips as it does with msgpack: $t', (frame) => 
 test('a fault is a SOAP fault, and buffers are named in the header', () => {
   const textOf = (frame: Frame) => Buffer.from(soapBinding.encode(frame)).toString('ascii');
   const fault = readEnvelope(textOf(frames[2]!)).body[0]!;
-  expect([fault.name, fault.children.map(({ name }) => name)]).toEqual(['Fault', ['Code', 'Reason']]);
+  expect([fault.name, fault.children.map(({ name }) => name)]).toEqual([
+    'Fault',
+    ['Code', 'Reason'],
+  ]);
   expect(fault.children[0]!.children[0]!.text).toBe('env:Sender');
   const { header } = readEnvelope(textOf(request));
   expect(JSON.stringify(header)).toContain('70000');
@@ -57,7 +60,11 @@ test('decodes an envelope from another program, in UTF-8 and with other prefixes
       <s:Header><w:answer><w:map><w:entry><w:string>re</w:string><w:number>7</w:number></w:entry></w:map></w:answer></s:Header>
       <s:Body><w:body><w:string><![CDATA[Grüße]]></w:string></w:body></s:Body>
     </s:Envelope>`;
-  expect(soapBinding.decode(new TextEncoder().encode(text))).toEqual({ t: 'answer', re: 7, body: 'Grüße' });
+  expect(soapBinding.decode(new TextEncoder().encode(text))).toEqual({
+    t: 'answer',
+    re: 7,
+    body: 'Grüße',
+  });
 });
 
 test.each([
@@ -75,14 +82,23 @@ test.each([
 const shelfContract = contract({
   name: 'shelf',
   resources: {
-    things: { get: operation('member', v.strictObject({ data: bufferIndex }), v.strictObject({ data: bufferIndex, length: natural })) },
+    things: {
+      get: operation(
+        'member',
+        v.strictObject({ data: bufferIndex }),
+        v.strictObject({ data: bufferIndex, length: natural }),
+      ),
+    },
   },
   publishes: {},
 });
 const shelf: ServiceFactory<typeof shelfContract> = () => ({
   contract: shelfContract,
   handlers: {
-    things: { get: (_, { buffers: [given] }) => new WithBuffers({ data: 0, length: given!.length }, [given!.slice().reverse()]) },
+    things: {
+      get: (_, { buffers: [given] }) =>
+        new WithBuffers({ data: 0, length: given!.length }, [given!.slice().reverse()]),
+    },
   },
   start: () => undefined,
   stop: () => undefined,
@@ -95,10 +111,26 @@ test('a tab that lists SOAP uses it with one that does not, including buffers', 
     const clock = new VirtualClock();
     const net = new MemoryNetwork(clock, seededRandom('soap'));
     const start = (name: string, bindings?: readonly string[]) =>
-      clock.finish(testKernel({ name, clock, transport: net.transport(), services: { shelf }, ...(bindings && { bindings }) }));
+      clock.finish(
+        testKernel({
+          name,
+          clock,
+          transport: net.transport(),
+          services: { shelf },
+          ...(bindings && { bindings }),
+        }),
+      );
     const [ada, bob] = [await start('ada', ['soap']), await start('bob')];
     const given = Uint8Array.from({ length: 300_000 }, (_, i) => i % 251);
-    const answer = await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { data: 0 }, { peer: bob.self.peer, buffers: [given] }));
+    const answer = await clock.finish(
+      ada.bus.ask(
+        shelfContract,
+        'things',
+        'get',
+        { data: 0 },
+        { peer: bob.self.peer, buffers: [given] },
+      ),
+    );
     expect(answer).toMatchObject({ ok: true, value: { body: { length: 300_000 } } });
     expect(answer.ok && Buffer.compare(answer.value.buffers[0]!, given.slice().reverse())).toBe(0);
     expect(encode).toHaveBeenCalled();

@@ -1,6 +1,14 @@
-// Encodes a frame as a SOAP 1.2 envelope. The header has the routing fields and references to the buffers; the body has the message body or a SOAP fault.
+// Encodes a frame as a SOAP 1.2 envelope. The header has the routing fields and references to the
+// buffers; the body has the message body or a SOAP fault.
 import { bytesOfHex, concatBytes, hexOf } from '../lib/bytes/bytes.ts';
-import { child, envelope, escapeXml, readEnvelope, soapFault, type XmlElement } from '../lib/encoding/soap.ts';
+import {
+  child,
+  envelope,
+  escapeXml,
+  readEnvelope,
+  soapFault,
+  type XmlElement,
+} from '../lib/encoding/soap.ts';
 import { decodeWire } from '../lib/encoding/wire-codec.ts';
 import type { Frame } from '../protocol/transport/frame.ts';
 import type { Binding } from './binding.ts';
@@ -8,7 +16,14 @@ import type { Binding } from './binding.ts';
 const namespace = 'urn:lull:wire:1';
 const depthMax = 32;
 /** Faults caused by the sender; all others are attributed to the receiver. */
-const senderFaults = new Set(['unknown-uri', 'refused', 'malformed', 'too-large', 'not-found', 'conflict']);
+const senderFaults = new Set([
+  'unknown-uri',
+  'refused',
+  'malformed',
+  'too-large',
+  'not-found',
+  'conflict',
+]);
 
 export const soapBinding: Binding = {
   name: 'soap',
@@ -16,7 +31,13 @@ export const soapBinding: Binding = {
     const { t, ...fields } = frame as Frame & { readonly body?: unknown };
     const { body, code, message, ...header } = fields as Readonly<Record<string, unknown>>;
     const isFault = t === 'fault';
-    const rest = isFault ? header : { ...header, ...(code !== undefined && { code }), ...(message !== undefined && { message }) };
+    const rest = isFault
+      ? header
+      : {
+          ...header,
+          ...(code !== undefined && { code }),
+          ...(message !== undefined && { message }),
+        };
     const text = envelope(
       `<${t} xmlns="${namespace}">${encodeXml(rest, 0)}</${t}>`,
       isFault
@@ -64,7 +85,9 @@ function encodeXml(value: unknown, depth: number): string {
   if (depth > depthMax) throw new Error('The value is nested too deeply for SOAP.');
   switch (typeof value) {
     case 'string':
-      return unwritable.test(value) ? `<string units="${unitsOf(value)}"/>` : `<string>${escapeXml(value)}</string>`;
+      return unwritable.test(value)
+        ? `<string units="${unitsOf(value)}"/>`
+        : `<string>${escapeXml(value)}</string>`;
     case 'number':
       return `<number>${value}</number>`;
     case 'boolean':
@@ -72,10 +95,13 @@ function encodeXml(value: unknown, depth: number): string {
     case 'object':
       if (value === null) return '<null/>';
       if (value instanceof Uint8Array) return `<bytes>${hexOf(value)}</bytes>`;
-      if (Array.isArray(value)) return `<list>${value.map((one) => encodeXml(one ?? null, depth + 1)).join('')}</list>`;
+      if (Array.isArray(value))
+        return `<list>${value.map((one) => encodeXml(one ?? null, depth + 1)).join('')}</list>`;
       return `<map>${Object.entries(value)
         .filter(([, one]) => one !== undefined)
-        .map(([key, one]) => `<entry>${encodeXml(key, depth + 1)}${encodeXml(one, depth + 1)}</entry>`)
+        .map(
+          ([key, one]) => `<entry>${encodeXml(key, depth + 1)}${encodeXml(one, depth + 1)}</entry>`,
+        )
         .join('')}</map>`;
     case 'bigint':
     case 'function':
@@ -85,7 +111,8 @@ function encodeXml(value: unknown, depth: number): string {
   }
 }
 
-const unitsOf = (text: string) => Array.from({ length: text.length }, (_, at) => text.charCodeAt(at).toString(16)).join(' ');
+const unitsOf = (text: string) =>
+  Array.from({ length: text.length }, (_, at) => text.charCodeAt(at).toString(16)).join(' ');
 
 function decodeXml({ name, text, attributes, children }: XmlElement): unknown {
   switch (name) {
@@ -107,7 +134,9 @@ function decodeXml({ name, text, attributes, children }: XmlElement): unknown {
     case 'list':
       return children.map(decodeXml);
     case 'map':
-      return Object.fromEntries(children.map(({ children: [key, value] }) => [decodeXml(key!), decodeXml(value!)]));
+      return Object.fromEntries(
+        children.map(({ children: [key, value] }) => [decodeXml(key!), decodeXml(value!)]),
+      );
     default:
       throw new Error(`Unknown element <${name}>.`);
   }

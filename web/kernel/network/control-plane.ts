@@ -1,4 +1,5 @@
-// A link's control channel: ordered messages of up to `controlBytesMax`. Messages that exceed the channel's message size are fragmented. What the channel cannot take yet is queued, up to a limit.
+// A link's control channel: ordered messages of up to `controlBytesMax`. Messages that exceed the
+// channel's message size are fragmented. What the channel cannot take yet is queued, up to a limit.
 import { concatBytes } from '../lib/bytes/bytes.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
@@ -35,8 +36,14 @@ export class ControlPlane {
   /** Faults: 'too-large', 'overloaded'. */
   send(payload: Uint8Array): Outcome<void> {
     if (payload.length > controlBytesMax)
-      return failure('too-large', `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`);
-    if (this.#waiting.length >= outboundMessagesPerLinkMax || this.#waitingBytes + payload.length > outboundControlBytesMax) {
+      return failure(
+        'too-large',
+        `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`,
+      );
+    if (
+      this.#waiting.length >= outboundMessagesPerLinkMax ||
+      this.#waitingBytes + payload.length > outboundControlBytesMax
+    ) {
       return failure('overloaded', 'The send queue to the other tab is full.');
     }
     const fragmentBytes = this.channel.messageBytesMax - 1;
@@ -68,7 +75,8 @@ export class ControlPlane {
     const part = fragment.subarray(1);
     if (kind === fragmentLast && this.#fragments.length === 0) return this.listener.message(part);
     this.#fragmentsBytes += part.length;
-    if (this.#fragmentsBytes > controlBytesMax) return this.listener.garbage('a control message is too large');
+    if (this.#fragmentsBytes > controlBytesMax)
+      return this.listener.garbage('a control message is too large');
     this.#fragments.push(part);
     if (kind === fragmentMore) return;
     const payload = concatBytes(this.#fragments);

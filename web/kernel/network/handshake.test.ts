@@ -31,7 +31,12 @@ async function setUp(networks: readonly [string, string] = ['public', 'public'])
     const { identity } = platform.signer;
     return {
       platform,
-      self: { identity, network, peer: makePeerId(identity, platform.random.bytes(8)), group: () => groupId('0'.repeat(32)) },
+      self: {
+        identity,
+        network,
+        peer: makePeerId(identity, platform.random.bytes(8)),
+        group: () => groupId('0'.repeat(32)),
+      },
     };
   };
   const ada = tab('ada', networks[0]);
@@ -50,12 +55,20 @@ async function setUp(networks: readonly [string, string] = ['public', 'public'])
   return { clock, ada, bob, connect, shake };
 }
 
-const both = <T>(clock: VirtualClock, a: Promise<T>, b: Promise<T>) => clock.finish(Promise.all([a, b]));
-const faultOf = (outcome: Outcome<AuthenticatedLink>) => (outcome.ok ? 'proven' : `${outcome.fault.code}: ${outcome.fault.message}`);
+const both = <T>(clock: VirtualClock, a: Promise<T>, b: Promise<T>) =>
+  clock.finish(Promise.all([a, b]));
+const faultOf = (outcome: Outcome<AuthenticatedLink>) =>
+  outcome.ok ? 'proven' : `${outcome.fault.code}: ${outcome.fault.message}`;
 const sent = (tree: unknown) => Uint8Array.from([fragmentLast, ...encodeWire(tree)]);
 
 /** A hello as `signer` would send it over `link`, with optional falsified fields. */
-async function hello(link: Link, signer: Signer, self: Self, lies: Record<string, unknown> = {}, to: PeerId = link.remote) {
+async function hello(
+  link: Link,
+  signer: Signer,
+  self: Self,
+  lies: Record<string, unknown> = {},
+  to: PeerId = link.remote,
+) {
   const bytes = encodeWire({
     v: 1,
     vMin: 1,
@@ -69,7 +82,9 @@ async function hello(link: Link, signer: Signer, self: Self, lies: Record<string
   return sent({
     t: 'hello',
     hello: bytes,
-    proof: await signer.sign(proofBytes(link.binding, link.dialled ? 'dialler' : 'dialled', self.peer, to, bytes)),
+    proof: await signer.sign(
+      proofBytes(link.binding, link.dialled ? 'dialler' : 'dialled', self.peer, to, bytes),
+    ),
   });
 }
 
@@ -81,8 +96,14 @@ test('both sides authenticate each other, and agree on version and binding', asy
     shake(near, ada, { bindings: ['soap', 'msgpack'] }),
     shake(far, bob, { bindings: ['msgpack', 'soap'], versions: { v: 2, vMin: 1 } }),
   );
-  expect(a).toMatchObject({ ok: true, value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 1 } });
-  expect(b).toMatchObject({ ok: true, value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 1 } });
+  expect(a).toMatchObject({
+    ok: true,
+    value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 1 },
+  });
+  expect(b).toMatchObject({
+    ok: true,
+    value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 1 },
+  });
 });
 
 test('messages that arrive during the handshake are buffered in order', async () => {
@@ -108,13 +129,19 @@ test('another network is refused on both sides', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(['public', 'class 7b']);
   const [near, far] = await connect();
   const outcomes = await both(clock, shake(near, ada), shake(far, bob));
-  expect(outcomes.map(faultOf)).toEqual(Array(2).fill('refused: The other tab belongs to another network.'));
+  expect(outcomes.map(faultOf)).toEqual(
+    Array(2).fill('refused: The other tab belongs to another network.'),
+  );
 });
 
 test('without a common version, both sides report a readable reason', async () => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
-  const [a, b] = await both(clock, shake(near, ada), shake(far, bob, { versions: { v: 3, vMin: 2 } }));
+  const [a, b] = await both(
+    clock,
+    shake(near, ada),
+    shake(far, bob, { versions: { v: 3, vMin: 2 } }),
+  );
   expect(faultOf(a!)).toBe(
     'refused: The other tab speaks another protocol version (2 to 3; this one speaks 1). Reload this page to get the newer version.',
   );
@@ -140,35 +167,54 @@ test('a hello cannot be replayed on another link', async () => {
   const [second, far] = await connect();
   expect(equalBytes(first.binding, second.binding)).toBe(false);
   second.control.send(recorded);
-  expect(faultOf(await clock.finish(shake(far, bob)))).toBe('refused: The other tab could not prove its identity.');
+  expect(faultOf(await clock.finish(shake(far, bob)))).toBe(
+    'refused: The other tab could not prove its identity.',
+  );
 });
 
 test('a hello reflected to its sender is refused', async () => {
   const { clock, ada, connect, shake } = await setUp();
   const [near, far] = await connect();
   far.control.onMessage((message) => far.control.send(message));
-  expect(faultOf(await clock.finish(shake(near, ada)))).toBe('refused: The other tab has an unexpected peer id.');
+  expect(faultOf(await clock.finish(shake(near, ada)))).toBe(
+    'refused: The other tab has an unexpected peer id.',
+  );
 });
 
 test.each<[string, (ada: Tab, link: Link) => Promise<Uint8Array>]>([
   ['the identity of somebody else', (ada, link) => hello(link, testSigner('mallory'), ada.self)],
   [
     'an identity its peer id does not belong to',
-    (ada, link) => hello(link, testSigner('mallory'), ada.self, { identity: testSigner('mallory').identity }),
+    (ada, link) =>
+      hello(link, testSigner('mallory'), ada.self, { identity: testSigner('mallory').identity }),
   ],
   [
     'another peer id than it dialled with',
-    (ada, link) => hello(link, ada.platform.signer, { ...ada.self, peer: makePeerId(ada.self.identity, new Uint8Array(8)) }),
+    (ada, link) =>
+      hello(link, ada.platform.signer, {
+        ...ada.self,
+        peer: makePeerId(ada.self.identity, new Uint8Array(8)),
+      }),
   ],
   [
     'a proof meant for a third tab',
-    (ada, link) => hello(link, ada.platform.signer, ada.self, {}, makePeerId(testSigner('cyd').identity, new Uint8Array(8))),
+    (ada, link) =>
+      hello(
+        link,
+        ada.platform.signer,
+        ada.self,
+        {},
+        makePeerId(testSigner('cyd').identity, new Uint8Array(8)),
+      ),
   ],
 ])('a tab that comes with %s is refused', async (_, lie) => {
   const { clock, ada, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   near.control.send(await lie(ada, near));
-  const reasons = ['refused: The other tab could not prove its identity.', 'refused: The other tab has an unexpected peer id.'];
+  const reasons = [
+    'refused: The other tab could not prove its identity.',
+    'refused: The other tab has an unexpected peer id.',
+  ];
   expect(reasons).toContain(faultOf(await clock.finish(shake(far, bob))));
 });
 
@@ -176,14 +222,26 @@ test.each<[string, Uint8Array]>([
   ['nothing', new Uint8Array(0)],
   ['noise', Uint8Array.of(0, 193, 7, 7)],
   ['a piece of a hello', Uint8Array.of(1, 1)],
-  ['a hello without a version', sent({ t: 'hello', hello: encodeWire({ peer: 'me' }), proof: new Uint8Array(64) })],
-  ['a hello with fields of its own', sent({ t: 'hello', hello: encodeWire({ v: 1, vMin: 1, admin: true }), proof: new Uint8Array(64) })],
+  [
+    'a hello without a version',
+    sent({ t: 'hello', hello: encodeWire({ peer: 'me' }), proof: new Uint8Array(64) }),
+  ],
+  [
+    'a hello with fields of its own',
+    sent({
+      t: 'hello',
+      hello: encodeWire({ v: 1, vMin: 1, admin: true }),
+      proof: new Uint8Array(64),
+    }),
+  ],
   ['a request', sent({ t: 'request', id: 1 })],
 ])('%s instead of a hello is refused as malformed', async (_, message) => {
   const { clock, bob, connect, shake } = await setUp();
   const [near, far] = await connect();
   near.control.send(message);
-  expect(faultOf(await clock.finish(shake(far, bob)))).toMatch(/^malformed: The other tab does not speak Lull's protocol/);
+  expect(faultOf(await clock.finish(shake(far, bob)))).toMatch(
+    /^malformed: The other tab does not speak Lull's protocol/,
+  );
 });
 
 test('the handshake ends in time if the remote peer is silent, floods or disconnects', async () => {
@@ -205,9 +263,13 @@ test('the security manager can refuse a peer, which is notified', async () => {
   const heard: unknown[] = [];
   near.control.onMessage((message) => heard.push(decodeWire(message.subarray(1))));
   near.control.send(await hello(near, ada.platform.signer, ada.self));
-  expect(faultOf(await clock.finish(shake(far, bob, { admits: () => 'This identity may not take part here.' })))).toBe(
-    'refused: This identity may not take part here.',
-  );
+  expect(
+    faultOf(
+      await clock.finish(
+        shake(far, bob, { admits: () => 'This identity may not take part here.' }),
+      ),
+    ),
+  ).toBe('refused: This identity may not take part here.');
   await clock.advance(10);
   expect(heard.at(-1)).toMatchObject({ t: 'bye', code: 'refused' });
 });
@@ -215,22 +277,33 @@ test('the security manager can refuse a peer, which is notified', async () => {
 const networkKey = new Uint8Array(32).fill(7);
 const privateNetwork = ['a'.repeat(64), 'a'.repeat(64)] as const;
 
-/** A complete hello with a MAC under `key`, as `self` would send it over `link` in the remote role. */
+/**
+ * A complete hello with a MAC under `key`, as `self` would send it over `link` in the remote role.
+ */
 async function keyedHello(
   link: Link,
   { platform, self }: Tab,
   key: Uint8Array,
   role: 'dialler' | 'dialled' = link.dialled ? 'dialler' : 'dialled',
 ) {
-  const plainHello = decodeWire((await hello(link, platform.signer, self)).subarray(1)) as { hello: Uint8Array };
-  const mac = hmacSha256(key, macBytes(link.binding, role, self.peer, link.remote, plainHello.hello));
+  const plainHello = decodeWire((await hello(link, platform.signer, self)).subarray(1)) as {
+    hello: Uint8Array;
+  };
+  const mac = hmacSha256(
+    key,
+    macBytes(link.binding, role, self.peer, link.remote, plainHello.hello),
+  );
   return sent({ ...plainHello, mac });
 }
 
 test('two tabs with the key of a private network connect', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
   const [near, far] = await connect();
-  const [a, b] = await both(clock, shake(near, ada, { networkKey }), shake(far, bob, { networkKey }));
+  const [a, b] = await both(
+    clock,
+    shake(near, ada, { networkKey }),
+    shake(far, bob, { networkKey }),
+  );
   expect(a).toMatchObject({ ok: true, value: { peer: bob.self.peer } });
   expect(b).toMatchObject({ ok: true, value: { peer: ada.self.peer } });
 });
@@ -240,15 +313,26 @@ const noKey = 'refused: The other tab could not prove that it has the key of thi
 test.each<[string, Uint8Array | undefined]>([
   ['another key', new Uint8Array(32).fill(8)],
   ['no key', undefined],
-])('a peer that claims a private network and has %s is refused, whichever side dialled', async (_, theirs) => {
-  const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
-  const [near, far] = await connect();
-  const [, b] = await both(clock, shake(near, ada, { networkKey: theirs }), shake(far, bob, { networkKey }));
-  expect(faultOf(b!)).toBe(noKey);
-  const [second, other] = await connect();
-  const [a] = await both(clock, shake(second, ada, { networkKey }), shake(other, bob, { networkKey: theirs }));
-  expect(faultOf(a!)).toMatch(/^refused/);
-});
+])(
+  'a peer that claims a private network and has %s is refused, whichever side dialled',
+  async (_, theirs) => {
+    const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
+    const [near, far] = await connect();
+    const [, b] = await both(
+      clock,
+      shake(near, ada, { networkKey: theirs }),
+      shake(far, bob, { networkKey }),
+    );
+    expect(faultOf(b!)).toBe(noKey);
+    const [second, other] = await connect();
+    const [a] = await both(
+      clock,
+      shake(second, ada, { networkKey }),
+      shake(other, bob, { networkKey: theirs }),
+    );
+    expect(faultOf(a!)).toMatch(/^refused/);
+  },
+);
 
 test('a dialled tab in a private network reveals nothing to a peer without the key', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
@@ -264,10 +348,14 @@ test('a dialled tab in a private network reveals nothing to a peer without the k
 test('a MAC cannot be replayed on another link or in the other role', async () => {
   const { clock, ada, bob, connect, shake } = await setUp(privateNetwork);
   const [first] = await connect();
-  const recorded = decodeWire((await keyedHello(first, ada, networkKey)).subarray(1)) as { mac: Uint8Array };
+  const recorded = decodeWire((await keyedHello(first, ada, networkKey)).subarray(1)) as {
+    mac: Uint8Array;
+  };
   const [second, far] = await connect();
   // A valid proof for this link, from an attacker who stole the identity but not the network key.
-  const fresh = decodeWire((await hello(second, ada.platform.signer, ada.self)).subarray(1)) as object;
+  const fresh = decodeWire(
+    (await hello(second, ada.platform.signer, ada.self)).subarray(1),
+  ) as object;
   second.control.send(sent({ ...fresh, mac: recorded.mac }));
   expect(faultOf(await clock.finish(shake(far, bob, { networkKey })))).toBe(noKey);
   const [third, thirdFar] = await connect();

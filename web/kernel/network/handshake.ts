@@ -1,16 +1,26 @@
-// Authenticates the other end of a link. Each side immediately sends a signed hello. The signature covers the channel binding (both DTLS fingerprints), the role and both addresses, so it cannot be replayed on another link, to another peer, or in the other direction.
+// Authenticates the other end of a link. Each side immediately sends a signed hello. The signature
+// covers the channel binding (both DTLS fingerprints), the role and both addresses, so it cannot be
+// replayed on another link, to another peer, or in the other direction.
 //
 //     opened --hello sent--> waiting --remote hello--> verifying --> authenticated
 //                               \-- bye, invalid data, mismatch, close, timeout --> refused (bye sent, with the reason)
 //
-// In a private network each hello also carries a MAC over the same data, made with the network key. The dialled side reveals nothing about itself until the dialler has proved that it has the key.
+// In a private network each hello also carries a MAC over the same data, made with the network key.
+// The dialled side reveals nothing about itself until the dialler has proved that it has the key.
 import { equalBytes } from '../lib/bytes/bytes.ts';
 import { hmacSha256 } from '../lib/identity/hmac.ts';
 import { peerBelongsTo, type IdentityId, type PeerId, type StoreId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import { parse } from '../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
-import { byeGraceMs, handshakeTimeoutMs, preHandshakeBytesMax, preHandshakeMessagesMax, wireVersion, wireVersionMin } from '../limits.ts';
+import {
+  byeGraceMs,
+  handshakeTimeoutMs,
+  preHandshakeBytesMax,
+  preHandshakeMessagesMax,
+  wireVersion,
+  wireVersionMin,
+} from '../limits.ts';
 import type { Link, Platform } from '../platform.ts';
 import {
   byeSchema,
@@ -56,7 +66,10 @@ type Refusal = {
   /** The remote peer refused, so no bye is sent. */ readonly theirs?: true;
 };
 
-/** Buffers a channel's messages, up to a limit, until a listener is attached. A tab has many links, so this is the only handshake state that lives as long as the link. */
+/**
+ * Buffers a channel's messages, up to a limit, until a listener is attached. A tab has many links,
+ * so this is the only handshake state that lives as long as the link.
+ */
 class EarlyMessageBuffer {
   #bytes = 0;
   #held: Uint8Array[] | undefined;
@@ -77,7 +90,8 @@ class EarlyMessageBuffer {
     }
     this.#bytes += message.length;
     this.#held ??= [];
-    if (this.#bytes > preHandshakeBytesMax || this.#held.length >= preHandshakeMessagesMax) return this.flooded?.();
+    if (this.#bytes > preHandshakeBytesMax || this.#held.length >= preHandshakeMessagesMax)
+      return this.flooded?.();
     this.#held.push(message);
   }
 
@@ -90,7 +104,10 @@ class EarlyMessageBuffer {
   }
 }
 
-/** Forwards the link's close event until it is detached, so that the link does not retain the handshake's closures. */
+/**
+ * Forwards the link's close event until it is detached, so that the link does not retain the
+ * handshake's closures.
+ */
 class CloseNotifier {
   constructor(private notify: (() => void) | undefined) {}
 
@@ -103,14 +120,27 @@ class CloseNotifier {
   }
 }
 
-function attachListeners(link: Link, control: EarlyMessageBuffer, data: EarlyMessageBuffer, ending: CloseNotifier): void {
+function attachListeners(
+  link: Link,
+  control: EarlyMessageBuffer,
+  data: EarlyMessageBuffer,
+  ending: CloseNotifier,
+): void {
   link.onClose(() => ending.onClosed());
   link.data.onMessage((message) => data.receive(message));
   link.control.onMessage((message) => control.receive(message));
 }
 
-/** Never rejects. Faults: 'refused' (wrong version, network or identity; the message says which), 'malformed', 'too-late', 'unreachable' (the link closed). After a fault the link is closed. */
-export function handshake(link: Link, platform: Platform, self: Self, options: HandshakeOptions): Promise<Outcome<AuthenticatedLink>> {
+/**
+ * Never rejects. Faults: 'refused' (wrong version, network or identity; the message says which),
+ * 'malformed', 'too-late', 'unreachable' (the link closed). After a fault the link is closed.
+ */
+export function handshake(
+  link: Link,
+  platform: Platform,
+  self: Self,
+  options: HandshakeOptions,
+): Promise<Outcome<AuthenticatedLink>> {
   return new Promise((resolve) => {
     let settled = false;
     const settle = (outcome: Outcome<AuthenticatedLink>) => {
@@ -122,18 +152,26 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
       return true;
     };
     const refuse = ({ code, sentence, theirs }: Refusal) => {
-      const kind = code === 'malformed' || code === 'too-late' || code === 'overloaded' ? code : 'refused';
+      const kind =
+        code === 'malformed' || code === 'too-late' || code === 'overloaded' ? code : 'refused';
       if (!settle(failure(kind, sentence))) return;
       if (theirs) link.close();
       else sendBye(link, platform, code, sentence);
     };
-    const flooded = () => refuse({ code: 'overloaded', sentence: 'The other tab sent too much data before the handshake completed.' });
+    const flooded = () =>
+      refuse({
+        code: 'overloaded',
+        sentence: 'The other tab sent too much data before the handshake completed.',
+      });
     const onFirstMessage = (message: Uint8Array) => {
       verifyHello(message, link, platform, self, options).then(
         (verdict) => {
           if (!verdict.ok) return refuse(verdict.refusal);
           admitted();
-          const listen = (toControl: (message: Uint8Array) => void, toData: (message: Uint8Array) => void) => {
+          const listen = (
+            toControl: (message: Uint8Array) => void,
+            toData: (message: Uint8Array) => void,
+          ) => {
             control.listen(toControl);
             data.listen(toData);
           };
@@ -150,11 +188,18 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
     const data = new EarlyMessageBuffer(flooded);
     let admitted: () => void = () => undefined;
     const waitsForDialler = options.networkKey !== undefined && !link.dialled;
-    const diallerVerified = waitsForDialler ? new Promise<void>((resolve) => (admitted = resolve)) : undefined;
+    const diallerVerified = waitsForDialler
+      ? new Promise<void>((resolve) => (admitted = resolve))
+      : undefined;
     const cancelTimer = platform.clock.after(handshakeTimeoutMs, () =>
-      refuse({ code: 'too-late', sentence: 'The other tab did not complete the handshake in time.' }),
+      refuse({
+        code: 'too-late',
+        sentence: 'The other tab did not complete the handshake in time.',
+      }),
     );
-    const ending = new CloseNotifier(() => settle(failure('unreachable', 'The link closed during the handshake.')));
+    const ending = new CloseNotifier(() =>
+      settle(failure('unreachable', 'The link closed during the handshake.')),
+    );
     attachListeners(link, control, data, ending);
     const sign = () => signHello(link, platform, self, options);
     const helloSent = (diallerVerified === undefined ? sign() : diallerVerified.then(sign)).then(
@@ -169,7 +214,12 @@ export function handshake(link: Link, platform: Platform, self: Self, options: H
   });
 }
 
-async function signHello(link: Link, platform: Platform, self: Self, options: HandshakeOptions): Promise<Uint8Array> {
+async function signHello(
+  link: Link,
+  platform: Platform,
+  self: Self,
+  options: HandshakeOptions,
+): Promise<Uint8Array> {
   const hello = encodeWire({
     v: options.versions?.v ?? wireVersion,
     vMin: options.versions?.vMin ?? wireVersionMin,
@@ -180,17 +230,27 @@ async function signHello(link: Link, platform: Platform, self: Self, options: Ha
     bindings: [...options.bindings],
   } satisfies Hello);
   const role = link.dialled ? 'dialler' : 'dialled';
-  const proof = await platform.signer.sign(proofBytes(link.binding, role, self.peer, link.remote, hello));
-  if (options.networkKey === undefined) return asSingleFragment(encodeWire({ t: 'hello', hello, proof }));
-  const mac = hmacSha256(options.networkKey, macBytes(link.binding, role, self.peer, link.remote, hello));
+  const proof = await platform.signer.sign(
+    proofBytes(link.binding, role, self.peer, link.remote, hello),
+  );
+  if (options.networkKey === undefined)
+    return asSingleFragment(encodeWire({ t: 'hello', hello, proof }));
+  const mac = hmacSha256(
+    options.networkKey,
+    macBytes(link.binding, role, self.peer, link.remote, hello),
+  );
   return asSingleFragment(encodeWire({ t: 'hello', hello, proof, mac }));
 }
 
 type HelloVerdict =
   | { readonly ok: true; readonly proven: Omit<AuthenticatedLink, 'listen'> }
   | { readonly ok: false; readonly refusal: Refusal };
-const refused = (code: ByeCode, sentence: string): HelloVerdict => ({ ok: false, refusal: { code, sentence } });
-const protocolViolation = (reason: string) => refused('malformed', `The other tab does not speak Lull's protocol: ${reason}.`);
+const refused = (code: ByeCode, sentence: string): HelloVerdict => ({
+  ok: false,
+  refusal: { code, sentence },
+});
+const protocolViolation = (reason: string) =>
+  refused('malformed', `The other tab does not speak Lull's protocol: ${reason}.`);
 
 async function verifyHello(
   message: Uint8Array,
@@ -203,7 +263,11 @@ async function verifyHello(
   const signed = parse(signedHelloSchema, tree);
   if (!signed.success) {
     const bye = parse(byeSchema, tree);
-    if (bye.success) return { ok: false, refusal: { code: bye.output.code, sentence: formatByeReason(bye.output), theirs: true } };
+    if (bye.success)
+      return {
+        ok: false,
+        refusal: { code: bye.output.code, sentence: formatByeReason(bye.output), theirs: true },
+      };
     return protocolViolation('its first message is not a hello');
   }
 
@@ -215,7 +279,10 @@ async function verifyHello(
   const { v: newest, vMin: oldest } = { v: wireVersion, vMin: wireVersionMin, ...options.versions };
   const version = Math.min(newest, range.output.v);
   if (version < Math.max(oldest, range.output.vMin)) {
-    const older = range.output.v < newest ? 'The other tab is older: it should be reloaded.' : 'Reload this page to get the newer version.';
+    const older =
+      range.output.v < newest
+        ? 'The other tab is older: it should be reloaded.'
+        : 'Reload this page to get the newer version.';
     const ours = `this one speaks ${formatVersions(oldest, newest)}`;
     return refused(
       'version',
@@ -224,8 +291,13 @@ async function verifyHello(
   }
   if (!parsed.success) return protocolViolation(`its hello is invalid (${parsed.message})`);
   const hello = parsed.output;
-  if (hello.network !== self.network) return refused('network', 'The other tab belongs to another network.');
-  if (hello.peer === self.peer || hello.peer !== link.remote || !peerBelongsTo(hello.peer, hello.identity)) {
+  if (hello.network !== self.network)
+    return refused('network', 'The other tab belongs to another network.');
+  if (
+    hello.peer === self.peer ||
+    hello.peer !== link.remote ||
+    !peerBelongsTo(hello.peer, hello.identity)
+  ) {
     return refused('identity', 'The other tab has an unexpected peer id.');
   }
   const role = link.dialled ? 'dialled' : 'dialler';
@@ -233,19 +305,29 @@ async function verifyHello(
     const covered = macBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
     const expectedMac = hmacSha256(options.networkKey, covered);
     if (signed.output.mac === undefined || !equalBytes(signed.output.mac, expectedMac))
-      return refused('network', 'The other tab could not prove that it has the key of this network.');
+      return refused(
+        'network',
+        'The other tab could not prove that it has the key of this network.',
+      );
   }
   const bytes = proofBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
   if (!(await platform.signer.verify(hello.identity, bytes, signed.output.proof)))
     return refused('identity', 'The other tab could not prove its identity.');
   const why = options.admits(hello.identity);
   if (why !== undefined) return refused('refused', why);
-  const binding = link.dialled ? chooseBinding(options.bindings, hello.bindings) : chooseBinding(hello.bindings, options.bindings);
-  if (binding === undefined) return refused('version', 'The other tab and this one have no message encoding in common.');
-  return { ok: true, proven: { peer: hello.peer, identity: hello.identity, store: hello.store, binding, version } };
+  const binding = link.dialled
+    ? chooseBinding(options.bindings, hello.bindings)
+    : chooseBinding(hello.bindings, options.bindings);
+  if (binding === undefined)
+    return refused('version', 'The other tab and this one have no message encoding in common.');
+  return {
+    ok: true,
+    proven: { peer: hello.peer, identity: hello.identity, store: hello.store, binding, version },
+  };
 }
 
-const formatVersions = (oldest: number, newest: number) => (oldest === newest ? `${newest}` : `${oldest} to ${newest}`);
+const formatVersions = (oldest: number, newest: number) =>
+  oldest === newest ? `${newest}` : `${oldest} to ${newest}`;
 
 const asSingleFragment = (bytes: Uint8Array) => {
   const piece = new Uint8Array(1 + bytes.length);
@@ -254,7 +336,9 @@ const asSingleFragment = (bytes: Uint8Array) => {
   return piece;
 };
 
-/** The message for a bye from the remote peer. Its own text is untrusted, so only its code is used. */
+/**
+ * The message for a bye from the remote peer. Its own text is untrusted, so only its code is used.
+ */
 export function formatByeReason(bye: Bye): string {
   switch (bye.code) {
     case 'version':
@@ -280,6 +364,10 @@ export function formatByeReason(bye: Bye): string {
 
 /** Sends the reason, and closes the link after a grace period. */
 export function sendBye(link: Link, platform: Platform, code: ByeCode, sentence: string): void {
-  link.control.send(asSingleFragment(encodeWire({ t: 'bye', code, sentence: sentence.slice(0, 300) } satisfies Bye)));
+  link.control.send(
+    asSingleFragment(
+      encodeWire({ t: 'bye', code, sentence: sentence.slice(0, 300) } satisfies Bye),
+    ),
+  );
   platform.clock.after(byeGraceMs, () => link.close());
 }

@@ -1,4 +1,5 @@
-// Reassembly of chunks into buffers: in any order of announcements and chunks, and without a copy if one chunk is the entire buffer.
+// Reassembly of chunks into buffers: in any order of announcements and chunks, and without a copy
+// if one chunk is the entire buffer.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { equalBytes } from '../lib/bytes/bytes.ts';
@@ -11,21 +12,33 @@ function world() {
   return { garbage, budget, data: new InboundData(budget, (reason) => garbage.push(reason)) };
 }
 
-const numbered = (lengths: readonly number[]) => lengths.map((length, n) => Uint8Array.from({ length }, (_, i) => 31 * n + i));
+const numbered = (lengths: readonly number[]) =>
+  lengths.map((length, n) => Uint8Array.from({ length }, (_, i) => 31 * n + i));
 
 /** The messages that carry `buffers`, each in its own memory, as a channel delivers them. */
-const messagesOf = (transfer: number, buffers: readonly Uint8Array[], payloadBytes: number): Uint8Array[] =>
+const messagesOf = (
+  transfer: number,
+  buffers: readonly Uint8Array[],
+  payloadBytes: number,
+): Uint8Array[] =>
   buffers.flatMap((bytes, buffer) =>
     Array.from({ length: Math.ceil(bytes.length / payloadBytes) }, (_, i) => {
       const offset = i * payloadBytes;
-      return encodeChunk({ transfer, buffer, offset, payload: bytes.subarray(offset, offset + payloadBytes) });
+      return encodeChunk({
+        transfer,
+        buffer,
+        offset,
+        payload: bytes.subarray(offset, offset + payloadBytes),
+      });
     }),
   );
 
 test('reassembles buffers however they are chunked, even if chunks precede their announcement', () => {
   fc.assert(
     fc.property(
-      fc.array(fc.nat({ max: 40 }), { minLength: 1, maxLength: 6 }).filter((lengths) => lengths.some((length) => length > 0)),
+      fc
+        .array(fc.nat({ max: 40 }), { minLength: 1, maxLength: 6 })
+        .filter((lengths) => lengths.some((length) => length > 0)),
       fc.integer({ min: 1, max: 45 }),
       fc.nat({ max: 20 }),
       (lengths, payloadBytes, ahead) => {
@@ -56,14 +69,21 @@ test('a single-chunk buffer is not copied, and no two buffers share memory', () 
   data.admit(1, [8, 8, 20, 8], (whole) => (come = whole));
   for (const message of messages) data.receive(message);
   expect(come).toEqual(buffers);
-  expect([0, 1, 3].map((i) => messages.some(({ buffer }) => buffer === come[i]!.buffer))).toEqual([true, true, true]);
+  expect([0, 1, 3].map((i) => messages.some(({ buffer }) => buffer === come[i]!.buffer))).toEqual([
+    true,
+    true,
+    true,
+  ]);
   expect(new Set(come.map(({ buffer }) => buffer)).size).toBe(4);
 });
 
 test('releases capacity when a transfer completes, is refused or is dropped', () => {
   const { data, budget } = world();
   data.admit(1, [600_000], () => undefined);
-  expect(data.admit(2, [600_000], () => undefined)).toMatchObject({ ok: false, fault: { code: 'overloaded' } });
+  expect(data.admit(2, [600_000], () => undefined)).toMatchObject({
+    ok: false,
+    fault: { code: 'overloaded' },
+  });
   data.drop(1);
   data.admit(3, [3, 5], () => undefined);
   for (const message of messagesOf(3, numbered([3, 5]), 8)) data.receive(message);

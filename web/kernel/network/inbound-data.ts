@@ -1,4 +1,6 @@
-// The receiving half of a link's data plane. It writes chunks directly into buffers of the announced lengths. The two channels are not ordered relative to each other, so up to `eagerBytesMax` of chunks may arrive before their announcement.
+// The receiving half of a link's data plane. It writes chunks directly into buffers of the
+// announced lengths. The two channels are not ordered relative to each other, so up to
+// `eagerBytesMax` of chunks may arrive before their announcement.
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import { eagerBytesMax, inboundBytesPerLinkMax } from '../limits.ts';
 import { decodeChunk, type Chunk } from '../protocol/transport/frame.ts';
@@ -34,8 +36,8 @@ export class InboundData {
   #early: Chunk[] = [];
   #earlyBytes = 0;
   /**
-   * Transfers are numbered in the order in which they are announced. A chunk with a higher number is early; one with a lower number that is
-   * not open is late.
+   * Transfers are numbered in the order in which they are announced. A chunk with a higher number
+   * is early; one with a lower number that is not open is late.
    */
   #announced = 0;
 
@@ -55,8 +57,15 @@ export class InboundData {
     this.#takeEarly(number);
   }
 
-  /** Reserves capacity for a transfer and calls `done` with its buffers, possibly synchronously. The caller has checked the lengths. Fault: 'overloaded', after which its chunks are dropped. */
-  admit(number: number, lengths: readonly number[], done: (buffers: readonly Uint8Array[]) => void): Outcome<void> {
+  /**
+   * Reserves capacity for a transfer and calls `done` with its buffers, possibly synchronously. The
+   * caller has checked the lengths. Fault: 'overloaded', after which its chunks are dropped.
+   */
+  admit(
+    number: number,
+    lengths: readonly number[],
+    done: (buffers: readonly Uint8Array[]) => void,
+  ): Outcome<void> {
     const bytes = lengths.reduce((sum, length) => sum + length, 0);
     if (this.#bytes + bytes > inboundBytesPerLinkMax || !this.budget.tryReserve(bytes)) {
       this.skip(number);
@@ -85,7 +94,8 @@ export class InboundData {
     if (chunk === undefined) return this.onProtocolError('a data message is not a valid chunk');
     if (chunk.transfer <= this.#announced) return this.#writeChunk(chunk);
     this.#earlyBytes += chunk.payload.length;
-    if (this.#earlyBytes > eagerBytesMax) return this.onProtocolError('too much data arrived before its announcement');
+    if (this.#earlyBytes > eagerBytesMax)
+      return this.onProtocolError('too much data arrived before its announcement');
     this.#early.push(chunk);
   }
 

@@ -1,4 +1,5 @@
-// Estimates the tab's download bandwidth as the recent peak of bytes received in one second, over all links.
+// Estimates the tab's download bandwidth as the recent peak of bytes received in one second, over
+// all links.
 import type { Clock } from '../platform.ts';
 
 const secondMs = 1_000;

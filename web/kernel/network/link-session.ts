@@ -1,4 +1,5 @@
-// One authenticated link: frames on the control channel, buffers on the data channel. A protocol violation closes the link with a reason and has no other effect.
+// One authenticated link: frames on the control channel, buffers on the data channel. A protocol
+// violation closes the link with a reason and has no other effect.
 //
 //     open --another link is preferred--> retiring --idle--> closed
 //       \--- bye, protocol error, flood, link closed ---------^
@@ -20,11 +21,23 @@ import {
   retireMsMax,
 } from '../limits.ts';
 import type { Link, Platform } from '../platform.ts';
-import { frameSchema, neighboursMax, type CallFrame, type Frame, type RelayFrame } from '../protocol/transport/frame.ts';
+import {
+  frameSchema,
+  neighboursMax,
+  type CallFrame,
+  type Frame,
+  type RelayFrame,
+} from '../protocol/transport/frame.ts';
 import type { Bye, ByeCode } from '../protocol/transport/hello.ts';
 import { natural, positive } from '../protocol/schemas.ts';
 import type { Binding } from './binding.ts';
-import type { RpcCalls, SendHandle, FrameCarrier, IncomingFrame, TransferCounters } from './rpc-calls.ts';
+import type {
+  RpcCalls,
+  SendHandle,
+  FrameCarrier,
+  IncomingFrame,
+  TransferCounters,
+} from './rpc-calls.ts';
 import { ControlPlane } from './control-plane.ts';
 import type { AuthenticatedLink } from './handshake.ts';
 import { InboundData, type InboundBudget } from './inbound-data.ts';
@@ -32,7 +45,10 @@ import type { InboundRate } from './inbound-rate.ts';
 import { OutboundData } from './outbound-data.ts';
 import { progressBytesPerMsMin } from './stall-timeout.ts';
 
-/** For this long after its last control message, incoming data counts as a sign of life, because the peer's messages may be queued behind it. */
+/**
+ * For this long after its last control message, incoming data counts as a sign of life, because the
+ * peer's messages may be queued behind it.
+ */
 const dataProvesLivenessMs = 6_000;
 
 /** Why a link closed: the remote peer's bye, or a local error; neither if it simply closed. */
@@ -103,11 +119,23 @@ export class LinkSession implements FrameCarrier {
     this.openedAt = this.#heardAt = this.#usedAt = clock.now();
     this.openedAtWall = clock.wall();
     const nowMs = () => clock.now();
-    this.#frames = new TokenBucket({ perSecond: framesPerLinkPerSecondMax, burst: framesPerLinkBurstMax }, nowMs);
-    this.relayFrames = new TokenBucket({ perSecond: relayFramesPerSecondMax, burst: 2 * relayFramesPerSecondMax }, nowMs);
-    this.relayBytes = new TokenBucket({ perSecond: relayBytesPerSecondMax, burst: relayBytesMax }, nowMs);
+    this.#frames = new TokenBucket(
+      { perSecond: framesPerLinkPerSecondMax, burst: framesPerLinkBurstMax },
+      nowMs,
+    );
+    this.relayFrames = new TokenBucket(
+      { perSecond: relayFramesPerSecondMax, burst: 2 * relayFramesPerSecondMax },
+      nowMs,
+    );
+    this.relayBytes = new TokenBucket(
+      { perSecond: relayBytesPerSecondMax, burst: relayBytesMax },
+      nowMs,
+    );
     const garbage = (reason: string) => this.#onProtocolError(reason);
-    this.#control = new ControlPlane(link.control, { message: (payload) => this.#receive(payload), garbage });
+    this.#control = new ControlPlane(link.control, {
+      message: (payload) => this.#receive(payload),
+      garbage,
+    });
     this.#inbound = new InboundData(host.budget, garbage);
     link.onClose(() => this.#end({}));
   }
@@ -137,7 +165,10 @@ export class LinkSession implements FrameCarrier {
     const [heardMsAgo, dataMsAgo] = [now - this.#heardAt, now - this.#dataAt];
     // A browser keeps draining its channel even if the page is frozen.
     const isHeard = heardMsAgo <= dataProvesLivenessMs;
-    return { heardMsAgo: isHeard ? Math.min(heardMsAgo, dataMsAgo) : heardMsAgo, dataMsAgo: dataMsAgo === Infinity ? null : dataMsAgo };
+    return {
+      heardMsAgo: isHeard ? Math.min(heardMsAgo, dataMsAgo) : heardMsAgo,
+      dataMsAgo: dataMsAgo === Infinity ? null : dataMsAgo,
+    };
   }
 
   /** When the link last carried anything but routing updates. */
@@ -148,7 +179,10 @@ export class LinkSession implements FrameCarrier {
   /** Whether closing the link would interrupt a call or a transfer. */
   get busy(): boolean {
     return (
-      this.host.calls.uses(this) || this.#outboundData?.idle === false || this.#incoming.size > 0 || this.link.data.bufferedBytes() > 0
+      this.host.calls.uses(this) ||
+      this.#outboundData?.idle === false ||
+      this.#incoming.size > 0 ||
+      this.link.data.bufferedBytes() > 0
     );
   }
 
@@ -180,13 +214,16 @@ export class LinkSession implements FrameCarrier {
 
   /** Sends one frame. Returns a fault if that is not possible. */
   send(frame: Frame): Fault | undefined {
-    if (this.#state === 'closed') return failure('unreachable', 'The link to the other tab is closed.').fault;
+    if (this.#state === 'closed')
+      return failure('unreachable', 'The link to the other tab is closed.').fault;
     let bytes: Uint8Array;
     try {
       bytes = this.codec.encode(frame);
     } catch (error) {
-      return failure('malformed', `The message cannot be encoded: ${error instanceof Error ? error.message : 'it is not plain data'}`)
-        .fault;
+      return failure(
+        'malformed',
+        `The message cannot be encoded: ${error instanceof Error ? error.message : 'it is not plain data'}`,
+      ).fault;
     }
     const sent = this.#control.send(bytes);
     if (!sent.ok) return sent.fault;
@@ -195,7 +232,10 @@ export class LinkSession implements FrameCarrier {
     return undefined;
   }
 
-  /** Advertises how this tab's neighbours (`now`) have changed since the last advertisement. With `needs`, only if it holds for at least one new neighbour. */
+  /**
+   * Advertises how this tab's neighbours (`now`) have changed since the last advertisement. With
+   * `needs`, only if it holds for at least one new neighbour.
+   */
   advertiseNeighbours(now: ReadonlySet<PeerId>, needs?: (peer: PeerId) => boolean): void {
     const advertised = this.#advertised;
     const fresh = [...now].filter((peer) => peer !== this.peer && !advertised.has(peer));
@@ -203,10 +243,14 @@ export class LinkSession implements FrameCarrier {
     const gone = [...advertised].filter((peer) => peer !== this.peer && !now.has(peer));
     const changed = fresh.length + gone.length > 0;
     // If sending fails, the difference is included in the next advertisement.
-    if (!changed || this.send({ t: 'neighbours', peers: fresh, gone }) === undefined) this.#advertised = now;
+    if (!changed || this.send({ t: 'neighbours', peers: fresh, gone }) === undefined)
+      this.#advertised = now;
   }
 
-  /** The remote peer has just learnt that there is no link to `peer` here, so a new one must be advertised again. */
+  /**
+   * The remote peer has just learnt that there is no link to `peer` here, so a new one must be
+   * advertised again.
+   */
   withdrawNeighbour(peer: PeerId): void {
     this.#advertised = new Set([...this.#advertised].filter((other) => other !== peer));
   }
@@ -243,7 +287,8 @@ export class LinkSession implements FrameCarrier {
     let seen = moved();
     const check = () => {
       if (this.#state !== 'retiring') return;
-      if (moved() - seen >= retireEveryMs * progressBytesPerMsMin) endsAt = clock.now() + retireMsMax;
+      if (moved() - seen >= retireEveryMs * progressBytesPerMsMin)
+        endsAt = clock.now() + retireMsMax;
       seen = moved();
       if (this.busy && clock.now() < endsAt) clock.after(retireEveryMs, check);
       else this.close('duplicate', 'The link duplicates another link to the same tab.');
@@ -278,14 +323,16 @@ export class LinkSession implements FrameCarrier {
   }
 
   #receive(payload: Uint8Array): void {
-    if (!this.#frames.take()) return this.close('overloaded', 'The other tab exceeded the message rate limit.');
+    if (!this.#frames.take())
+      return this.close('overloaded', 'The other tab exceeded the message rate limit.');
     const tree = this.codec.decode(payload);
     const parsed = parse(frameSchema, tree);
     if (!parsed.success) {
       const request = parse(requestStub, tree);
       if (!request.success) return this.#onProtocolError(parsed.message);
       // The request's id is readable, so it gets a fault and the link stays open.
-      if (request.output.transfer > 0 && this.#inbound.mayAnnounce(request.output.transfer)) this.#inbound.skip(request.output.transfer);
+      if (request.output.transfer > 0 && this.#inbound.mayAnnounce(request.output.transfer))
+        this.#inbound.skip(request.output.transfer);
       return this.host.calls.refuse(request.output.id, this, {
         code: 'malformed',
         message: `Invalid request header: ${parsed.message}`,
@@ -312,10 +359,14 @@ export class LinkSession implements FrameCarrier {
       case 'neighbours':
         for (const peer of frame.gone) this.neighbours.delete(peer);
         for (const peer of frame.peers) this.neighbours.add(peer);
-        if (this.neighbours.size > neighboursMax) this.#onProtocolError('too many neighbours were advertised');
+        if (this.neighbours.size > neighboursMax)
+          this.#onProtocolError('too many neighbours were advertised');
         return;
       case 'unrelayed':
-        return this.host.unrelayed(this, frame.counter, { code: frame.code, message: frame.message });
+        return this.host.unrelayed(this, frame.counter, {
+          code: frame.code,
+          message: frame.message,
+        });
       case 'bye':
         this.#end({ bye: frame });
         return this.link.close();
@@ -324,7 +375,10 @@ export class LinkSession implements FrameCarrier {
 
   /** Admits or declines a frame's buffers, and notifies the sender. */
   #receiveWithBuffers(
-    { buffers = [], transfer = 0 }: { readonly buffers?: readonly number[] | undefined; readonly transfer?: number | undefined },
+    {
+      buffers = [],
+      transfer = 0,
+    }: { readonly buffers?: readonly number[] | undefined; readonly transfer?: number | undefined },
     begin: () => IncomingFrame | undefined,
   ): void {
     const hasData = buffers.some((length) => length > 0);
@@ -335,7 +389,10 @@ export class LinkSession implements FrameCarrier {
     if (incoming === undefined || buffers.some((length) => length > bufferBytesMax)) {
       this.#inbound.skip(transfer);
       this.send({ t: 'admit', transfer, go: false });
-      return incoming?.failed({ code: 'too-large', message: `A buffer may have at most ${bufferBytesMax} bytes.` });
+      return incoming?.failed({
+        code: 'too-large',
+        message: `A buffer may have at most ${bufferBytesMax} bytes.`,
+      });
     }
     this.#incoming.set(transfer, incoming);
     incoming.onAbandoned(() => {
@@ -376,7 +433,12 @@ export class LinkSession implements FrameCarrier {
       failed: (fault) => {
         cancelTimer();
         abandon = undefined;
-        this.send({ t: 'unrelayed', counter: frame.counter, code: fault.code, message: fault.message });
+        this.send({
+          t: 'unrelayed',
+          counter: frame.counter,
+          code: fault.code,
+          message: fault.message,
+        });
       },
       onAbandoned: (run) => (abandon = run),
     };
@@ -387,4 +449,8 @@ const ignore = () => undefined;
 const noPeers: ReadonlySet<PeerId> = new Set();
 
 /** The part of a request that is needed to refuse it. */
-const requestStub = v.object({ t: v.literal('request'), id: positive, transfer: v.optional(v.pipe(natural, v.maxValue(0xffff_ffff)), 0) });
+const requestStub = v.object({
+  t: v.literal('request'),
+  id: positive,
+  transfer: v.optional(v.pipe(natural, v.maxValue(0xffff_ffff)), 0),
+});

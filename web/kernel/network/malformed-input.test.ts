@@ -1,4 +1,5 @@
-// Whatever a peer sends after a valid handshake causes no exception, no bug report and no effect on other links.
+// Whatever a peer sends after a valid handshake causes no exception, no bug report and no effect on
+// other links.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PeerId } from '../lib/ids.ts';
@@ -17,7 +18,9 @@ async function setUp() {
   const net = new MemoryNetwork(clock, seededRandom('garbage'));
   const ada = await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() }));
   const bob = await clock.finish(testKernel({ name: 'bob', clock, transport: net.transport() }));
-  const linked = await clock.finish(bob.bus.ask(networkContract, 'links', 'insert', { peer: ada.self.peer }));
+  const linked = await clock.finish(
+    bob.bus.ask(networkContract, 'links', 'insert', { peer: ada.self.peer }),
+  );
   if (!linked.ok) throw new Error(linked.fault.message);
   let mallories = 0;
   const mallory = () => connectMisbehavingPeer(`mallory ${mallories++}`, clock, net, ada.self);
@@ -26,7 +29,9 @@ async function setUp() {
     return answer.ok ? answer.value.body.links.map(({ peer }) => peer) : [];
   };
   const honestWorks = async () => {
-    const answer = await clock.finish(bob.bus.ask(networkContract, 'clock', 'get', {}, { peer: ada.self.peer }));
+    const answer = await clock.finish(
+      bob.bus.ask(networkContract, 'clock', 'get', {}, { peer: ada.self.peer }),
+    );
     expect(answer.ok).toBe(true);
     expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
   };
@@ -35,7 +40,13 @@ async function setUp() {
 
 const piece = (tree: unknown) => Uint8Array.from([fragmentLast, ...encodeWire(tree)]);
 
-const number = fc.oneof(fc.integer({ min: 0, max: 10 }), fc.constant(0xffff_ffff), fc.constant(2 ** 40), fc.constant(-1), fc.double());
+const number = fc.oneof(
+  fc.integer({ min: 0, max: 10 }),
+  fc.constant(0xffff_ffff),
+  fc.constant(2 ** 40),
+  fc.constant(-1),
+  fc.double(),
+);
 const word = fc.oneof(
   fc.string({ maxLength: 20 }),
   fc.constantFrom('network/links', 'lull://g/self/network/links', '0'.repeat(16), 'get', 'query'),
@@ -100,7 +111,9 @@ const dataMessage = fc.oneof(
       fc.integer({ min: 0, max: 0xffff_ffff }),
       fc.uint8Array({ maxLength: 50 }),
     )
-    .map(([transfer, buffer, offset, payload]) => encodeChunk({ transfer, buffer, offset, payload })),
+    .map(([transfer, buffer, offset, payload]) =>
+      encodeChunk({ transfer, buffer, offset, payload }),
+    ),
 );
 
 test('random messages on both channels end at most their own link', async () => {
@@ -137,7 +150,9 @@ test('an invalid request with a readable id gets a malformed fault, and the link
   send(request({ id: 8, buffers: [64 * 1024 * 1024 + 1], transfer: 1 }));
   send(request({ id: 9 }));
   await clock.advance(10);
-  const answers = heard().flatMap(({ t, re, code }) => (t === 'fault' || t === 'answer' ? [[re, code ?? 'answered']] : []));
+  const answers = heard().flatMap(({ t, re, code }) =>
+    t === 'fault' || t === 'answer' ? [[re, code ?? 'answered']] : [],
+  );
   expect(answers.toSorted(([a], [b]) => Number(a) - Number(b))).toEqual([
     [5, 'malformed'],
     [6, 'malformed'],
@@ -155,7 +170,14 @@ test.each<[string, string, (mallory: MisbehavingPeer) => void]>([
     'malformed',
     ({ link }) => {
       for (let i = 0; i < 20; i++)
-        link.data.send(encodeChunk({ transfer: 1, buffer: 0, offset: i * 60_000, payload: new Uint8Array(60_000) }));
+        link.data.send(
+          encodeChunk({
+            transfer: 1,
+            buffer: 0,
+            offset: i * 60_000,
+            payload: new Uint8Array(60_000),
+          }),
+        );
     },
   ],
   [
@@ -163,7 +185,9 @@ test.each<[string, string, (mallory: MisbehavingPeer) => void]>([
     'malformed',
     ({ link, send, request }) => {
       send(request({ buffers: [100], transfer: 1 }));
-      link.data.send(encodeChunk({ transfer: 1, buffer: 0, offset: 0, payload: new Uint8Array(101) }));
+      link.data.send(
+        encodeChunk({ transfer: 1, buffer: 0, offset: 0, payload: new Uint8Array(101) }),
+      );
     },
   ],
   [
@@ -171,14 +195,17 @@ test.each<[string, string, (mallory: MisbehavingPeer) => void]>([
     'malformed',
     ({ link, send, request }) => {
       send(request({ buffers: [100], transfer: 1 }));
-      link.data.send(encodeChunk({ transfer: 1, buffer: 0, offset: 50, payload: new Uint8Array(50) }));
+      link.data.send(
+        encodeChunk({ transfer: 1, buffer: 0, offset: 50, payload: new Uint8Array(50) }),
+      );
     },
   ],
   [
     'a control message that never ends',
     'malformed',
     ({ link }) => {
-      for (let i = 0; i < 40; i++) link.control.send(Uint8Array.from([fragmentMore, ...new Uint8Array(130_000)]));
+      for (let i = 0; i < 40; i++)
+        link.control.send(Uint8Array.from([fragmentMore, ...new Uint8Array(130_000)]));
     },
   ],
   [
@@ -189,7 +216,11 @@ test.each<[string, string, (mallory: MisbehavingPeer) => void]>([
       send(request({ id: 2, buffers: [100], transfer: 1 }));
     },
   ],
-  ['buffers without a transfer', 'malformed', ({ send, request }) => send(request({ buffers: [100] }))],
+  [
+    'buffers without a transfer',
+    'malformed',
+    ({ send, request }) => send(request({ buffers: [100] })),
+  ],
   [
     'a flood of frames',
     'overloaded',
@@ -205,7 +236,9 @@ test.each<[string, string, (mallory: MisbehavingPeer) => void]>([
   await clock.advance(50);
   expect(await linksOfAda()).toEqual([bob.self.peer]);
   expect(stray.heard().at(-1)).toMatchObject({ t: 'bye', code });
-  expect(ada.reports.some(({ level, message }) => level === 'warning' && message.includes('was closed'))).toBe(true);
+  expect(
+    ada.reports.some(({ level, message }) => level === 'warning' && message.includes('was closed')),
+  ).toBe(true);
   await honestWorks();
 });
 

@@ -16,9 +16,21 @@ const shelfContract = contract({
   name: 'shelf',
   resources: {
     things: {
-      insert: operation('member', v.strictObject({ data: listOf(bufferIndex, 64) }), v.strictObject({ lengths: listOf(natural, 64) })),
-      get: operation('member', v.strictObject({ bytes: natural }), v.strictObject({ data: bufferIndex })),
-      query: operation('member', v.strictObject({ text: v.string() }), v.strictObject({ text: v.string() })),
+      insert: operation(
+        'member',
+        v.strictObject({ data: listOf(bufferIndex, 64) }),
+        v.strictObject({ lengths: listOf(natural, 64) }),
+      ),
+      get: operation(
+        'member',
+        v.strictObject({ bytes: natural }),
+        v.strictObject({ data: bufferIndex }),
+      ),
+      query: operation(
+        'member',
+        v.strictObject({ text: v.string() }),
+        v.strictObject({ text: v.string() }),
+      ),
       /** Never responds. */
       lookup: operation('member', empty, empty),
     },
@@ -49,17 +61,22 @@ const shelf: ServiceFactory<typeof shelfContract> = (context) => ({
   stop: () => undefined,
 });
 
-const pattern = (bytes: number) => Uint8Array.from({ length: bytes }, (_, i) => (i * 31 + (i >> 8)) & 255);
+const pattern = (bytes: number) =>
+  Uint8Array.from({ length: bytes }, (_, i) => (i * 31 + (i >> 8)) & 255);
 
 async function tabs(names: readonly string[], options: MemoryNetworkOptions = {}) {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('network'), options);
   const kernels: Record<string, TestKernel> = {};
   for (const name of names) {
-    kernels[name] = await clock.finish(testKernel({ name, clock, transport: net.transport(), services: { shelf } }));
+    kernels[name] = await clock.finish(
+      testKernel({ name, clock, transport: net.transport(), services: { shelf } }),
+    );
   }
   const link = async (a: string, b: string) => {
-    const outcome = await clock.finish(kernels[a]!.bus.ask(networkContract, 'links', 'insert', { peer: kernels[b]!.self.peer }));
+    const outcome = await clock.finish(
+      kernels[a]!.bus.ask(networkContract, 'links', 'insert', { peer: kernels[b]!.self.peer }),
+    );
     if (!outcome.ok) throw new Error(outcome.fault.message);
     await clock.advance(50);
   };
@@ -73,12 +90,23 @@ async function tabs(names: readonly string[], options: MemoryNetworkOptions = {}
 test('a remote service is called by URI like a local one', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
-  const ask = (peer?: PeerId) => ada.bus.ask(shelfContract, 'things', 'query', { text: 'hello' }, peer === undefined ? {} : { peer });
+  const ask = (peer?: PeerId) =>
+    ada.bus.ask(
+      shelfContract,
+      'things',
+      'query',
+      { text: 'hello' },
+      peer === undefined ? {} : { peer },
+    );
   expect(await clock.finish(ask(bob.self.peer))).toEqual(await clock.finish(ask()));
-  const time = await clock.finish(ada.bus.ask(networkContract, 'clock', 'get', {}, { peer: bob.self.peer }));
+  const time = await clock.finish(
+    ada.bus.ask(networkContract, 'clock', 'get', {}, { peer: bob.self.peer }),
+  );
   expect(time.ok && time.value.body.nowMs).toBeGreaterThan(1_000);
   const heard: string[] = [];
-  const cancel = ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), { peer: bob.self.peer });
+  const cancel = ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), {
+    peer: bob.self.peer,
+  });
   await clock.advance(100);
   await bob.bus.ask(shelfContract, 'news', 'insert', { text: 'one' });
   await bob.bus.ask(shelfContract, 'news', 'insert', { text: 'two' });
@@ -97,7 +125,9 @@ test('a one-way message is delivered without a response, also by relay and when 
   await clock.advance(1_000);
   const bytesOf = async (of: TestKernel) => {
     const links = await of.bus.ask(networkContract, 'links', 'query', {});
-    return links.ok ? links.value.body.links.map(({ bytesIn, bytesOut }) => ({ in: bytesIn, out: bytesOut }))[0]! : { in: 0, out: 0 };
+    return links.ok
+      ? links.value.body.links.map(({ bytesIn, bytesOut }) => ({ in: bytesIn, out: bytesOut }))[0]!
+      : { in: 0, out: 0 };
   };
   const before = { ada: await bytesOf(ada), cy: await bytesOf(cy) };
   ada.bus.tell(shelfContract, 'things', 'query', { text: 'hello' }, bob.self.peer);
@@ -125,9 +155,21 @@ test('buffers arrive byte for byte, empty ones too, in both directions', async (
     ),
   );
   expect(put).toMatchObject({ ok: true, value: { body: { lengths: [0, 3_000_000, 0, 70_000] } } });
-  const got = await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { bytes: 2_500_001 }, { peer }));
+  const got = await clock.finish(
+    ada.bus.ask(shelfContract, 'things', 'get', { bytes: 2_500_001 }, { peer }),
+  );
   expect(got.ok && Buffer.compare(got.value.buffers[0]!, pattern(2_500_001))).toBe(0);
-  expect(await clock.finish(ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { peer, buffers: [pattern(0)] }))).toMatchObject({
+  expect(
+    await clock.finish(
+      ada.bus.ask(
+        shelfContract,
+        'things',
+        'insert',
+        { data: [0] },
+        { peer, buffers: [pattern(0)] },
+      ),
+    ),
+  ).toMatchObject({
     ok: true,
     value: { body: { lengths: [0] } },
   });
@@ -138,30 +180,64 @@ test('unknown names, refusals, bad requests and missed deadlines are typed fault
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
   const nowhere = contract({ ...shelfContract, name: 'nowhere' });
-  const code = async (work: Promise<{ ok: boolean; fault?: { code: string } }>) => (await clock.finish(work)).fault?.code;
-  expect(await code(ada.bus.ask(nowhere, 'things', 'query', { text: '' }, { peer }))).toBe('unknown-uri');
+  const code = async (work: Promise<{ ok: boolean; fault?: { code: string } }>) =>
+    (await clock.finish(work)).fault?.code;
+  expect(await code(ada.bus.ask(nowhere, 'things', 'query', { text: '' }, { peer }))).toBe(
+    'unknown-uri',
+  );
   expect(await code(ada.bus.ask(shelfContract, 'secrets', 'get', {}, { peer }))).toBe('refused');
-  expect(await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 7 as never }, { peer }))).toBe('malformed');
-  expect(await code(ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 300 }))).toBe('too-late');
-  expect(await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 'x'.repeat(5_000_000) }, { peer }))).toBe('too-large');
-  expect(await code(ada.bus.ask(shelfContract, 'things', 'query', { text: (() => 1) as never }, { peer }))).toBe('malformed');
   expect(
-    await code(ada.bus.ask(shelfContract, 'things', 'insert', { data: [] }, { peer, buffers: [new Uint8Array(64 * 1024 * 1024 + 1)] })),
+    await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 7 as never }, { peer })),
+  ).toBe('malformed');
+  expect(
+    await code(ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 300 })),
+  ).toBe('too-late');
+  expect(
+    await code(
+      ada.bus.ask(shelfContract, 'things', 'query', { text: 'x'.repeat(5_000_000) }, { peer }),
+    ),
   ).toBe('too-large');
-  expect(await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 'still here' }, { peer }))).toBeUndefined();
+  expect(
+    await code(
+      ada.bus.ask(shelfContract, 'things', 'query', { text: (() => 1) as never }, { peer }),
+    ),
+  ).toBe('malformed');
+  expect(
+    await code(
+      ada.bus.ask(
+        shelfContract,
+        'things',
+        'insert',
+        { data: [] },
+        { peer, buffers: [new Uint8Array(64 * 1024 * 1024 + 1)] },
+      ),
+    ),
+  ).toBe('too-large');
+  expect(
+    await code(ada.bus.ask(shelfContract, 'things', 'query', { text: 'still here' }, { peer })),
+  ).toBeUndefined();
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
 });
 
 test('a body larger than a channel message is fragmented and reassembled', async () => {
-  const { clock, kernels } = await tabs(['ada', 'bob'], { messageBytesMax: 64 * 1024, bytesPerMs: 10_000 });
+  const { clock, kernels } = await tabs(['ada', 'bob'], {
+    messageBytesMax: 64 * 1024,
+    bytesPerMs: 10_000,
+  });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const text = 'abcdefgh'.repeat(400_000);
   const answers = await clock.finish(
     Promise.all(
-      ['before', text, 'after'].map((one) => ada.bus.ask(shelfContract, 'things', 'query', { text: one }, { peer: bob.self.peer })),
+      ['before', text, 'after'].map((one) =>
+        ada.bus.ask(shelfContract, 'things', 'query', { text: one }, { peer: bob.self.peer }),
+      ),
     ),
   );
-  expect(answers.map((answer) => answer.ok && answer.value.body.text.length)).toEqual([6, text.length, 5]);
+  expect(answers.map((answer) => answer.ok && answer.value.body.text.length)).toEqual([
+    6,
+    text.length,
+    5,
+  ]);
 });
 
 test('requests beyond the limit are refused immediately, and responses free capacity', async () => {
@@ -169,11 +245,17 @@ test('requests beyond the limit are refused immediately, and responses free capa
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
   await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer }));
-  const many = Array.from({ length: 600 }, () => ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 1_000 }));
-  const codes = (await clock.finish(Promise.all(many))).map((answer) => (answer.ok ? 'ok' : answer.fault.code));
+  const many = Array.from({ length: 600 }, () =>
+    ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, timeoutMs: 1_000 }),
+  );
+  const codes = (await clock.finish(Promise.all(many))).map((answer) =>
+    answer.ok ? 'ok' : answer.fault.code,
+  );
   expect(codes.filter((code) => code === 'too-late')).toHaveLength(512);
   expect(codes.filter((code) => code === 'overloaded')).toHaveLength(88);
-  expect(await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: 'room' }, { peer }))).toMatchObject({ ok: true });
+  expect(
+    await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: 'room' }, { peer })),
+  ).toMatchObject({ ok: true });
 });
 
 test('pending calls fail as unreachable as soon as their link closes', async () => {
@@ -186,7 +268,11 @@ test('pending calls fail as unreachable as soon as their link closes', async () 
   net.crash(peer);
   expect(await clock.finish(waiting)).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
   expect(clock.now() - startedAt).toBeLessThan(300);
-  expect(await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer, timeoutMs: 1_000 }))).toMatchObject({
+  expect(
+    await clock.finish(
+      ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer, timeoutMs: 1_000 }),
+    ),
+  ).toMatchObject({
     ok: false,
     fault: { code: 'unreachable' },
   });
@@ -221,9 +307,18 @@ test('sending 8 MiB over a slow link respects the send window, and small buffers
   );
   void large.then(() => order.push('large'));
   await clock.advance(50);
-  const small = ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { peer, buffers: [pattern(1_000)], timeoutMs: 30_000 });
+  const small = ada.bus.ask(
+    shelfContract,
+    'things',
+    'insert',
+    { data: [0] },
+    { peer, buffers: [pattern(1_000)], timeoutMs: 30_000 },
+  );
   void small.then(() => order.push('small'));
-  expect(await clock.finish(large)).toMatchObject({ ok: true, value: { body: { lengths: [8 * 1024 * 1024] } } });
+  expect(await clock.finish(large)).toMatchObject({
+    ok: true,
+    value: { body: { lengths: [8 * 1024 * 1024] } },
+  });
   watching();
   expect(order).toEqual(['small', 'large']);
   expect(most).toBeGreaterThan(256 * 1024);
@@ -235,9 +330,13 @@ test('transfers that make progress do not time out, in either direction or concu
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const options = { peer: bob.self.peer, timeoutMs: 2_000 };
   const bytes = pattern(1024 * 1024);
-  const put = () => ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { ...options, buffers: [bytes] });
+  const put = () =>
+    ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { ...options, buffers: [bytes] });
   const get = () => ada.bus.ask(shelfContract, 'things', 'get', { bytes: bytes.length }, options);
-  const answers = await clock.finish(Promise.all([put(), get(), put(), get(), put(), get()]), 60_000);
+  const answers = await clock.finish(
+    Promise.all([put(), get(), put(), get(), put(), get()]),
+    60_000,
+  );
   expect(answers.map(({ ok }) => ok)).toEqual(Array.from({ length: 6 }, () => true));
   const got = answers[5]!;
   expect(got.ok && got.value.buffers[0]).toEqual(bytes);
@@ -249,7 +348,13 @@ test('once its buffers are sent, a call times out normally despite other traffic
   const { clock, kernels } = await tabs(['ada', 'bob'], { bytesPerMs: 100 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
-  const unanswered = ada.bus.ask(shelfContract, 'things', 'lookup', {}, { peer, buffers: [pattern(200_000)], timeoutMs: 2_000 });
+  const unanswered = ada.bus.ask(
+    shelfContract,
+    'things',
+    'lookup',
+    {},
+    { peer, buffers: [pattern(200_000)], timeoutMs: 2_000 },
+  );
   const other = ada.bus.ask(
     shelfContract,
     'things',
@@ -264,12 +369,18 @@ test('once its buffers are sent, a call times out normally despite other traffic
 });
 
 test('a trickling transfer counts as stalled', async () => {
-  const { clock, kernels } = await tabs(['ada', 'bob'], { bytesPerMs: 0.5, messageBytesMax: 65_536 });
+  const { clock, kernels } = await tabs(['ada', 'bob'], {
+    bytesPerMs: 0.5,
+    messageBytesMax: 65_536,
+  });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const options = { peer: bob.self.peer, timeoutMs: 40_000, buffers: [pattern(1024 * 1024)] };
   const put = ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, options);
   const startedAt = clock.now();
-  expect(await clock.finish(put, 200_000)).toMatchObject({ ok: false, fault: { code: 'too-late' } });
+  expect(await clock.finish(put, 200_000)).toMatchObject({
+    ok: false,
+    fault: { code: 'too-late' },
+  });
   expect(clock.now() - startedAt).toBeLessThan(90_000);
 });
 
@@ -277,13 +388,21 @@ test('a transfer is stopped when its caller times out, and the link keeps workin
   const { clock, kernels, net } = await tabs(['ada', 'bob'], { bytesPerMs: 1_000 });
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
-  const getting = ada.bus.ask(shelfContract, 'things', 'get', { bytes: 16 * 1024 * 1024 }, { peer, timeoutMs: 2_000 });
+  const getting = ada.bus.ask(
+    shelfContract,
+    'things',
+    'get',
+    { bytes: 16 * 1024 * 1024 },
+    { peer, timeoutMs: 2_000 },
+  );
   await clock.advance(1_000);
   net.cut(peer, ada.self.peer, 'one-way');
   expect(await clock.finish(getting)).toMatchObject({ ok: false, fault: { code: 'too-late' } });
   net.heal();
   const startedAt = clock.now();
-  expect(await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { bytes: 100_000 }, { peer }))).toMatchObject({ ok: true });
+  expect(
+    await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { bytes: 100_000 }, { peer })),
+  ).toMatchObject({ ok: true });
   expect(clock.now() - startedAt).toBeLessThan(3_000);
 });
 
@@ -292,9 +411,20 @@ test('buffers beyond the inbound limit of a link are refused, and later ones are
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const peer = bob.self.peer;
   const block = new Uint8Array(60 * 1024 * 1024);
-  const put = () => ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { peer, buffers: [block], timeoutMs: 60_000 });
+  const put = () =>
+    ada.bus.ask(
+      shelfContract,
+      'things',
+      'insert',
+      { data: [0] },
+      { peer, buffers: [block], timeoutMs: 60_000 },
+    );
   const answers = await clock.finish(Promise.all([put(), put(), put()]), 120_000);
-  expect(answers.map((answer) => (answer.ok ? 'ok' : answer.fault.code)).toSorted()).toEqual(['ok', 'ok', 'overloaded']);
+  expect(answers.map((answer) => (answer.ok ? 'ok' : answer.fault.code)).toSorted()).toEqual([
+    'ok',
+    'ok',
+    'overloaded',
+  ]);
   expect(await clock.finish(put(), 120_000)).toMatchObject({ ok: true });
 });
 
@@ -305,17 +435,36 @@ test('tabs without a direct link communicate through a common neighbour, includi
   await link('bob', 'cyd');
   net.cut(ada.self.peer, cyd.self.peer);
   const peer = cyd.self.peer;
-  const first = await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: 'over bob' }, { peer }));
+  const first = await clock.finish(
+    ada.bus.ask(shelfContract, 'things', 'query', { text: 'over bob' }, { peer }),
+  );
   expect(first).toMatchObject({ ok: true, value: { body: { text: 'over bob' } } });
   const put = await clock.finish(
-    ada.bus.ask(shelfContract, 'things', 'insert', { data: [0, 1] }, { peer, buffers: [pattern(30_000), pattern(0)] }),
+    ada.bus.ask(
+      shelfContract,
+      'things',
+      'insert',
+      { data: [0, 1] },
+      { peer, buffers: [pattern(30_000), pattern(0)] },
+    ),
   );
   expect(put).toMatchObject({ ok: true, value: { body: { lengths: [30_000, 0] } } });
-  const got = await clock.finish(ada.bus.ask(shelfContract, 'things', 'get', { bytes: 700_000 }, { peer }));
+  const got = await clock.finish(
+    ada.bus.ask(shelfContract, 'things', 'get', { bytes: 700_000 }, { peer }),
+  );
   expect(got.ok && Buffer.compare(got.value.buffers[0]!, pattern(700_000))).toBe(0);
   // Large buffers try a direct link first, and fall back to the relay.
-  const large = ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { peer, buffers: [pattern(200_000)], timeoutMs: 20_000 });
-  expect(await clock.finish(large)).toMatchObject({ ok: true, value: { body: { lengths: [200_000] } } });
+  const large = ada.bus.ask(
+    shelfContract,
+    'things',
+    'insert',
+    { data: [0] },
+    { peer, buffers: [pattern(200_000)], timeoutMs: 20_000 },
+  );
+  expect(await clock.finish(large)).toMatchObject({
+    ok: true,
+    value: { body: { lengths: [200_000] } },
+  });
   expect(await linksOf('ada')).toEqual([bob.self.peer]);
   const heard: string[] = [];
   ada.bus.watch(shelfContract, 'news', ({ text }) => heard.push(text), { peer });
@@ -334,7 +483,15 @@ test('a call fails immediately if the relay cannot forward it', async () => {
   // Bob loses cyd, and ada does not know yet.
   await bob.bus.ask(networkContract, 'links', 'delete', { peer: cyd.self.peer });
   const startedAt = clock.now();
-  const answer = await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer: cyd.self.peer, timeoutMs: 5_000 }));
+  const answer = await clock.finish(
+    ada.bus.ask(
+      shelfContract,
+      'things',
+      'query',
+      { text: '' },
+      { peer: cyd.self.peer, timeoutMs: 5_000 },
+    ),
+  );
   expect(answer).toMatchObject({ ok: false, fault: { code: 'unreachable' } });
   expect(clock.now() - startedAt).toBeLessThan(100);
 });
@@ -345,7 +502,15 @@ test('a large message dials a direct link even if a relay is available', async (
   await link('ada', 'bob');
   await link('bob', 'cyd');
   expect(
-    await clock.finish(ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, { peer: cyd.self.peer, buffers: [pattern(200_000)] })),
+    await clock.finish(
+      ada.bus.ask(
+        shelfContract,
+        'things',
+        'insert',
+        { data: [0] },
+        { peer: cyd.self.peer, buffers: [pattern(200_000)] },
+      ),
+    ),
   ).toMatchObject({ ok: true });
   expect(await linksOf('ada')).toContain(cyd.self.peer);
 });
@@ -354,19 +519,33 @@ test('simultaneous dials leave both tabs with the same link, and lose no message
   const { clock, kernels, net, linksOf } = await tabs(['ada', 'bob']);
   const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
   const asks = [
-    ...Array.from({ length: 20 }, (_, i) => ada.bus.ask(shelfContract, 'things', 'query', { text: `${i}` }, { peer: bob.self.peer })),
-    ...Array.from({ length: 20 }, (_, i) => bob.bus.ask(shelfContract, 'things', 'query', { text: `${i}` }, { peer: ada.self.peer })),
+    ...Array.from({ length: 20 }, (_, i) =>
+      ada.bus.ask(shelfContract, 'things', 'query', { text: `${i}` }, { peer: bob.self.peer }),
+    ),
+    ...Array.from({ length: 20 }, (_, i) =>
+      bob.bus.ask(shelfContract, 'things', 'query', { text: `${i}` }, { peer: ada.self.peer }),
+    ),
   ];
   const answers = await clock.finish(Promise.all(asks));
   expect(answers.every((answer) => answer.ok)).toBe(true);
   expect(net.openLinks).toBe(2);
-  const more = ada.bus.ask(shelfContract, 'things', 'get', { bytes: 3_000_000 }, { peer: bob.self.peer });
+  const more = ada.bus.ask(
+    shelfContract,
+    'things',
+    'get',
+    { bytes: 3_000_000 },
+    { peer: bob.self.peer },
+  );
   expect(await clock.finish(more)).toMatchObject({ ok: true });
   await clock.advance(10_000);
   expect(net.openLinks).toBe(1);
   expect(await linksOf('ada')).toEqual([bob.self.peer]);
   expect(await linksOf('bob')).toEqual([ada.self.peer]);
-  expect(await clock.finish(bob.bus.ask(shelfContract, 'things', 'query', { text: 'still' }, { peer: ada.self.peer }))).toMatchObject({
+  expect(
+    await clock.finish(
+      bob.bus.ask(shelfContract, 'things', 'query', { text: 'still' }, { peer: ada.self.peer }),
+    ),
+  ).toMatchObject({
     ok: true,
   });
   expect([...ada.reports, ...bob.reports]).toEqual([]);
@@ -396,7 +575,9 @@ test('the name "network" is reserved, and links are published on every change', 
   await ada.bus.ask(networkContract, 'links', 'delete', { peer: bob.self.peer });
   await clock.advance(1_000);
   expect(seen).toEqual([1, 0]);
-  expect(await clock.finish(ada.bus.ask(networkContract, 'links', 'query', {}, { peer: bob.self.peer }))).toMatchObject({
+  expect(
+    await clock.finish(ada.bus.ask(networkContract, 'links', 'query', {}, { peer: bob.self.peer })),
+  ).toMatchObject({
     ok: false,
     fault: { code: 'refused' },
   });
@@ -411,17 +592,38 @@ async function star(others: readonly string[]) {
   const { kernels, clock, link } = world;
   const peerOf = (name: string) => kernels[name]!.self.peer;
   const hub = kernels['hub']!.bus;
-  await hub.ask(networkContract, 'links', 'update', { members: [peerOf('member')], bridgeEnds: [] });
+  await hub.ask(networkContract, 'links', 'update', {
+    members: [peerOf('member')],
+    bridgeEnds: [],
+  });
   await link('member', 'hub');
   const call = (from: string, to = 'hub', timeoutMs = 5_000) =>
-    clock.finish(kernels[from]!.bus.ask(shelfContract, 'things', 'query', { text: 'ping' }, { peer: peerOf(to), timeoutMs }));
+    clock.finish(
+      kernels[from]!.bus.ask(
+        shelfContract,
+        'things',
+        'query',
+        { text: 'ping' },
+        { peer: peerOf(to), timeoutMs },
+      ),
+    );
   const callPending = (from: string) =>
-    void kernels[from]!.bus.ask(shelfContract, 'things', 'lookup', {}, { peer: peerOf('hub'), timeoutMs: 600_000 });
+    void kernels[from]!.bus.ask(
+      shelfContract,
+      'things',
+      'lookup',
+      {},
+      { peer: peerOf('hub'), timeoutMs: 600_000 },
+    );
   return { ...world, hub, peerOf, call, callPending };
 }
 
 test('an idle transient link is closed, but not one with a heartbeat or a pending call', async () => {
-  const { clock, hub, call, callPending, linksOf, peerOf } = await star(['idle', 'heartbeat', 'pending']);
+  const { clock, hub, call, callPending, linksOf, peerOf } = await star([
+    'idle',
+    'heartbeat',
+    'pending',
+  ]);
   callPending('pending');
   await call('idle');
   for (let ms = 0; ms < 3 * foreignLinkIdleMs; ms += 5_000) {
@@ -441,7 +643,9 @@ test('a tab serves 400 callers by evicting its least recently used idle links', 
     await clock.advance(20);
     expect(await call(caller)).toMatchObject({ ok: true });
   }
-  expect(await linksOf('hub')).toEqual(['member', 'pending', ...callers.slice(2 - linksMax)].map(peerOf));
+  expect(await linksOf('hub')).toEqual(
+    ['member', 'pending', ...callers.slice(2 - linksMax)].map(peerOf),
+  );
   expect(await call('hub', callers[0])).toMatchObject({ ok: true });
 }, 30_000);
 
@@ -458,7 +662,10 @@ test('a tab whose links are all busy refuses more, even when they arrive togethe
 
 test('transient peers dial each other instead of relaying, and long calls take a direct link', async () => {
   const { kernels, call, link, linksOf, peerOf } = await star(['ada', 'bob']);
-  await kernels['bob']!.bus.ask(networkContract, 'links', 'update', { members: [peerOf('hub')], bridgeEnds: [] });
+  await kernels['bob']!.bus.ask(networkContract, 'links', 'update', {
+    members: [peerOf('hub')],
+    bridgeEnds: [],
+  });
   await link('ada', 'hub');
   await link('bob', 'hub');
   await call('bob', 'ada');
@@ -470,7 +677,10 @@ test('transient peers dial each other instead of relaying, and long calls take a
 
 test('a call does not depend on a relay in another group, which may have crashed unnoticed', async () => {
   const { kernels, net, call, link, peerOf } = await star(['ada']);
-  await kernels['ada']!.bus.ask(networkContract, 'links', 'update', { members: [], bridgeEnds: [peerOf('hub')] });
+  await kernels['ada']!.bus.ask(networkContract, 'links', 'update', {
+    members: [],
+    bridgeEnds: [peerOf('hub')],
+  });
   await link('ada', 'hub');
   net.crash(peerOf('hub'));
   expect(await call('ada', 'member')).toMatchObject({ ok: true });

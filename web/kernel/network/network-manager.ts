@@ -1,4 +1,5 @@
-// Sends messages to other peers and receives theirs. It owns the authenticated links, dials on demand, and relays through a common neighbour when there is no direct link.
+// Sends messages to other peers and receives theirs. It owns the authenticated links, dials on
+// demand, and relays through a common neighbour when there is no direct link.
 import type { Caller, RemoteSender } from '../dispatcher.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
@@ -45,19 +46,36 @@ export interface NetworkManagerOptions {
   readonly introduced: (peer: PeerId) => Promise<Outcome<Link>>;
 }
 
-/** Two links that open within this time count as a simultaneous dial, and both sides keep the same one. Later, the newer link wins. */
+/**
+ * Two links that open within this time count as a simultaneous dial, and both sides keep the same
+ * one. Later, the newer link wins.
+ */
 const simultaneousMs = 5_000;
-/** A new neighbour soon gets this tab's list of links, so that it can reach the group through it. */
+/**
+ * A new neighbour soon gets this tab's list of links, so that it can reach the group through it.
+ */
 const advertiseFirstAfterMs = 20;
-/** Delay before a new link is advertised to neighbours without their own link to that peer, so that advertisements are batched. It grows while links keep opening. */
+/**
+ * Delay before a new link is advertised to neighbours without their own link to that peer, so that
+ * advertisements are batched. It grows while links keep opening.
+ */
 const advertiseAfterMs = 100;
 const advertiseAfterMsMax = 1_000;
-/** How many relay routes to a peer are advertised promptly. Several are needed because one may close before it is used. */
+/**
+ * How many relay routes to a peer are advertised promptly. Several are needed because one may close
+ * before it is used.
+ */
 const routesAdvertised = 3;
-/** All other changes, such as closed links, can wait until a new tab has its own links. A peer that uses a stale route gets a fault. */
+/**
+ * All other changes, such as closed links, can wait until a new tab has its own links. A peer that
+ * uses a stale route gets a fault.
+ */
 const advertiseAllAfterMs = 15_000;
 
-/** A link is not evicted sooner than this after its last use, so that a new one gets to carry its first calls. */
+/**
+ * A link is not evicted sooner than this after its last use, so that a new one gets to carry its
+ * first calls.
+ */
 const evictAfterMs = 1_000;
 /** After a failed dial, calls to that peer use a relay for this long instead of dialling again. */
 const preferRelayMs = 300_000;
@@ -78,7 +96,9 @@ export class NetworkManager implements RemoteSender {
   readonly #opened = new Map<PeerId, (outcome: Outcome<LinkSession>) => void>();
   /** When the last dial to each peer failed. */
   readonly #failedAt = new Map<PeerId, number>();
-  /** Members and the far ends of bridges. All other links are transient. Until it is set, none is. */
+  /**
+   * Members and the far ends of bridges. All other links are transient. Until it is set, none is.
+   */
   #pinned: ReadonlySet<PeerId> | undefined;
   #members: ReadonlySet<PeerId> = new Set();
   #handshakes = 0;
@@ -91,7 +111,9 @@ export class NetworkManager implements RemoteSender {
 
   constructor(private readonly options: NetworkManagerOptions) {
     this.#calls = new RpcCalls(options.platform, options.self, options.deliver);
-    this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) => this.#sessions.get(peer));
+    this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) =>
+      this.#sessions.get(peer),
+    );
     this.#inboundRate = new InboundRate(options.platform.clock);
     this.#host = {
       platform: options.platform,
@@ -108,7 +130,10 @@ export class NetworkManager implements RemoteSender {
   start(): Promise<Outcome<void>> {
     if (this.#state !== 'new') return this.#started;
     this.#state = 'running';
-    this.#started = this.options.platform.transport.start(this.options.self.peer, (link) => void this.#authenticate(link));
+    this.#started = this.options.platform.transport.start(
+      this.options.self.peer,
+      (link) => void this.#authenticate(link),
+    );
     return this.#started;
   }
 
@@ -136,7 +161,9 @@ export class NetworkManager implements RemoteSender {
   async routes(): Promise<ReplyOf<typeof networkContract, 'routes', 'query'>> {
     const sessions = [...this.#sessions.values()];
     return {
-      routes: await Promise.all(sessions.map(async ({ peer, link }) => ({ peer, route: (await link.route?.()) ?? null }))),
+      routes: await Promise.all(
+        sessions.map(async ({ peer, link }) => ({ peer, route: (await link.route?.()) ?? null })),
+      ),
       obstacle: this.options.platform.transport.obstacle?.() ?? null,
     };
   }
@@ -150,9 +177,13 @@ export class NetworkManager implements RemoteSender {
     };
   }
 
-  /** A direct link to `peer`, opened if there is none. Faults: 'unreachable', 'refused', 'too-late', 'malformed', 'overloaded'. */
+  /**
+   * A direct link to `peer`, opened if there is none. Faults: 'unreachable', 'refused', 'too-late',
+   * 'malformed', 'overloaded'.
+   */
   async open(peer: PeerId): Promise<Outcome<LinkInfo>> {
-    if (peer === this.options.self.peer) return failure('malformed', 'A tab cannot open a link to itself.');
+    if (peer === this.options.self.peer)
+      return failure('malformed', 'A tab cannot open a link to itself.');
     const session = await this.#dial(peer);
     return session.ok ? success(infoOf(session.value)) : session;
   }
@@ -168,7 +199,8 @@ export class NetworkManager implements RemoteSender {
   }
 
   closeIdle(): void {
-    for (const session of this.#unusedFor(foreignLinkIdleMs)) if (!session.busy) this.closeLink(session.peer);
+    for (const session of this.#unusedFor(foreignLinkIdleMs))
+      if (!session.busy) this.closeLink(session.peer);
   }
 
   #isTransient(peer: PeerId): boolean {
@@ -197,7 +229,10 @@ export class NetworkManager implements RemoteSender {
 
   /** Whether `peer` is reachable directly or through one neighbour. */
   reaches(peer: PeerId): boolean {
-    return this.#sessions.has(peer) || [...this.#sessions.values()].some((session) => session.neighbours.has(peer));
+    return (
+      this.#sessions.has(peer) ||
+      [...this.#sessions.values()].some((session) => session.neighbours.has(peer))
+    );
   }
 
   /** Never rejects. The time it takes to open a link counts against the deadline in the header. */
@@ -210,32 +245,42 @@ export class NetworkManager implements RemoteSender {
     if (direct !== undefined) return this.#calls.request(direct, message, waitMs);
     if (this.#state !== 'running') return unreachableFault('This tab has left the network.');
 
-    const small = totalLengthOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
+    const small =
+      totalLengthOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
     const hop = small ? this.#hopTo(peer) : undefined;
-    if (hop !== undefined && !this.#prefersDialling(hop, waitMs)) return this.#calls.request(hop, message, waitMs);
+    if (hop !== undefined && !this.#prefersDialling(hop, waitMs))
+      return this.#calls.request(hop, message, waitMs);
 
     const dialled = await this.#dialWithin(peer, hop === undefined ? waitMs : waitMs / 2);
     const carrier: FrameCarrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
     const leftMs = endsAt - clock.now();
-    if (carrier === undefined) return dialled.ok ? unreachableFault('The link closed right after it opened.') : dialled;
-    if (leftMs <= 0) return failure('too-late', `Could not connect to the other tab within ${Math.round(waitMs)} ms.`);
+    if (carrier === undefined)
+      return dialled.ok ? unreachableFault('The link closed right after it opened.') : dialled;
+    if (leftMs <= 0)
+      return failure(
+        'too-late',
+        `Could not connect to the other tab within ${Math.round(waitMs)} ms.`,
+      );
     return this.#calls.request(carrier, message, leftMs);
   }
 
   /**
-   * Calls to a transient peer avoid two kinds of relay if there is time to dial: a non-member, whose failure is detected late, and any
-   * relay for a long call, because it cannot see that the call is pending and would close its own link as idle.
+   * Calls to a transient peer avoid two kinds of relay if there is time to dial: a non-member,
+   * whose failure is detected late, and any relay for a long call, because it cannot see that the
+   * call is pending and would close its own link as idle.
    */
   #prefersDialling(hop: RelayCarrier, waitMs: number): boolean {
     const { clock, transport } = this.options.platform;
-    const failedRecently = clock.now() - (this.#failedAt.get(hop.peer) ?? -Infinity) < preferRelayMs;
+    const failedRecently =
+      clock.now() - (this.#failedAt.get(hop.peer) ?? -Infinity) < preferRelayMs;
     if (!this.#isTransient(hop.peer) || !transport.introduces() || failedRecently) return false;
     return waitMs >= (this.#members.has(hop.via.peer) ? foreignLinkIdleMs : callTimeoutMs);
   }
 
   #sendOneWay(peer: PeerId, message: Message): Promise<Reply> {
     const carrier = this.#sessions.get(peer) ?? this.#hopTo(peer);
-    if (carrier === undefined) return Promise.resolve(unreachableFault('There is no route to the other tab.'));
+    if (carrier === undefined)
+      return Promise.resolve(unreachableFault('There is no route to the other tab.'));
     this.#calls.sendOneWay(carrier, message);
     return oneWayReply;
   }
@@ -243,8 +288,11 @@ export class NetworkManager implements RemoteSender {
   #hopTo(peer: PeerId): RelayCarrier | undefined {
     const vias = [...this.#sessions.values()].filter((session) => session.neighbours.has(peer));
     const via = vias[Math.floor(this.options.platform.random.fraction() * vias.length)];
-    // A response is matched by the peer id, which its signature proves. So the peer's identity is not needed for sending.
-    return via === undefined ? undefined : this.#relay.carrier(peer, via, this.options.self.identity);
+    // A response is matched by the peer id, which its signature proves. So the peer's identity is
+    // not needed for sending.
+    return via === undefined
+      ? undefined
+      : this.#relay.carrier(peer, via, this.options.self.identity);
   }
 
   async #dialWithin(peer: PeerId, waitMs: number): Promise<Outcome<LinkSession>> {
@@ -254,7 +302,12 @@ export class NetworkManager implements RemoteSender {
       return unreachableFault('The last attempt to reach the other tab has just failed.');
     return new Promise((resolve) => {
       const cancel = clock.after(waitMs, () =>
-        resolve(failure('too-late', `Could not connect to the other tab within ${Math.round(waitMs)} ms.`)),
+        resolve(
+          failure(
+            'too-late',
+            `Could not connect to the other tab within ${Math.round(waitMs)} ms.`,
+          ),
+        ),
       );
       void this.#dial(peer).then((outcome) => {
         cancel();
@@ -263,14 +316,21 @@ export class NetworkManager implements RemoteSender {
     });
   }
 
-  /** Only one dial for each peer at a time. If the other side opens a link meanwhile, that one is used. */
+  /**
+   * Only one dial for each peer at a time. If the other side opens a link meanwhile, that one is
+   * used.
+   */
   #dial(peer: PeerId): Promise<Outcome<LinkSession>> {
     const open = this.#sessions.get(peer);
     if (open !== undefined) return Promise.resolve(success(open));
-    if (this.#state !== 'running') return Promise.resolve(unreachableFault('This tab has left the network.'));
+    if (this.#state !== 'running')
+      return Promise.resolve(unreachableFault('This tab has left the network.'));
     const inFlight = this.#dials.get(peer);
     if (inFlight !== undefined) return inFlight;
-    if (this.#isFull()) return Promise.resolve(failure('overloaded', `This tab already has ${this.#all.size} links.`));
+    if (this.#isFull())
+      return Promise.resolve(
+        failure('overloaded', `This tab already has ${this.#all.size} links.`),
+      );
     const dial = new Promise<Outcome<LinkSession>>((resolve) => {
       const settle = (outcome: Outcome<LinkSession>) => {
         if (!this.#dials.has(peer)) return;
@@ -298,7 +358,9 @@ export class NetworkManager implements RemoteSender {
 
   #openLink(peer: PeerId): Promise<Outcome<Link>> {
     const { transport } = this.options.platform;
-    return transport.introduces() || this.#sessions.size === 0 ? transport.dial(peer) : this.options.introduced(peer);
+    return transport.introduces() || this.#sessions.size === 0
+      ? transport.dial(peer)
+      : this.options.introduced(peer);
   }
 
   #noteDial(peer: PeerId, ok: boolean): void {
@@ -306,7 +368,8 @@ export class NetworkManager implements RemoteSender {
     if (ok) this.#failedAt.delete(peer);
     else this.#failedAt.set(peer, now);
     if (this.#failedAt.size <= linksMax) return;
-    for (const [other, at] of this.#failedAt) if (now - at >= redialAfterMs) this.#failedAt.delete(other);
+    for (const [other, at] of this.#failedAt)
+      if (now - at >= redialAfterMs) this.#failedAt.delete(other);
   }
 
   /** Runs the handshake on a new link, whichever side dialled. */
@@ -324,13 +387,22 @@ export class NetworkManager implements RemoteSender {
     this.#handshakes++;
     const proven = await handshake(link, platform, self, {
       bindings: bindings.map(({ name }) => name),
-      store: platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null,
+      store:
+        platform.storage.durable && platform.profileRole !== 'second'
+          ? platform.storage.store
+          : null,
       networkKey,
-      admits: (identity) => (security.may(identity, 'join') ? undefined : 'This identity is not allowed to join this network.'),
+      admits: (identity) =>
+        security.may(identity, 'join')
+          ? undefined
+          : 'This identity is not allowed to join this network.',
     });
     this.#handshakes--;
     if (!proven.ok) {
-      platform.report('warning', `A link to ${link.remote} could not be opened: ${proven.fault.message}`);
+      platform.report(
+        'warning',
+        `A link to ${link.remote} could not be opened: ${proven.fault.message}`,
+      );
       return proven;
     }
     if (this.#stopped()) {
@@ -338,7 +410,11 @@ export class NetworkManager implements RemoteSender {
       return unreachableFault('This tab has left the network.');
     }
     // Only an authenticated peer may evict another.
-    if (this.#all.size >= linksMax) this.#evictable()?.close('leaving', 'The other tab closed this idle link to make room for another.');
+    if (this.#all.size >= linksMax)
+      this.#evictable()?.close(
+        'leaving',
+        'The other tab closed this idle link to make room for another.',
+      );
     return this.#all.size >= linksMax ? refuse() : success(this.#adopt(link, proven.value));
   }
 
@@ -352,8 +428,10 @@ export class NetworkManager implements RemoteSender {
     const old = this.#sessions.get(proven.peer);
     const session = new LinkSession(this.#host, link, proven, codec);
     this.#all.add(session);
-    const preferred = (candidate: LinkSession) => candidate.link.dialled === self.peer < candidate.peer;
-    const isSimultaneous = old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
+    const preferred = (candidate: LinkSession) =>
+      candidate.link.dialled === self.peer < candidate.peer;
+    const isSimultaneous =
+      old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
     if (old !== undefined && isSimultaneous && preferred(old) && !preferred(session)) {
       session.retire();
     } else {
@@ -381,10 +459,14 @@ export class NetworkManager implements RemoteSender {
         this.#sessions.set(other.peer, other);
       }
     }
-    this.#calls.failCallsOn((carrier) => carrier === session || ('via' in carrier && carrier.via === session));
+    this.#calls.failCallsOn(
+      (carrier) => carrier === session || ('via' in carrier && carrier.via === session),
+    );
     const expected = why.bye?.code === 'leaving' || why.bye?.code === 'duplicate';
-    const reason = why.broken ?? (why.bye === undefined || expected ? undefined : formatByeReason(why.bye));
-    if (reason !== undefined) this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
+    const reason =
+      why.broken ?? (why.bye === undefined || expected ? undefined : formatByeReason(why.bye));
+    if (reason !== undefined)
+      this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
     this.#changed();
   }
 
@@ -393,7 +475,10 @@ export class NetworkManager implements RemoteSender {
     this.#advertiseLater();
   }
 
-  /** Transient peers are not advertised to each other, or a tab that many groups call would become their relay. */
+  /**
+   * Transient peers are not advertised to each other, or a tab that many groups call would become
+   * their relay.
+   */
   #advertise(sessions: Iterable<LinkSession>, onlyIfNeeded = false): void {
     const all = new Set(this.#sessions.keys());
     const pinned = new Set([...all].filter((peer) => !this.#isTransient(peer)));
@@ -410,7 +495,9 @@ export class NetworkManager implements RemoteSender {
     if (!this.#advertisePending) {
       this.#advertisePending = true;
       const quiet = clock.now() - this.#advertisedAt > 2 * advertiseAfterMsMax;
-      this.#advertiseAfterMs = quiet ? advertiseAfterMs : Math.min(2 * this.#advertiseAfterMs, advertiseAfterMsMax);
+      this.#advertiseAfterMs = quiet
+        ? advertiseAfterMs
+        : Math.min(2 * this.#advertiseAfterMs, advertiseAfterMsMax);
       clock.after(this.#advertiseAfterMs, () => {
         this.#advertisePending = false;
         this.#advertisedAt = clock.now();
@@ -425,13 +512,21 @@ export class NetworkManager implements RemoteSender {
     });
   }
 
-  /** Whether to advertise the route to `peer` promptly on `session`: as far as `peer` has reported, the two have no link, and too few peers with lower ids will advertise one. */
+  /**
+   * Whether to advertise the route to `peer` promptly on `session`: as far as `peer` has reported,
+   * the two have no link, and too few peers with lower ids will advertise one.
+   */
   #needsRoute(session: LinkSession, peer: PeerId): boolean {
     const theirs = this.#sessions.get(peer)?.neighbours;
     if (theirs === undefined || theirs.has(session.peer)) return false;
     let others = 0;
     for (const other of theirs)
-      if (other < this.options.self.peer && session.neighbours.has(other) && ++others >= routesAdvertised) return false;
+      if (
+        other < this.options.self.peer &&
+        session.neighbours.has(other) &&
+        ++others >= routesAdvertised
+      )
+        return false;
     return true;
   }
 }

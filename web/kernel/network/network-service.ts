@@ -1,4 +1,5 @@
-// Exposes the network manager on the bus: links, routes, introductions, this tab's group and its clock.
+// Exposes the network manager on the bus: links, routes, introductions, this tab's group and its
+// clock.
 import type { GroupId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import type { Clock } from '../platform.ts';

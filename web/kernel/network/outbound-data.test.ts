@@ -124,7 +124,8 @@ test('a fast link gets a larger send window than a slow one', () => {
   const { sink, data } = begun();
   data.stream(1, [full(10_000)], () => undefined);
   data.admitted(1);
-  const inBounds = (bytes: number, least: number) => bytes >= least && bytes <= least + dataChunkBytes;
+  const inBounds = (bytes: number, least: number) =>
+    bytes >= least && bytes <= least + dataChunkBytes;
   expect(inBounds(sink.buffered, dataBufferedBytesStart)).toBe(true);
   sink.empty(10);
   expect(inBounds(sink.buffered, dataBufferedBytesMax)).toBe(true);

@@ -1,4 +1,8 @@
-// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send window (send-window.ts). Every other chunk goes to the oldest transfer, and the rest round robin. So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has admitted a transfer.
+// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send
+// window (send-window.ts). Every other chunk goes to the oldest transfer, and the rest round robin.
+// So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets
+// the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has
+// admitted a transfer.
 import { dataChunkBytes, dataChunkMs, eagerBytesMax } from '../limits.ts';
 import type { Channel } from '../platform.ts';
 import { chunkHeaderBytes, encodeChunk } from '../protocol/transport/frame.ts';
@@ -15,7 +19,10 @@ interface OutboundTransfer {
   readonly done: () => void;
 }
 
-/** Scratch space for all chunks of all links. A channel copies what it sends, so allocating for each chunk would be wasted. */
+/**
+ * Scratch space for all chunks of all links. A channel copies what it sends, so allocating for each
+ * chunk would be wasted.
+ */
 const scratch = new Uint8Array(chunkHeaderBytes + dataChunkBytes);
 
 export class OutboundData {
@@ -126,7 +133,10 @@ export class OutboundData {
     const bytes = transfer.buffers[transfer.buffer]!;
     const payloadBytes = Math.min(this.#payloadBytesMax, this.#window.chunkBytes);
     const payload = bytes.subarray(transfer.offset, transfer.offset + payloadBytes);
-    const chunk = encodeChunk({ transfer: number, buffer: transfer.buffer, offset: transfer.offset, payload }, scratch);
+    const chunk = encodeChunk(
+      { transfer: number, buffer: transfer.buffer, offset: transfer.offset, payload },
+      scratch,
+    );
     transfer.offset += payload.length;
     if (!transfer.admitted) {
       transfer.eager += payload.length;
@@ -135,7 +145,11 @@ export class OutboundData {
     if (transfer.offset === bytes.length) {
       transfer.offset = 0;
       transfer.buffer++;
-      while (transfer.buffer < transfer.buffers.length && transfer.buffers[transfer.buffer]!.length === 0) transfer.buffer++;
+      while (
+        transfer.buffer < transfer.buffers.length &&
+        transfer.buffers[transfer.buffer]!.length === 0
+      )
+        transfer.buffer++;
     }
     const more = transfer.buffer < transfer.buffers.length;
     if (!more) {

@@ -20,14 +20,24 @@ async function setUp() {
   const neighbour = await connectMisbehavingPeer('neighbour', clock, net, ada.self);
   const signer = testSigner('cyd');
   const cyd = makePeerId(signer.identity, new Uint8Array(8).fill(7));
-  const signed = async (counter: number, more: { network?: string; to?: string; payload?: Uint8Array } = {}) => {
+  const signed = async (
+    counter: number,
+    more: { network?: string; to?: string; payload?: Uint8Array } = {},
+  ) => {
     const payload = more.payload ?? new Uint8Array(0);
     const buffers = payload.length > 0 ? [payload.length] : [];
     const hashes = payload.length > 0 ? [await testDigest.sha256(payload)] : [];
     const sealed = encodeWire({ frame: neighbour.request({ id: counter, buffers }), hashes });
     const address = { to: (more.to ?? ada.self.peer) as typeof cyd, from: cyd, counter, sealed };
     const signature = await signer.sign(relaySignedBytes(more.network ?? 'public', address));
-    return { t: 'relay', ...address, identity: signer.identity as string, signature, buffers, transfer: 0 };
+    return {
+      t: 'relay',
+      ...address,
+      identity: signer.identity as string,
+      signature,
+      buffers,
+      transfer: 0,
+    };
   };
   /** How many responses ada has sent for cyd. */
   const answers = async () => {
@@ -52,16 +62,29 @@ test.each<[string, (frame: Record<string, unknown>) => Record<string, unknown>]>
   ['its counter', (frame) => ({ ...frame, counter: 99 })],
   [
     'its content',
-    (frame) => ({ ...frame, sealed: Uint8Array.from(frame['sealed'] as Uint8Array, (byte, i) => (i === 40 ? byte ^ 1 : byte)) }),
+    (frame) => ({
+      ...frame,
+      sealed: Uint8Array.from(frame['sealed'] as Uint8Array, (byte, i) =>
+        i === 40 ? byte ^ 1 : byte,
+      ),
+    }),
   ],
   ['its signature', (frame) => ({ ...frame, signature: new Uint8Array(64) })],
   ['its identity', (frame) => ({ ...frame, identity: testSigner('mallory').identity })],
-  ['its sender', (frame) => ({ ...frame, from: makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(8)) })],
+  [
+    'its sender',
+    (frame) => ({
+      ...frame,
+      from: makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(8)),
+    }),
+  ],
 ])('a message is dropped if the relay changed %s', async (_, change) => {
   const { neighbour, signed, answers, ada } = await setUp();
   neighbour.send(change(await signed(1)));
   expect(await answers()).toBe(0);
-  expect(ada.reports.map(({ message }) => message).join()).toContain('A relayed message was dropped');
+  expect(ada.reports.map(({ message }) => message).join()).toContain(
+    'A relayed message was dropped',
+  );
 });
 
 test('a message signed for another network or another tab is dropped', async () => {
@@ -77,7 +100,9 @@ test('buffers changed in transit are never used', async () => {
   const payload = Uint8Array.of(1, 2, 3, 4);
   const frame = await signed(1, { payload });
   neighbour.send({ ...frame, transfer: 1 });
-  neighbour.link.data.send(encodeChunk({ transfer: 1, buffer: 0, offset: 0, payload: Uint8Array.of(1, 2, 3, 5) }));
+  neighbour.link.data.send(
+    encodeChunk({ transfer: 1, buffer: 0, offset: 0, payload: Uint8Array.of(1, 2, 3, 5) }),
+  );
   expect(await answers()).toBe(0);
   expect(ada.reports.at(-1)?.message).toContain('buffers were changed');
   neighbour.send({ ...frame, transfer: 2 });
@@ -89,7 +114,11 @@ test('an already relayed frame is not forwarded again', async () => {
   const { clock, net, ada } = await (async () => {
     const clock = new VirtualClock();
     const net = new MemoryNetwork(clock, seededRandom('hops'));
-    return { clock, net, ada: await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() })) };
+    return {
+      clock,
+      net,
+      ada: await clock.finish(testKernel({ name: 'ada', clock, transport: net.transport() })),
+    };
   })();
   const near = await connectMisbehavingPeer('near', clock, net, ada.self);
   const target = await connectMisbehavingPeer('target', clock, net, ada.self);
@@ -105,7 +134,9 @@ test('an already relayed frame is not forwarded again', async () => {
   };
   near.send({ ...frame, from: makePeerId(testSigner('far').identity, new Uint8Array(8)) });
   await clock.advance(20);
-  expect(near.heard()).toContainEqual(expect.objectContaining({ t: 'unrelayed', counter: 5, code: 'refused' }));
+  expect(near.heard()).toContainEqual(
+    expect.objectContaining({ t: 'unrelayed', counter: 5, code: 'refused' }),
+  );
   expect(target.heard().filter(({ t }) => t === 'relay')).toEqual([]);
   near.send({ ...frame, from: near.peer });
   await clock.advance(20);
@@ -116,7 +147,8 @@ test('a route that the relay refuses is dropped until it is advertised again', a
   const { clock, ada, neighbour } = await setUp();
   const cyd = makePeerId(testSigner('cyd').identity, new Uint8Array(8).fill(7));
   const relayed = () => neighbour.heard().filter(({ t }) => t === 'relay');
-  const ask = () => void ada.bus.ask(networkContract, 'clock', 'get', {}, { peer: cyd, timeoutMs: 500 });
+  const ask = () =>
+    void ada.bus.ask(networkContract, 'clock', 'get', {}, { peer: cyd, timeoutMs: 500 });
   const heard = async (count: number) => {
     ask();
     await clock.advance(600);
@@ -125,13 +157,23 @@ test('a route that the relay refuses is dropped until it is advertised again', a
   neighbour.send({ t: 'neighbours', peers: [cyd], gone: [] });
   await clock.advance(20);
   await heard(1);
-  neighbour.send({ t: 'unrelayed', counter: relayed()[0]!['counter'], code: 'unreachable', message: 'No link.' });
+  neighbour.send({
+    t: 'unrelayed',
+    counter: relayed()[0]!['counter'],
+    code: 'unreachable',
+    message: 'No link.',
+  });
   await clock.advance(20);
   // The call timed out before the relay's refusal arrived.
   await heard(2);
   ask();
   await clock.advance(20);
-  neighbour.send({ t: 'unrelayed', counter: relayed()[2]!['counter'], code: 'unreachable', message: 'No link.' });
+  neighbour.send({
+    t: 'unrelayed',
+    counter: relayed()[2]!['counter'],
+    code: 'unreachable',
+    message: 'No link.',
+  });
   await clock.advance(20);
   await heard(3);
   neighbour.send({ t: 'neighbours', peers: [cyd], gone: [] });
@@ -153,7 +195,9 @@ test('a relay enforces its rate limit with a fault', async () => {
   };
   for (let counter = 1; counter <= 1_200; counter++) neighbour.send({ ...frame, counter });
   await clock.advance(20);
-  expect(neighbour.heard().filter(({ t, code }) => t === 'unrelayed' && code === 'overloaded').length).toBeGreaterThan(150);
+  expect(
+    neighbour.heard().filter(({ t, code }) => t === 'unrelayed' && code === 'overloaded').length,
+  ).toBeGreaterThan(150);
 });
 
 test('a replay window accepts each counter once, in any order within its width', () => {
@@ -183,7 +227,8 @@ test('only the three relays with the lowest ids advertise a route promptly', asy
   const eve = await connectMisbehavingPeer('eve', clock, net, ada.self);
   eve.send({ t: 'neighbours', peers: [...lower, higher], gone: [] });
   await clock.advance(3_000);
-  const told = () => eve.heard().flatMap(({ t, peers }) => (t === 'neighbours' ? (peers as PeerId[]) : []));
+  const told = () =>
+    eve.heard().flatMap(({ t, peers }) => (t === 'neighbours' ? (peers as PeerId[]) : []));
   const met = async (name: string, neighbours: readonly PeerId[]) => {
     const other = await connectMisbehavingPeer(name, clock, net, ada.self);
     other.send({ t: 'neighbours', peers: [...neighbours], gone: [] });

@@ -1,14 +1,35 @@
-// Relays messages through a common neighbour to a peer without a direct link. The sender numbers and signs each frame, including the hashes of its buffers, so the neighbour can only forward or drop it. There is at most one hop: a neighbour forwards only frames that their author sent to it directly, and only to a peer that it has a link to.
+// Relays messages through a common neighbour to a peer without a direct link. The sender numbers
+// and signs each frame, including the hashes of its buffers, so the neighbour can only forward or
+// drop it. There is at most one hop: a neighbour forwards only frames that their author sent to it
+// directly, and only to a peer that it has a link to.
 import { equalBytes } from '../lib/bytes/bytes.ts';
 import { peerBelongsTo, type IdentityId, type PeerId } from '../lib/ids.ts';
 import { failure, type Fault } from '../lib/outcome.ts';
 import { parse } from '../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
-import { bodyBytesMax, callTimeoutMs, relayBytesMax, relaySendersMax, relayTransferMsMax, relayWindowFrames } from '../limits.ts';
+import {
+  bodyBytesMax,
+  callTimeoutMs,
+  relayBytesMax,
+  relaySendersMax,
+  relayTransferMsMax,
+  relayWindowFrames,
+} from '../limits.ts';
 import type { Platform } from '../platform.ts';
-import { relaySignedBytes, sealedSchema, type CallFrame, type RelayFrame } from '../protocol/transport/frame.ts';
+import {
+  relaySignedBytes,
+  sealedSchema,
+  type CallFrame,
+  type RelayFrame,
+} from '../protocol/transport/frame.ts';
 import type { Self } from '../service.ts';
-import { lengthsOf, totalLengthOf, type RpcCalls, type SendHandle, type FrameCarrier } from './rpc-calls.ts';
+import {
+  lengthsOf,
+  totalLengthOf,
+  type RpcCalls,
+  type SendHandle,
+  type FrameCarrier,
+} from './rpc-calls.ts';
 import { ReplayWindow } from './replay-window.ts';
 import type { LinkSession } from './link-session.ts';
 
@@ -54,21 +75,35 @@ export class Relay {
   /** Handles a relay frame that arrived on `from`: delivers it to this tab, or forwards it. */
   receive(from: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): void {
     const refuse = (fault: Fault) =>
-      void from.send({ t: 'unrelayed', counter: frame.counter, code: fault.code, message: fault.message.slice(0, 300) });
+      void from.send({
+        t: 'unrelayed',
+        counter: frame.counter,
+        code: fault.code,
+        message: fault.message.slice(0, 300),
+      });
     const bytes = totalLengthOf(buffers);
     if (bytes > relayBytesMax) return refuse(tooLarge);
     if (!from.relayFrames.take() || !from.relayBytes.take(bytes)) {
-      return refuse({ code: 'overloaded', message: 'The relaying tab has reached its rate limit for this tab.' });
+      return refuse({
+        code: 'overloaded',
+        message: 'The relaying tab has reached its rate limit for this tab.',
+      });
     }
     if (frame.to === this.self.peer) {
-      this.#open(from, frame, buffers).catch((error: unknown) => this.platform.report('bug', 'opening a relayed frame threw', error));
+      this.#open(from, frame, buffers).catch((error: unknown) =>
+        this.platform.report('bug', 'opening a relayed frame threw', error),
+      );
       return;
     }
-    if (frame.from !== from.peer) return refuse({ code: 'refused', message: 'A message may be relayed only once.' });
+    if (frame.from !== from.peer)
+      return refuse({ code: 'refused', message: 'A message may be relayed only once.' });
     const to = this.linkTo(frame.to);
     if (to === undefined) {
       from.withdrawNeighbour(frame.to);
-      return refuse({ code: 'unreachable', message: 'The relaying tab has no link to the destination.' });
+      return refuse({
+        code: 'unreachable',
+        message: 'The relaying tab has no link to the destination.',
+      });
     }
     to.carry(frame, buffers, refuse);
   }
@@ -100,26 +135,47 @@ export class Relay {
     const fail = (fault: Fault) => {
       if (this.#sent.delete(counter)) failed(fault);
     };
-    const until = this.platform.clock.now() + (buffers.length === 0 ? callTimeoutMs : relayTransferMsMax);
+    const until =
+      this.platform.clock.now() + (buffers.length === 0 ? callTimeoutMs : relayTransferMsMax);
     this.#sent.set(counter, { via, to, failed, until });
     this.#sweepLater();
     const seal = async () => {
-      const hashes = await Promise.all(buffers.map((buffer) => this.platform.digest.sha256(buffer)));
+      const hashes = await Promise.all(
+        buffers.map((buffer) => this.platform.digest.sha256(buffer)),
+      );
       const sealed = encodeWire({ frame, hashes });
       if (sealed.length > bodyBytesMax)
-        return fail(failure('too-large', `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`).fault);
+        return fail(
+          failure(
+            'too-large',
+            `A message may have at most ${bodyBytesMax} bytes, excluding its buffers.`,
+          ).fault,
+        );
       const address = { to, from: this.self.peer, counter, sealed };
-      const signature = await this.platform.signer.sign(relaySignedBytes(this.self.network, address));
+      const signature = await this.platform.signer.sign(
+        relaySignedBytes(this.self.network, address),
+      );
       if (cancelled) return;
       handle = via.carry(
-        { t: 'relay', ...address, identity: this.self.identity, signature, buffers: lengthsOf(buffers) },
+        {
+          t: 'relay',
+          ...address,
+          identity: this.self.identity,
+          signature,
+          buffers: lengthsOf(buffers),
+        },
         buffers,
         fail,
         done,
       );
     };
     seal().catch((error: unknown) =>
-      fail(failure('malformed', `The message cannot be encoded: ${error instanceof Error ? error.message : String(error)}`).fault),
+      fail(
+        failure(
+          'malformed',
+          `The message cannot be encoded: ${error instanceof Error ? error.message : String(error)}`,
+        ).fault,
+      ),
     );
     return {
       cancel: () => {
@@ -143,9 +199,17 @@ export class Relay {
   }
 
   async #open(via: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): Promise<void> {
-    const drop = (why: string) => this.platform.report('warning', `A relayed message was dropped: ${why}.`);
-    if (frame.from === this.self.peer || !peerBelongsTo(frame.from, frame.identity)) return drop('its sender is not who it claims to be');
-    if (!(await this.platform.signer.verify(frame.identity, relaySignedBytes(this.self.network, frame), frame.signature))) {
+    const drop = (why: string) =>
+      this.platform.report('warning', `A relayed message was dropped: ${why}.`);
+    if (frame.from === this.self.peer || !peerBelongsTo(frame.from, frame.identity))
+      return drop('its sender is not who it claims to be');
+    if (
+      !(await this.platform.signer.verify(
+        frame.identity,
+        relaySignedBytes(this.self.network, frame),
+        frame.signature,
+      ))
+    ) {
       return drop('its signature is invalid');
     }
     const parsed = parse(sealedSchema, decodeWire(frame.sealed));
@@ -153,10 +217,13 @@ export class Relay {
     const { frame: inner, hashes } = parsed.output;
     const lengths = ('buffers' in inner ? inner.buffers : undefined) ?? [];
     const fits =
-      lengths.length === buffers.length && hashes.length === buffers.length && buffers.every((buffer, i) => buffer.length === lengths[i]);
+      lengths.length === buffers.length &&
+      hashes.length === buffers.length &&
+      buffers.every((buffer, i) => buffer.length === lengths[i]);
     if (!fits) return drop('its buffers do not match the listed lengths');
     const found = await Promise.all(buffers.map((buffer) => this.platform.digest.sha256(buffer)));
-    if (!found.every((hash, i) => equalBytes(hash, hashes[i]!))) return drop('its buffers were changed in transit');
+    if (!found.every((hash, i) => equalBytes(hash, hashes[i]!)))
+      return drop('its buffers were changed in transit');
     const window = this.#windowOf(frame.from);
     if (window === undefined) return drop('too many peers send through relays');
     if (!window.accept(frame.counter)) return drop('it is a replay');
@@ -174,4 +241,7 @@ export class Relay {
   }
 }
 
-const tooLarge: Fault = { code: 'too-large', message: `A relayed message may have at most ${relayBytesMax} bytes of buffers.` };
+const tooLarge: Fault = {
+  code: 'too-large',
+  message: `A relayed message may have at most ${relayBytesMax} bytes of buffers.`,
+};

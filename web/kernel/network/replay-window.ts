@@ -1,4 +1,5 @@
-// Replay protection for one sender: accepts each counter once, and rejects counters too far behind the highest.
+// Replay protection for one sender: accepts each counter once, and rejects counters too far behind
+// the highest.
 
 export class ReplayWindow {
   #highest = 0;
@@ -12,7 +13,8 @@ export class ReplayWindow {
     this.#seen.add(counter);
     if (counter > this.#highest) {
       this.#highest = counter;
-      if (this.#seen.size > 2 * this.width) this.#seen = new Set([...this.#seen].filter((recent) => recent > counter - this.width));
+      if (this.#seen.size > 2 * this.width)
+        this.#seen = new Set([...this.#seen].filter((recent) => recent > counter - this.width));
     }
     return true;
   }

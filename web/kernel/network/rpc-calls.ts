@@ -1,4 +1,5 @@
-// Tracks requests to and from other peers and their responses, over a direct link or one relay hop. Both sides enforce deadlines, calls in flight are bounded, and late responses are dropped.
+// Tracks requests to and from other peers and their responses, over a direct link or one relay hop.
+// Both sides enforce deadlines, calls in flight are bounded, and late responses are dropped.
 import type { Caller } from '../dispatcher.ts';
 import type { IdentityId, PeerId } from '../lib/ids.ts';
 import { failure, success, type Fault } from '../lib/outcome.ts';
@@ -25,8 +26,18 @@ export interface FrameCarrier {
   readonly relayed: boolean;
   /** Buffer bytes of all calls on the link. */
   readonly counters: TransferCounters;
-  /** Sends a frame and its buffers without copying them. On failure `failed` is called once, possibly synchronously, with 'too-large', 'overloaded', 'unreachable' or 'malformed' (the body cannot be encoded). `done` is called when the last buffer has been sent, which does not prove that it arrived. */
-  carry(frame: CallFrame, buffers: readonly Uint8Array[], failed: (fault: Fault) => void, done?: () => void): SendHandle;
+  /**
+   * Sends a frame and its buffers without copying them. On failure `failed` is called once,
+   * possibly synchronously, with 'too-large', 'overloaded', 'unreachable' or 'malformed' (the body
+   * cannot be encoded). `done` is called when the last buffer has been sent, which does not prove
+   * that it arrived.
+   */
+  carry(
+    frame: CallFrame,
+    buffers: readonly Uint8Array[],
+    failed: (fault: Fault) => void,
+    done?: () => void,
+  ): SendHandle;
 }
 
 export interface TransferCounters {
@@ -86,8 +97,11 @@ export class RpcCalls {
     const { header, body } = message;
     const count = this.#pendingOf.get(carrier.peer) ?? 0;
     if (count >= requestsPerLinkMax)
-      return Promise.resolve(failure('overloaded', `Too many pending requests to the other tab (${count}).`));
-    if (this.#pending.has(header.id)) throw new Error(`the request ${header.id} is already in flight`);
+      return Promise.resolve(
+        failure('overloaded', `Too many pending requests to the other tab (${count}).`),
+      );
+    if (this.#pending.has(header.id))
+      throw new Error(`the request ${header.id} is already in flight`);
     return new Promise((resolve) => {
       const settle = (reply: Reply) => {
         if (!this.#pending.delete(header.id)) return;
@@ -97,8 +111,12 @@ export class RpcCalls {
         pending.sent?.cancel();
         resolve(reply);
       };
-      // No cancel frame is needed: the remote peer knows the deadline too, and abandoning a response's buffers notifies it.
-      const late = () => settle(failure('too-late', `No response within ${Math.round(waitMs)} ms from ${header.to}.`));
+      // No cancel frame is needed: the remote peer knows the deadline too, and abandoning a
+      // response's buffers notifies it.
+      const late = () =>
+        settle(
+          failure('too-late', `No response within ${Math.round(waitMs)} ms from ${header.to}.`),
+        );
       const buffers = header.buffers.map((buffer) => buffer.bytes);
       const moves = totalLengthOf(buffers) > 0;
       const { clock } = this.platform;
@@ -111,7 +129,9 @@ export class RpcCalls {
         endsAt,
         late,
         responded: false,
-        cancelTimeout: moves ? stallTimeout(clock, waitMs, endsAt, () => upload.bytesSent(), late) : clock.after(waitMs, late),
+        cancelTimeout: moves
+          ? stallTimeout(clock, waitMs, endsAt, () => upload.bytesSent(), late)
+          : clock.after(waitMs, late),
         sent: undefined,
         abandon: undefined,
       };
@@ -141,10 +161,17 @@ export class RpcCalls {
   /** Sends a one-way request. */
   sendOneWay(carrier: FrameCarrier, { header, body }: Message): void {
     const { id, to, from, verb, trace } = header;
-    carrier.carry({ t: 'request', id, to: pathOf(to), from: pathOf(from), verb, deadline: 0, trace, body }, [], ignore);
+    carrier.carry(
+      { t: 'request', id, to: pathOf(to), from: pathOf(from), verb, deadline: 0, trace, body },
+      [],
+      ignore,
+    );
   }
 
-  /** Handles a frame from the authenticated peer of `carrier`. Returns undefined if handling is complete and its buffers are not needed. */
+  /**
+   * Handles a frame from the authenticated peer of `carrier`. Returns undefined if handling is
+   * complete and its buffers are not needed.
+   */
   begin(frame: CallFrame, carrier: FrameCarrier): IncomingFrame | undefined {
     switch (frame.t) {
       case 'request':
@@ -153,7 +180,9 @@ export class RpcCalls {
         this.#stopServing(keyOf(carrier.peer, frame.re));
         return undefined;
       case 'fault':
-        this.#pendingFrom(carrier.peer, frame.re)?.settle(failure(frame.code, frame.message.slice(0, faultMessageCharsMax)));
+        this.#pendingFrom(carrier.peer, frame.re)?.settle(
+          failure(frame.code, frame.message.slice(0, faultMessageCharsMax)),
+        );
         return undefined;
       case 'answer': {
         const pending = this.#pendingFrom(carrier.peer, frame.re);
@@ -186,13 +215,23 @@ export class RpcCalls {
 
   /** Rejects a request of which only the id could be parsed. */
   refuse(id: number, carrier: FrameCarrier, fault: Fault): void {
-    carrier.carry({ t: 'fault', re: id, code: fault.code, message: fault.message.slice(0, faultMessageCharsMax) }, [], ignore);
+    carrier.carry(
+      {
+        t: 'fault',
+        re: id,
+        code: fault.code,
+        message: fault.message.slice(0, faultMessageCharsMax),
+      },
+      [],
+      ignore,
+    );
   }
 
   /** Immediately fails all calls on closed carriers with 'unreachable'. */
   failCallsOn(isClosed: (carrier: FrameCarrier) => boolean): void {
     for (const { carrier, settle } of this.#pending.values()) {
-      if (isClosed(carrier)) settle(failure('unreachable', 'The link closed before the response arrived.'));
+      if (isClosed(carrier))
+        settle(failure('unreachable', 'The link closed before the response arrived.'));
     }
     for (const [key, { carrier }] of this.#serving) if (isClosed(carrier)) this.#stopServing(key);
   }
@@ -215,7 +254,10 @@ export class RpcCalls {
     const refuse = (fault: Fault) => this.refuse(frame.id, carrier, fault);
     if (this.#serving.has(key)) return undefined;
     if (count >= (carrier.relayed ? relayedRequestsPerPeerMax : requestsPerLinkMax)) {
-      refuse({ code: 'overloaded', message: 'The other tab is already serving too many requests from this one.' });
+      refuse({
+        code: 'overloaded',
+        message: 'The other tab is already serving too many requests from this one.',
+      });
       return undefined;
     }
     if (!isServiceName(frame.from)) {
@@ -224,9 +266,11 @@ export class RpcCalls {
     }
     if (frame.deadline === 0) return this.#beginOneWay(frame, carrier);
     const { clock } = this.platform;
-    // After the deadline the caller waits neither for the handler nor for the rest of the response's buffers.
+    // After the deadline the caller waits neither for the handler nor for the rest of the
+    // response's buffers.
     const late = () => {
-      if (!serving.responded) refuse({ code: 'too-late', message: 'The other tab did not respond before the deadline.' });
+      if (!serving.responded)
+        refuse({ code: 'too-late', message: 'The other tab did not respond before the deadline.' });
       this.#stopServing(key);
     };
     const hasData = hasBuffers(frame);
@@ -262,7 +306,10 @@ export class RpcCalls {
     };
   }
 
-  /** A one-way request gets no response, not even a fault. It counts against the peer's limit until it has been handled. */
+  /**
+   * A one-way request gets no response, not even a fault. It counts against the peer's limit until
+   * it has been handled.
+   */
   #beginOneWay(frame: RequestFrame, carrier: FrameCarrier): IncomingFrame {
     increment(this.#servingOf, carrier.peer);
     const finished = () => decrement(this.#servingOf, carrier.peer);
@@ -273,7 +320,12 @@ export class RpcCalls {
     };
   }
 
-  async #deliver(frame: RequestFrame, carrier: FrameCarrier, buffers: readonly Uint8Array[], leftMs: number): Promise<Reply> {
+  async #deliver(
+    frame: RequestFrame,
+    carrier: FrameCarrier,
+    buffers: readonly Uint8Array[],
+    leftMs: number,
+  ): Promise<Reply> {
     const message: Message = {
       header: {
         id: frame.id,
@@ -288,7 +340,11 @@ export class RpcCalls {
       body: frame.body,
     };
     try {
-      return await this.deliver(message, { peer: carrier.peer, identity: carrier.identity, local: false });
+      return await this.deliver(message, {
+        peer: carrier.peer,
+        identity: carrier.identity,
+        local: false,
+      });
     } catch (error) {
       this.platform.report('bug', 'delivering a message threw', error);
       return failure('internal', 'Internal error in the other tab.');
@@ -315,7 +371,13 @@ export class RpcCalls {
     const hasData = totalLengthOf(responseBuffers) > 0;
     if (hasData) {
       serving.cancelTimeout();
-      serving.cancelTimeout = stallTimeout(this.platform.clock, frame.deadline, endsAt, carrier.counters.sent, late);
+      serving.cancelTimeout = stallTimeout(
+        this.platform.clock,
+        frame.deadline,
+        endsAt,
+        carrier.counters.sent,
+        late,
+      );
     }
     const failed = this.#responseFailureHandler(key, frame.id, carrier);
     const done = () => {
@@ -337,7 +399,10 @@ export class RpcCalls {
     return makeUri(this.self.group(), peer, path);
   }
 
-  /** A separate method, so that the closure, which lives as long as the response may fail, retains nothing else of the call. */
+  /**
+   * A separate method, so that the closure, which lives as long as the response may fail, retains
+   * nothing else of the call.
+   */
   #responseFailureHandler(key: string, id: number, carrier: FrameCarrier): (fault: Fault) => void {
     return (fault) => {
       this.#stopServing(key);
@@ -356,7 +421,10 @@ export class RpcCalls {
   }
 }
 
-/** Upload progress of one request. Once its buffers have left the tab, further traffic on the link no longer extends its deadline. */
+/**
+ * Upload progress of one request. Once its buffers have left the tab, further traffic on the link
+ * no longer extends its deadline.
+ */
 class UploadProgress {
   #until = Infinity;
 
@@ -372,12 +440,15 @@ class UploadProgress {
   }
 }
 
-const hasBuffers = ({ buffers = [] }: { readonly buffers?: readonly number[] | undefined }) => buffers.some((length) => length > 0);
+const hasBuffers = ({ buffers = [] }: { readonly buffers?: readonly number[] | undefined }) =>
+  buffers.some((length) => length > 0);
 const keyOf = (peer: PeerId, id: number) => `${peer} ${id}`;
 const ignore = () => undefined;
 /** Undefined if there are no buffers, so that the field is omitted. */
-export const lengthsOf = (buffers: readonly Uint8Array[]) => (buffers.length === 0 ? undefined : buffers.map((buffer) => buffer.length));
-export const totalLengthOf = (buffers: readonly Uint8Array[]) => buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+export const lengthsOf = (buffers: readonly Uint8Array[]) =>
+  buffers.length === 0 ? undefined : buffers.map((buffer) => buffer.length);
+export const totalLengthOf = (buffers: readonly Uint8Array[]) =>
+  buffers.reduce((sum, buffer) => sum + buffer.length, 0);
 
 function increment(counts: Map<PeerId, number>, peer: PeerId): void {
   counts.set(peer, (counts.get(peer) ?? 0) + 1);

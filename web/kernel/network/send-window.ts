@@ -1,4 +1,5 @@
-// Adapts how much is buffered in a channel: enough that a fast link does not run dry while this thread is busy, but little on a slow link, where the next message has to wait behind it.
+// Adapts how much is buffered in a channel: enough that a fast link does not run dry while this
+// thread is busy, but little on a slow link, where the next message has to wait behind it.
 import {
   dataBufferedBytesMax,
   dataBufferedBytesMin,
@@ -21,7 +22,10 @@ export class SendWindow {
     return this.#bytesMax;
   }
 
-  /** The size of one message. It blocks the entire connection, including the control channel, until it has been sent. */
+  /**
+   * The size of one message. It blocks the entire connection, including the control channel, until
+   * it has been sent.
+   */
   get chunkBytes(): number {
     return this.#chunkBytes;
   }
@@ -45,7 +49,13 @@ export class SendWindow {
   /** Call when sending resumes. The length of the pause gives the link's speed. */
   resume(now: number, bufferedBytes: number): void {
     const bytesPerMs = (this.#pausedBytes - bufferedBytes) / Math.max(1, now - this.#pausedAt);
-    this.#bytesMax = Math.min(dataBufferedBytesMax, Math.max(dataBufferedBytesMin, bytesPerMs * dataBufferedMs));
-    this.#chunkBytes = Math.min(dataChunkBytes, Math.max(dataChunkBytesMin, Math.floor(bytesPerMs * dataChunkMs)));
+    this.#bytesMax = Math.min(
+      dataBufferedBytesMax,
+      Math.max(dataBufferedBytesMin, bytesPerMs * dataBufferedMs),
+    );
+    this.#chunkBytes = Math.min(
+      dataChunkBytes,
+      Math.max(dataChunkBytesMin, Math.floor(bytesPerMs * dataChunkMs)),
+    );
   }
 }

@@ -1,4 +1,5 @@
-// Types and helpers for declaring a service's contract: for each resource and verb, the request and reply schemas, and who may call.
+// Types and helpers for declaring a service's contract: for each resource and verb, the request and
+// reply schemas, and who may call.
 import type * as v from 'valibot';
 import type { Verb } from './transport/message.ts';
 
@@ -14,11 +15,18 @@ export interface Operation<Request = unknown, Response = unknown> {
 export interface Contract {
   readonly name: string;
   readonly resources: { readonly [resource: string]: { readonly [verb in Verb]?: Operation } };
-  /** What can be subscribed to, by name. A subscriber first gets the latest publication, if there is one. */
+  /**
+   * What can be subscribed to, by name. A subscriber first gets the latest publication, if there is
+   * one.
+   */
   readonly publishes: { readonly [resource: string]: v.GenericSchema };
 }
 
-export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(access: Access, request: Q, reply: R) {
+export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(
+  access: Access,
+  request: Q,
+  reply: R,
+) {
   return { access, request, reply };
 }
 
@@ -28,10 +36,18 @@ export type RequestOf<
   C extends Contract,
   R extends keyof C['resources'],
   V extends keyof C['resources'][R],
-> = C['resources'][R][V] extends { request: infer S extends v.GenericSchema } ? v.InferOutput<S> : never;
-export type ReplyOf<C extends Contract, R extends keyof C['resources'], V extends keyof C['resources'][R]> = C['resources'][R][V] extends {
+> = C['resources'][R][V] extends { request: infer S extends v.GenericSchema }
+  ? v.InferOutput<S>
+  : never;
+export type ReplyOf<
+  C extends Contract,
+  R extends keyof C['resources'],
+  V extends keyof C['resources'][R],
+> = C['resources'][R][V] extends {
   reply: infer S extends v.GenericSchema;
 }
   ? v.InferOutput<S>
   : never;
-export type PublicationOf<C extends Contract, P extends keyof C['publishes']> = v.InferOutput<C['publishes'][P]>;
+export type PublicationOf<C extends Contract, P extends keyof C['publishes']> = v.InferOutput<
+  C['publishes'][P]
+>;

@@ -1,4 +1,6 @@
-// Schema building blocks shared by the messages. Every untrusted string, array and byte string has a bound here or where it is used. The library is valibot because faster ones compile schemas with eval, which the site's CSP forbids.
+// Schema building blocks shared by the messages. Every untrusted string, array and byte string has
+// a bound here or where it is used. The library is valibot because faster ones compile schemas with
+// eval, which the site's CSP forbids.
 import * as v from 'valibot';
 import {
   isHex32,
@@ -35,8 +37,12 @@ export const positive = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 export const amount = v.pipe(v.number(), v.finite(), v.minValue(0));
 export const text = (charsMax: number) => v.pipe(v.string(), v.maxLength(charsMax));
 export const bytes = (bytesMax: number) =>
-  v.custom<Uint8Array>((input) => input instanceof Uint8Array && input.length <= bytesMax, `not bytes, at most ${bytesMax}`);
-export const listOf = <T extends v.GenericSchema>(item: T, itemsMax: number) => v.pipe(v.array(item), v.maxLength(itemsMax));
+  v.custom<Uint8Array>(
+    (input) => input instanceof Uint8Array && input.length <= bytesMax,
+    `not bytes, at most ${bytesMax}`,
+  );
+export const listOf = <T extends v.GenericSchema>(item: T, itemsMax: number) =>
+  v.pipe(v.array(item), v.maxLength(itemsMax));
 /** An index into the buffers listed in the message's header. */
 export const bufferIndex = natural;
 

@@ -1,4 +1,5 @@
-// Schemas for usage statements. Each line is what one donor computed for one submitter in one month.
+// Schemas for usage statements. Each line is what one donor computed for one submitter in one
+// month.
 import * as v from 'valibot';
 import { resources } from '../lib/usage/resource-usage.ts';
 import { amount, identityIdSchema, teamMarkSchema } from './schemas.ts';

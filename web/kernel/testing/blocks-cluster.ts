@@ -79,7 +79,13 @@ export class BlocksCluster {
     for (const { tab } of here) {
       const others = here.filter((other) => other.tab !== tab);
       const members = [here.find((other) => other.tab === tab)!, ...others].map(memberOf);
-      const view: GroupView = { group: tab.group, groupName: 'tern-01', signaling: 'up', signalingReason: '', members };
+      const view: GroupView = {
+        group: tab.group,
+        groupName: 'tern-01',
+        signaling: 'up',
+        signalingReason: '',
+        members,
+      };
       tab.dispatcher.context(membershipContract).publish('view', view);
     }
   }
@@ -91,7 +97,12 @@ export class BlocksCluster {
   }
 
   /** `coded` erasure-codes even a small object. */
-  async put(blocksTab: BlocksTab, segments: readonly Uint8Array[], owner?: IdentityId, coded = false) {
+  async put(
+    blocksTab: BlocksTab,
+    segments: readonly Uint8Array[],
+    owner?: IdentityId,
+    coded = false,
+  ) {
     const expires = this.clock.wall() + day;
     const put = blocksTab.tab.bus.ask(
       blocksContract,
@@ -110,35 +121,59 @@ export class BlocksCluster {
     return this.clock.finish(put.then((answer) => unwrap(answer).body));
   }
 
-  async get(blocksTab: BlocksTab, object: Awaited<ReturnType<BlocksCluster['put']>>['id'], segment = 0, pin = false): Promise<Uint8Array> {
-    const got = blocksTab.tab.bus.ask(blocksContract, 'segments', 'get', { object, segment, pin }, { timeoutMs: 60_000 });
+  async get(
+    blocksTab: BlocksTab,
+    object: Awaited<ReturnType<BlocksCluster['put']>>['id'],
+    segment = 0,
+    pin = false,
+  ): Promise<Uint8Array> {
+    const got = blocksTab.tab.bus.ask(
+      blocksContract,
+      'segments',
+      'get',
+      { object, segment, pin },
+      { timeoutMs: 60_000 },
+    );
     const answer = unwrap(await this.clock.finish(got));
     return answer.buffers[answer.body.data]!;
   }
 
   async manifest(blocksTab: BlocksTab, id: Awaited<ReturnType<BlocksCluster['put']>>['id']) {
-    return unwrap(await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'get', { id }))).body.manifest;
+    return unwrap(
+      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'get', { id })),
+    ).body.manifest;
   }
 
   async health(blocksTab: BlocksTab, id: Awaited<ReturnType<BlocksCluster['put']>>['id']) {
-    return unwrap(await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id }))).body;
+    return unwrap(
+      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id })),
+    ).body;
   }
 
-  async copies(blocksTab: BlocksTab, id: Awaited<ReturnType<BlocksCluster['put']>>['id']): Promise<number> {
-    return unwrap(await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id }))).body.copies;
+  async copies(
+    blocksTab: BlocksTab,
+    id: Awaited<ReturnType<BlocksCluster['put']>>['id'],
+  ): Promise<number> {
+    return unwrap(
+      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id })),
+    ).body.copies;
   }
 
   /** The tabs whose store has the slice. */
   async holders(hash: string): Promise<BlocksTab[]> {
     const having = await Promise.all(
-      this.keepers.map(async (blocksTab) => ((await slicesOf(blocksTab)).includes(hash) ? blocksTab : undefined)),
+      this.keepers.map(async (blocksTab) =>
+        (await slicesOf(blocksTab)).includes(hash) ? blocksTab : undefined,
+      ),
     );
     return having.filter((blocksTab) => blocksTab !== undefined);
   }
 }
 
 export const slicesOf = async (blocksTab: BlocksTab) =>
-  unwrap(await blocksTab.tab.storage.keys('meta', 'slice/')).map((key) => key.slice('slice/'.length));
+  unwrap(await blocksTab.tab.storage.keys('meta', 'slice/')).map((key) =>
+    key.slice('slice/'.length),
+  );
 const memberOf = ({ tab, donating, storageMiB, suspect }: BlocksTab) => ({
   peer: tab.self.peer,
   identity: tab.self.identity,
@@ -154,5 +189,12 @@ const memberOf = ({ tab, donating, storageMiB, suspect }: BlocksTab) => ({
   },
 });
 const stateOf = ({ donating, storageMiB }: BlocksTab): ResourceState =>
-  fakeResourceState({ donating, consent: donating, state: donating ? 'idle' : 'off', workersAllowed: 1, limits: { storageMiB } });
-export const bytesOf = (length: number, seed = 'bytes') => seededRandom(`${seed} ${length}`).bytes(length);
+  fakeResourceState({
+    donating,
+    consent: donating,
+    state: donating ? 'idle' : 'off',
+    workersAllowed: 1,
+    limits: { storageMiB },
+  });
+export const bytesOf = (length: number, seed = 'bytes') =>
+  seededRandom(`${seed} ${length}`).bytes(length);

@@ -1,4 +1,5 @@
-// Dispatchers connected by a fake network, without links or handshakes, for testing one service. Bodies are serialised in transit, so a service that relies on shared objects fails here too.
+// Dispatchers connected by a fake network, without links or handshakes, for testing one service.
+// Bodies are serialised in transit, so a service that relies on shared objects fails here too.
 import { Dispatcher, type RemoteSender } from '../dispatcher.ts';
 import { hexOf } from '../lib/bytes/bytes.ts';
 import { groupId, makePeerId, type GroupId, type PeerId } from '../lib/ids.ts';
@@ -109,7 +110,8 @@ export class ConnectedDispatchers {
     };
     const remote: RemoteSender = {
       send: (to, message) => this.#send(tab, to, message),
-      anyPeer: () => [...this.tabs.values()].find((other) => other !== tab && other.state === 'live')?.self.peer,
+      anyPeer: () =>
+        [...this.tabs.values()].find((other) => other !== tab && other.state === 'live')?.self.peer,
     };
     dispatcher.connect(remote);
     this.tabs.set(peer, tab);
@@ -122,27 +124,43 @@ export class ConnectedDispatchers {
     from.sent.set(kind, (from.sent.get(kind) ?? 0) + 1);
     return new Promise((resolve) => {
       const to = this.tabs.get(peer);
-      const late = this.clock.after(deadline, () => resolve(failure('too-late', 'No answer in time.')));
+      const late = this.clock.after(deadline, () =>
+        resolve(failure('too-late', 'No answer in time.')),
+      );
       const settle = (reply: Reply) => {
         late();
         resolve(reply);
       };
       if (to === undefined || to.state === 'dead' || from.state !== 'live') {
-        if (from.state === 'live') this.clock.after(this.delayMs, () => settle(failure('unreachable', 'There is no such tab.')));
+        if (from.state === 'live')
+          this.clock.after(this.delayMs, () =>
+            settle(failure('unreachable', 'There is no such tab.')),
+          );
         return;
       }
       if (this.#lost(from, to)) return;
-      const header = { ...message.header, buffers: message.header.buffers.map((buffer) => ({ ...buffer, bytes: buffer.bytes.slice() })) };
+      const header = {
+        ...message.header,
+        buffers: message.header.buffers.map((buffer) => ({
+          ...buffer,
+          bytes: buffer.bytes.slice(),
+        })),
+      };
       const arrived = { header, body: decodeWire(encodeWire(message.body)) };
       this.clock.after(this.delayMs, () => {
         if (to.state !== 'live') return;
-        void to.dispatcher.receive(arrived, { peer: from.self.peer, identity: from.self.identity, local: false }).then((reply) => {
-          if (to.state !== 'live' || this.#lost(to, from)) return;
-          const back: Reply = reply.ok
-            ? success({ body: decodeWire(encodeWire(reply.value.body)), buffers: reply.value.buffers.map((buffer) => buffer.slice()) })
-            : reply;
-          this.clock.after(this.delayMs, () => settle(back));
-        });
+        void to.dispatcher
+          .receive(arrived, { peer: from.self.peer, identity: from.self.identity, local: false })
+          .then((reply) => {
+            if (to.state !== 'live' || this.#lost(to, from)) return;
+            const back: Reply = reply.ok
+              ? success({
+                  body: decodeWire(encodeWire(reply.value.body)),
+                  buffers: reply.value.buffers.map((buffer) => buffer.slice()),
+                })
+              : reply;
+            this.clock.after(this.delayMs, () => settle(back));
+          });
       });
     });
   }

@@ -12,7 +12,11 @@ import { VirtualClock } from './virtual-clock.ts';
 
 clockContract(vitestSuite(), () => {
   const clock = new VirtualClock();
-  return { clock, until: (condition, ms, what) => clock.until(condition, ms, what), dispose: () => undefined };
+  return {
+    clock,
+    until: (condition, ms, what) => clock.until(condition, ms, what),
+    dispose: () => undefined,
+  };
 });
 
 storageContract(vitestSuite(), () => {

@@ -1,5 +1,14 @@
 // Fake job manifests and events, for testing the ledger and its readers.
-import { eventId, groupId, identityId, makePeerId, objectId, type EventId, type IdentityId, type PeerId } from '../lib/ids.ts';
+import {
+  eventId,
+  groupId,
+  identityId,
+  makePeerId,
+  objectId,
+  type EventId,
+  type IdentityId,
+  type PeerId,
+} from '../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../protocol/jobs/ledger-event.ts';
 import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import { jobId } from '../lib/ids.ts';
@@ -16,7 +25,10 @@ export const someEvent = (n: number): EventId => eventId(hexNumber(n));
 export const someGroup = (n: number) => groupId(hexNumber(n, 32));
 export const someJob = jobId('f'.repeat(64));
 
-export function manifestOf(items: number, changes: Partial<Extract<JobManifest, { v: 1 }>> = {}): JobManifest {
+export function manifestOf(
+  items: number,
+  changes: Partial<Extract<JobManifest, { v: 1 }>> = {},
+): JobManifest {
   return {
     v: 1,
     network: 'public',
@@ -56,6 +68,10 @@ export function computed(range: [number, number], changes: Partial<Computed> = {
 }
 
 /** An event as it would be after its signature was checked. */
-export function eventOf(body: EventBody, identity: IdentityId = someIdentity(1), n = 1): LedgerEvent {
+export function eventOf(
+  body: EventBody,
+  identity: IdentityId = someIdentity(1),
+  n = 1,
+): LedgerEvent {
   return { v: 1, job: someJob, actor: someActor(identity), n, identity, at: 0, body };
 }

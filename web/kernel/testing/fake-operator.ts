@@ -2,22 +2,39 @@
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import { failure, success } from '../lib/outcome.ts';
 import type { OperatorClient } from '../platform.ts';
-import { denyListStatement, readReport, type DenyEntry, type Report, type SignedDenyList } from '../protocol/operator/deny-list.ts';
+import {
+  denyListStatement,
+  readReport,
+  type DenyEntry,
+  type Report,
+  type SignedDenyList,
+} from '../protocol/operator/deny-list.ts';
 import type { AccessList } from '../protocol/operator/access-list.ts';
 import type { CodePolicy } from '../protocol/operator/code-policy.ts';
-import { accessListKind, codePolicyKind, type ListKind } from '../protocol/operator/signed-lists.ts';
+import {
+  accessListKind,
+  codePolicyKind,
+  type ListKind,
+} from '../protocol/operator/signed-lists.ts';
 import { testSigner } from './test-crypto.ts';
 
 const signer = testSigner('the operator');
 export const operatorKey = signer.identity;
 
 /** A deny list signed by the operator, or by `by`. */
-export async function signedList(version: number, entries: readonly DenyEntry[], by = signer): Promise<SignedDenyList> {
+export async function signedList(
+  version: number,
+  entries: readonly DenyEntry[],
+  by = signer,
+): Promise<SignedDenyList> {
   const bytes = encodeWire({ v: 1, version, signedAt: 1_000, entries });
   return { bytes, signature: await by.sign(denyListStatement(bytes)) };
 }
 
-export async function signedAccess(list: Partial<AccessList>, by = signer): Promise<SignedDenyList> {
+export async function signedAccess(
+  list: Partial<AccessList>,
+  by = signer,
+): Promise<SignedDenyList> {
   const bytes = encodeWire({ ...accessListKind.empty, ...list });
   return { bytes, signature: await by.sign(accessListKind.statement(bytes)) };
 }
@@ -40,7 +57,9 @@ export class FakeOperatorClient implements OperatorClient {
 
   fetchList({ resource }: ListKind) {
     if (resource === 'list') this.fetches++;
-    return Promise.resolve(this.away ? failure('unreachable', 'The server is away.') : success(this[resource]));
+    return Promise.resolve(
+      this.away ? failure('unreachable', 'The server is away.') : success(this[resource]),
+    );
   }
 
   sendReport({ bytes }: { readonly bytes: Uint8Array }) {

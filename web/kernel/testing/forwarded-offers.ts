@@ -1,4 +1,5 @@
-// Connection offers forwarded by members, for the in-memory networks. The right answer to an offer opens the link.
+// Connection offers forwarded by members, for the in-memory networks. The right answer to an offer
+// opens the link.
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import type { Link, Random } from '../platform.ts';
@@ -20,11 +21,15 @@ export class ForwardedOffers {
     const answer = await carry(offer);
     this.#open.delete(offer);
     if (!answer.ok) return answer;
-    return answer.value === `answer to ${offer}` ? connect() : failure('malformed', 'The answer does not match the offer.');
+    return answer.value === `answer to ${offer}`
+      ? connect()
+      : failure('malformed', 'The answer does not match the offer.');
   }
 
   answer(self: PeerId, from: PeerId, offer: string): Outcome<string> {
     const known = this.#open.get(offer);
-    return known?.from === from && known.to === self ? success(`answer to ${offer}`) : failure('malformed', 'Unknown offer.');
+    return known?.from === from && known.to === self
+      ? success(`answer to ${offer}`)
+      : failure('malformed', 'Unknown offer.');
   }
 }

@@ -1,4 +1,5 @@
-// Tabs that run only the ledger service, on a network that may lose, duplicate and reorder messages.
+// Tabs that run only the ledger service, on a network that may lose, duplicate and reorder
+// messages.
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, makePeerId, type GroupId, type JobId, type PeerId } from '../lib/ids.ts';
 import { failure, unwrap, type Outcome } from '../lib/outcome.ts';
@@ -60,20 +61,36 @@ export class LedgerCluster {
     this.random = seededRandom(seed);
   }
 
-  /** Adds a tab of the identity `name`, not yet visible to others. Pass `storage` to reopen an existing profile. */
-  async add(name: string, storage?: Storage, group = ownGroup, wallAheadMs = 0): Promise<LedgerTab> {
+  /**
+   * Adds a tab of the identity `name`, not yet visible to others. Pass `storage` to reopen an
+   * existing profile.
+   */
+  async add(
+    name: string,
+    storage?: Storage,
+    group = ownGroup,
+    wallAheadMs = 0,
+  ): Promise<LedgerTab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
     const peer = makePeerId(signer.identity, random.bytes(8));
     const kept = storage ?? memoryStorage(random, { durable: true });
     const reports: string[] = [];
-    const report = (level: string, message: string, detail: unknown) => void reports.push(`${level}: ${message} ${String(detail)}`);
+    const report = (level: string, message: string, detail: unknown) =>
+      void reports.push(`${level}: ${message} ${String(detail)}`);
     const clock: Clock = {
       now: () => this.clock.now(),
       wall: () => this.clock.wall() + wallAheadMs,
       after: (ms, run) => this.clock.after(ms, run),
     };
-    const platform = { clock, random, digest: testDigest, signer, storage: kept, report } as unknown as Platform;
+    const platform = {
+      clock,
+      random,
+      digest: testDigest,
+      signer,
+      storage: kept,
+      report,
+    } as unknown as Platform;
     const dispatcher = new Dispatcher(platform, new SecurityManager(signer.identity), {
       peer,
       identity: signer.identity,
@@ -105,7 +122,10 @@ export class LedgerCluster {
         stop: () => undefined,
       } as unknown as Service),
     );
-    dispatcher.connect({ send: (to, message) => this.#send(tab, to, message), anyPeer: () => undefined });
+    dispatcher.connect({
+      send: (to, message) => this.#send(tab, to, message),
+      anyPeer: () => undefined,
+    });
     this.tabs.push(tab);
     await ledger.start();
     return tab;
@@ -132,7 +152,13 @@ export class LedgerCluster {
       const members = this.#live()
         .filter((tab) => tab.group === group)
         .map(memberOf);
-      membership.publish('view', { group, groupName: 'a group', signaling: 'up', signalingReason: '', members });
+      membership.publish('view', {
+        group,
+        groupName: 'a group',
+        signaling: 'up',
+        signalingReason: '',
+        members,
+      });
     }
     await this.clock.advance(20);
   }
@@ -142,22 +168,28 @@ export class LedgerCluster {
     const both = pairs.flatMap(([a, b]) => [[a, b] as const, [b, a] as const]);
     for (const tab of this.#live()) {
       const mine = both.filter(([here]) => here.group === tab.group);
-      const neighbours = [...new Set(mine.map(([, there]) => there.group))].toSorted().map((group) => ({
-        group,
-        name: `Group ${group.slice(0, 2)}`,
-        answersFor: [group],
-        members: this.#live()
-          .filter((other) => other.group === group)
-          .map(({ peer, platform, storage }) => ({ peer, identity: platform.signer.identity, store: storage.store })),
-        states: [],
-        bridges: mine
-          .filter(([, there]) => there.group === group)
-          .map(([here, there]) => ({ here: here.peer, there: there.peer, since: 0 })),
-        up: true,
-        heardMsAgo: 0,
-        spareWorkers: 0,
-        waitingFunctions: 0,
-      }));
+      const neighbours = [...new Set(mine.map(([, there]) => there.group))]
+        .toSorted()
+        .map((group) => ({
+          group,
+          name: `Group ${group.slice(0, 2)}`,
+          answersFor: [group],
+          members: this.#live()
+            .filter((other) => other.group === group)
+            .map(({ peer, platform, storage }) => ({
+              peer,
+              identity: platform.signer.identity,
+              store: storage.store,
+            })),
+          states: [],
+          bridges: mine
+            .filter(([, there]) => there.group === group)
+            .map(([here, there]) => ({ here: here.peer, there: there.peer, since: 0 })),
+          up: true,
+          heardMsAgo: 0,
+          spareWorkers: 0,
+          waitingFunctions: 0,
+        }));
       const load = { spareWorkers: 0, waitingFunctions: 0 };
       tab.groups.publish('view', { group: tab.group, answersFor: [tab.group], load, neighbours });
     }
@@ -174,8 +206,14 @@ export class LedgerCluster {
     for (const tab of this.tabs) await tab.ledger.stop();
   }
 
-  async createJob(tab: LedgerTab, items: number, changes: Partial<Extract<JobManifest, { v: 1 }>> = {}): Promise<JobId> {
-    const nonce = Array.from(this.random.bytes(16), (byte) => byte.toString(16).padStart(2, '0')).join('');
+  async createJob(
+    tab: LedgerTab,
+    items: number,
+    changes: Partial<Extract<JobManifest, { v: 1 }>> = {},
+  ): Promise<JobId> {
+    const nonce = Array.from(this.random.bytes(16), (byte) =>
+      byte.toString(16).padStart(2, '0'),
+    ).join('');
     const now = this.clock.wall();
     const manifest = manifestOf(items, {
       home: tab.group,
@@ -185,10 +223,16 @@ export class LedgerCluster {
       expires: now + 3_600_000,
       ...changes,
     });
-    return unwrap(await this.clock.finish(tab.bus.ask(ledgerContract, 'jobs', 'create', { manifest }))).body.job;
+    return unwrap(
+      await this.clock.finish(tab.bus.ask(ledgerContract, 'jobs', 'create', { manifest })),
+    ).body.job;
   }
 
-  write(tab: LedgerTab, job: JobId, body: EventBody): Promise<Outcome<{ body: { event: string; acknowledged: number } }>> {
+  write(
+    tab: LedgerTab,
+    job: JobId,
+    body: EventBody,
+  ): Promise<Outcome<{ body: { event: string; acknowledged: number } }>> {
     return tab.bus.ask(ledgerContract, 'events', 'create', { job, body });
   }
 
@@ -201,7 +245,9 @@ export class LedgerCluster {
   async foldSnapshot(tab: LedgerTab, job: JobId): Promise<unknown> {
     const summary = await this.summary(tab, job);
     if (summary === undefined) return 'unknown';
-    const { spans } = unwrap(await tab.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 })).body;
+    const { spans } = unwrap(
+      await tab.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }),
+    ).body;
     const detail = unwrap(await tab.bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
     const named = unwrap(
       await tab.bus.ask(ledgerContract, 'clocks', 'query', {
@@ -212,13 +258,25 @@ export class LedgerCluster {
       }),
     ).body;
     const { state, reason, committed, failed, priority, events } = summary;
-    return { state, reason, committed, failed, priority, events, spans, detail, digest: named.clocks[0]?.digest };
+    return {
+      state,
+      reason,
+      committed,
+      failed,
+      priority,
+      events,
+      spans,
+      detail,
+      digest: named.clocks[0]?.digest,
+    };
   }
 
   /** Whether all live tabs have the same events and folded state for `jobs`. */
   async agree(jobs: readonly JobId[]): Promise<boolean> {
     for (const job of jobs) {
-      const [first, ...rest] = await Promise.all(this.#live().map(async (tab) => JSON.stringify(await this.foldSnapshot(tab, job))));
+      const [first, ...rest] = await Promise.all(
+        this.#live().map(async (tab) => JSON.stringify(await this.foldSnapshot(tab, job))),
+      );
       if (first === '"unknown"' || rest.some((other) => other !== first)) return false;
     }
     return true;
@@ -235,7 +293,9 @@ export class LedgerCluster {
     const what = `${message.header.to.split('/').slice(5).join('/')} ${message.header.verb}`;
     this.sent.push({ from: from.name, to: to?.name ?? '', what, bytes: bytes.length });
     return new Promise((resolve) => {
-      const cancel = this.clock.after(deadline, () => resolve(failure('too-late', 'No answer in time.')));
+      const cancel = this.clock.after(deadline, () =>
+        resolve(failure('too-late', 'No answer in time.')),
+      );
       const settle = (reply: Reply) => {
         cancel();
         resolve(reply);
@@ -247,10 +307,14 @@ export class LedgerCluster {
       const arrive = () => {
         if (!to.alive) return;
         const caller = { peer: from.peer, identity: from.platform.signer.identity, local: false };
-        void to.dispatcher.receive({ header: message.header, body: decodeWire(bytes) }, caller).then((reply) => {
-          const back: Reply = reply.ok ? { ok: true, value: { body: decodeWire(encodeWire(reply.value.body)), buffers: [] } } : reply;
-          this.#pass(to, from, () => settle(back));
-        });
+        void to.dispatcher
+          .receive({ header: message.header, body: decodeWire(bytes) }, caller)
+          .then((reply) => {
+            const back: Reply = reply.ok
+              ? { ok: true, value: { body: decodeWire(encodeWire(reply.value.body)), buffers: [] } }
+              : reply;
+            this.#pass(to, from, () => settle(back));
+          });
       };
       this.#pass(from, to, arrive);
     });

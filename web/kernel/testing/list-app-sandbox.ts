@@ -1,11 +1,13 @@
-// A fake sandbox on a virtual clock in which every app is a list. A call is appended and returns its position, except for these:
+// A fake sandbox on a virtual clock in which every app is a list. A call is appended and returns
+// its position, except for these:
 //
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
 //   'size'  its length      'drift'  appends a number that differs between sandboxes      'count'  counts in a variable that is not saved
 //   'note'  counts there and returns nothing      'peek'  returns that count      'secret'  counts where the engine cannot see it      'spoil'  spoils the state
 //   'set'  sets the count to 2
 //
-// The code 'unloadable' fails to load, 'choosy' rejects the state of another version, and 'unsaveable' cannot restore what it saves.
+// The code 'unloadable' fails to load, 'choosy' rejects the state of another version, and
+// 'unsaveable' cannot restore what it saves.
 import { success, unwrap } from '../lib/outcome.ts';
 import { decodeValue, encodeValue } from '../lib/encoding/value-codec.ts';
 import type { Clock, Sandbox, SandboxHost } from '../platform.ts';
@@ -32,23 +34,38 @@ export function listSandbox(clock: Clock): ListSandbox {
         if (inputs.kind !== 'packed') return;
         for (const [position, end] of inputs.ends.entries()) {
           const index = first + position;
-          const item = decodeValue(inputs.bytes.slice(inputs.ends[position - 1] ?? 0, end)) as AppItem;
+          const item = decodeValue(
+            inputs.bytes.slice(inputs.ends[position - 1] ?? 0, end),
+          ) as AppItem;
           if (item.kind === 'call' && decodeValue(item.call) === 'hang')
-            return void clock.after(job.itemMs, () => emit({ type: 'dead', cause: 'item-time', index, message: 'It took too long.' }));
+            return void clock.after(job.itemMs, () =>
+              emit({ type: 'dead', cause: 'item-time', index, message: 'It took too long.' }),
+            );
           const { bytes, errors } = await program(item).then(
             (value) => ({ bytes: encodeValue(value), errors: [] }),
-            ({ name, message }: Error) => ({ bytes: new Uint8Array(0), errors: [{ index, name, message, stack: '' }] }),
+            ({ name, message }: Error) => ({
+              bytes: new Uint8Array(0),
+              errors: [{ index, name, message, stack: '' }],
+            }),
           );
           emit({
             type: 'results',
-            results: { first: index, bytes, ends: Uint32Array.of(bytes.length), tookMs: Float32Array.of(1), errors },
+            results: {
+              first: index,
+              bytes,
+              ends: Uint32Array.of(bytes.length),
+              tookMs: Float32Array.of(1),
+              errors,
+            },
           });
         }
         emit({ type: 'finished' });
       };
       alive.add(host);
       const error = { index: 0, name: 'SyntaxError', message: 'Unexpected end.', stack: '' };
-      clock.after(loadMs, () => emit(code === 'unloadable' ? { type: 'failed', error } : { type: 'ready' }));
+      clock.after(loadMs, () =>
+        emit(code === 'unloadable' ? { type: 'failed', error } : { type: 'ready' }),
+      );
       return Promise.resolve(
         success({
           run: (span: SandboxSpan) => void clock.after(1, () => void run(span)),
@@ -61,18 +78,27 @@ export function listSandbox(clock: Clock): ListSandbox {
   };
 }
 
-function listProgram(code: string, job: SandboxJob, host: SandboxHost): (item: AppItem) => Promise<unknown> {
+function listProgram(
+  code: string,
+  job: SandboxJob,
+  host: SandboxHost,
+): (item: AppItem) => Promise<unknown> {
   let list: unknown[] = [];
   let [count, secret] = [0, 0];
   return async (item) => {
-    if (item.kind === 'inherit' && code === 'choosy') throw new Error('That is not my kind of list.');
+    if (item.kind === 'inherit' && code === 'choosy')
+      throw new Error('That is not my kind of list.');
     if (item.kind === 'restore' && code === 'unsaveable') throw new Error('That is no list.');
-    if (item.kind === 'variables') return count === 0 ? { kind: 'unchanged' } : { kind: 'changed', name: '`count`' };
-    if (item.kind === 'save' && list.includes('spoil')) throw new Error('The state contains a function.');
+    if (item.kind === 'variables')
+      return count === 0 ? { kind: 'unchanged' } : { kind: 'changed', name: '`count`' };
+    if (item.kind === 'save' && list.includes('spoil'))
+      throw new Error('The state contains a function.');
     if (item.kind === 'save' || item.kind === 'retire') return list;
-    if (item.kind !== 'call') return void (list = item.state === null ? [] : (decodeValue(item.state) as unknown[]));
+    if (item.kind !== 'call')
+      return void (list = item.state === null ? [] : (decodeValue(item.state) as unknown[]));
     const call = decodeValue(item.call) as string | number | { readonly read: number };
-    if (typeof call === 'object') return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
+    if (typeof call === 'object')
+      return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
     if (call === 'code') return [code, decodeValue(job.args)];
     if (call === 'count') return ++count;
     if (call === 'note') return void count++;

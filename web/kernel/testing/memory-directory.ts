@@ -1,4 +1,6 @@
-// The signaling server's group directory in memory, driven by the clock. It places tabs in groups, returns a store to its group, and reports members and neighbours. A test can merge and split groups, and take the server down.
+// The signaling server's group directory in memory, driven by the clock. It places tabs in groups,
+// returns a store to its group, and reports members and neighbours. A test can merge and split
+// groups, and take the server down.
 import { defaultServerLimits } from '../../../signaling/limits.ts';
 import { Tracker, type TrackerHost } from '../../../signaling/directory/tracker.ts';
 import { hexOf } from '../lib/bytes/bytes.ts';
@@ -27,7 +29,11 @@ export interface MemoryDirectoryOptions {
   readonly neighboursEveryMs?: number;
   readonly trackerLimits?: TrackerHost['limits'];
   /** Checks the proof of identity; accepts every proof when absent. */
-  readonly verify?: (join: DirectoryJoin, challenge: Uint8Array, proof: Uint8Array) => Promise<boolean>;
+  readonly verify?: (
+    join: DirectoryJoin,
+    challenge: Uint8Array,
+    proof: Uint8Array,
+  ) => Promise<boolean>;
 }
 
 interface DirectorySession {
@@ -48,7 +54,8 @@ interface Group {
 export class MemoryDirectory {
   readonly tracker: Tracker;
   readonly #tracked = new Map<PeerId, DirectorySession>();
-  readonly #options: Required<Omit<MemoryDirectoryOptions, 'verify'>> & Pick<MemoryDirectoryOptions, 'verify'>;
+  readonly #options: Required<Omit<MemoryDirectoryOptions, 'verify'>> &
+    Pick<MemoryDirectoryOptions, 'verify'>;
   readonly #groups = new Map<GroupId, Group>();
   readonly #groupOfStore = new Map<StoreId, GroupId>();
   readonly #sessions = new Set<DirectorySession>();
@@ -71,7 +78,8 @@ export class MemoryDirectory {
       trackerLimits: defaultServerLimits,
       ...options,
     };
-    const groupsOf = (network: string) => [...this.groups().keys()].filter((id) => this.#groups.get(id)!.network === network);
+    const groupsOf = (network: string) =>
+      [...this.groups().keys()].filter((id) => this.#groups.get(id)!.network === network);
     this.tracker = new Tracker({
       clock,
       random: seededRandom('tracker'),
@@ -82,7 +90,10 @@ export class MemoryDirectory {
           const group = this.#groups.get(id);
           return group?.network === network ? Array.from(group.members.values(), entryOf) : [];
         },
-        successorOf: (network, id) => [...this.#groups].find(([, group]) => group.network === network && group.absorbed.includes(id))?.[0],
+        successorOf: (network, id) =>
+          [...this.#groups].find(
+            ([, group]) => group.network === network && group.absorbed.includes(id),
+          )?.[0],
       },
       send: (peer, frame) => {
         const session = this.#tracked.get(peer)!;
@@ -122,7 +133,10 @@ export class MemoryDirectory {
     };
   }
 
-  /** Takes the server down. Every tab is notified, but gets no membership events. With `forget` the server loses its state. */
+  /**
+   * Takes the server down. Every tab is notified, but gets no membership events. With `forget` the
+   * server loses its state.
+   */
   down(options: { readonly forget?: boolean } = {}): void {
     if (!this.#up) return;
     this.#up = false;
@@ -165,7 +179,11 @@ export class MemoryDirectory {
 
   /** Who is in which group now. */
   groups(): ReadonlyMap<GroupId, readonly PeerId[]> {
-    return new Map([...this.#groups].filter(([, { members }]) => members.size > 0).map(([id, { members }]) => [id, [...members.keys()]]));
+    return new Map(
+      [...this.#groups]
+        .filter(([, { members }]) => members.size > 0)
+        .map(([id, { members }]) => [id, [...members.keys()]]),
+    );
   }
 
   /** Moves all members of `from` into `into`. */
@@ -175,14 +193,17 @@ export class MemoryDirectory {
     target.absorbed.push(...absorbed, from);
     this.#move([...members.values()], from, into);
     this.#groups.delete(from);
-    for (const [store, group] of this.#groupOfStore) if (group === from) this.#groupOfStore.set(store, into);
+    for (const [store, group] of this.#groupOfStore)
+      if (group === from) this.#groupOfStore.set(store, into);
   }
 
   /** Moves the upper half of `group`, by peer id, into a new group. */
   split(group: GroupId): GroupId {
     const { network, members } = this.#groups.get(group)!;
     const into = this.#open(groupId(hexOf(this.random.bytes(16))), network);
-    const going = [...members.values()].toSorted((a, b) => (a.join.peer < b.join.peer ? -1 : 1)).slice(Math.ceil(members.size / 2));
+    const going = [...members.values()]
+      .toSorted((a, b) => (a.join.peer < b.join.peer ? -1 : 1))
+      .slice(Math.ceil(members.size / 2));
     this.#move(going, group, into);
     return into;
   }
@@ -200,11 +221,14 @@ export class MemoryDirectory {
     this.#changed(into);
     const around = this.#neighbourhoodOf(into);
     for (const session of going) {
-      const members = [...target.members.values()].filter((other) => other !== session).map(entryOf);
+      const members = [...target.members.values()]
+        .filter((other) => other !== session)
+        .map(entryOf);
       this.#later(session, () => session.listener.moved(into, members, around));
       this.tracker.move(session.join.peer, into);
       for (const other of there) this.#later(other, () => other.listener.joined(entryOf(session)));
-      for (const other of source.members.values()) this.#later(other, () => other.listener.left(session.join.peer));
+      for (const other of source.members.values())
+        this.#later(other, () => other.listener.left(session.join.peer));
     }
   }
 
@@ -215,7 +239,10 @@ export class MemoryDirectory {
       absorbed: [...group.absorbed],
       neighbours: near.map((other) => ({
         group: other,
-        contacts: bridgeOrder(id, other, [...this.#groups.get(other)!.members.keys()]).slice(0, contactsMax),
+        contacts: bridgeOrder(id, other, [...this.#groups.get(other)!.members.keys()]).slice(
+          0,
+          contactsMax,
+        ),
       })),
     };
   }
@@ -242,7 +269,8 @@ export class MemoryDirectory {
       const text = JSON.stringify(around);
       if (this.#lastSent.get(id) === text) continue;
       this.#lastSent.set(id, text);
-      for (const session of group.members.values()) this.#later(session, () => session.listener.around(around));
+      for (const session of group.members.values())
+        this.#later(session, () => session.listener.around(around));
     }
   }
 
@@ -256,7 +284,9 @@ export class MemoryDirectory {
     const { join } = session;
     this.#later(session, () => {
       void join.prove(challenge).then(async (proof) => {
-        const proven = this.#options.verify === undefined || (await this.#options.verify(join, challenge, proof));
+        const proven =
+          this.#options.verify === undefined ||
+          (await this.#options.verify(join, challenge, proof));
         this.#later(session, () => {
           if (session.state !== 'waiting') return;
           if (proven) this.#welcome(session);
@@ -296,17 +326,26 @@ export class MemoryDirectory {
     for (const other of others) this.#later(other, () => other.listener.joined(entryOf(session)));
   }
 
-  /** The store's last group, else the one that the tab claims, else the fullest with capacity, else a new one. */
+  /**
+   * The store's last group, else the one that the tab claims, else the fullest with capacity, else
+   * a new one.
+   */
   #place({ join, group }: DirectorySession): GroupId {
     const hasCapacity = (id: GroupId | null | undefined): id is GroupId => {
       const found = id === null || id === undefined ? undefined : this.#groups.get(id);
-      return found !== undefined && found.network === join.network && found.members.size < this.#options.groupPeersMax;
+      return (
+        found !== undefined &&
+        found.network === join.network &&
+        found.members.size < this.#options.groupPeersMax
+      );
     };
     const known = join.store === null ? undefined : this.#groupOfStore.get(join.store);
     if (hasCapacity(known)) return known;
     if (group !== null && !this.#groups.has(group)) return this.#open(group, join.network);
     if (hasCapacity(group)) return group;
-    const fullest = [...this.#groups].filter(([id]) => hasCapacity(id)).toSorted(([, a], [, b]) => b.members.size - a.members.size)[0];
+    const fullest = [...this.#groups]
+      .filter(([id]) => hasCapacity(id))
+      .toSorted(([, a], [, b]) => b.members.size - a.members.size)[0];
     return fullest?.[0] ?? this.#open(groupId(hexOf(this.random.bytes(16))), join.network);
   }
 
@@ -322,7 +361,8 @@ export class MemoryDirectory {
       this.tracker.disconnect(session.join.peer);
       this.#tracked.delete(session.join.peer);
       this.#changed(id);
-      for (const other of group.members.values()) this.#later(other, () => other.listener.left(session.join.peer));
+      for (const other of group.members.values())
+        this.#later(other, () => other.listener.left(session.join.peer));
     }
   }
 
@@ -334,4 +374,7 @@ export class MemoryDirectory {
   }
 }
 
-const entryOf = ({ join }: DirectorySession): DirectoryEntry => ({ peer: join.peer, store: join.store });
+const entryOf = ({ join }: DirectorySession): DirectoryEntry => ({
+  peer: join.peer,
+  store: join.store,
+});

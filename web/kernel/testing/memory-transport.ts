@@ -1,4 +1,6 @@
-// An in-memory `Transport` with the faults of a real network: partitions, crashed and frozen tabs, slow channels. It passes transport-contract.ts and is driven by the clock, so a run is determined by its seed.
+// An in-memory `Transport` with the faults of a real network: partitions, crashed and frozen tabs,
+// slow channels. It passes transport-contract.ts and is driven by the clock, so a run is determined
+// by its seed.
 import { success, failure, type Outcome } from '../lib/outcome.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { connectTimeoutMs } from '../limits.ts';
@@ -13,7 +15,9 @@ export interface MemoryNetworkOptions {
   /** A channel's bandwidth; the excess waits in `bufferedBytes`. Default: unlimited. */
   readonly bytesPerMs?: number;
   readonly messageBytesMax?: number;
-  /** How long the transport takes to notice that a peer has crashed or is cut off. Default 15 000. */
+  /**
+   * How long the transport takes to notice that a peer has crashed or is cut off. Default 15 000.
+   */
   readonly noticeMs?: number;
 }
 
@@ -36,7 +40,14 @@ export class MemoryNetwork {
     options: MemoryNetworkOptions = {},
   ) {
     this.offers = new ForwardedOffers(random);
-    this.#settings = { delayMs: 1, jitterMs: 0, bytesPerMs: Infinity, messageBytesMax: 256 * 1024, noticeMs: 15_000, ...options };
+    this.#settings = {
+      delayMs: 1,
+      jitterMs: 0,
+      bytesPerMs: Infinity,
+      messageBytesMax: 256 * 1024,
+      noticeMs: 15_000,
+      ...options,
+    };
   }
 
   /** Brings the signaling server up or down. Without it no peer can be dialled. */
@@ -62,15 +73,20 @@ export class MemoryNetwork {
   bufferedBytes(): number {
     let most = 0;
     for (const pair of this.#links)
-      for (const end of pair.ends) most = Math.max(most, end.control.bufferedBytes(), end.data.bufferedBytes());
+      for (const end of pair.ends)
+        most = Math.max(most, end.control.bufferedBytes(), end.data.bufferedBytes());
     return most;
   }
 
-  /** Blocks traffic between `a` and `b`, or only from `a` to `b`. Messages wait, like SCTP retransmissions. After `noticeMs` without a heal, both sides see their link close. */
+  /**
+   * Blocks traffic between `a` and `b`, or only from `a` to `b`. Messages wait, like SCTP
+   * retransmissions. After `noticeMs` without a heal, both sides see their link close.
+   */
   cut(a: PeerId, b: PeerId, direction: 'both' | 'one-way' = 'both'): void {
     this.#cuts.add(`${a}>${b}`);
     if (direction === 'both') this.#cuts.add(`${b}>${a}`);
-    for (const pair of this.#links) if (pair.joins(a, b)) this.#closeWhenNoticed(pair, () => this.#isCut(a, b));
+    for (const pair of this.#links)
+      if (pair.joins(a, b)) this.#closeWhenNoticed(pair, () => this.#isCut(a, b));
   }
 
   /** Cuts every pair with one end on each side. */
@@ -92,7 +108,10 @@ export class MemoryNetwork {
     for (const pair of this.#links) if (pair.has(peer)) this.#closeWhenNoticed(pair, () => true);
   }
 
-  /** Freezes a page while its browser keeps the links open: it sends and receives nothing until `thaw`. */
+  /**
+   * Freezes a page while its browser keeps the links open: it sends and receives nothing until
+   * `thaw`.
+   */
   freeze(peer: PeerId): void {
     this.#frozen.add(peer);
   }
@@ -122,7 +141,9 @@ export class MemoryNetwork {
       clock.after(2 * this.delay(), () => {
         const silent = this.isBlocked(from, to) || this.isBlocked(to, from);
         if (silent && !this.isDead(to)) {
-          clock.after(connectTimeoutMs, () => resolve(failure('too-late', 'The connection to the other tab timed out.')));
+          clock.after(connectTimeoutMs, () =>
+            resolve(failure('too-late', 'The connection to the other tab timed out.')),
+          );
           return;
         }
         const far = this.#listening.get(to);
@@ -141,7 +162,11 @@ export class MemoryNetwork {
 
   isBlocked(from: PeerId, to: PeerId): boolean {
     if (this.#frozen.size > 0 && (this.#frozen.has(from) || this.#frozen.has(to))) return true;
-    return (this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)) || this.isDead(from) || this.isDead(to);
+    return (
+      (this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)) ||
+      this.isDead(from) ||
+      this.isDead(to)
+    );
   }
 
   isDead(peer: PeerId): boolean {
@@ -184,15 +209,18 @@ class MemoryTransport implements Transport {
 
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
     if (this.#self !== undefined) return Promise.resolve(success(undefined));
-    if (!this.network.listen(self, this)) return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
+    if (!this.network.listen(self, this))
+      return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
     this.#self = self;
     this.onLink = onLink;
     return Promise.resolve(success(undefined));
   }
 
   dial(peer: PeerId): Promise<Outcome<Link>> {
-    if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
-    if (!this.network.introducing) return Promise.resolve(failure('unreachable', 'The signaling server is unreachable.'));
+    if (this.#self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+    if (!this.network.introducing)
+      return Promise.resolve(failure('unreachable', 'The signaling server is unreachable.'));
     return this.network.dial(this.#self, peer);
   }
 
@@ -200,14 +228,19 @@ class MemoryTransport implements Transport {
     return this.#self !== undefined && this.network.introducing;
   }
 
-  dialThrough(peer: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>> {
-    if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+  dialThrough(
+    peer: PeerId,
+    carry: (offer: string) => Promise<Outcome<string>>,
+  ): Promise<Outcome<Link>> {
+    if (this.#self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     const self = this.#self;
     return this.network.offers.dial(self, peer, carry, () => this.network.dial(self, peer));
   }
 
   answer(peer: PeerId, offer: string): Promise<Outcome<string>> {
-    if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+    if (this.#self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     return Promise.resolve(this.network.offers.answer(this.#self, peer, offer));
   }
 
@@ -229,11 +262,29 @@ class Pair {
     dialled: PeerId,
   ) {
     const binding = network.random.bytes(64);
-    const pipes = [0, 1].map(() => [new Pipe(network, dialler, dialled), new Pipe(network, dialled, dialler)] as const);
+    const pipes = [0, 1].map(
+      () => [new Pipe(network, dialler, dialled), new Pipe(network, dialled, dialler)] as const,
+    );
     const [control, data] = pipes as [readonly [Pipe, Pipe], readonly [Pipe, Pipe]];
     this.ends = [
-      new End(this, dialler, dialled, true, binding, new PipeEnds(control[0], control[1]), new PipeEnds(data[0], data[1])),
-      new End(this, dialled, dialler, false, binding.slice(), new PipeEnds(control[1], control[0]), new PipeEnds(data[1], data[0])),
+      new End(
+        this,
+        dialler,
+        dialled,
+        true,
+        binding,
+        new PipeEnds(control[0], control[1]),
+        new PipeEnds(data[0], data[1]),
+      ),
+      new End(
+        this,
+        dialled,
+        dialler,
+        false,
+        binding.slice(),
+        new PipeEnds(control[1], control[0]),
+        new PipeEnds(data[1], data[0]),
+      ),
     ];
   }
 
@@ -245,7 +296,10 @@ class Pair {
     return this.has(a) && this.has(b);
   }
 
-  /** Closes the end of `peer` now. The other end closes after the messages in flight, or when a cut ends. */
+  /**
+   * Closes the end of `peer` now. The other end closes after the messages in flight, or when a cut
+   * ends.
+   */
   closeFrom(peer: PeerId): void {
     const [near, far] = this.ends[0].self === peer ? this.ends : [this.ends[1], this.ends[0]];
     if (near.closed) return;
@@ -266,7 +320,8 @@ class Pair {
   }
 
   resume(): void {
-    for (const end of this.ends) for (const plane of [end.control, end.data]) plane.outward.resume();
+    for (const end of this.ends)
+      for (const plane of [end.control, end.data]) plane.outward.resume();
   }
 }
 
@@ -322,7 +377,9 @@ class PipeEnds implements Channel {
 
   send(message: Uint8Array): void {
     if (message.length > this.messageBytesMax)
-      throw new RangeError(`a message of ${message.length} bytes; the maximum is ${this.messageBytesMax}`);
+      throw new RangeError(
+        `a message of ${message.length} bytes; the maximum is ${this.messageBytesMax}`,
+      );
     this.outward.send(message);
   }
 
@@ -339,7 +396,10 @@ class PipeEnds implements Channel {
   }
 }
 
-/** One direction of one plane. A message is buffered, then in flight, then queued until there is a listener. */
+/**
+ * One direction of one plane. A message is buffered, then in flight, then queued until there is a
+ * listener.
+ */
 class Pipe {
   readonly messageBytesMax: number;
   bufferedBytes = 0;
@@ -412,7 +472,11 @@ class Pipe {
 
   #pump(): void {
     const { bytesPerMs } = this.network.settings;
-    while (this.#transmitting === undefined && this.#waiting.length > 0 && !this.network.isBlocked(this.from, this.to)) {
+    while (
+      this.#transmitting === undefined &&
+      this.#waiting.length > 0 &&
+      !this.network.isBlocked(this.from, this.to)
+    ) {
       if (bytesPerMs === Infinity) {
         this.#transmit();
         continue;
@@ -453,7 +517,8 @@ class Pipe {
 
   #flush(): void {
     if (this.#listener === undefined) return;
-    for (let message = this.#inbox.shift(); message !== undefined; message = this.#inbox.shift()) this.#listener(message);
+    for (let message = this.#inbox.shift(); message !== undefined; message = this.#inbox.shift())
+      this.#listener(message);
   }
 
   #checkLow(): void {

@@ -35,7 +35,13 @@ export async function connectMisbehavingPeer(
   const dialled = await clock.finish(platform.transport.dial(victim.peer));
   if (!dialled.ok) throw new Error(dialled.fault.message);
   const link = dialled.value;
-  const proven = await clock.finish(handshake(link, platform, self, { bindings: ['msgpack'], store: null, admits: () => undefined }));
+  const proven = await clock.finish(
+    handshake(link, platform, self, {
+      bindings: ['msgpack'],
+      store: null,
+      admits: () => undefined,
+    }),
+  );
   if (!proven.ok) throw new Error(proven.fault.message);
   const messages: Uint8Array[] = [];
   proven.value.listen(
@@ -48,7 +54,8 @@ export async function connectMisbehavingPeer(
     self,
     peer,
     link,
-    heard: () => messages.map((message) => decodeWire(message.subarray(1)) as Record<string, unknown>),
+    heard: () =>
+      messages.map((message) => decodeWire(message.subarray(1)) as Record<string, unknown>),
     send: (frame) => link.control.send(Uint8Array.from([fragmentLast, ...encodeWire(frame)])),
     request: (more) => ({
       t: 'request',

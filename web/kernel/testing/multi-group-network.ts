@@ -1,4 +1,5 @@
-// Full kernels in several groups, with 80 ms round trips and 10 Mbit/s uplinks, for testing and measuring data transfer.
+// Full kernels in several groups, with 80 ms round trips and 10 Mbit/s uplinks, for testing and
+// measuring data transfer.
 import type { ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { slowTransferMsMax } from '../limits.ts';
@@ -25,16 +26,29 @@ export class MultiGroupNetwork extends TestGroup {
   readonly expires = this.clock.wall() + 24 * hour;
 
   constructor(groupPeersMax: number) {
-    super({ seed: 'data', network: { delayMs: 40 }, directory: { groupPeersMax }, script: (value) => ({ ms: 100, value }) });
+    super({
+      seed: 'data',
+      network: { delayMs: 40 },
+      directory: { groupPeersMax },
+      script: (value) => ({ ms: 100, value }),
+    });
   }
 
   /** Opens tabs, which fill the groups in order, and lets them meet. */
-  async open(count: number, { donates = true, ...options }: StartOptions & { donates?: boolean } = {}): Promise<UplinkedPeer[]> {
+  async open(
+    count: number,
+    { donates = true, ...options }: StartOptions & { donates?: boolean } = {},
+  ): Promise<UplinkedPeer[]> {
     for (let i = 0; i < count; i++) {
       const name = `tab ${this.tabs.length}`;
       const uplink = new SharedUplink(this.clock, uplinkBytesPerMs);
-      const storage = () => memoryStorage(seededRandom(name), { durable: true, quotaBytes: 2 ** 33 });
-      const peer = await this.start(name, { storage, transport: (transport) => uplink.wrap(transport), ...options });
+      const storage = () =>
+        memoryStorage(seededRandom(name), { durable: true, quotaBytes: 2 ** 33 });
+      const peer = await this.start(name, {
+        storage,
+        transport: (transport) => uplink.wrap(transport),
+        ...options,
+      });
       if (donates) await this.donate(peer);
       this.tabs.push({ ...peer, uplink });
       await this.clock.advance(10);
@@ -51,13 +65,19 @@ export class MultiGroupNetwork extends TestGroup {
     request: RequestOf<Blocks, R, V>,
     options: AskOptions = {},
   ) {
-    const reply = tab.kernel.bus.ask(blocksContract, resource, verb, request, { timeoutMs: slowTransferMsMax, ...options });
+    const reply = tab.kernel.bus.ask(blocksContract, resource, verb, request, {
+      timeoutMs: slowTransferMsMax,
+      ...options,
+    });
     return unwrap(await this.clock.finish(reply, hour));
   }
 
   async upload(tab: UplinkedPeer, segments: Iterable<Uint8Array>, type = ''): Promise<ObjectId> {
-    const { put } = (await this.call(tab, 'puts', 'create', { name: 'file', type, expires: this.expires })).body;
-    for (const segment of segments) await this.call(tab, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] });
+    const { put } = (
+      await this.call(tab, 'puts', 'create', { name: 'file', type, expires: this.expires })
+    ).body;
+    for (const segment of segments)
+      await this.call(tab, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] });
     return (await this.call(tab, 'puts', 'submit', { put })).body.id;
   }
 
@@ -66,11 +86,15 @@ export class MultiGroupNetwork extends TestGroup {
     object: ObjectId,
     options: { segment?: number; pin?: boolean; shared?: boolean } = {},
   ): Promise<Uint8Array> {
-    return (await this.call(tab, 'segments', 'get', { object, segment: 0, ...options })).buffers[0]!;
+    return (await this.call(tab, 'segments', 'get', { object, segment: 0, ...options }))
+      .buffers[0]!;
   }
 
   /** All `readers` fetch a shared file at once, as they do when a job starts. */
   async distribute(id: ObjectId, readers: readonly UplinkedPeer[]): Promise<void> {
-    await this.clock.finish(Promise.all(readers.map(({ kernel }) => new JobDataSource(kernel.bus).prefetch([id]))), hour);
+    await this.clock.finish(
+      Promise.all(readers.map(({ kernel }) => new JobDataSource(kernel.bus).prefetch([id]))),
+      hour,
+    );
   }
 }

@@ -1,4 +1,5 @@
-// Tabs that run only the queue service, on an in-memory network with the wire codec and optional loss and delay. Ledger and membership are stubs.
+// Tabs that run only the queue service, on an in-memory network with the wire codec and optional
+// loss and delay. Ledger and membership are stubs.
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, jobId, makePeerId, objectId, type PeerId, type RecordId } from '../lib/ids.ts';
 import { failure, unwrap } from '../lib/outcome.ts';
@@ -52,8 +53,16 @@ export class QueueCluster {
     this.random = seededRandom(seed);
   }
 
-  /** Adds a donating tab. Pass `storage` to reopen an existing profile. Unless `informed`, its ledger has not published any jobs yet. */
-  async add(name: string, storage?: Storage, role: 'speaker' | 'second' = 'speaker', informed = true): Promise<QueueTab> {
+  /**
+   * Adds a donating tab. Pass `storage` to reopen an existing profile. Unless `informed`, its
+   * ledger has not published any jobs yet.
+   */
+  async add(
+    name: string,
+    storage?: Storage,
+    role: 'speaker' | 'second' = 'speaker',
+    informed = true,
+  ): Promise<QueueTab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
     const peer = makePeerId(signer.identity, random.bytes(8));
@@ -78,11 +87,18 @@ export class QueueCluster {
       contract: ledgerContract,
       handlers: {
         decisions: {
-          lookup: ({ from, end }: { from: number; end?: number }) => ({ undecided: this.undecided(from, end ?? 1_000_000), long: [] }),
+          lookup: ({ from, end }: { from: number; end?: number }) => ({
+            undecided: this.undecided(from, end ?? 1_000_000),
+            long: [],
+          }),
         },
       },
     } as unknown as Service;
-    for (const service of [queue, ledgerStandIn, { contract: membershipContract, handlers: {} } as unknown as Service])
+    for (const service of [
+      queue,
+      ledgerStandIn,
+      { contract: membershipContract, handlers: {} } as unknown as Service,
+    ])
       unwrap(dispatcher.register(service));
     const lost: RecordId[] = [];
     const tab: QueueTab = {
@@ -97,9 +113,14 @@ export class QueueCluster {
       membership: dispatcher.context(membershipContract),
       ledger: dispatcher.context(ledgerContract),
     };
-    dispatcher.connect({ send: (to, message) => this.send(tab, to, message), anyPeer: () => undefined });
+    dispatcher.connect({
+      send: (to, message) => this.send(tab, to, message),
+      anyPeer: () => undefined,
+    });
     dispatcher.bus('test').watch(queueContract, 'lost', ({ records }) => lost.push(...records));
-    dispatcher.bus('test').watch(queueContract, 'forgeries', ({ forgeries }) => (tab.forgeries = forgeries));
+    dispatcher
+      .bus('test')
+      .watch(queueContract, 'forgeries', ({ forgeries }) => (tab.forgeries = forgeries));
     this.tabs.push(tab);
     if (informed) tab.ledger.publish('jobs', { jobs: [this.summary()] });
     await queue.start();
@@ -137,7 +158,14 @@ export class QueueCluster {
         : [],
     );
     for (const tab of this.tabs) {
-      if (tab.alive) tab.membership.publish('view', { group, groupName: 'test group', signaling: 'up', signalingReason: '', members });
+      if (tab.alive)
+        tab.membership.publish('view', {
+          group,
+          groupName: 'test group',
+          signaling: 'up',
+          signalingReason: '',
+          members,
+        });
     }
     await this.clock.advance(50);
   }
@@ -154,11 +182,14 @@ export class QueueCluster {
     const pass = () =>
       new Promise<boolean>(
         (resolve) =>
-          void this.clock.after(this.delayMs + this.random.fraction() * this.jitterMs, () => resolve(this.random.fraction() >= this.loss)),
+          void this.clock.after(this.delayMs + this.random.fraction() * this.jitterMs, () =>
+            resolve(this.random.fraction() >= this.loss),
+          ),
       );
     const answered = (async (): Promise<Reply> => {
       const arrived = await pass();
-      if (!arrived || target === undefined || !target.alive || !from.alive) return new Promise(() => undefined);
+      if (!arrived || target === undefined || !target.alive || !from.alive)
+        return new Promise(() => undefined);
       const body = decodeWire(encodeWire(message.body));
       const reply = await target.dispatcher.receive(
         { header: message.header, body },
@@ -171,7 +202,10 @@ export class QueueCluster {
       return { ok: true, value: { body: answer, buffers: [] } };
     })();
     const late = new Promise<Reply>(
-      (resolve) => void this.clock.after(message.header.deadline, () => resolve(failure('too-late', 'No answer.'))),
+      (resolve) =>
+        void this.clock.after(message.header.deadline, () =>
+          resolve(failure('too-late', 'No answer.')),
+        ),
     );
     return Promise.race([answered, late]);
   }
@@ -190,7 +224,8 @@ export class QueueCluster {
 
   async decide(...ranges: [number, number][]): Promise<void> {
     this.decided.push(...ranges);
-    for (const tab of this.tabs) if (tab.alive) tab.ledger.publish('decided', { job: theJob, ranges, ended: false });
+    for (const tab of this.tabs)
+      if (tab.alive) tab.ledger.publish('decided', { job: theJob, ranges, ended: false });
     await this.clock.advance(30);
   }
 
@@ -239,7 +274,15 @@ export class QueueCluster {
   /** Also waits until the non-holders have been notified. */
   async append(tab: QueueTab, ranges: [number, number][]) {
     const reply = await this.clock.finish(
-      tab.dispatcher.bus('test').ask(queueContract, 'records', 'create', { job: theJob, round: 0, ranges }, { timeoutMs: 30_000 }),
+      tab.dispatcher
+        .bus('test')
+        .ask(
+          queueContract,
+          'records',
+          'create',
+          { job: theJob, round: 0, ranges },
+          { timeoutMs: 30_000 },
+        ),
     );
     await this.clock.advance(10 + this.jitterMs);
     return reply;
@@ -247,22 +290,28 @@ export class QueueCluster {
 
   async claim(tab: QueueTab): Promise<Claim | null> {
     const reply = await this.clock.finish(
-      tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+      tab.dispatcher
+        .bus('test')
+        .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
     );
     return unwrap(reply).body.claim;
   }
 
   async end(tab: QueueTab, claim: Claim, how: 'done' | 'release', avoidMs?: number): Promise<void> {
     unwrap(
-      await tab.dispatcher
-        .bus('test')
-        .ask(queueContract, 'claims', 'delete', { record: claim.record, how, ...(avoidMs === undefined ? {} : { avoidMs }) }),
+      await tab.dispatcher.bus('test').ask(queueContract, 'claims', 'delete', {
+        record: claim.record,
+        how,
+        ...(avoidMs === undefined ? {} : { avoidMs }),
+      }),
     );
     await this.clock.advance(60);
   }
 
   async views(tab: QueueTab) {
-    return unwrap(await tab.dispatcher.bus('test').ask(queueContract, 'records', 'query', { job: theJob })).body.records;
+    return unwrap(
+      await tab.dispatcher.bus('test').ask(queueContract, 'records', 'query', { job: theJob }),
+    ).body.records;
   }
 
   holdersOf(claim: Claim): Promise<QueueTab[]> {

@@ -1,4 +1,5 @@
-// Tabs that run only the scheduler service, over shared stubs of the ledger, queue, executor and blocks.
+// Tabs that run only the scheduler service, over shared stubs of the ledger, queue, executor and
+// blocks.
 import { Dispatcher } from '../dispatcher.ts';
 import {
   eventId,
@@ -102,7 +103,12 @@ export class SchedulerCluster {
   }
 
   tab(name: string, options: Partial<SchedulerTabOptions> = {}): SchedulerTab {
-    const tab = new SchedulerTab(this, name, { workers: 2, itemMs: () => 10, throws: () => false, ...options });
+    const tab = new SchedulerTab(this, name, {
+      workers: 2,
+      itemMs: () => 10,
+      throws: () => false,
+      ...options,
+    });
     this.tabs.push(tab);
     this.publishMembers();
     this.publishJobs();
@@ -112,7 +118,14 @@ export class SchedulerCluster {
   publishMembers(): void {
     const members: Member[] = this.tabs.filter(({ alive }) => alive).map((tab) => tab.member());
     for (const tab of this.tabs)
-      if (tab.alive) tab.membership.publish('view', { group, groupName: '', signaling: 'up', signalingReason: '', members });
+      if (tab.alive)
+        tab.membership.publish('view', {
+          group,
+          groupName: '',
+          signaling: 'up',
+          signalingReason: '',
+          members,
+        });
   }
 
   publishJobs(): void {
@@ -166,7 +179,11 @@ export class SchedulerCluster {
   #interrupted(job: StubJob, item: number, ranMs: number): void {
     const at = job.long.findIndex((one) => one.item === item);
     const before = job.long[at];
-    const told = { item, times: (before?.times ?? 0) + 1, ranMs: Math.max(before?.ranMs ?? 0, ranMs) };
+    const told = {
+      item,
+      times: (before?.times ?? 0) + 1,
+      ranMs: Math.max(before?.ranMs ?? 0, ranMs),
+    };
     if (at < 0) job.long.push(told);
     else job.long[at] = told;
   }
@@ -175,7 +192,8 @@ export class SchedulerCluster {
     if (body.kind === 'unloadable') job.unloadable++;
     if (body.kind === 'interrupted') this.#interrupted(job, body.item, body.ranMs);
     if (body.kind !== 'computed') return;
-    const failed = (item: number) => body.failed.some(([first, end]) => first <= item && item < end);
+    const failed = (item: number) =>
+      body.failed.some(([first, end]) => first <= item && item < end);
     const ranges: [number, number][] = [];
     for (let item = body.range[0]; item < body.range[1]; item++) {
       if (failed(item)) {
@@ -194,8 +212,12 @@ export class SchedulerCluster {
     const all = !job.open && job.decided.every((count) => count > 0);
     job.state = all ? 'done' : 'running';
     for (const other of this.tabs)
-      if (other.alive && ranges.length > 0) other.ledger.publish('decided', { job: job.id, ranges, ended: job.state === 'done' });
-    this.records = this.records.filter((record) => record.job !== job.id || record.owner !== null || !this.allDecided(job, record.range));
+      if (other.alive && ranges.length > 0)
+        other.ledger.publish('decided', { job: job.id, ranges, ended: job.state === 'done' });
+    this.records = this.records.filter(
+      (record) =>
+        record.job !== job.id || record.owner !== null || !this.allDecided(job, record.range),
+    );
     this.publishJobs();
   }
 
@@ -225,7 +247,10 @@ export class SchedulerCluster {
 
   changed(): void {
     for (const tab of this.tabs)
-      if (tab.alive) tab.queue.publish('changed', { waiting: this.records.filter(({ owner }) => owner === null).length });
+      if (tab.alive)
+        tab.queue.publish('changed', {
+          waiting: this.records.filter(({ owner }) => owner === null).length,
+        });
   }
 }
 
@@ -338,7 +363,9 @@ export class SchedulerTab {
       },
     });
     unwrap(this.dispatcher.register(this.scheduler));
-    this.dispatcher.bus('test').watch(schedulerContract, 'given', (given) => (this.waitingFor = given.waitingFor));
+    this.dispatcher
+      .bus('test')
+      .watch(schedulerContract, 'given', (given) => (this.waitingFor = given.waitingFor));
     this.allow(this.workers);
     void this.scheduler.start();
   }
@@ -359,14 +386,21 @@ export class SchedulerTab {
           workersRunning: 0,
           claimed: 0,
           itemsPerSecond: 0,
-          ...(this.options.stretchSeconds !== undefined && { stretchSeconds: this.options.stretchSeconds }),
+          ...(this.options.stretchSeconds !== undefined && {
+            stretchSeconds: this.options.stretchSeconds,
+          }),
         },
         storage: { keeps: this.options.keeps ?? true, usedMiB: 0, allowedMiB: 1 },
       },
     };
   }
 
-  allow(workers: number, finishing = false, limits: ResourceChanges['limits'] = {}, anyway: ResourceChanges['anyway'] = null): void {
+  allow(
+    workers: number,
+    finishing = false,
+    limits: ResourceChanges['limits'] = {},
+    anyway: ResourceChanges['anyway'] = null,
+  ): void {
     this.workers = workers;
     this.resources.publish(
       'state',
@@ -392,7 +426,9 @@ export class SchedulerTab {
   }
 
   submit(job: StubJob) {
-    return this.world.clock.finish(this.dispatcher.bus('test').ask(schedulerContract, 'jobs', 'submit', { job: job.id }));
+    return this.world.clock.finish(
+      this.dispatcher.bus('test').ask(schedulerContract, 'jobs', 'submit', { job: job.id }),
+    );
   }
 
   #pause = (ms: number) => new Promise<void>((resolve) => void this.world.clock.after(ms, resolve));
@@ -404,7 +440,11 @@ export class SchedulerTab {
       return job;
     };
     return {
-      jobs: { query: () => ({ jobs: [...this.world.jobs.values()].map((job) => this.world.summary(job)) }) },
+      jobs: {
+        query: () => ({
+          jobs: [...this.world.jobs.values()].map((job) => this.world.summary(job)),
+        }),
+      },
       decisions: {
         lookup: ({ job, from, end }: { job: JobId; from: number; end?: number }) => ({
           undecided: this.world.undecided(find(job), from, end ?? find(job).items),
@@ -463,13 +503,24 @@ export class SchedulerTab {
         }),
       },
       claims: {
-        create: async ({ jobs }: { jobs: JobId[] }): Promise<{ claim: Claim | null; waiting: number }> => {
+        create: async ({
+          jobs,
+        }: {
+          jobs: JobId[];
+        }): Promise<{ claim: Claim | null; waiting: number }> => {
           this.askedFor.push(jobs);
           await this.#pause(3);
           const now = world.clock.now();
-          const free = world.records.filter(({ id, owner }) => owner === null && (this.avoid.get(id) ?? 0) <= now);
+          const free = world.records.filter(
+            ({ id, owner }) => owner === null && (this.avoid.get(id) ?? 0) <= now,
+          );
           const next = jobs
-            .map((job) => free.filter((record) => record.job === job).toSorted((a, b) => a.range[0] - b.range[0])[0])
+            .map(
+              (job) =>
+                free
+                  .filter((record) => record.job === job)
+                  .toSorted((a, b) => a.range[0] - b.range[0])[0],
+            )
             .find((one) => one !== undefined);
           if (next === undefined) return { claim: null, waiting: 0 };
           next.owner = this.peer;
@@ -486,7 +537,15 @@ export class SchedulerTab {
             waiting: free.length - 1,
           };
         },
-        delete: ({ record, how, avoidMs }: { record: RecordId; how: 'done' | 'release'; avoidMs?: number }) => {
+        delete: ({
+          record,
+          how,
+          avoidMs,
+        }: {
+          record: RecordId;
+          how: 'done' | 'release';
+          avoidMs?: number;
+        }) => {
           if (avoidMs !== undefined) this.avoid.set(record, world.clock.now() + avoidMs);
           const found = world.records.find(({ id, owner }) => id === record && owner === this.peer);
           if (found === undefined) return {};
@@ -499,7 +558,15 @@ export class SchedulerTab {
     };
   }
 
-  #run({ job, record, ranges }: { job: JobId; record: RecordId; ranges: Range[] }): Promise<unknown> {
+  #run({
+    job,
+    record,
+    ranges,
+  }: {
+    job: JobId;
+    record: RecordId;
+    ranges: Range[];
+  }): Promise<unknown> {
     return new Promise((resolve) => {
       const run: StubRun = {
         record,
@@ -534,15 +601,27 @@ export class SchedulerTab {
   async #compute(run: StubRun): Promise<void> {
     if (this.options.ends !== undefined) {
       await this.#pause(20);
-      return run.finish({ ended: this.options.ends, message: '', workerMs: run.workerMs, interrupted: null, blobs: [] }, []);
+      return run.finish(
+        {
+          ended: this.options.ends,
+          message: '',
+          workerMs: run.workerMs,
+          interrupted: null,
+          blobs: [],
+        },
+        [],
+      );
     }
-    const items = run.ranges.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i));
+    const items = run.ranges.flatMap(([first, end]) =>
+      Array.from({ length: end - first }, (_, i) => first + i),
+    );
     // In slices of 20 ms, as a stop may come at any time.
     for (let at = 0; at < items.length && !run.stop && this.alive;) {
       let ms = 0;
       const from = at;
       // A long item runs alone, so that it is clear which item was stopped.
-      while (at < items.length && ms < 20 && (ms === 0 || this.options.itemMs(items[at]!) < 20)) ms += this.options.itemMs(items[at++]!);
+      while (at < items.length && ms < 20 && (ms === 0 || this.options.itemMs(items[at]!) < 20))
+        ms += this.options.itemMs(items[at++]!);
       await this.#pause(ms);
       this.busyMs += ms;
       run.workerMs += ms;
@@ -558,7 +637,9 @@ export class SchedulerTab {
       let j = i + 1;
       while (j < run.done.length && run.done[j] === run.done[j - 1]! + 1) j++;
       const [first, count] = [run.done[i]!, j - i];
-      const values = unpack(pack(Array.from({ length: count }, (_, at) => Uint8Array.of((first + at) & 127))))!;
+      const values = unpack(
+        pack(Array.from({ length: count }, (_, at) => Uint8Array.of((first + at) & 127))),
+      )!;
       buffers.push(
         encodeResultBlob({
           first,
@@ -573,17 +654,27 @@ export class SchedulerTab {
         .filter((item) => this.options.throws(item))
         .map((item): [number, number] => [item, item + 1]);
       const tookMs = run.done.slice(i, j).reduce((sum, item) => sum + this.options.itemMs(item), 0);
-      blobs.push({ range: [first, first + count], batch: null, failed, data: buffers.length - 1, tookMs });
+      blobs.push({
+        range: [first, first + count],
+        batch: null,
+        failed,
+        data: buffers.length - 1,
+        tookMs,
+      });
       i = j;
     }
-    const next = run.ranges.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i))[run.done.length];
+    const next = run.ranges.flatMap(([first, end]) =>
+      Array.from({ length: end - first }, (_, i) => first + i),
+    )[run.done.length];
     const stopped = ended === 'stopped' && run.running && next !== undefined;
     const interrupted = stopped ? { item: next, ranMs: this.options.itemMs(next) } : null;
     run.finish({ ended, message: '', workerMs: run.workerMs, interrupted, blobs }, buffers);
   }
 
   #stopRuns(records: RecordId[] | null): Record<string, never> {
-    for (const run of this.runs.filter(({ record }) => records === null || records.includes(record))) {
+    for (const run of this.runs.filter(
+      ({ record }) => records === null || records.includes(record),
+    )) {
       run.stop = true;
       if (!run.running) this.#finish(run, 'stopped');
     }

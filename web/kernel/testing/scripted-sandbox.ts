@@ -16,7 +16,10 @@ import type {
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
   | { readonly ms: number; readonly error: string }
-  /** A chain of dependent steps. It saves its state after each step, or on request if the job is stoppable. Its value is `chainResultOf`. */
+  /**
+   * A chain of dependent steps. It saves its state after each step, or on request if the job is
+   * stoppable. Its value is `chainResultOf`.
+   */
   | Chain
   /** Never ends, so the sandbox is killed at the time limit. */
   | 'hang'
@@ -38,7 +41,10 @@ type ChainState = [done: number, value: number];
 /** Every n-th checkpoint is a full state. */
 const fullStateEvery = 4;
 /** An increment restores the state only together with all earlier ones, in order. */
-const incrementOf = ([done, value]: ChainState, now: ChainState): ChainState => [now[0] - done, now[1] - 2 * value];
+const incrementOf = ([done, value]: ChainState, now: ChainState): ChainState => [
+  now[0] - done,
+  now[1] - 2 * value,
+];
 const restoreChain = ([whole, ...changes]: readonly Uint8Array[], seed: number): ChainState =>
   changes.reduce<ChainState>(
     ([done, value], piece) => {
@@ -87,7 +93,13 @@ export function scriptedSandbox(
   const prestarted: EngineKind[] = [];
   let warm = false;
   const processDies = () => {
-    for (const die of [...alive]) die({ type: 'dead', cause: 'unresponsive', index: null, message: 'The sandbox stopped answering.' });
+    for (const die of [...alive])
+      die({
+        type: 'dead',
+        cause: 'unresponsive',
+        index: null,
+        message: 'The sandbox stopped answering.',
+      });
   };
   return {
     opened,
@@ -98,8 +110,10 @@ export function scriptedSandbox(
     prestarted,
     prestart: (kind) => void prestarted.push(kind),
     open(job, { event: onEvent }) {
-      if (options.noEngine === true) return Promise.resolve(failure('not-found', 'Reload the page.'));
-      if (options.openFault !== undefined) return Promise.resolve(failure('overloaded', options.openFault));
+      if (options.noEngine === true)
+        return Promise.resolve(failure('not-found', 'Reload the page.'));
+      if (options.openFault !== undefined)
+        return Promise.resolve(failure('overloaded', options.openFault));
       opened.push(job);
       const die = (event: SandboxEvent) => {
         if (alive.delete(die)) onEvent(event);
@@ -177,11 +191,23 @@ function runSpan(
     const end = script(index, span);
     if (end === 'die') return void clock.after(unresponsiveAfterMs, hooks.live(hooks.processDies));
     if (end === 'flood')
-      return hooks.die({ type: 'dead', cause: 'flood', index: first, message: 'The code sent more messages than it may.' });
+      return hooks.die({
+        type: 'dead',
+        cause: 'flood',
+        index: first,
+        message: 'The code sent more messages than it may.',
+      });
     if (end === 'hang') {
       clock.after(
         job.itemMs,
-        hooks.live(() => hooks.die({ type: 'dead', cause: 'item-time', index: first, message: 'It took too long.' })),
+        hooks.live(() =>
+          hooks.die({
+            type: 'dead',
+            cause: 'item-time',
+            index: first,
+            message: 'It took too long.',
+          }),
+        ),
       );
       return;
     }
@@ -196,16 +222,24 @@ function runSpan(
       hooks.live(() => item(index + 1))();
     };
     const beganAt = clock.now();
-    if ('steps' in end) return chain(index, end, (value) => ended(clock.now() - beganAt, { value }));
+    if ('steps' in end)
+      return chain(index, end, (value) => ended(clock.now() - beganAt, { value }));
     clock.after(
       end.ms,
       hooks.live(() => ended(end.ms, end)),
     );
   };
-  const chain = (index: number, { steps, stepMs, seed, onStep, flips }: Chain, end: (value: number | boolean) => void) => {
+  const chain = (
+    index: number,
+    { steps, stepMs, seed, onStep, flips }: Chain,
+    end: (value: number | boolean) => void,
+  ) => {
     const stoppable = isStoppableWith(job.shared);
     const restored = [...((index === span.first && span.restored) || [])];
-    const goal = span.check?.kind === 'interval' ? restoreChain(restored.splice(span.check.to), seed) : undefined;
+    const goal =
+      span.check?.kind === 'interval'
+        ? restoreChain(restored.splice(span.check.to), seed)
+        : undefined;
     let [done, value] = stoppable
       ? restoreChain(restored, seed)
       : restored.length > 0
@@ -237,7 +271,12 @@ function runSpan(
           if (flips?.(done)) value ^= 1 << 20;
           onStep?.();
           if (job.checkpoints === true && !stoppable)
-            hooks.onEvent({ type: 'checkpoint', index, state: encodeValue([done, value]), follows: false });
+            hooks.onEvent({
+              type: 'checkpoint',
+              index,
+              state: encodeValue([done, value]),
+              follows: false,
+            });
           hooks.live(step)();
         }),
       );

@@ -12,7 +12,8 @@ export class SharedUplink {
   ) {}
 
   wrap(transport: Transport): Transport {
-    const dialled = (outcome: Outcome<Link>) => (outcome.ok ? success(this.#link(outcome.value)) : outcome);
+    const dialled = (outcome: Outcome<Link>) =>
+      outcome.ok ? success(this.#link(outcome.value)) : outcome;
     return {
       start: (self, onLink) => transport.start(self, (link) => onLink(this.#link(link))),
       dial: (peer) => transport.dial(peer).then(dialled),
@@ -42,7 +43,8 @@ export class SharedUplink {
     const waiters = new Set<{ low: number; run: () => void }>();
     let buffered = 0;
     const wake = () => {
-      for (const waiter of [...waiters]) if (buffered <= waiter.low && waiters.delete(waiter)) waiter.run();
+      for (const waiter of [...waiters])
+        if (buffered <= waiter.low && waiters.delete(waiter)) waiter.run();
     };
     const transmit = (message: Uint8Array) => {
       this.#freeAt = Math.max(this.#freeAt, this.clock.now()) + message.length / this.bytesPerMs;

@@ -1,4 +1,5 @@
-// A group of full kernels for storage tests: put and get objects, inspect their health, and count network traffic.
+// A group of full kernels for storage tests: put and get objects, inspect their health, and count
+// network traffic.
 import { concatBytes } from '../lib/bytes/bytes.ts';
 import type { ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -25,7 +26,11 @@ export class StorageGroup {
   readonly sent = { messages: 0, bytes: 0 };
 
   constructor(seed: string, networkOptions: MemoryNetworkOptions = {}) {
-    this.group = new TestGroup({ seed, script: () => ({ ms: 1, value: null }), network: networkOptions });
+    this.group = new TestGroup({
+      seed,
+      script: () => ({ ms: 1, value: null }),
+      network: networkOptions,
+    });
     const { network } = this.group;
     const plain = network.transport.bind(network);
     network.transport = () =>
@@ -52,7 +57,11 @@ export class StorageGroup {
       if (!this.#donors.has(name)) await this.group.donate(started.at(-1)!);
       this.#donors.add(name);
     }
-    await this.group.joined(this.peers, [...this.live.keys()].filter((name) => this.#donors.has(name)).length, 60_000);
+    await this.group.joined(
+      this.peers,
+      [...this.live.keys()].filter((name) => this.#donors.has(name)).length,
+      60_000,
+    );
     return started;
   }
 
@@ -74,16 +83,28 @@ export class StorageGroup {
     }
   }
 
-  async put(peer: TestPeer, bytes: Uint8Array, name = 'file', each = segmentBytes): Promise<ObjectId> {
+  async put(
+    peer: TestPeer,
+    bytes: Uint8Array,
+    name = 'file',
+    each = segmentBytes,
+  ): Promise<ObjectId> {
     const { bus } = peer.kernel;
     const work = async () => {
       const settings = { name, type: '', expires: this.clock.wall() + day };
       const { put } = unwrap(await bus.ask(blocksContract, 'puts', 'create', settings)).body;
       for (let at = 0; at < bytes.length; at += each)
         unwrap(
-          await bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [bytes.slice(at, at + each)], timeoutMs: 60_000 }),
+          await bus.ask(
+            blocksContract,
+            'puts',
+            'insert',
+            { put, data: 0 },
+            { buffers: [bytes.slice(at, at + each)], timeoutMs: 60_000 },
+          ),
         );
-      return unwrap(await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs: 60_000 })).body.id;
+      return unwrap(await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs: 60_000 }))
+        .body.id;
     };
     return this.clock.finish(work(), 120_000);
   }
@@ -91,8 +112,12 @@ export class StorageGroup {
   /** Stores the object in one request, like a result. Does not advance the clock. */
   async putSmallSoon(peer: TestPeer, bytes: Uint8Array): Promise<ObjectId> {
     const settings = { name: '', type: '', expires: this.clock.wall() + day, segments: [0] };
-    return unwrap(await peer.kernel.bus.ask(blocksContract, 'objects', 'insert', settings, { buffers: [bytes], timeoutMs: 60_000 })).body
-      .id;
+    return unwrap(
+      await peer.kernel.bus.ask(blocksContract, 'objects', 'insert', settings, {
+        buffers: [bytes],
+        timeoutMs: 60_000,
+      }),
+    ).body.id;
   }
 
   putSmall(peer: TestPeer, bytes: Uint8Array): Promise<ObjectId> {
@@ -103,10 +128,20 @@ export class StorageGroup {
   async get(peer: TestPeer, id: ObjectId): Promise<Uint8Array> {
     const { bus } = peer.kernel;
     const work = async () => {
-      const { manifest } = unwrap(await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 })).body;
+      const { manifest } = unwrap(
+        await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 }),
+      ).body;
       const segments: Uint8Array[] = [];
       for (const segment of manifest.segments.keys()) {
-        const answer = unwrap(await bus.ask(blocksContract, 'segments', 'get', { object: id, segment }, { timeoutMs: 60_000 }));
+        const answer = unwrap(
+          await bus.ask(
+            blocksContract,
+            'segments',
+            'get',
+            { object: id, segment },
+            { timeoutMs: 60_000 },
+          ),
+        );
         segments.push(answer.buffers[answer.body.data]!);
       }
       return concatBytes(segments);
@@ -115,10 +150,17 @@ export class StorageGroup {
   }
 
   async health(peer: TestPeer, id: ObjectId): Promise<LookupHealth> {
-    return unwrap(await this.clock.finish(peer.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id }, { timeoutMs: 30_000 }))).body;
+    return unwrap(
+      await this.clock.finish(
+        peer.kernel.bus.ask(blocksContract, 'objects', 'lookup', { id }, { timeoutMs: 30_000 }),
+      ),
+    ).body;
   }
 
-  /** Waits until the health that `peer` sees satisfies `is`. @returns the virtual ms that it took */
+  /**
+   * Waits until the health that `peer` sees satisfies `is`.
+   * @returns the virtual ms that it took
+   */
   async untilHealth(
     peer: TestPeer,
     id: ObjectId,
@@ -133,7 +175,9 @@ export class StorageGroup {
       if (is(health)) return this.clock.now() - began;
       await this.clock.advance(250);
     }
-    throw new Error(`${what} did not come within ${withinMs} virtual ms: ${JSON.stringify(health)}`);
+    throw new Error(
+      `${what} did not come within ${withinMs} virtual ms: ${JSON.stringify(health)}`,
+    );
   }
 
   /** Bytes that repair has sent, summed over all live tabs since each was loaded. */
@@ -148,7 +192,8 @@ export class StorageGroup {
   }
 }
 
-export const bytesOf = (length: number, seed = 'bytes') => seededRandom(`${seed} ${length}`).bytes(length);
+export const bytesOf = (length: number, seed = 'bytes') =>
+  seededRandom(`${seed} ${length}`).bytes(length);
 
 function counted(transport: Transport, sent: (bytes: number) => void): Transport {
   const channel = (inner: Channel): Channel => ({

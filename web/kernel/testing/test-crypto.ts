@@ -1,4 +1,5 @@
-// A digest and a signer that resolve in a deterministic order. The digest is real SHA-256; the signature is only a hash keyed by the identity.
+// A digest and a signer that resolve in a deterministic order. The digest is real SHA-256; the
+// signature is only a hash keyed by the identity.
 import { hash as hashOf } from 'node:crypto';
 import { concatBytes, equalBytes, hexOf } from '../lib/bytes/bytes.ts';
 import { identityId, type IdentityId } from '../lib/ids.ts';

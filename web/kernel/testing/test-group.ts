@@ -72,8 +72,16 @@ export class TestGroup {
   #starts = 0;
 
   constructor(private readonly options: GroupOptions) {
-    this.network = new MemoryNetwork(this.clock, seededRandom(`${options.seed} network`), options.network);
-    this.directory = new MemoryDirectory(this.clock, seededRandom(`${options.seed} directory`), options.directory);
+    this.network = new MemoryNetwork(
+      this.clock,
+      seededRandom(`${options.seed} network`),
+      options.network,
+    );
+    this.directory = new MemoryDirectory(
+      this.clock,
+      seededRandom(`${options.seed} directory`),
+      options.directory,
+    );
   }
 
   /** Starts a tab. Reusing a name restores that tab's store and identity. */
@@ -92,16 +100,24 @@ export class TestGroup {
       storage: options.storage?.(storage) ?? storage,
       transport: options.transport?.(transport) ?? transport,
       directory: this.directory.directory(),
-      sandbox: options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
+      sandbox:
+        options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
       ...(options.operator !== undefined && { operator: options.operator }),
       ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
       machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
-      report: (level, message, detail) => void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
+      report: (level, message, detail) =>
+        void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     };
     const catalogue = new Map(
-      [...(options.services ?? serviceCatalogue)].filter(([service]) => options.without?.includes(service) !== true),
+      [...(options.services ?? serviceCatalogue)].filter(
+        ([service]) => options.without?.includes(service) !== true,
+      ),
     );
-    const kernel = unwrap(await this.clock.finish(startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network })));
+    const kernel = unwrap(
+      await this.clock.finish(
+        startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network }),
+      ),
+    );
     return { name, kernel, storage, bugs };
   }
 
@@ -115,20 +131,42 @@ export class TestGroup {
 
   async donate(peer: TestPeer, cores = 1): Promise<void> {
     const { bus } = peer.kernel;
-    unwrap(await this.clock.finish(bus.ask(resourcesContract, 'limits', 'update', { cores, idleAfterSeconds: 0, whenBusy: 'ignore' })));
-    unwrap(await this.clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: true })));
+    unwrap(
+      await this.clock.finish(
+        bus.ask(resourcesContract, 'limits', 'update', {
+          cores,
+          idleAfterSeconds: 0,
+          whenBusy: 'ignore',
+        }),
+      ),
+    );
+    unwrap(
+      await this.clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: true })),
+    );
   }
 
   /** Waits until all `peers` see each other, and see `donors` of them storing data for others. */
   async joined(peers: readonly TestPeer[], donors: number, withinMs = 20_000): Promise<void> {
     const sees = async (peer: TestPeer) => {
-      const { members } = unwrap(await peer.kernel.bus.ask(membershipContract, 'members', 'query', {})).body;
-      return members.length >= peers.length && members.filter((member) => member.offer?.storage.keeps).length >= donors;
+      const { members } = unwrap(
+        await peer.kernel.bus.ask(membershipContract, 'members', 'query', {}),
+      ).body;
+      return (
+        members.length >= peers.length &&
+        members.filter((member) => member.offer?.storage.keeps).length >= donors
+      );
     };
-    await this.clock.until(async () => (await Promise.all(peers.map(sees))).every(Boolean), withinMs, 'all members seen');
+    await this.clock.until(
+      async () => (await Promise.all(peers.map(sees))).every(Boolean),
+      withinMs,
+      'all members seen',
+    );
   }
 
-  /** Submits a job over the range [0, items), in the given `parts` or else as its steward splits it. By default it first waits until another peer stores the code. */
+  /**
+   * Submits a job over the range [0, items), in the given `parts` or else as its steward splits it.
+   * By default it first waits until another peer stores the code.
+   */
   async submit(
     peer: TestPeer,
     items: number,
@@ -150,7 +188,11 @@ export class TestGroup {
         ),
       );
       // `lull.submit` waits for this too, before it reports that the tab may be closed.
-      while (keptElsewhere && unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body.copies === 0)
+      while (
+        keptElsewhere &&
+        unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body
+          .copies === 0
+      )
         await new Promise<void>((resolve) => this.clock.after(200, resolve));
       const created = unwrap(
         await bus.ask(ledgerContract, 'jobs', 'create', {
@@ -178,8 +220,10 @@ export class TestGroup {
         }),
       );
       const { job } = created.body;
-      if (parts !== undefined) unwrap(await bus.ask(queueContract, 'records', 'create', { job, round: 0, ranges: parts }));
-      else unwrap(await bus.ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: 30_000 }));
+      if (parts !== undefined)
+        unwrap(await bus.ask(queueContract, 'records', 'create', { job, round: 0, ranges: parts }));
+      else
+        unwrap(await bus.ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: 30_000 }));
       return created.body.job;
     };
     return this.clock.finish(work());
@@ -204,22 +248,45 @@ export class TestGroup {
     return summary!;
   }
 
-  /** Each item's result as `peer` reads it, or the message of a failed item. @throws Error if an item has two results */
+  /**
+   * Each item's result as `peer` reads it, or the message of a failed item.
+   * @throws Error if an item has two results
+   */
   async results(peer: TestPeer, job: JobId): Promise<(Uint8Array | string)[]> {
     const { bus } = peer.kernel;
     const items: (Uint8Array | string)[] = [];
-    const query = bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }, { timeoutMs: 120_000 });
+    const query = bus.ask(
+      ledgerContract,
+      'decisions',
+      'query',
+      { job, from: 0, max: 10_000 },
+      { timeoutMs: 120_000 },
+    );
     const { spans } = unwrap(await this.clock.finish(query)).body;
     for (const { range, result, outcome } of spans) {
       const answer = unwrap(
-        await this.clock.finish(bus.ask(blocksContract, 'segments', 'get', { object: result, segment: 0 }, { timeoutMs: 30_000 })),
+        await this.clock.finish(
+          bus.ask(
+            blocksContract,
+            'segments',
+            'get',
+            { object: result, segment: 0 },
+            { timeoutMs: 30_000 },
+          ),
+        ),
       );
       const blob = decodeResultBlob(answer.buffers[answer.body.data]!)!;
       for (let index = range[0]; index < range[1]; index++) {
         if (items[index] !== undefined) throw new Error(`item ${index} has two results`);
         const at = index - blob.first;
-        const value = blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1], blob.values.ends[at]);
-        items[index] = outcome === 'ok' ? value : (blob.errors.find((error) => error.index === index)?.message ?? 'failed');
+        const value = blob.values.bytes.subarray(
+          at === 0 ? 0 : blob.values.ends[at - 1],
+          blob.values.ends[at],
+        );
+        items[index] =
+          outcome === 'ok'
+            ? value
+            : (blob.errors.find((error) => error.index === index)?.message ?? 'failed');
       }
     }
     return items;

@@ -21,8 +21,14 @@ export interface Report {
   readonly detail: unknown;
 }
 
-/** A platform that records its reports. It has no sandbox, no user input, and no directory unless one is given. */
-export function testPlatform({ name, clock, transport, directory }: TestPlatformOptions): { platform: Platform; reports: Report[] } {
+/**
+ * A platform that records its reports. It has no sandbox, no user input, and no directory unless
+ * one is given.
+ */
+export function testPlatform({ name, clock, transport, directory }: TestPlatformOptions): {
+  platform: Platform;
+  reports: Report[];
+} {
   const random = seededRandom(name);
   const reports: Report[] = [];
   const platform: Platform = {
@@ -34,15 +40,22 @@ export function testPlatform({ name, clock, transport, directory }: TestPlatform
     storage: memoryStorage(random, { durable: true }),
     transport,
     directory: directory ?? { start: () => undefined, stop: () => undefined },
-    sandbox: { open: () => Promise.reject(new Error('no sandbox in this test')), warm: () => undefined },
+    sandbox: {
+      open: () => Promise.reject(new Error('no sandbox in this test')),
+      warm: () => undefined,
+    },
     machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
     report: (level, message, detail) => reports.push({ level, message, detail }),
   };
   return { platform, reports };
 }
 
-export function bootDocument(services: readonly string[], bindings: readonly string[] = ['msgpack']): string {
-  const tags = (tag: string, names: readonly string[]) => names.map((name) => `<${tag} name="${name}"/>`).join('');
+export function bootDocument(
+  services: readonly string[],
+  bindings: readonly string[] = ['msgpack'],
+): string {
+  const tags = (tag: string, names: readonly string[]) =>
+    names.map((name) => `<${tag} name="${name}"/>`).join('');
   return `<lull version="1"><security-manager/><uri-manager/><dispatcher/><drivers><driver name="webrtc"/></drivers>
     <network-manager>${tags('binding', bindings)}</network-manager><services>${tags('service', services)}</services></lull>`;
 }

@@ -10,7 +10,10 @@ export class VirtualClock implements Clock {
   /** Calls back once the microtask queue is empty. */
   readonly #drained: (run: () => void) => void;
 
-  /** `drains`: 'microtasks' is several times faster, for runs in which nothing waits on the host (no real storage, crypto or worker). */
+  /**
+   * `drains`: 'microtasks' is several times faster, for runs in which nothing waits on the host (no
+   * real storage, crypto or worker).
+   */
   constructor(
     private readonly wallAtStart = Date.UTC(2026, 0, 1),
     drains: 'turn' | 'microtasks' = 'microtasks',
@@ -68,14 +71,26 @@ export class VirtualClock implements Clock {
     return undefined;
   }
 
-  /** Advances in small steps until `condition` holds. @throws Error after `withinMs` of virtual time. */
-  async until(condition: () => boolean | Promise<boolean>, withinMs: number, what = 'the condition'): Promise<void> {
+  /**
+   * Advances in small steps until `condition` holds.
+   * @throws Error after `withinMs` of virtual time.
+   */
+  async until(
+    condition: () => boolean | Promise<boolean>,
+    withinMs: number,
+    what = 'the condition',
+  ): Promise<void> {
     const end = this.#now + withinMs;
     await new Promise<void>((resolve) => this.#drained(resolve));
     while (!(await condition())) {
-      if (this.#now >= end) throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
+      if (this.#now >= end)
+        throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
       const next = this.#heap[0];
-      await this.advance(next === undefined ? end - this.#now : Math.min(Math.max(next.at - this.#now, 0), end - this.#now));
+      await this.advance(
+        next === undefined
+          ? end - this.#now
+          : Math.min(Math.max(next.at - this.#now, 0), end - this.#now),
+      );
     }
   }
 
@@ -91,6 +106,9 @@ export class VirtualClock implements Clock {
 
 /** After a macrotask turn every promise that can settle has settled. */
 const afterTurn = (run: () => void) => void setImmediate(run);
-/** Node runs its tick queue when no microtask is left, and then drains it entirely. So each tick is requested from a microtask. */
+/**
+ * Node runs its tick queue when no microtask is left, and then drains it entirely. So each tick is
+ * requested from a microtask.
+ */
 const afterMicrotasks = (run: () => void) => void settled.then(() => process.nextTick(run));
 const settled = Promise.resolve();

@@ -1,4 +1,5 @@
-// Runs in the browser fallback's hidden page: relays between the site's /embed frame and the WebSocket to Node.
+// Runs in the browser fallback's hidden page: relays between the site's /embed frame and the
+// WebSocket to Node.
 import { portVersion, type WindowMessage } from '../../sdk/remote/port-protocol.ts';
 import { messageReader, messageWriter } from '../message-codec.ts';
 
@@ -19,7 +20,8 @@ function bridge({ socketUrl, origin, identity, networkKey }: BridgeOptions): voi
   const write = async (frame: string | ArrayBuffer) => {
     socket.send(frame);
     // A WebSocket has no event for a drained buffer.
-    while (socket.bufferedAmount > bufferedBytesMax) await new Promise((resolve) => setTimeout(resolve, drainPollMs));
+    while (socket.bufferedAmount > bufferedBytesMax)
+      await new Promise((resolve) => setTimeout(resolve, drainPollMs));
   };
   const send = messageWriter(write, () => socket.close());
   socket.onmessage = ({ data }: MessageEvent<string | ArrayBuffer>) => receive(data);
@@ -36,12 +38,25 @@ function bridge({ socketUrl, origin, identity, networkKey }: BridgeOptions): voi
   };
 
   const frame = Object.assign(document.createElement('iframe'), { src: `${origin}/embed` });
-  addEventListener('message', ({ source, origin: from, data }: MessageEvent<Partial<WindowMessage> | null>) => {
-    if (source !== frame.contentWindow || from !== origin || data?.lull !== 'up') return;
-    if (data.version === portVersion)
-      return frame.contentWindow!.postMessage({ lull: 'open', version: portVersion, identity, network: networkKey }, origin, [port2]);
-    send({ t: 'refused', fault: { code: 'unreachable', message: `${origin} runs a newer version of Lull. Update this package.` } });
-  });
+  addEventListener(
+    'message',
+    ({ source, origin: from, data }: MessageEvent<Partial<WindowMessage> | null>) => {
+      if (source !== frame.contentWindow || from !== origin || data?.lull !== 'up') return;
+      if (data.version === portVersion)
+        return frame.contentWindow!.postMessage(
+          { lull: 'open', version: portVersion, identity, network: networkKey },
+          origin,
+          [port2],
+        );
+      send({
+        t: 'refused',
+        fault: {
+          code: 'unreachable',
+          message: `${origin} runs a newer version of Lull. Update this package.`,
+        },
+      });
+    },
+  );
   socket.onopen = () => document.body.append(frame);
 }
 

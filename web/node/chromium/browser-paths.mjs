@@ -12,7 +12,11 @@ export function browserPaths(platform, env) {
   /** Relative folders are left out: they would run whatever lies in the current one.
    * @param {readonly (string | undefined)[]} folders @param {readonly string[]} names */
   const within = (folders, names) =>
-    names.flatMap((name) => folders.flatMap((folder) => (folder !== undefined && isAbsolute(folder) ? [join(folder, name)] : [])));
+    names.flatMap((name) =>
+      folders.flatMap((folder) =>
+        folder !== undefined && isAbsolute(folder) ? [join(folder, name)] : [],
+      ),
+    );
   const path = (env['PATH'] ?? '').split(delimiter);
 
   if (platform === 'win32') {
@@ -22,16 +26,30 @@ export function browserPaths(platform, env) {
       env['LOCALAPPDATA'],
     ];
     return [
-      ...within(folders, ['Google/Chrome/Application/chrome.exe', 'Chromium/Application/chrome.exe']),
+      ...within(folders, [
+        'Google/Chrome/Application/chrome.exe',
+        'Chromium/Application/chrome.exe',
+      ]),
       ...within(path, ['chrome.exe', 'chromium.exe']),
       ...within(folders, ['Microsoft/Edge/Application/msedge.exe']),
       ...within(path, ['msedge.exe']),
     ];
   }
-  const apps = ['Google Chrome', 'Chromium', 'Microsoft Edge'].map((name) => `${name}.app/Contents/MacOS/${name}`);
-  const commands = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'microsoft-edge', 'microsoft-edge-stable'];
+  const apps = ['Google Chrome', 'Chromium', 'Microsoft Edge'].map(
+    (name) => `${name}.app/Contents/MacOS/${name}`,
+  );
+  const commands = [
+    'chromium',
+    'chromium-browser',
+    'google-chrome',
+    'google-chrome-stable',
+    'microsoft-edge',
+    'microsoft-edge-stable',
+  ];
   return [
-    ...(platform === 'darwin' ? within(['/Applications', join(env['HOME'] ?? '', 'Applications')], apps) : []),
+    ...(platform === 'darwin'
+      ? within(['/Applications', join(env['HOME'] ?? '', 'Applications')], apps)
+      : []),
     ...within(['/usr/bin', ...path.filter((folder) => folder !== '/snap/bin')], commands),
     '/snap/bin/chromium',
   ];

@@ -1,6 +1,10 @@
-// Chromium's process sandbox is what contains a job that exploits a browser bug. Playwright disables it unless told otherwise.
+// Chromium's process sandbox is what contains a job that exploits a browser bug. Playwright
+// disables it unless told otherwise.
 
-/** What Chromium logs, or Playwright reports in its place, when the system offers neither user namespaces nor a working setuid helper. */
+/**
+ * What Chromium logs, or Playwright reports in its place, when the system offers neither user
+ * namespaces nor a working setuid helper.
+ */
 const unavailable =
   /sandboxing failed|No usable sandbox|SUID sandbox helper|Failed to move to new namespace|FATAL:\S*(?:credentials|zygote_host_impl_linux)\.cc/;
 
@@ -11,7 +15,10 @@ export interface SandboxHost {
   warn(message: string): void;
 }
 
-/** Launches browsers with the sandbox on. Where that is impossible it warns, once, and launches them without. */
+/**
+ * Launches browsers with the sandbox on. Where that is impossible it warns, once, and launches them
+ * without.
+ */
 export function sandboxedLauncher(host: SandboxHost) {
   let enabled = !host.optedOut;
   const disable = (causeAndRemedy: string) => {
@@ -28,7 +35,9 @@ export function sandboxedLauncher(host: SandboxHost) {
       return await launch(true);
     } catch (error) {
       if (!unavailable.test(String(error))) throw error;
-      disable('This system does not permit it: enable unprivileged user namespaces or install the chromium-sandbox package');
+      disable(
+        'This system does not permit it: enable unprivileged user namespaces or install the chromium-sandbox package',
+      );
       return launch(false);
     }
   };

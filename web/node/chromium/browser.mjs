@@ -12,7 +12,8 @@ const firefoxPaths = [
 ];
 
 /** @returns {string | undefined} */
-export const findBrowser = () => firstExecutable([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
+export const findBrowser = () =>
+  firstExecutable([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
 
 const findFirefox = () => firstExecutable([process.env['FIREFOX'], ...firefoxPaths]);
 
@@ -36,7 +37,9 @@ function firstExecutable(paths) {
 export function ensureFirefox() {
   const found = findFirefox() ?? (installOnDebian('firefox-esr') ? findFirefox() : undefined);
   if (found !== undefined) return found;
-  throw new Error('This test needs Firefox: install it (Debian: sudo apt-get install -y firefox-esr) or set FIREFOX to its path.');
+  throw new Error(
+    'This test needs Firefox: install it (Debian: sudo apt-get install -y firefox-esr) or set FIREFOX to its path.',
+  );
 }
 
 /**
@@ -46,7 +49,9 @@ export function ensureFirefox() {
 export function ensureBrowser() {
   const found = findBrowser() ?? (installOnDebian('chromium') ? findBrowser() : undefined);
   if (found !== undefined) return found;
-  throw new Error('Chromium was not found: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.');
+  throw new Error(
+    'Chromium was not found: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.',
+  );
 }
 
 /** @param {string} name The Debian package. */

@@ -20,7 +20,9 @@ export async function startCrossOriginServer(
   intercept: RequestInterceptor = () => false,
 ): Promise<CrossOriginServer> {
   const respond = (response: ServerResponse, path: string) =>
-    response.writeHead(200, { 'Content-Type': path.endsWith('.js') ? 'text/javascript' : 'text/html' }).end(pages[path] ?? blank);
+    response
+      .writeHead(200, { 'Content-Type': path.endsWith('.js') ? 'text/javascript' : 'text/html' })
+      .end(pages[path] ?? blank);
   const server = createServer((request, response) => {
     if (!intercept(request, response)) respond(response, (request.url ?? '/').split('?')[0]!);
   });

@@ -1,10 +1,17 @@
-// Locks the profile folders of `lull donors`. They outlive the command, because a donor may hold the only copy of a result.
+// Locks the profile folders of `lull donors`. They outlive the command, because a donor may hold
+// the only copy of a result.
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockFolder } from '../folder-lock.ts';
 
-/** The first `count` numbered folders in `parent` that no other process uses. They stay locked until `unlock` or the end of the process. */
-export function lockDonorFolders(parent: string, count: number): { readonly folders: string[]; readonly unlock: () => void } {
+/**
+ * The first `count` numbered folders in `parent` that no other process uses. They stay locked until
+ * `unlock` or the end of the process.
+ */
+export function lockDonorFolders(
+  parent: string,
+  count: number,
+): { readonly folders: string[]; readonly unlock: () => void } {
   const locks = new Map<string, () => void>();
   for (let number = 1; locks.size < count; number++) {
     const folder = join(parent, String(number));
@@ -12,7 +19,8 @@ export function lockDonorFolders(parent: string, count: number): { readonly fold
     const { unlock } = lockFolder(folder);
     if (unlock === undefined) continue;
     locks.set(folder, unlock);
-    // Chromium refuses a lock that a crash has left under another host name, as in a restarted container.
+    // Chromium refuses a lock that a crash has left under another host name, as in a restarted
+    // container.
     rmSync(join(folder, 'SingletonLock'), { force: true });
   }
   return { folders: [...locks.keys()], unlock: () => locks.forEach((unlock) => unlock()) };

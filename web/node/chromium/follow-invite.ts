@@ -6,7 +6,10 @@ import type { Profile } from './profile.ts';
 export async function followInvite(profile: Profile, link: string): Promise<Page> {
   const page = await profile.context.newPage();
   await page.goto(link);
-  const [join, joined] = [page.getByRole('dialog').getByRole('button', { name: 'Join' }), page.getByText('private:')];
+  const [join, joined] = [
+    page.getByRole('dialog').getByRole('button', { name: 'Join' }),
+    page.getByText('private:'),
+  ];
   await join.or(joined).first().waitFor();
   if (await join.isVisible()) await join.click();
   // Joining reloads the page, so wait for the new document before evaluating anything.

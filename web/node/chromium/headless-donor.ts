@@ -29,18 +29,38 @@ export class HeadlessDonor {
     this.#supervising = this.#supervise().catch(() => undefined);
   }
 
-  /** Without a `folder`, the donor's identity and data are temporary. `secret` sets its identity. @throws LullError 'unreachable' */
-  static async start(address: SiteAddress, limits: Partial<Limits>, folder?: string, secret?: string): Promise<HeadlessDonor> {
+  /**
+   * Without a `folder`, the donor's identity and data are temporary. `secret` sets its identity.
+   * @throws LullError 'unreachable'
+   */
+  static async start(
+    address: SiteAddress,
+    limits: Partial<Limits>,
+    folder?: string,
+    secret?: string,
+  ): Promise<HeadlessDonor> {
     let profile: Profile | undefined;
     try {
-      const opened = (profile = await Profile.open({ extraArgs: chromiumArgsForSite(address), leavesSignals: true, folder }));
+      const opened = (profile = await Profile.open({
+        extraArgs: chromiumArgsForSite(address),
+        leavesSignals: true,
+        folder,
+      }));
       if (secret !== undefined) await importIdentityIntoProfile(opened, address.origin, secret);
       const openTab = () => openDonorTab(opened, address, limits);
       const page = await openTab();
-      return new HeadlessDonor(opened, page, await page.evaluate(() => globalThis.lull.self.name), openTab);
+      return new HeadlessDonor(
+        opened,
+        page,
+        await page.evaluate(() => globalThis.lull.self.name),
+        openTab,
+      );
     } catch (error) {
       await profile?.close();
-      throw new LullError('unreachable', `Could not start a donor at ${address.origin}: ${firstLineOf(error)}`);
+      throw new LullError(
+        'unreachable',
+        `Could not start a donor at ${address.origin}: ${firstLineOf(error)}`,
+      );
     }
   }
 
@@ -50,11 +70,16 @@ export class HeadlessDonor {
     await this.page.evaluate(async (id) => void (await globalThis.lull.find(id)), job);
   }
 
-  /** Stops donating, and waits until other peers have the checkpoints of unfinished items. Calls `onWait` if that takes a while. */
+  /**
+   * Stops donating, and waits until other peers have the checkpoints of unfinished items. Calls
+   * `onWait` if that takes a while.
+   */
   async handOver(onWait: () => void): Promise<void> {
     const { page } = this;
     await page.evaluate(() => globalThis.lull.donate(false));
-    await page.waitForFunction(() => globalThis.lull.metrics().running.length === 0, undefined, { polling: 50 });
+    await page.waitForFunction(() => globalThis.lull.metrics().running.length === 0, undefined, {
+      polling: 50,
+    });
     const isOver = () => globalThis.lull.metrics().handOver?.state !== 'sending';
     if (await page.evaluate(isOver)) return;
     onWait();
@@ -67,12 +92,18 @@ export class HeadlessDonor {
     await this.profile.close();
   }
 
-  /** Relaunches the browser after a crash, with the same profile, so that jobs need not wait for it forever. Rejects on `close`. */
+  /**
+   * Relaunches the browser after a crash, with the same profile, so that jobs need not wait for it
+   * forever. Rejects on `close`.
+   */
   async #supervise(): Promise<void> {
     const { signal } = this.#closed;
     const aborted = once(signal, 'abort');
     for (;;) {
-      await Promise.race([aborted, new Promise((resolve) => this.page.once('crash', resolve).once('close', resolve))]);
+      await Promise.race([
+        aborted,
+        new Promise((resolve) => this.page.once('crash', resolve).once('close', resolve)),
+      ]);
       signal.throwIfAborted();
       console.error(`lull: The browser of donor ${this.name} has crashed. Restarting it.`);
       for (let attempt = 1; !(await this.#relaunch(attempt)); attempt++);
@@ -80,7 +111,9 @@ export class HeadlessDonor {
   }
 
   async #relaunch(attempt: number): Promise<boolean> {
-    await delay(backoffMs(attempt, relaunchDelayMs.first, relaunchDelayMs.max), undefined, { signal: this.#closed.signal });
+    await delay(backoffMs(attempt, relaunchDelayMs.first, relaunchDelayMs.max), undefined, {
+      signal: this.#closed.signal,
+    });
     try {
       await this.profile.reopen();
       this.page = await this.openTab();
@@ -94,16 +127,30 @@ export class HeadlessDonor {
   }
 }
 
-const firstLineOf = (error: unknown) => (error instanceof Error ? error.message : String(error)).split('\n')[0];
+const firstLineOf = (error: unknown) =>
+  (error instanceof Error ? error.message : String(error)).split('\n')[0];
 
-async function openDonorTab(profile: Profile, address: SiteAddress, limits: Partial<Limits>): Promise<Page> {
-  const page = address.networkKey === null ? await profile.tab(address.origin) : await followInvite(profile, siteLinkOf(address));
+async function openDonorTab(
+  profile: Profile,
+  address: SiteAddress,
+  limits: Partial<Limits>,
+): Promise<Page> {
+  const page =
+    address.networkKey === null
+      ? await profile.tab(address.origin)
+      : await followInvite(profile, siteLinkOf(address));
   await donate(page, { ...(await initialLimits(page)), ...limits });
   return page;
 }
 
 /** A profile remembers limits, but those of an earlier run must not apply to this one. */
 async function initialLimits(page: Page): Promise<Limits> {
-  const memoryGiB = await page.evaluate(() => (navigator as { deviceMemory?: number }).deviceMemory);
-  return { ...defaultLimits(1, memoryGiB === undefined ? null : memoryGiB * 1_024), idleAfterSeconds: 0, whenBusy: 'ignore' };
+  const memoryGiB = await page.evaluate(
+    () => (navigator as { deviceMemory?: number }).deviceMemory,
+  );
+  return {
+    ...defaultLimits(1, memoryGiB === undefined ? null : memoryGiB * 1_024),
+    idleAfterSeconds: 0,
+    whenBusy: 'ignore',
+  };
 }

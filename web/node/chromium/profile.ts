@@ -1,4 +1,5 @@
-// A browser profile for one donor or submitter: either a dedicated Chromium, whose process can be killed to simulate a crash, or a context in a Chromium shared by this process's profiles.
+// A browser profile for one donor or submitter: either a dedicated Chromium, whose process can be
+// killed to simulate a crash, or a context in a Chromium shared by this process's profiles.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,10 +21,16 @@ export const chromiumArgs = [
   '--no-first-run',
 ];
 
-/** Chromium preloads these pages for each window's address bar. They make up a third of a window's cost. */
+/**
+ * Chromium preloads these pages for each window's address bar. They make up a third of a window's
+ * cost.
+ */
 const addressBarFeatures = ['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup'];
 
-/** Features that Playwright disables and that matter here. Repeated, because only the last --disable-features switch counts. */
+/**
+ * Features that Playwright disables and that matter here. Repeated, because only the last
+ * --disable-features switch counts.
+ */
 const playwrightDisabledFeatures = [
   'AimEnabled',
   'AvoidCorsURLLoaderRestartOnRedirect',
@@ -40,15 +47,22 @@ const playwrightDisabledFeatures = [
   'ThirdPartyStoragePartitioning',
 ];
 const disableFeatures = (features: readonly string[]) => `--disable-features=${features.join(',')}`;
-const playwrightArgs = [...chromiumArgs, disableFeatures([...addressBarFeatures, ...playwrightDisabledFeatures])];
+const playwrightArgs = [
+  ...chromiumArgs,
+  disableFeatures([...addressBarFeatures, ...playwrightDisabledFeatures]),
+];
 
 /**
- * Playwright disables the storage partitioning that users' browsers have, and Chromium then gives embedded pages no storage at all. This switch overrides Playwright's, because only the last one counts.
+ * Playwright disables the storage partitioning that users' browsers have, and Chromium then gives
+ * embedded pages no storage at all. This switch overrides Playwright's, because only the last one
+ * counts.
  */
 export const embeddedStorageArgs = [disableFeatures(addressBarFeatures)];
 
 /**
- * 'own': a dedicated process that can be killed, with a folder that survives a restart. 'shared': separate storage, locks and channels in a shared Chromium, which saves a launch; `kill` crashes only its tabs, and its storage is in memory.
+ * 'own': a dedicated process that can be killed, with a folder that survives a restart. 'shared':
+ * separate storage, locks and channels in a shared Chromium, which saves a launch; `kill` crashes
+ * only its tabs, and its storage is in memory.
  */
 export type BrowserKind = 'own' | 'shared';
 
@@ -66,7 +80,10 @@ export interface ProfileOptions {
   readonly processor?: number;
   /** A command prefix that launches the browser, such as `ip netns exec home`. Only for 'own'. */
   readonly into?: string;
-  /** The caller handles SIGINT, SIGTERM and SIGHUP. Otherwise they end both the browser and this process. */
+  /**
+   * The caller handles SIGINT, SIGTERM and SIGHUP. Otherwise they end both the browser and this
+   * process.
+   */
   readonly leavesSignals?: boolean;
 }
 
@@ -80,26 +97,42 @@ export class Profile {
 
   static async open(options: ProfileOptions = {}): Promise<Profile> {
     if (options.browser === 'shared') {
-      if (options.extraArgs !== undefined || options.processor !== undefined || options.forbidsSiteData !== undefined)
-        throw new Error('extraArgs, processor and forbidsSiteData cannot be used with a shared browser.');
-      return new Profile(undefined, options, await (await sharedBrowser()).newContext(contextOptions(options)));
+      if (
+        options.extraArgs !== undefined ||
+        options.processor !== undefined ||
+        options.forbidsSiteData !== undefined
+      )
+        throw new Error(
+          'extraArgs, processor and forbidsSiteData cannot be used with a shared browser.',
+        );
+      return new Profile(
+        undefined,
+        options,
+        await (await sharedBrowser()).newContext(contextOptions(options)),
+      );
     }
     const folder = options.folder ?? (await mkdtemp(join(tmpdir(), 'lull-profile-')));
     if (options.forbidsSiteData === true) {
       await mkdir(join(folder, 'Default'));
-      await writeFile(join(folder, 'Default/Preferences'), '{"profile":{"default_content_setting_values":{"cookies":2}}}');
+      await writeFile(
+        join(folder, 'Default/Preferences'),
+        '{"profile":{"default_content_setting_values":{"cookies":2}}}',
+      );
     }
     return new Profile(folder, options, await launch(folder, options));
   }
 
   /** Opens `url` in a tab and waits for its kernel to start. */
   async tab(url: string): Promise<Page> {
-    const page = this.context.pages().find((open) => open.url() === 'about:blank') ?? (await this.context.newPage());
+    const page =
+      this.context.pages().find((open) => open.url() === 'about:blank') ??
+      (await this.context.newPage());
     page.on('pageerror', (error) => console.error(`page error: ${error.message}`));
     page.on('console', (message) => {
       // Tests kill servers on purpose, so refused connections are not worth logging.
       const wanted =
-        process.env['VERBOSE'] !== undefined || (message.type() === 'error' && !message.text().includes('ERR_CONNECTION_REFUSED'));
+        process.env['VERBOSE'] !== undefined ||
+        (message.type() === 'error' && !message.text().includes('ERR_CONNECTION_REFUSED'));
       if (wanted) console.error(`[tab] ${message.text()}`);
     });
     await page.goto(url);
@@ -107,7 +140,10 @@ export class Profile {
     return page;
   }
 
-  /** Kills the browser process, as a crash or a power cut would. In a shared browser, crashes this profile's tabs. */
+  /**
+   * Kills the browser process, as a crash or a power cut would. In a shared browser, crashes this
+   * profile's tabs.
+   */
   async kill(): Promise<void> {
     if (this.folder === undefined) {
       await Promise.all(this.context.pages().map((page) => crash(page)));
@@ -120,7 +156,8 @@ export class Profile {
   }
 
   async processId(): Promise<number> {
-    if (this.folder === undefined) throw new Error('A profile in a shared browser has no process of its own.');
+    if (this.folder === undefined)
+      throw new Error('A profile in a shared browser has no process of its own.');
     const session = await this.context.browser()!.newBrowserCDPSession();
     const { processInfo } = await session.send('SystemInfo.getProcessInfo');
     return processInfo.find((info) => info.type === 'browser')!.id;
@@ -166,8 +203,11 @@ async function writeLauncherScript(into: string, folder: string): Promise<string
 
 async function launch(folder: string, options: ProfileOptions): Promise<BrowserContext> {
   // Child processes inherit the CPU affinity.
-  const into = options.into ?? (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
-  const executablePath = into === undefined ? ensureBrowser() : await writeLauncherScript(into, folder);
+  const into =
+    options.into ??
+    (options.processor === undefined ? undefined : `taskset --cpu-list ${options.processor}`);
+  const executablePath =
+    into === undefined ? ensureBrowser() : await writeLauncherScript(into, folder);
   return launchSandboxed((chromiumSandbox) =>
     chromium.launchPersistentContext(folder, {
       executablePath,
@@ -175,7 +215,11 @@ async function launch(folder: string, options: ProfileOptions): Promise<BrowserC
       headless: true,
       args: [...playwrightArgs, ...(options.extraArgs ?? [])],
       ...contextOptions(options),
-      ...(options.leavesSignals === true && { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false }),
+      ...(options.leavesSignals === true && {
+        handleSIGINT: false,
+        handleSIGTERM: false,
+        handleSIGHUP: false,
+      }),
     }),
   );
 }
@@ -185,7 +229,12 @@ let shared: Promise<Browser> | undefined;
 /** Launched on first use. It exits with this process. */
 async function sharedBrowser(): Promise<Browser> {
   shared ??= launchSandboxed((chromiumSandbox) =>
-    chromium.launch({ executablePath: ensureBrowser(), chromiumSandbox, headless: true, args: playwrightArgs }),
+    chromium.launch({
+      executablePath: ensureBrowser(),
+      chromiumSandbox,
+      headless: true,
+      args: playwrightArgs,
+    }),
   );
   const browser = await shared;
   if (browser.isConnected()) return browser;
@@ -193,7 +242,9 @@ async function sharedBrowser(): Promise<Browser> {
   return sharedBrowser();
 }
 
-/** Starts donating. Donors on one machine would see each other as foreign load, so they ignore load. */
+/**
+ * Starts donating. Donors on one machine would see each other as foreign load, so they ignore load.
+ */
 export async function donate(page: Page, limits: Partial<Limits> = {}): Promise<void> {
   await page.evaluate((wanted) => globalThis.lull.donate(true, wanted), {
     cores: 1,
@@ -205,5 +256,8 @@ export async function donate(page: Page, limits: Partial<Limits> = {}): Promise<
 
 /** Waits until `page` sees `count` members, including itself. */
 export async function waitForMembers(page: Page, count: number, timeout = 20_000): Promise<void> {
-  await page.waitForFunction((wanted) => globalThis.lull.peers().length >= wanted, count, { timeout, polling: 100 });
+  await page.waitForFunction((wanted) => globalThis.lull.peers().length >= wanted, count, {
+    timeout,
+    polling: 100,
+  });
 }

@@ -2,13 +2,29 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { isOffline } from '../offline.ts';
 import type { SiteAddress } from '../site.ts';
 
-/** Chromium offers the loopback address only to pages that may use a microphone, so they are given a fake one. */
-const offlineArgs = ['--allow-loopback-in-peer-connection', '--use-fake-ui-for-media-stream', '--use-fake-device-for-media-stream'];
+/**
+ * Chromium offers the loopback address only to pages that may use a microphone, so they are given a
+ * fake one.
+ */
+const offlineArgs = [
+  '--allow-loopback-in-peer-connection',
+  '--use-fake-ui-for-media-stream',
+  '--use-fake-device-for-media-stream',
+];
 
-/** Chromium's switches for a site: trust the certificate that the user trusts, and allow WebRTC on an offline machine. */
+/**
+ * Chromium's switches for a site: trust the certificate that the user trusts, and allow WebRTC on
+ * an offline machine.
+ */
 export function chromiumArgsForSite({ certificate }: SiteAddress): string[] {
   const args = isOffline() ? offlineArgs : [];
   if (certificate === undefined) return args;
-  const publicKey = new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' });
-  return [...args, `--ignore-certificate-errors-spki-list=${createHash('sha256').update(publicKey).digest('base64')}`];
+  const publicKey = new X509Certificate(certificate).publicKey.export({
+    type: 'spki',
+    format: 'der',
+  });
+  return [
+    ...args,
+    `--ignore-certificate-errors-spki-list=${createHash('sha256').update(publicKey).digest('base64')}`,
+  ];
 }

@@ -8,7 +8,10 @@ import type { ThreadTasks } from './thread.ts';
 export const threadFile = builtFile('terminal/thread.js');
 
 /** Rejects with the signal's reason. */
-export async function inThread<T>(task: (tasks: Remote<ThreadTasks>) => Promise<T>, signal?: AbortSignal): Promise<T> {
+export async function inThread<T>(
+  task: (tasks: Remote<ThreadTasks>) => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
   signal?.throwIfAborted();
   // The user's own options, such as --input-type, may not suit this file.
   const worker = new Worker(threadFile, { execArgv: [] });

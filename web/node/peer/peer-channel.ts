@@ -1,11 +1,15 @@
-// Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone a file that is on disk.
+// Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone
+// a file that is on disk.
 import { watchChanges } from '../../embed/watch-changes.ts';
 import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
 import { startPeer, type PeerOptions } from './peer.ts';
 
-/** Rate limits protect a user's browser from an untrusted embedding page. Here both ends belong to the user. */
+/**
+ * Rate limits protect a user's browser from an untrusted embedding page. Here both ends belong to
+ * the user.
+ */
 const unlimited = { perSecond: 1e9, burst: 1e9 };
 
 function portPair(): [Port, Port] {

@@ -1,4 +1,6 @@
-// Runs the kernel in Node, on node-datachannel. The peer submits, reads and stores; it has no sandbox, so it never runs untrusted code. Importing this module fails if the library's binary does not load.
+// Runs the kernel in Node, on node-datachannel. The peer submits, reads and stores; it has no
+// sandbox, so it never runs untrusted code. Importing this module fails if the library's binary
+// does not load.
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
@@ -60,28 +62,52 @@ const codec: InputCodec = {
 const rewrite: ProgramRewriter = (program, onProgress, signal) =>
   inThread(async (tasks) => tasks.tryRewrite(program, proxy(onProgress)), signal);
 
-/** Standard error belongs to the user's program, so only bugs are written there unless LULL_DEBUG is set. */
+/**
+ * Standard error belongs to the user's program, so only bugs are written there unless LULL_DEBUG is
+ * set.
+ */
 const report: Platform['report'] = (level, message, detail) => {
-  if (level === 'bug' || process.env['LULL_DEBUG']) console.error(`lull: ${level}: ${message}`, detail ?? '');
+  if (level === 'bug' || process.env['LULL_DEBUG'])
+    console.error(`lull: ${level}: ${message}`, detail ?? '');
 };
 
 /** `lull.ready` resolves when the peer has joined a group, and rejects if it could not start. */
-export async function startPeer({ address, site, identity, storage, role = 'speaker' }: PeerOptions): Promise<Peer> {
+export async function startPeer({
+  address,
+  site,
+  identity,
+  storage,
+  role = 'speaker',
+}: PeerOptions): Promise<Peer> {
   const access = { url: new URL(address.origin), fetch: siteFetch(address) };
   if (address.certificate !== undefined) trustCertificate(access.url.host, address.certificate);
   if (isOffline()) useLoopback();
   const networkKey = address.networkKey === null ? undefined : bytesOfHex(address.networkKey);
   const joined =
-    networkKey === undefined ? { network: publicNetwork } : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
-  const [signer, aheadMs] = await Promise.all([signerOfSeed(bytesOfHex(identity)), fetchClockSkewMs(access)]);
+    networkKey === undefined
+      ? { network: publicNetwork }
+      : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
+  const [signer, aheadMs] = await Promise.all([
+    signerOfSeed(bytesOfHex(identity)),
+    fetchClockSkewMs(access),
+  ]);
 
   const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];
   clock.correct(aheadMs);
   const kernel = new PageKernel(clock, random, codec, () => undefined);
-  // The thread's file imports the rewriter's chunk by its hash, so it serves as the rewriter's version.
-  const cached = cachedRewrite(rewrite, join(cacheFolder(process.env), 'stoppable'), () => readFile(threadFile));
+  // The thread's file imports the rewriter's chunk by its hash, so it serves as the rewriter's
+  // version.
+  const cached = cachedRewrite(rewrite, join(cacheFolder(process.env), 'stoppable'), () =>
+    readFile(threadFile),
+  );
   const lull = createLull(
-    Object.assign(kernel, { runsCode: false, rewrite: cached, signerOf: signerOfSeed, rates: site.rates, fetch: access.fetch }),
+    Object.assign(kernel, {
+      runsCode: false,
+      rewrite: cached,
+      signerOf: signerOfSeed,
+      rates: site.rates,
+      fetch: access.fetch,
+    }),
   );
   const start = kernelStarter({
     clock,
@@ -97,7 +123,9 @@ export async function startPeer({ address, site, identity, storage, role = 'spea
     relay: { isOn: () => false },
     checkIceServer: allowIceServer,
   });
-  const store = storage ?? memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
+  const store =
+    storage ??
+    memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
   void kernel.run(() => start(store, role));
   return {
     lull,

@@ -6,8 +6,14 @@ import type { ProgramRewriter } from '../../sdk/runtimes/stoppable-programs.ts';
 
 const cacheBytesMax = 512 * 2 ** 20;
 
-/** `version` must change with the rewriter. A cache that cannot be read or written only costs time. */
-export function cachedRewrite(rewrite: ProgramRewriter, folder: string, version: () => Promise<Uint8Array>): ProgramRewriter {
+/**
+ * `version` must change with the rewriter. A cache that cannot be read or written only costs time.
+ */
+export function cachedRewrite(
+  rewrite: ProgramRewriter,
+  folder: string,
+  version: () => Promise<Uint8Array>,
+): ProgramRewriter {
   return async (program, onProgress, signal) => {
     const key = createHash('sha256')
       .update(await version())

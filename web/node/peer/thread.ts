@@ -1,4 +1,5 @@
-// The entry point of a worker thread, for work that would block the kernel for seconds. No untrusted code runs here.
+// The entry point of a worker thread, for work that would block the kernel for seconds. No
+// untrusted code runs here.
 import { parentPort } from 'node:worker_threads';
 import { expose } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';

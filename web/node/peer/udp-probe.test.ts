@@ -3,7 +3,9 @@ import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { isReachableOverUdp } from './udp-probe.ts';
 
-async function server(answer: (request: Buffer, count: number) => Buffer | undefined): Promise<string> {
+async function server(
+  answer: (request: Buffer, count: number) => Buffer | undefined,
+): Promise<string> {
   const socket = createSocket('udp4');
   let count = 0;
   socket.on('message', (request, { port, address }) => {
@@ -26,5 +28,7 @@ test('ignores a response to another transaction', async () => {
 
 test('servers for TCP and TLS are not probed', async () => {
   const address = await server((request) => request);
-  expect(await isReachableOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(false);
+  expect(await isReachableOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(
+    false,
+  );
 });

@@ -9,14 +9,16 @@ const bindingRequest = Buffer.from('000100002112a442', 'hex');
 /** False if none of `urls` responds, or none uses UDP. */
 export function isReachableOverUdp(urls: readonly string[]): Promise<boolean> {
   const targets = urls.flatMap((url) => {
-    const [, host, port = '3478'] = /^(?:stun|turn):([^:?[]+)(?::(\d+))?(?:\?transport=udp)?$/.exec(url) ?? [];
+    const [, host, port = '3478'] =
+      /^(?:stun|turn):([^:?[]+)(?::(\d+))?(?:\?transport=udp)?$/.exec(url) ?? [];
     return host === undefined ? [] : [{ host, port: Number(port) }];
   });
   if (targets.length === 0) return Promise.resolve(false);
   const transaction = randomBytes(12);
   const socket = createSocket('udp4').on('error', () => undefined);
   const send = () => {
-    for (const { host, port } of targets) socket.send([bindingRequest, transaction], port, host, () => undefined);
+    for (const { host, port } of targets)
+      socket.send([bindingRequest, transaction], port, host, () => undefined);
   };
   const retransmission = setInterval(send, retransmitMs);
   let deadline: NodeJS.Timeout;

@@ -1,4 +1,6 @@
-/** Replaces the browser's class, so that images in results can be decoded. Injected by the build. */
+/**
+ * Replaces the browser's class, so that images in results can be decoded. Injected by the build.
+ */
 export class ImageData {
   readonly colorSpace: string;
 

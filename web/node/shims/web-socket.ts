@@ -1,4 +1,5 @@
-// WebSocket for the browser adapters and PeerJS, injected by the build. Neither passes options, so certificates are looked up by host.
+// WebSocket for the browser adapters and PeerJS, injected by the build. Neither passes options, so
+// certificates are looked up by host.
 import { WebSocket as NodeWebSocket } from 'ws';
 
 const certificates = new Map<string, string>();
@@ -10,7 +11,8 @@ export function trustCertificate(host: string, pem: string): void {
 export class WebSocket extends NodeWebSocket {
   constructor(url: string) {
     super(url, { ca: certificates.get(new URL(url).host) });
-    // A browser reports a failed connection by closing it. In Node, an unhandled error event would throw.
+    // A browser reports a failed connection by closing it. In Node, an unhandled error event would
+    // throw.
     this.on('error', () => undefined);
   }
 }

@@ -1,17 +1,23 @@
-// WebRTC for the browser adapters and PeerJS. The build injects these in place of the globals, so the user's process keeps its own.
+// WebRTC for the browser adapters and PeerJS. The build injects these in place of the globals, so
+// the user's process keeps its own.
 import * as native from 'node-datachannel/polyfill';
 
-// The library's handler of channel errors expects this global, and would otherwise crash the process.
+// The library's handler of channel errors expects this global, and would otherwise crash the
+// process.
 globalThis.RTCError ??= native.RTCError as unknown as typeof RTCError;
 
-/** PeerJS opens a test connection with public servers when it loads, so only servers configured by a site are allowed. */
+/**
+ * PeerJS opens a test connection with public servers when it loads, so only servers configured by a
+ * site are allowed.
+ */
 const allowedUrls = new Set<string>();
 let bindAddress: string | undefined;
 
 /** @throws Error for a server that the library cannot use */
 export function allowIceServer({ urls }: RTCIceServer): void {
   for (const url of [urls].flat()) {
-    if (!/^(?:stun|turn):/.test(url) || url.includes('transport=tcp')) throw new Error('Only STUN and TURN over UDP are supported.');
+    if (!/^(?:stun|turn):/.test(url) || url.includes('transport=tcp'))
+      throw new Error('Only STUN and TURN over UDP are supported.');
     allowedUrls.add(url);
   }
 }
@@ -29,7 +35,11 @@ function usableServers(servers: readonly RTCIceServer[] = []): RTCIceServer[] {
       // The library pastes the credentials into a URL, and Lull's user names contain a colon.
       .map((url) => ({
         urls: [url],
-        ...(username && credential && { username: encodeURIComponent(username), credential: encodeURIComponent(credential) }),
+        ...(username &&
+          credential && {
+            username: encodeURIComponent(username),
+            credential: encodeURIComponent(credential),
+          }),
       })),
   );
 }
@@ -38,7 +48,11 @@ export class RTCPeerConnection extends native.RTCPeerConnection {
   readonly #channels: RTCDataChannel[] = [];
 
   constructor(config: RTCConfiguration = {}) {
-    super({ ...config, iceServers: usableServers(config.iceServers), ...(bindAddress && { bindAddress }) });
+    super({
+      ...config,
+      iceServers: usableServers(config.iceServers),
+      ...(bindAddress && { bindAddress }),
+    });
   }
 
   override createDataChannel(label: string, options?: RTCDataChannelInit): native.RTCDataChannel {
@@ -47,9 +61,13 @@ export class RTCPeerConnection extends native.RTCPeerConnection {
     return channel;
   }
 
-  /** The library does not close channels that have no id yet, and their callbacks would keep the process alive. */
+  /**
+   * The library does not close channels that have no id yet, and their callbacks would keep the
+   * process alive.
+   */
   override close(): void {
-    for (const channel of this.#channels.splice(0)) if (channel.readyState === 'connecting') channel.close();
+    for (const channel of this.#channels.splice(0))
+      if (channel.readyState === 'connecting') channel.close();
     super.close();
   }
 

@@ -1,4 +1,5 @@
-// A store node: a peer with an on-disk database and its own identity. Importing this module fails if a native binary does not load.
+// A store node: a peer with an on-disk database and its own identity. Importing this module fails
+// if a native binary does not load.
 import { randomBytes } from 'node:crypto';
 import { webDigest } from '../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
@@ -53,7 +54,9 @@ export class StoreNode {
           `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
         );
       if (objects > warningThreshold * manifestsMax)
-        this.#warnThrottled(`The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`);
+        this.#warnThrottled(
+          `The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`,
+        );
     });
     return peer.lull.self.name;
   }
@@ -63,14 +66,25 @@ export class StoreNode {
     this.#storage.close();
   }
 
-  /** Jobs and files of a private network must never be served to another. @throws LullError 'bad-input' */
+  /**
+   * Jobs and files of a private network must never be served to another.
+   * @throws LullError 'bad-input'
+   */
   async #bindTo({ networkKey }: SiteAddress): Promise<void> {
-    const network = networkKey === null ? publicNetwork : await networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
+    const network =
+      networkKey === null
+        ? publicNetwork
+        : await networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
     if ((await this.#getOrSave(networkEntry, network)) !== network)
-      throw badInput('The store folder holds the data of another network. Choose another --directory.');
+      throw badInput(
+        'The store folder holds the data of another network. Choose another --directory.',
+      );
   }
 
-  /** Writes only the first time, so that a restart works on a full disk. @throws LullError 'bad-input' */
+  /**
+   * Writes only the first time, so that a restart works on a full disk.
+   * @throws LullError 'bad-input'
+   */
   async #getOrSave(key: string, value: string): Promise<string> {
     const stored = unwrap(await this.#storage.get('meta', key));
     if (typeof stored === 'string') return stored;

@@ -1,5 +1,11 @@
-// Runs a stoppable program without the machine, on a minimal WASI. At every stop it resumes in a fresh instance.
-import { readStoppableMetadata, hiddenPages, machineModule, stoppableSection } from '../../kernel/lib/wasi/stoppable-format.ts';
+// Runs a stoppable program without the machine, on a minimal WASI. At every stop it resumes in a
+// fresh instance.
+import {
+  readStoppableMetadata,
+  hiddenPages,
+  machineModule,
+  stoppableSection,
+} from '../../kernel/lib/wasi/stoppable-format.ts';
 import { wasiModule } from '../../kernel/lib/wasi/program-check.ts';
 
 export interface RunWithStopsResult {
@@ -19,7 +25,11 @@ interface Instance {
 const pageBytes = 65_536;
 
 /** `every`: the number of polls between stops. */
-export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, args: readonly string[] = []): RunWithStopsResult {
+export function runWithStops(
+  bytes: Uint8Array<ArrayBuffer>,
+  every = Infinity,
+  args: readonly string[] = [],
+): RunWithStopsResult {
   const program = new WebAssembly.Module(bytes);
   const facts = readStoppableMetadata(WebAssembly.Module.customSections(program, stoppableSection));
   if (facts === undefined) throw new Error('The program is not stoppable.');
@@ -35,7 +45,11 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
     fd_write(fd: number, list: number, count: number, written: number): number {
       let total = 0;
       for (let at = list; at < list + 8 * count; at += 8) {
-        const piece = new Uint8Array(now.memory.buffer, view().getUint32(at, true), view().getUint32(at + 4, true));
+        const piece = new Uint8Array(
+          now.memory.buffer,
+          view().getUint32(at, true),
+          view().getUint32(at + 4, true),
+        );
         if (fd === 1) output += new TextDecoder().decode(piece);
         total += piece.length;
       }
@@ -91,7 +105,10 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
         .filter(({ module }) => module === wasiModule)
         .map(({ name }) => [name, absent(name)]),
     );
-    const { exports } = new WebAssembly.Instance(program, { [wasiModule]: { ...functions, ...wasi }, [machineModule]: { poll } });
+    const { exports } = new WebAssembly.Instance(program, {
+      [wasiModule]: { ...functions, ...wasi },
+      [machineModule]: { poll },
+    });
     return {
       memory: exports['memory'] as WebAssembly.Memory,
       calls: exports as unknown as Instance['calls'],
@@ -115,7 +132,8 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
     now = instance();
     now.memory.grow((before.memory.buffer.byteLength - now.memory.buffer.byteLength) / pageBytes);
     new Uint8Array(now.memory.buffer).set(new Uint8Array(before.memory.buffer));
-    for (const [place, global] of now.globals.entries()) global.value = before.globals[place]!.value;
+    for (const [place, global] of now.globals.entries())
+      global.value = before.globals[place]!.value;
     stack.is = 'coming back';
     now.calls.asyncify_start_rewind(header());
   }

@@ -4,7 +4,10 @@ export interface AppSample {
   readonly name: string;
   readonly about: string;
   readonly code: string;
-  /** The address of a script that is appended to the code, because the sandbox cannot import anything. */
+  /**
+   * The address of a script that is appended to the code, because the sandbox cannot import
+   * anything.
+   */
   readonly library?: string;
   /** Addresses of the files that it reads, by name. */
   readonly shared?: Readonly<Record<string, string>>;
@@ -15,5 +18,7 @@ export const libraryMark = '\n// ---- library\n';
 
 export function splitLibrary(text: string): { readonly code: string; readonly library: string } {
   const at = text.indexOf(libraryMark);
-  return at < 0 ? { code: text, library: '' } : { code: text.slice(0, at), library: text.slice(at) };
+  return at < 0
+    ? { code: text, library: '' }
+    : { code: text.slice(0, at), library: text.slice(at) };
 }

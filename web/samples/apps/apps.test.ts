@@ -9,10 +9,21 @@ type Exported = (...given: unknown[]) => unknown;
 /** One replica of an app, with its own globals. */
 function copyOf(code: string, saved?: unknown) {
   const globals = { TextDecoder, TextEncoder, URLSearchParams, Uint8Array, crypto, performance };
-  const exported = runInNewContext(`${code.replaceAll(/^export /gm, '')}\n;(name) => eval(name)`, globals) as (name: string) => Exported;
+  const exported = runInNewContext(
+    `${code.replaceAll(/^export /gm, '')}\n;(name) => eval(name)`,
+    globals,
+  ) as (name: string) => Exported;
   const state = saved === undefined ? {} : exported('restore')(saved);
-  const task = { caller: 'ab', now: () => Date.UTC(2030, 0, 2), random: () => 0.25, read: sqliteWasm };
-  return { call: async (call: unknown) => exported('onCall')(call, state, task), save: () => exported('save')(state) };
+  const task = {
+    caller: 'ab',
+    now: () => Date.UTC(2030, 0, 2),
+    random: () => 0.25,
+    read: sqliteWasm,
+  };
+  return {
+    call: async (call: unknown) => exported('onCall')(call, state, task),
+    save: () => exported('save')(state),
+  };
 }
 
 const database = sql.code + (await sqliteLibrary());
@@ -20,12 +31,22 @@ const database = sql.code + (await sqliteLibrary());
 test('a database call is atomic, and leaves no state outside the file', async () => {
   const { call } = copyOf(database);
   await call('create table notes (text unique); create temp table scratch (x)');
-  expect(await call({ sql: 'insert into notes values (?)', bind: ["it's"] })).toMatchObject({ changes: 1 });
-  await expect(call("insert into notes values ('b'); insert into notes values ('b')")).rejects.toThrow(/^UNIQUE constraint/);
-  expect(await call('select * from notes')).toEqual({ columns: ['text'], rows: [["it's"]], changes: 0 });
+  expect(await call({ sql: 'insert into notes values (?)', bind: ["it's"] })).toMatchObject({
+    changes: 1,
+  });
+  await expect(
+    call("insert into notes values ('b'); insert into notes values ('b')"),
+  ).rejects.toThrow(/^UNIQUE constraint/);
+  expect(await call('select * from notes')).toEqual({
+    columns: ['text'],
+    rows: [["it's"]],
+    changes: 0,
+  });
   await expect(call('select * from scratch')).rejects.toThrow('no such table');
   await expect(call("attach 'other.db' as other")).rejects.toThrow('attached');
-  await expect(call('with recursive n(i) as (select 1 union all select i from n) select * from n')).rejects.toThrow('add a LIMIT');
+  await expect(
+    call('with recursive n(i) as (select 1 union all select i from n) select * from n'),
+  ).rejects.toThrow('add a LIMIT');
   await expect(call(null)).rejects.toThrow('A call is SQL');
 });
 
@@ -36,12 +57,17 @@ test('a replica restored from a saved database stays equal to the original, incl
   const second = copyOf(database, copyOf(database, first.save()).save());
   for (const copy of [first, second]) await copy.call(write);
   expect(second.save()).toEqual(first.save());
-  expect(await second.call('select count(*), day, who from log group by day')).toMatchObject({ rows: [[2, '2030-01-02', 'ab']] });
+  expect(await second.call('select count(*), day, who from log group by day')).toMatchObject({
+    rows: [[2, '2030-01-02', 'ab']],
+  });
 });
 
 test('the whiteboard returns the strokes that a caller has not seen, and how many were wiped', async () => {
   const { call } = copyOf(whiteboard.code);
   await call({ stroke: { pen: 0 } });
-  expect(await call({ stroke: { pen: 1 }, seen: 1 })).toEqual({ strokes: [{ pen: 1, number: 2 }], wiped: 0 });
+  expect(await call({ stroke: { pen: 1 }, seen: 1 })).toEqual({
+    strokes: [{ pen: 1, number: 2 }],
+    wiped: 0,
+  });
   expect(await call({ wipe: true })).toEqual({ strokes: [], wiped: 2 });
 });

@@ -4,11 +4,15 @@ import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { libraryMark } from './app-sample.ts';
 
-const wasmPath = () => createRequire(import.meta.url).resolve('@sqlite.org/sqlite-wasm/sqlite3.wasm');
+const wasmPath = () =>
+  createRequire(import.meta.url).resolve('@sqlite.org/sqlite-wasm/sqlite3.wasm');
 
 export const sqliteWasm = (): Promise<Uint8Array> => readFile(wasmPath());
 
-/** The package's script, unchanged, wrapped in a function that injects its WebAssembly module and its clock. */
+/**
+ * The package's script, unchanged, wrapped in a function that injects its WebAssembly module and
+ * its clock.
+ */
 export const sqliteLibrary = async (): Promise<string> => `${libraryMark}
 function loadSqlite(wasm, now) {
 const fetch = async () => ({ arrayBuffer: async () => wasm });

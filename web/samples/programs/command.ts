@@ -1,5 +1,13 @@
-// What a command line tool does with the system it runs on: arguments, one input, output, an end with a reason.
-import { args_get, args_sizes_get, fd_read, fd_write, path_open, proc_exit } from './wasi_snapshot_preview1';
+// What a command line tool does with the system it runs on: arguments, one input, output, an end
+// with a reason.
+import {
+  args_get,
+  args_sizes_get,
+  fd_read,
+  fd_write,
+  path_open,
+  proc_exit,
+} from './wasi_snapshot_preview1';
 
 const standardInput = 0;
 const standardOutput = 1;
@@ -27,9 +35,13 @@ export function commandArguments(): string[] {
 export function readText(path: string): string {
   let file = standardInput;
   if (path !== '') {
-    // Folders are opened by WASI's callers: a path begins in one, also where it is written from the root.
+    // Folders are opened by WASI's callers: a path begins in one, also where it is written from the
+    // root.
     const name = String.UTF8.encode(path.startsWith('/') ? path.slice(1) : path);
-    if (path_open(folder, 1, changetype<usize>(name), name.byteLength, 0, mayRead, 0, 0, answer) !== 0) fail(`${path} could not be opened`);
+    if (
+      path_open(folder, 1, changetype<usize>(name), name.byteLength, 0, mayRead, 0, 0, answer) !== 0
+    )
+      fail(`${path} could not be opened`);
     file = load<i32>(answer);
   }
   let all = new ArrayBuffer(readAtOnce);
@@ -68,7 +80,12 @@ function write(file: i32, text: string): void {
   }
 }
 
-/** The compiler calls this where the program itself is wrong: out of memory, a place beyond an array. */
+/**
+ * The compiler calls this where the program itself is wrong: out of memory, a place beyond an
+ * array.
+ */
 export function abort(message: string | null, file: string | null, line: u32, column: u32): void {
-  fail(`${message === null ? 'stopped' : message} at ${file === null ? '' : file}:${line}:${column}`);
+  fail(
+    `${message === null ? 'stopped' : message} at ${file === null ? '' : file}:${line}:${column}`,
+  );
 }

@@ -1,5 +1,6 @@
-// nj [--bootstrap SEED] [FILE]: a tree from aligned sequences (FASTA), by neighbour joining (Saitou and Nei 1987) on distances of Jukes and Cantor
-// (1969). With a seed, from as many columns drawn at random with replacement (Felsenstein 1985). Written in AssemblyScript.
+// nj [--bootstrap SEED] [FILE]: a tree from aligned sequences (FASTA), by neighbour joining (Saitou
+// and Nei 1987) on distances of Jukes and Cantor (1969). With a seed, from as many columns drawn at
+// random with replacement (Felsenstein 1985). Written in AssemblyScript.
 import { commandArguments, fail, print, readText } from './command';
 
 const unknown: u8 = 4;
@@ -30,7 +31,8 @@ function baseOf(letter: i32): u8 {
 function readFasta(text: string): Alignment {
   const read = new Alignment();
   const records = text.split('>');
-  if (records.length < 4 || records[0].trim() !== '') fail('this is no FASTA of three sequences or more');
+  if (records.length < 4 || records[0].trim() !== '')
+    fail('this is no FASTA of three sequences or more');
   for (let i = 1; i < records.length; i++) {
     const lines = records[i].split('\n');
     const letters = lines.slice(1).join('').replaceAll('\r', '').replaceAll(' ', '');
@@ -46,7 +48,9 @@ function readFasta(text: string): Alignment {
     const bases = new StaticArray<u8>(letters.length);
     for (let at = 0; at < letters.length; at++) bases[at] = baseOf(letters.charCodeAt(at));
     if (i > 1 && bases.length !== read.bases[0].length)
-      fail(`not aligned: ${read.names[0]} has ${read.bases[0].length} columns, ${name} has ${bases.length}`);
+      fail(
+        `not aligned: ${read.names[0]} has ${read.bases[0].length} columns, ${name} has ${bases.length}`,
+      );
     read.names.push(name);
     read.bases.push(bases);
   }
@@ -83,7 +87,8 @@ function distance(alignment: Alignment, a: i32, b: i32, times: StaticArray<u32>)
     if (one[i] !== other[i]) different += times[i];
   }
   const share = <f64>different / known;
-  if (!(share < 0.75)) fail(`${alignment.names[a]} and ${alignment.names[b]} are no more alike than chance`);
+  if (!(share < 0.75))
+    fail(`${alignment.names[a]} and ${alignment.names[b]} are no more alike than chance`);
   return -0.75 * Math.log(1 - share / 0.75);
 }
 

@@ -1,4 +1,5 @@
-// What the programs here import. AssemblyScript takes the name of this file for the name of the module; WASI's own names are its functions'.
+// What the programs here import. AssemblyScript takes the name of this file for the name of the
+// module; WASI's own names are its functions'.
 
 export declare function args_sizes_get(count: usize, bytes: usize): i32;
 export declare function args_get(pointers: usize, text: usize): i32;

@@ -1,5 +1,7 @@
 /** Loads a sample's code as the sandbox does: as an isolated module. */
 export async function load<F>(code: string): Promise<F> {
-  const module: unknown = await import(/* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(code)}`);
+  const module: unknown = await import(
+    /* @vite-ignore */ `data:text/javascript;charset=utf-8,${encodeURIComponent(code)}`
+  );
   return (module as { default: F }).default;
 }

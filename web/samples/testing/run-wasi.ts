@@ -15,7 +15,11 @@ export interface WasiRunResult {
 }
 
 /** @param folder the program's root directory */
-export async function runWasi(program: WebAssembly.Module, args: readonly string[], folder: string): Promise<WasiRunResult> {
+export async function runWasi(
+  program: WebAssembly.Module,
+  args: readonly string[],
+  folder: string,
+): Promise<WasiRunResult> {
   const written = mkdtempSync(join(tmpdir(), 'lull-wasi-'));
   const [stdout, stderr] = [join(written, 'stdout'), join(written, 'stderr')];
   const files = [openSync(stdout, 'w'), openSync(stderr, 'w')] as const;
@@ -28,7 +32,10 @@ export async function runWasi(program: WebAssembly.Module, args: readonly string
       stderr: files[1],
       returnOnExit: true,
     });
-    const instance = await WebAssembly.instantiate(program, wasi.getImportObject() as WebAssembly.Imports);
+    const instance = await WebAssembly.instantiate(
+      program,
+      wasi.getImportObject() as WebAssembly.Imports,
+    );
     const exitCode = wasi.start(instance) as unknown as number;
     return { exitCode, stdout: readFileSync(stdout, 'utf8'), stderr: readFileSync(stderr, 'utf8') };
   } finally {

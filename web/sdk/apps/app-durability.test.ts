@@ -1,4 +1,5 @@
-// Apps outlive the tabs that keep them: full kernels on a virtual clock, whose stores survive a crash.
+// Apps outlive the tabs that keep them: full kernels on a virtual clock, whose stores survive a
+// crash.
 import { expect, test, vi } from 'vitest';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { failure, unwrap } from '../../kernel/lib/outcome.ts';
@@ -26,7 +27,8 @@ async function closeAll({ group, owner, donors }: World) {
   for (const tab of [owner, ...donors]) await group.crash(tab);
 }
 
-const keepersOf = ({ app, donors }: World) => app.info!.members.flatMap((member) => donors.filter(({ peer }) => peer === member));
+const keepersOf = ({ app, donors }: World) =>
+  app.info!.members.flatMap((member) => donors.filter(({ peer }) => peer === member));
 const logKeys = async ({ storage }: { storage: Storage }) =>
   unwrap(await storage.keys('meta', 'raft/')).filter((key) => !key.endsWith('legacy'));
 
@@ -78,7 +80,10 @@ test('a store node votes without running the app, and wakes it with a single don
   const world = await hostTestApp(3);
   const { app, done, clock, start, group } = world;
   const store = await start('store', { profileRole: 'store' });
-  await clock.until(() => app.info!.members.includes(store.peer) && app.info!.members.length === 3, 30_000);
+  await clock.until(
+    () => app.info!.members.includes(store.peer) && app.info!.members.length === 3,
+    30_000,
+  );
   const [, stale] = keepersOf(world);
   await group.crash(world.donors.find((donor) => !keepersOf(world).includes(donor))!);
   await group.crash(stale!);
@@ -102,7 +107,10 @@ test('a store that has lost its disk has no vote, and joins as a new member', as
   const fresh = await start('donor anew', { identityOf: wiped!.name });
   await expect(done(app.call('all'))).rejects.toThrow(/keepers is unreachable/);
   await start(leader!.name);
-  await clock.until(() => app.info!.members.includes(fresh.peer) && app.info!.members.length === 3, 30_000);
+  await clock.until(
+    () => app.info!.members.includes(fresh.peer) && app.info!.members.length === 3,
+    30_000,
+  );
   expect(await done(owner.lull.app(app.id).call('all'))).toEqual(['first', 'second']);
 });
 
@@ -129,25 +137,52 @@ test('a stranger cannot make a returning member discard its log', async () => {
   await closeAll(world);
   const [member, stranger] = [await start(donors[0]!.name), await start('stranger')];
   await clock.advance(2_000);
-  const standing = { ...told.standing!, term: 99, primary: stranger.peer, members: [stranger.peer] };
+  const standing = {
+    ...told.standing!,
+    term: 99,
+    primary: stranger.peer,
+    members: [stranger.peer],
+  };
   const { peer } = member;
   for (const claim of [standing, { ...standing, index: 100, state: null }])
-    unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing: claim }, { peer })));
-  const message = { t: 'base', term: 99, base: { term: 99, index: 99, members: standing.members, state: null } } as const;
-  stranger.bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message, recipient: donors[0]!.peer }, peer);
+    unwrap(
+      await done(
+        stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing: claim }, { peer }),
+      ),
+    );
+  const message = {
+    t: 'base',
+    term: 99,
+    base: { term: 99, index: 99, members: standing.members, state: null },
+  } as const;
+  stranger.bus.tell(
+    appsContract,
+    'log',
+    'update',
+    { app: app.id, history: 1, message, recipient: donors[0]!.peer },
+    peer,
+  );
   await clock.advance(20_000);
   await start(donors[1]!.name);
   expect(await done(member.lull.app(app.id).call('all'))).toEqual(upTo(30));
 });
 
-/** Replaces the keepers one by one, until none that the owner named is left. Returns the new ones. */
-async function replaceKeepers({ group, clock, start, app }: World, keepers: readonly World['owner'][]) {
+/**
+ * Replaces the keepers one by one, until none that the owner named is left. Returns the new ones.
+ */
+async function replaceKeepers(
+  { group, clock, start, app }: World,
+  keepers: readonly World['owner'][],
+) {
   const successors = [];
   for (const keeper of keepers) {
     const next = await start(`donor after ${keeper.name}`);
     await group.crash(keeper);
     const members = () => next.lull.app(app.id).info?.members ?? [];
-    await clock.until(() => members().includes(next.peer) && !members().includes(keeper.peer), 30_000);
+    await clock.until(
+      () => members().includes(next.peer) && !members().includes(keeper.peer),
+      30_000,
+    );
     successors.push(next);
   }
   return successors;
@@ -162,10 +197,17 @@ test('a stranger who claims to keep the app while no keeper is online gets neith
   const calls: unknown[] = [];
   const stranger = await start('stranger', { services: impostor(told, calls) });
   const [again, caller] = [await start('owner'), await start('caller')];
-  const claim = unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
-  for (const { peer } of [again, caller]) unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', claim, { peer })));
-  await expect(done(caller.lull.app(app.id).call('secret'))).rejects.toThrow(/keepers is unreachable/);
-  await expect(done(again.lull.app(app.id).restart())).rejects.toThrow(/No keeper of this app is online/);
+  const claim = unwrap(
+    await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id })),
+  ).body;
+  for (const { peer } of [again, caller])
+    unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', claim, { peer })));
+  await expect(done(caller.lull.app(app.id).call('secret'))).rejects.toThrow(
+    /keepers is unreachable/,
+  );
+  await expect(done(again.lull.app(app.id).restart())).rejects.toThrow(
+    /No keeper of this app is online/,
+  );
   expect(calls).toEqual([]);
   for (const { name } of donors) await start(name);
   expect(await done(caller.lull.app(app.id).call('all'))).toEqual(upTo(30));
@@ -194,12 +236,20 @@ test('a certificate is valid only for its holder, and the owner shortens its cha
   const donor = await start('donor without a place');
   const [peer] = (await done(donor.lull.app(app.id).find())).members as PeerId[];
   const ofPrimary = async () =>
-    unwrap(await done(donor.bus.ask(appsContract, 'certificates', 'get', { app: app.id }, { peer: peer! }))).body;
+    unwrap(
+      await done(
+        donor.bus.ask(appsContract, 'certificates', 'get', { app: app.id }, { peer: peer! }),
+      ),
+    ).body;
   const certificate = await ofPrimary();
   const told = unwrap(await done(donor.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
   unwrap(await done(donor.bus.ask(appsContract, 'apps', 'query', { app: told.app })));
-  const stolen = await done(donor.bus.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }));
-  expect(stolen).toMatchObject({ fault: { message: 'The certificate chain does not lead to the owner of the app.' } });
+  const stolen = await done(
+    donor.bus.ask(appsContract, 'certificates', 'update', { app: app.id, certificate }),
+  );
+  expect(stolen).toMatchObject({
+    fault: { message: 'The certificate chain does not lead to the owner of the app.' },
+  });
   expect(certificate.links.length).toBeGreaterThan(1);
   await start('owner');
   await clock.advance(35_000);
@@ -226,7 +276,8 @@ test('a call gets no response while the disk is full, and the app reports why', 
   const disk = { isFull: false };
   const storage = (real: Storage): Storage => ({
     ...real,
-    write: (ops) => (disk.isFull ? Promise.resolve(failure('storage', 'No room.')) : real.write(ops)),
+    write: (ops) =>
+      disk.isFull ? Promise.resolve(failure('storage', 'No room.')) : real.write(ops),
   });
   await start(donors[0]!.name, { storage });
   expect(await done(app.call(2))).toBe(2);
@@ -314,22 +365,29 @@ test('calls that an old majority answers after a restart are reported, also by l
   expect(again.info).toMatchObject({ problem: '', warning: expect.stringMatching(/--history 1/) });
 });
 
-test.each([false, true])('a returning log without further calls is not reported (fromSnapshot: %s)', async (fromSnapshot) => {
-  const world = await hostTestApp(3);
-  const { app, done, clock, start, group } = world;
-  await done(app.call(1));
-  await clock.advance(fromSnapshot ? 35_000 : 1_000);
-  const gone = keepersOf(world).slice(fromSnapshot ? 0 : 1);
-  for (const { peer } of gone) group.network.crash(peer);
-  for (const tab of gone) await group.crash(tab);
-  await start('donor a');
-  await done(app.restart({ fromSnapshot }));
-  await start('donor b');
-  await clock.advance(20_000);
-  for (const { name } of gone) await start(name);
-  await clock.advance(40_000);
-  expect([await done(app.call('size')), app.info!.history, app.info!.warning]).toEqual([1, 2, '']);
-});
+test.each([false, true])(
+  'a returning log without further calls is not reported (fromSnapshot: %s)',
+  async (fromSnapshot) => {
+    const world = await hostTestApp(3);
+    const { app, done, clock, start, group } = world;
+    await done(app.call(1));
+    await clock.advance(fromSnapshot ? 35_000 : 1_000);
+    const gone = keepersOf(world).slice(fromSnapshot ? 0 : 1);
+    for (const { peer } of gone) group.network.crash(peer);
+    for (const tab of gone) await group.crash(tab);
+    await start('donor a');
+    await done(app.restart({ fromSnapshot }));
+    await start('donor b');
+    await clock.advance(20_000);
+    for (const { name } of gone) await start(name);
+    await clock.advance(40_000);
+    expect([await done(app.call('size')), app.info!.history, app.info!.warning]).toEqual([
+      1,
+      2,
+      '',
+    ]);
+  },
+);
 
 test('a restart does not return to a fenced log unless requested', async () => {
   const world = await hostTestApp(2, { replicas: 1 });
@@ -363,7 +421,13 @@ test('an app of a release without logs on disk restarts from its snapshot', asyn
   await written(world);
   await closeAll(world);
   for (const { storage } of [owner, ...donors])
-    await storage.write(unwrap(await storage.keys('meta', 'raft/')).map((key) => ({ table: 'meta', key, delete: true })));
+    await storage.write(
+      unwrap(await storage.keys('meta', 'raft/')).map((key) => ({
+        table: 'meta',
+        key,
+        delete: true,
+      })),
+    );
   await start(donors[0]!.name);
   const again = (await start('owner')).lull.app(app.id);
   await done(again.restart());
@@ -374,7 +438,9 @@ test('an unchanged state is not stored again, and a superseded one is dropped', 
   const { app, done, clock, primary } = await hostTestApp(2);
   const states = async () => {
     await clock.advance(35_000);
-    const { objects } = unwrap(await done(primary().bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 }))).body;
+    const { objects } = unwrap(
+      await done(primary().bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 100 })),
+    ).body;
     return objects.filter(({ size }) => size > 100_000).map(({ id }) => id);
   };
   await done(app.call('x'.repeat(100_000)));
@@ -414,21 +480,27 @@ test.each([
   ['a call that was not the last', ['count', 1], 'count'],
   ['a read that follows its write', ['set', 'peek'], 'peek'],
   ['a variable that the engine cannot see', ['secret'], 'secret'],
-])('hidden state is found after the first snapshot, by %s, and a long log is kept for it', async (_, calls, read) => {
-  const { app, done, clock } = await hostTestApp(1);
-  await done(app.call(0));
-  await clock.advance(35_000);
-  for (const call of [...calls, ...upTo(36).map(() => large)]) await done(app.call(call));
-  await clock.until(() => app.info!.asleep, 120_000);
-  expect(app.info!.problem).toMatch(/behaves differently after a restore/);
-  expect(await done(app.call(read))).toBe(2);
-});
+])(
+  'hidden state is found after the first snapshot, by %s, and a long log is kept for it',
+  async (_, calls, read) => {
+    const { app, done, clock } = await hostTestApp(1);
+    await done(app.call(0));
+    await clock.advance(35_000);
+    for (const call of [...calls, ...upTo(36).map(() => large)]) await done(app.call(call));
+    await clock.until(() => app.info!.asleep, 120_000);
+    expect(app.info!.problem).toMatch(/behaves differently after a restore/);
+    expect(await done(app.call(read))).toBe(2);
+  },
+);
 
 test('unread variables survive sleep, and new settings that would lose them are refused', async () => {
   const { app, done, clock } = await hostTestApp(1);
   await done(app.call('note'));
   await clock.until(() => app.info!.asleep, 90_000);
-  expect(app.info).toMatchObject({ problem: '', warning: expect.stringMatching(/^Calls change `count`/) });
+  expect(app.info).toMatchObject({
+    problem: '',
+    warning: expect.stringMatching(/^Calls change `count`/),
+  });
   expect(await done(app.call('peek'))).toBe(1);
   await expect(done(app.configure({ args: 1 }))).rejects.toThrow(/outside `state`.*left unchanged/);
   expect(await done(app.call('peek'))).toBe(1);
@@ -443,13 +515,18 @@ test('a variable outside the state is reported within seconds', async () => {
   expect(app.info!.warning).toMatch(/^Calls change `count`/);
 });
 
-test.each(['configure', 'upgrade'])('%s leaves a warning if it resets a variable that was not reported yet', async (change) => {
-  const { app, done, clock } = await hostTestApp(1);
-  for (const call of [1, 'note']) await done(app.call(call));
-  await done<unknown>(change === 'configure' ? app.configure({ args: 1 }) : app.upgrade('second'));
-  await clock.advance(40_000);
-  expect(app.info!.warning).toContain('`count`');
-});
+test.each(['configure', 'upgrade'])(
+  '%s leaves a warning if it resets a variable that was not reported yet',
+  async (change) => {
+    const { app, done, clock } = await hostTestApp(1);
+    for (const call of [1, 'note']) await done(app.call(call));
+    await done<unknown>(
+      change === 'configure' ? app.configure({ args: 1 }) : app.upgrade('second'),
+    );
+    await clock.advance(40_000);
+    expect(app.info!.warning).toContain('`count`');
+  },
+);
 
 const limitStorage = ({ done }: World, { bus }: World['owner'], storageMiB: number) =>
   done(bus.ask(resourcesContract, 'limits', 'update', { storageMiB }));
@@ -467,7 +544,8 @@ test.each([1, 3])(
       while (size < 30) size = (await done(app.call(large))) as number;
     };
     await expect(filling()).rejects.toThrow(/storage limit is reached/);
-    for (const { storage } of limited) expect((await storage.estimate()).usedBytes).toBeLessThan(3 * 2 ** 20);
+    for (const { storage } of limited)
+      expect((await storage.estimate()).usedBytes).toBeLessThan(3 * 2 ** 20);
     for (const n of upTo(limited.length)) await start(`donor with room ${n}`);
     expect(await done(app.call('size'))).toBe(size);
   },
@@ -485,7 +563,10 @@ test('calls in flight do not block the move of an app whose majority lowers its 
   };
   await expect(filling()).rejects.toThrow(/storage limit is reached/);
   for (const n of upTo(2)) await start(`donor with room ${n}`);
-  await clock.until(async () => (await Promise.all(limited.map(logKeys))).flat().length === 0, 60_000);
+  await clock.until(
+    async () => (await Promise.all(limited.map(logKeys))).flat().length === 0,
+    60_000,
+  );
   expect(await done(app.call('size'))).toBeGreaterThanOrEqual(size);
 });
 

@@ -43,7 +43,9 @@ test('only invited callers may call, until their access is revoked', async () =>
   const guest = await start('guest');
   const [plain, invited] = [guest.lull.app(app.id), guest.lull.app(app.id, { credential })];
   const [refused, answered] = await done(Promise.allSettled([plain.call('a'), invited.call('b')]));
-  expect(refused).toMatchObject({ reason: { code: 'refused', message: expect.stringMatching(/Ask the owner for a credential/) } });
+  expect(refused).toMatchObject({
+    reason: { code: 'refused', message: expect.stringMatching(/Ask the owner for a credential/) },
+  });
   expect(answered).toMatchObject({ value: 1 });
   await done(app.revoke('guest'));
   await expect(done(invited.call('c'))).rejects.toThrow(/revoked/);
@@ -68,8 +70,12 @@ test('a pass that names an invited key without its signature is refused', async 
   const key = owner.kernel.self.identity;
   await done(app.allow('somebody', key));
   const request = { app: app.id, call: 0, pass: { key, signature: new Uint8Array(64) } };
-  const answer = await done(donors[0]!.bus.ask(appsContract, 'calls', 'create', request, { buffers: [Uint8Array.of(0)] }));
-  expect(answer).toMatchObject({ fault: { message: 'The pass was issued to a different identity.' } });
+  const answer = await done(
+    donors[0]!.bus.ask(appsContract, 'calls', 'create', request, { buffers: [Uint8Array.of(0)] }),
+  );
+  expect(answer).toMatchObject({
+    fault: { message: 'The pass was issued to a different identity.' },
+  });
 });
 
 test('an idle app sleeps without a sandbox, and wakes with its state and usage even after its primary has left', async () => {
@@ -82,7 +88,9 @@ test('an idle app sleeps without a sandbox, and wakes with its state and usage e
   await group.crash(first);
   expect(await done(app.call('all'))).toEqual(['before']);
   await clock.until(() => !app.info!.asleep, 1_000);
-  const { lines } = unwrap(await done(owner.bus.ask(appsContract, 'usage', 'get', { app: app.id }))).body;
+  const { lines } = unwrap(
+    await done(owner.bus.ask(appsContract, 'usage', 'get', { app: app.id })),
+  ).body;
   expect(lines).toMatchObject(
     [first, primary()].map(({ bus }) => ({
       giver: bus.self.identity,
@@ -101,25 +109,34 @@ test('in a partitioned group, one side responds and the other reports why it can
     [alone.peer],
     [owner, ...donors].filter((tab) => tab !== alone).map(({ peer }) => peer),
   );
-  const [cutOff, answered] = await done(Promise.allSettled([there.call('lost'), app.call('meanwhile')]));
+  const [cutOff, answered] = await done(
+    Promise.allSettled([there.call('lost'), app.call('meanwhile')]),
+  );
   expect(answered).toMatchObject({ value: 2 });
-  expect(cutOff).toMatchObject({ reason: { code: 'unreachable', message: expect.stringMatching(/keepers is unreachable/) } });
+  expect(cutOff).toMatchObject({
+    reason: { code: 'unreachable', message: expect.stringMatching(/keepers is unreachable/) },
+  });
   group.network.heal();
   await clock.until(() => there.info!.problem === '' && app.info!.members.length === 3, 60_000);
   expect(await done(there.call('all'))).toEqual(['before', 'meanwhile']);
 });
 
-test.each([1, 3])('an app with %i replicas immediately leaves a donor who presses Stop', async (replicas) => {
-  const { clock, primary, underLoad, done } = await hostTestApp(Math.max(2, replicas), { replicas });
-  const waitedMs = await underLoad(async () => {
-    const { bus, sandbox, lull } = primary();
-    expect(lull.apps()).toMatchObject([{ here: true }]);
-    await done(bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
-    expect(sandbox.alive()).toBe(0);
-    await clock.until(() => !lull.apps()[0]!.here, 6_000);
-  });
-  expect(waitedMs).toBeLessThan(replicas === 1 ? 1_500 : 300);
-});
+test.each([1, 3])(
+  'an app with %i replicas immediately leaves a donor who presses Stop',
+  async (replicas) => {
+    const { clock, primary, underLoad, done } = await hostTestApp(Math.max(2, replicas), {
+      replicas,
+    });
+    const waitedMs = await underLoad(async () => {
+      const { bus, sandbox, lull } = primary();
+      expect(lull.apps()).toMatchObject([{ here: true }]);
+      await done(bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+      expect(sandbox.alive()).toBe(0);
+      await clock.until(() => !lull.apps()[0]!.here, 6_000);
+    });
+    expect(waitedMs).toBeLessThan(replicas === 1 ? 1_500 : 300);
+  },
+);
 
 test('a replica that was removed while it campaigned in a higher term becomes a member again', async () => {
   const { app, done, group, owner, donors, primary, clock, start } = await hostTestApp(3);
@@ -128,8 +145,15 @@ test('a replica that was removed while it campaigned in a higher term becomes a 
   let term = 0;
   owner.bus.watch(appsContract, 'apps', ({ apps }) => (term = apps[0]!.standing!.term));
   await clock.advance(500);
-  for (const tab of [owner, ...donors]) if (tab !== stalled) group.network.cut(stalled.peer, tab.peer, 'one-way');
-  primary().bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message: { t: 'lead', term } }, stalled.peer);
+  for (const tab of [owner, ...donors])
+    if (tab !== stalled) group.network.cut(stalled.peer, tab.peer, 'one-way');
+  primary().bus.tell(
+    appsContract,
+    'log',
+    'update',
+    { app: app.id, history: 1, message: { t: 'lead', term } },
+    stalled.peer,
+  );
   const spare = await start('donor 4');
   await clock.until(() => !app.info!.members.includes(stalled.peer), 20_000);
   await group.crash(spare);
@@ -165,8 +189,12 @@ async function hostedFarAway() {
   const tabs = [];
   for (const n of upTo(24)) tabs.push(await start(`visitor ${n}`));
   await clock.advance(70_000);
-  const { neighbours } = unwrap(await owner.bus.ask(groupsContract, 'neighbours', 'query', {})).body;
-  await group.crash(tabs.find(({ bus }) => neighbours.every((near) => near.group !== bus.self.group()))!);
+  const { neighbours } = unwrap(
+    await owner.bus.ask(groupsContract, 'neighbours', 'query', {}),
+  ).body;
+  await group.crash(
+    tabs.find(({ bus }) => neighbours.every((near) => near.group !== bus.self.group()))!,
+  );
   return world;
 }
 
@@ -200,11 +228,17 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
   const stranger = await start('stranger');
   await done(stranger.lull.app(app.id).call('first'));
   const { peer } = primary();
-  const told = unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id }))).body;
+  const told = unwrap(
+    await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id })),
+  ).body;
   const [term, members] = [99, [stranger.peer]];
   const standing = { ...told.standing!, term, primary: stranger.peer, members };
   for (const to of [owner.peer, peer])
-    unwrap(await done(stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing }, { peer: to })));
+    unwrap(
+      await done(
+        stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing }, { peer: to }),
+      ),
+    );
   const message = { t: 'base', term, base: { term, index: 99, members, state: null } } as const;
   stranger.bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message }, peer);
   await clock.advance(500);

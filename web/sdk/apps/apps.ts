@@ -1,13 +1,33 @@
 // Implements the apps part of the public API: hosting, calling and managing apps.
 import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { identityId, isHex64, isPeerId, type IdentityId, type PeerId } from '../../kernel/lib/ids.ts';
+import {
+  identityId,
+  isHex64,
+  isPeerId,
+  type IdentityId,
+  type PeerId,
+} from '../../kernel/lib/ids.ts';
 import { decodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
 import { callTimeoutMsMax } from '../../kernel/limits.ts';
 import type { Signer } from '../../kernel/platform.ts';
-import { callBytesMax, callerNameCharsMax, passStatement, type Pass } from '../../kernel/protocol/app.ts';
-import { appsContract, type AppChange, type AppView } from '../../kernel/protocol/contracts/apps.ts';
+import {
+  callBytesMax,
+  callerNameCharsMax,
+  passStatement,
+  type Pass,
+} from '../../kernel/protocol/app.ts';
+import {
+  appsContract,
+  type AppChange,
+  type AppView,
+} from '../../kernel/protocol/contracts/apps.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { createAppManifest, checkedRestartOptions, checkedAppSettings, storeAppVersion } from './app-manifest.ts';
+import {
+  createAppManifest,
+  checkedRestartOptions,
+  checkedAppSettings,
+  storeAppVersion,
+} from './app-manifest.ts';
 import { pipelineCalls } from './app-stream.ts';
 import type { App, AppInfo, Apps } from '../app-types.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
@@ -24,7 +44,10 @@ export function createApps(host: KernelHost): Apps {
   let infoById = new Map<string, AppInfo>();
   const listeners = new Set<(apps: AppInfo[]) => void>();
   const apps = () => [...infoById.values()].filter(({ ended }) => !ended);
-  /** Calls use the current kernel directly: `host.bus()` resends after a restart, which would run a call twice. */
+  /**
+   * Calls use the current kernel directly: `host.bus()` resends after a restart, which would run a
+   * call twice.
+   */
   let kernel: Bus;
   host.onKernel((bus) => {
     kernel = bus;
@@ -47,9 +70,14 @@ export function createApps(host: KernelHost): Apps {
     const call: App['call'] = async (value) => {
       const encoding = encodedCall(value);
       encoding.catch(() => undefined);
-      const [data, pass] = await inCallOrder(() => Promise.all([encoding, passFor?.(host.bus().self.identity)]));
+      const [data, pass] = await inCallOrder(() =>
+        Promise.all([encoding, passFor?.(host.bus().self.identity)]),
+      );
       const request = { app: id, call: 0, ...(pass && { pass }) };
-      const reply = await kernel.ask(appsContract, 'calls', 'create', request, { buffers: [data], ...longTimeout });
+      const reply = await kernel.ask(appsContract, 'calls', 'create', request, {
+        buffers: [data],
+        ...longTimeout,
+      });
       const { body, buffers } = valueOf(reply, 'The app did not respond');
       const response = decodeValue(buffers[body.data]!);
       if (!body.ok) throw new LullError('refused', String(response));
@@ -62,9 +90,15 @@ export function createApps(host: KernelHost): Apps {
       },
       async find() {
         await host.started;
-        const found = await host.bus().ask(appsContract, 'apps', 'lookup', { app: id }, longTimeout);
+        const found = await host
+          .bus()
+          .ask(appsContract, 'apps', 'lookup', { app: id }, longTimeout);
         const info = infoById.get(id);
-        if (info === undefined) throw new LullError('not-found', found.ok ? 'The app has just expired.' : found.fault.message);
+        if (info === undefined)
+          throw new LullError(
+            'not-found',
+            found.ok ? 'The app has just expired.' : found.fault.message,
+          );
         return info;
       },
       call,
@@ -78,7 +112,10 @@ export function createApps(host: KernelHost): Apps {
     async host(code, options = {}) {
       const manifest = await createAppManifest(host, code, options);
       return appOf(
-        valueOf(await host.bus().ask(appsContract, 'apps', 'create', { manifest }, longTimeout), 'The app could not start').body.app,
+        valueOf(
+          await host.bus().ask(appsContract, 'apps', 'create', { manifest }, longTimeout),
+          'The app could not start',
+        ).body.app,
       );
     },
     app(id, options) {
@@ -88,7 +125,10 @@ export function createApps(host: KernelHost): Apps {
     apps,
     async findApps() {
       await host.started;
-      valueOf(await host.bus().ask(appsContract, 'owned', 'lookup', {}, longTimeout), 'The apps could not be listed');
+      valueOf(
+        await host.bus().ask(appsContract, 'owned', 'lookup', {}, longTimeout),
+        'The apps could not be listed',
+      );
       return apps();
     },
     onApps(listener) {
@@ -99,10 +139,16 @@ export function createApps(host: KernelHost): Apps {
   };
 }
 
-function ownerMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
+function ownerMethods(
+  host: KernelHost,
+  app: string,
+): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
   const bus = () => host.started.then(() => host.bus());
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
-    valueOf(await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, longTimeout), failed).body.manifest;
+    valueOf(
+      await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, longTimeout),
+      failed,
+    ).body.manifest;
   const allow: App['allow'] = async (name, identity) => {
     if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
     await revise({ allow: { name: callerName(name), key: identityId(identity) } });
@@ -111,8 +157,14 @@ function ownerMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 
     async upgrade(code, options = {}) {
       const failed = 'The app could not be upgraded';
       const settings = checkedAppSettings(options);
-      const { manifest } = valueOf(await (await bus()).ask(appsContract, 'apps', 'lookup', { app }, longTimeout), failed).body;
-      const { version = 1 } = await revise({ ...settings, ...(await storeAppVersion(host, manifest, code, options)) }, failed);
+      const { manifest } = valueOf(
+        await (await bus()).ask(appsContract, 'apps', 'lookup', { app }, longTimeout),
+        failed,
+      ).body;
+      const { version = 1 } = await revise(
+        { ...settings, ...(await storeAppVersion(host, manifest, code, options)) },
+        failed,
+      );
       return { version, from: manifest.runtime === 'wasi' ? 'files' : 'state' };
     },
     configure: async (settings) => void (await revise(checkedAppSettings(settings))),
@@ -124,47 +176,72 @@ function ownerMethods(host: KernelHost, app: string): Omit<App, 'id' | 'info' | 
     allow,
     revoke: async (name) => void (await revise({ revoke: callerName(name) })),
     async move(to) {
-      if (to !== undefined && !isPeerId(to)) throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
+      if (to !== undefined && !isPeerId(to))
+        throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
       const request = { app, to: (to ?? null) as PeerId | null };
-      return valueOf(await (await bus()).ask(appsContract, 'moves', 'create', request, longTimeout), 'The app could not be moved').body;
+      return valueOf(
+        await (await bus()).ask(appsContract, 'moves', 'create', request, longTimeout),
+        'The app could not be moved',
+      ).body;
     },
     async copies() {
-      return valueOf(await (await bus()).ask(appsContract, 'copies', 'query', { app }, longTimeout), 'The replicas could not be compared')
-        .body.copies;
+      return valueOf(
+        await (await bus()).ask(appsContract, 'copies', 'query', { app }, longTimeout),
+        'The replicas could not be compared',
+      ).body.copies;
     },
     async end() {
       // The app's counters end with it. Reading them records the final statement.
       await (await bus()).ask(usageContract, 'statements', 'query', { of: app });
-      valueOf(await (await bus()).ask(appsContract, 'apps', 'delete', { app }, longTimeout), 'The app could not be ended');
+      valueOf(
+        await (await bus()).ask(appsContract, 'apps', 'delete', { app }, longTimeout),
+        'The app could not be ended',
+      );
     },
     async restart(options) {
       const request = { app, ...checkedRestartOptions(options) };
-      valueOf(await (await bus()).ask(appsContract, 'apps', 'replace', request, longTimeout), 'The app could not be restarted');
+      valueOf(
+        await (await bus()).ask(appsContract, 'apps', 'replace', request, longTimeout),
+        'The app could not be restarted',
+      );
     },
   };
 }
 
-/** Returns a function that signs, and caches, the credential's pass for an identity. @throws LullError 'bad-input' */
-function passSigner(host: KernelHost, app: string, credential: string): (identity: IdentityId) => Promise<Pass> {
+/**
+ * Returns a function that signs, and caches, the credential's pass for an identity.
+ * @throws LullError 'bad-input'
+ */
+function passSigner(
+  host: KernelHost,
+  app: string,
+  credential: string,
+): (identity: IdentityId) => Promise<Pass> {
   const secret = String(credential).trim().slice(credentialPrefix.length);
-  if (!isHex64(secret)) throw badInput(`Invalid credential: expected "${credentialPrefix}" followed by 64 hex digits.`);
+  if (!isHex64(secret))
+    throw badInput(`Invalid credential: expected "${credentialPrefix}" followed by 64 hex digits.`);
   const cache = new Map<IdentityId, Pass>();
   return async (identity) => {
     if (!cache.has(identity)) {
       const signer = await signerOf(host, bytesOfHex(secret));
-      cache.set(identity, { key: signer.identity, signature: await signer.sign(passStatement(app, identity)) });
+      cache.set(identity, {
+        key: signer.identity,
+        signature: await signer.sign(passStatement(app, identity)),
+      });
     }
     return cache.get(identity)!;
   };
 }
 
 function signerOf(host: KernelHost, seed: Uint8Array<ArrayBuffer>): Promise<Signer> {
-  if (host.signerOf === undefined) throw new LullError('refused', 'Credentials cannot be used here.');
+  if (host.signerOf === undefined)
+    throw new LullError('refused', 'Credentials cannot be used here.');
   return host.signerOf(seed);
 }
 
 function callerName(name: unknown): string {
-  if (typeof name === 'string' && name.trim() !== '' && name.length <= callerNameCharsMax) return name.trim();
+  if (typeof name === 'string' && name.trim() !== '' && name.length <= callerNameCharsMax)
+    return name.trim();
   throw badInput(`A caller's name must be a string of 1 to ${callerNameCharsMax} characters.`);
 }
 
@@ -174,7 +251,10 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   owner: manifest.owner,
   ended: history.members.length === 0,
   asleep: standing?.asleep === true,
-  members: standing === null ? history.members : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)],
+  members:
+    standing === null
+      ? history.members
+      : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)],
   replicas: manifest.replicas,
   runtime: manifest.runtime === 'wasi' ? 'wasi' : 'js',
   version: manifest.version ?? 1,
@@ -206,6 +286,8 @@ async function encodedCall(value: unknown): Promise<Uint8Array> {
   try {
     return await encodeWithFiles(value, callBytesMax);
   } catch (error) {
-    throw badInput(`The call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
+    throw badInput(
+      `The call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+    );
   }
 }

@@ -12,12 +12,25 @@ const member = (peer: string, status: 'alive' | 'suspect', state: 'idle' | null)
   rttMs: null,
   offer: state === null ? null : { state },
 });
-const view = { group: hex('1'), members: [member('p', 'alive', 'idle'), member('q', 'suspect', 'idle'), member('r', 'alive', null)] };
+const view = {
+  group: hex('1'),
+  members: [
+    member('p', 'alive', 'idle'),
+    member('q', 'suspect', 'idle'),
+    member('r', 'alive', null),
+  ],
+};
 
 it('lists the own group immediately, with the state of each member', () => {
   const [own, ...others] = groupInfos(view as unknown as GroupView, undefined);
   expect(others).toEqual([]);
-  expect(own).toMatchObject({ group: hex('1'), self: true, reachable: true, bridges: [], spareWorkers: 0 });
+  expect(own).toMatchObject({
+    group: hex('1'),
+    self: true,
+    reachable: true,
+    bridges: [],
+    spareWorkers: 0,
+  });
   expect(own!.members.map(({ peer, state }) => [peer, state])).toEqual([
     ['p', 'idle'],
     ['q', 'suspect'],
@@ -39,7 +52,11 @@ it('lists neighbours as last reported, with their bridges', () => {
     spareWorkers: 2,
     waitingFunctions: 7,
   };
-  const around = { group: hex('1'), load: { spareWorkers: 1, waitingFunctions: 0 }, neighbours: [neighbour] };
+  const around = {
+    group: hex('1'),
+    load: { spareWorkers: 1, waitingFunctions: 0 },
+    neighbours: [neighbour],
+  };
   const [own, other] = groupInfos(view as unknown as GroupView, around as unknown as GroupsView);
   expect(own!.spareWorkers).toBe(1);
   expect(other).toMatchObject({

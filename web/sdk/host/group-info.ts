@@ -4,7 +4,10 @@ import type { GroupsView, Neighbour } from '../../kernel/protocol/contracts/grou
 import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
 import type { GroupInfo } from '../types.ts';
 
-/** This page's own group comes first. `groupsView` is undefined until the groups service has published one. */
+/**
+ * This page's own group comes first. `groupsView` is undefined until the groups service has
+ * published one.
+ */
 export function groupInfos(view: GroupView, groupsView: GroupsView | undefined): GroupInfo[] {
   const own: GroupInfo = {
     group: view.group,
@@ -24,12 +27,25 @@ export function groupInfos(view: GroupView, groupsView: GroupsView | undefined):
   return [own, ...(groupsView?.neighbours ?? []).map(neighbourInfo)];
 }
 
-const neighbourInfo = ({ group, up, members, states, bridges, spareWorkers, waitingFunctions }: Neighbour): GroupInfo => ({
+const neighbourInfo = ({
+  group,
+  up,
+  members,
+  states,
+  bridges,
+  spareWorkers,
+  waitingFunctions,
+}: Neighbour): GroupInfo => ({
   group,
   name: groupNameOf(group),
   self: false,
   reachable: up,
-  members: members.map(({ peer, identity }, at) => ({ peer, identity, name: nameOf(identity), state: states[at] ?? 'unknown' })),
+  members: members.map(({ peer, identity }, at) => ({
+    peer,
+    identity,
+    name: nameOf(identity),
+    state: states[at] ?? 'unknown',
+  })),
   bridges: bridges.map(({ here, there }) => ({ here, there })),
   spareWorkers,
   waitingFunctions,

@@ -1,8 +1,15 @@
 // Caches what the kernel publishes about this tab and its group, and tracks kernel restarts.
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../../kernel/protocol/contracts/groups.ts';
-import { membershipContract, type GroupView, type Member } from '../../kernel/protocol/contracts/membership.ts';
-import { resourcesContract, type ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import {
+  membershipContract,
+  type GroupView,
+  type Member,
+} from '../../kernel/protocol/contracts/membership.ts';
+import {
+  resourcesContract,
+  type ResourceState,
+} from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
@@ -30,7 +37,9 @@ export class KernelMonitor {
     this.#generation++;
     bus.watch(membershipContract, 'view', (next) => {
       this.group = next;
-      const key = next.members.map(({ peer, status, store }) => `${peer} ${status} ${store}`).join();
+      const key = next.members
+        .map(({ peer, status, store }) => `${peer} ${status} ${store}`)
+        .join();
       if (key === this.#membersKey) return;
       this.#membersKey = key;
       onMembersChanged();
@@ -42,20 +51,25 @@ export class KernelMonitor {
     bus.watch(schedulerContract, 'handOver', (next) => (this.#lastHandover = next));
   }
 
-  /** Runs work that takes several requests, and starts it over if it fails across a restart: the new kernel missed the earlier requests. */
+  /**
+   * Runs work that takes several requests, and starts it over if it fails across a restart: the new
+   * kernel missed the earlier requests.
+   */
   async retryOnRestart<T>(work: () => Promise<T>): Promise<T> {
     for (;;) {
       const before = this.#generation;
       try {
         return await work();
       } catch (error) {
-        if (this.#generation === before || (error instanceof LullError && error.code === 'aborted')) throw error;
+        if (this.#generation === before || (error instanceof LullError && error.code === 'aborted'))
+          throw error;
       }
     }
   }
 
   metrics(): Metrics {
-    if (this.#resources === undefined) throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
+    if (this.#resources === undefined)
+      throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
     return {
       resources: this.#resources,
       running: this.#running,

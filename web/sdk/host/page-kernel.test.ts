@@ -8,12 +8,19 @@ import { deferred } from '../lib/deferred.ts';
 import { PageKernel } from './page-kernel.ts';
 import { testBus } from '../testing/test-bus.ts';
 
-const kernel = (stopped: () => void) => ({ bus: testBus({}), stop: async () => stopped() }) as unknown as Kernel;
+const kernel = (stopped: () => void) =>
+  ({ bus: testBus({}), stop: async () => stopped() }) as unknown as Kernel;
 
 function pageKernel() {
   const clock = new VirtualClock();
   const problems: string[] = [];
-  return { clock, problems, page: new PageKernel(clock, seededRandom('page'), {} as never, (sentence) => problems.push(sentence)) };
+  return {
+    clock,
+    problems,
+    page: new PageKernel(clock, seededRandom('page'), {} as never, (sentence) =>
+      problems.push(sentence),
+    ),
+  };
 }
 
 describe('PageKernel', () => {
@@ -39,7 +46,10 @@ describe('PageKernel', () => {
         asked.push(name);
         return answer();
       };
-      return success({ bus: testBus({ 'blocks objects drop': drop }), stop: async () => undefined } as unknown as Kernel);
+      return success({
+        bus: testBus({ 'blocks objects drop': drop }),
+        stop: async () => undefined,
+      } as unknown as Kernel);
     };
     const ask = () => page.bus().ask(blocksContract, 'objects', 'drop', { ids: [] });
     const [unanswered, begun] = [deferred<unknown>(), deferred<void>()];
@@ -53,7 +63,11 @@ describe('PageKernel', () => {
     unanswered.reject(new Error('Unknown service "blocks".'));
     const meanwhile = ask();
     begun.resolve();
-    expect([await next, await before, await meanwhile]).toMatchObject([true, { ok: true }, { ok: true }]);
+    expect([await next, await before, await meanwhile]).toMatchObject([
+      true,
+      { ok: true },
+      { ok: true },
+    ]);
     expect(asked).toEqual(['first', 'second', 'second']);
   });
 
@@ -61,14 +75,18 @@ describe('PageKernel', () => {
     const { page } = pageKernel();
     await page.run(async () => success(kernel(() => undefined)));
     await page.run(async () => failure('storage', 'The disk is gone.'));
-    expect(await page.bus().ask(blocksContract, 'objects', 'drop', { ids: [] })).toMatchObject({ fault: { message: 'The disk is gone.' } });
+    expect(await page.bus().ask(blocksContract, 'objects', 'drop', { ids: [] })).toMatchObject({
+      fault: { message: 'The disk is gone.' },
+    });
   });
 
   it('retries a start that times out, a limited number of times', async () => {
     const { problems, page } = pageKernel();
     let starts = 0;
     const slow = (times: number) => async () =>
-      starts++ < times ? failure('too-late', 'The service "blocks" did not start within 20 s.') : success(kernel(() => undefined));
+      starts++ < times
+        ? failure('too-late', 'The service "blocks" did not start within 20 s.')
+        : success(kernel(() => undefined));
     await page.run(slow(2));
     expect([starts, problems]).toEqual([3, []]);
     expect(page.bus()).toBeDefined();

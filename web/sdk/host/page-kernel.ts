@@ -1,4 +1,6 @@
-// Starts and restarts this page's kernel. When this tab becomes the leader tab, the kernel restarts with the profile's store. Starting is fast, and restarts mean that no service has to swap its storage while running.
+// Starts and restarts this page's kernel. When this tab becomes the leader tab, the kernel restarts
+// with the profile's store. Starting is fast, and restarts mean that no service has to swap its
+// storage while running.
 import type { Kernel } from '../../kernel/kernel.ts';
 import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Random } from '../../kernel/platform.ts';
@@ -40,7 +42,8 @@ export class PageKernel implements KernelHost {
   }
 
   bus(): Bus {
-    if (this.#kernel === undefined) throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
+    if (this.#kernel === undefined)
+      throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
     return this.#bus;
   }
 
@@ -50,14 +53,18 @@ export class PageKernel implements KernelHost {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Stops the current kernel, if any, and starts the next. @returns true once it is running and all listeners have been notified */
+  /**
+   * Stops the current kernel, if any, and starts the next.
+   * @returns true once it is running and all listeners have been notified
+   */
   run(start: () => Promise<Outcome<Kernel>>): Promise<boolean> {
     const started = this.#queue.then(async () => {
       this.#running = deferred<Outcome<Bus>>();
       await this.#kernel?.stop();
       let outcome = await attempt(start);
       // On a very busy machine a service may miss its start deadline, and meet it on a retry.
-      for (let tries = 1; tries < 4 && !outcome.ok && outcome.fault.code === 'too-late'; tries++) outcome = await attempt(start);
+      for (let tries = 1; tries < 4 && !outcome.ok && outcome.fault.code === 'too-late'; tries++)
+        outcome = await attempt(start);
       if (!outcome.ok) {
         this.#running.resolve(outcome);
         this.failed(outcome.fault);
@@ -91,6 +98,14 @@ export class PageKernel implements KernelHost {
   }
 }
 
-/** Turns an adapter's exception into a fault, so that it is reported and does not block the next start. */
+/**
+ * Turns an adapter's exception into a fault, so that it is reported and does not block the next
+ * start.
+ */
 const attempt = (start: () => Promise<Outcome<Kernel>>): Promise<Outcome<Kernel>> =>
-  start().catch((error: unknown) => failure('internal', `Lull could not start: ${error instanceof Error ? error.message : String(error)}`));
+  start().catch((error: unknown) =>
+    failure(
+      'internal',
+      `Lull could not start: ${error instanceof Error ? error.message : String(error)}`,
+    ),
+  );

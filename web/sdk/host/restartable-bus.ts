@@ -1,4 +1,5 @@
-// A bus that survives kernel restarts. Requests made during a restart wait for the next kernel, and requests that the old kernel left unanswered are sent again.
+// A bus that survives kernel restarts. Requests made during a restart wait for the next kernel, and
+// requests that the old kernel left unanswered are sent again.
 import type { Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -22,7 +23,8 @@ export function restartableBus(kernels: KernelSource): Bus {
         if (!bus.ok) return bus;
         const reply = await bus.value.ask(contract, resource, verb, request, options);
         if (reply.ok) return reply;
-        // A stopping kernel refuses requests, each service with its own fault. So a failure counts only if the same kernel is still running.
+        // A stopping kernel refuses requests, each service with its own fault. So a failure counts
+        // only if the same kernel is still running.
         const now = await kernels.running();
         if (now.ok && now.value === bus.value) return reply;
       }

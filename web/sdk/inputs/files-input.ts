@@ -4,10 +4,14 @@ import { segmentBytesMax } from '../../kernel/limits.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Inputs } from '../types.ts';
 
-/** @throws LullError 'bad-input' for an entry that is not a file; 'too-large' for a file that does not fit in an item */
+/**
+ * @throws LullError 'bad-input' for an entry that is not a file; 'too-large' for a file that does
+ * not fit in an item
+ */
 export function filesAsItems(files: Extract<Inputs, { files: unknown }>['files']): readonly Blob[] {
   const given: unknown = files;
-  if (typeof given !== 'object' || given === null || !('length' in given)) throw badInput('"files" must be a list of Files or Blobs.');
+  if (typeof given !== 'object' || given === null || !('length' in given))
+    throw badInput('"files" must be a list of Files or Blobs.');
   return Array.from(files, (file, index) => {
     if (!isFile(file)) throw badInput(`files[${index}] is not a File or Blob.`);
     if (file.size >= segmentBytesMax)

@@ -27,16 +27,29 @@ export function listSharedFiles({
     })),
   ];
   if (files.length > sharedFilesMax)
-    throw new LullError('too-large', `A job may share at most ${sharedFilesMax} files; this one has ${files.length}.`);
+    throw new LullError(
+      'too-large',
+      `A job may share at most ${sharedFilesMax} files; this one has ${files.length}.`,
+    );
   for (const { role, path, data } of files) {
-    if (role === 'package' && path === '') throw badInput("A package must be a File or a stored object with the wheel's file name.");
+    if (role === 'package' && path === '')
+      throw badInput("A package must be a File or a stored object with the wheel's file name.");
     if (!isSharedPath(path))
-      throw badInput(`Invalid shared file path "${path.slice(0, 100)}": use a relative path such as data/map.csv, without "..".`);
-    if (!isData(data)) throw badInput(`The shared file "${path}" must be a Blob, bytes, a string, or the result of put().`);
+      throw badInput(
+        `Invalid shared file path "${path.slice(0, 100)}": use a relative path such as data/map.csv, without "..".`,
+      );
+    if (!isData(data))
+      throw badInput(
+        `The shared file "${path}" must be a Blob, bytes, a string, or the result of put().`,
+      );
   }
   return files;
 }
 
 const isData = (data: unknown): data is SharedData =>
-  typeof data === 'string' || data instanceof Blob || data instanceof Uint8Array || isObjectRef(data);
-export const isObjectRef = (data: unknown): data is ObjectRef => typeof data === 'object' && data !== null && 'object' in data;
+  typeof data === 'string' ||
+  data instanceof Blob ||
+  data instanceof Uint8Array ||
+  isObjectRef(data);
+export const isObjectRef = (data: unknown): data is ObjectRef =>
+  typeof data === 'object' && data !== null && 'object' in data;

@@ -1,4 +1,5 @@
-// Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the same way as the executor.
+// Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the
+// same way as the executor.
 import { unpack, type Packed } from '../../kernel/lib/bytes/packed-list.ts';
 import { decodeItem } from '../../kernel/lib/encoding/table-row.ts';
 import { segmentBytes } from '../../kernel/limits.ts';
@@ -26,12 +27,24 @@ export async function readItemInput(
   decode: ValueDecoder = decodeItem,
 ): Promise<unknown> {
   if (manifest.open !== true) return valueIn(bus, manifest.input, index, pages, decode);
-  const reply = await bus.ask(ledgerContract, 'batches', 'query', { job, from: index, end: index + 1 });
+  const reply = await bus.ask(ledgerContract, 'batches', 'query', {
+    job,
+    from: index,
+    end: index + 1,
+  });
   const batch = reply.ok ? reply.value.body.batches[0] : undefined;
-  return batch === undefined ? unknownInput : valueIn(bus, batch.input, index - batch.first, pages, decode);
+  return batch === undefined
+    ? unknownInput
+    : valueIn(bus, batch.input, index - batch.first, pages, decode);
 }
 
-async function valueIn(bus: Bus, input: JobInput, index: number, pages: InputPageCache, decode: ValueDecoder): Promise<unknown> {
+async function valueIn(
+  bus: Bus,
+  input: JobInput,
+  index: number,
+  pages: InputPageCache,
+  decode: ValueDecoder,
+): Promise<unknown> {
   try {
     switch (input.kind) {
       case 'range':
@@ -42,7 +55,9 @@ async function valueIn(bus: Bus, input: JobInput, index: number, pages: InputPag
         if (!pages.has(key)) pages.set(key, fetchSegment(bus, input.object, segment).then(unpack));
         const page = await pages.get(key);
         if (page === undefined) return unknownInput;
-        return decode(page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!));
+        return decode(
+          page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!),
+        );
       }
       case 'lines': {
         const { segment, within } = positionOf(input.perSegment, index);
@@ -51,7 +66,10 @@ async function valueIn(bus: Bus, input: JobInput, index: number, pages: InputPag
       case 'chunks': {
         const at = index * input.bytes;
         const bytes = await fetchSegment(bus, input.object, Math.floor(at / segmentBytes));
-        return bytes.slice(at % segmentBytes, Math.min((at % segmentBytes) + input.bytes, (at % segmentBytes) + shownBytesMax));
+        return bytes.slice(
+          at % segmentBytes,
+          Math.min((at % segmentBytes) + input.bytes, (at % segmentBytes) + shownBytesMax),
+        );
       }
     }
   } catch {
@@ -59,15 +77,24 @@ async function valueIn(bus: Bus, input: JobInput, index: number, pages: InputPag
   }
 }
 
-function positionOf(perSegment: readonly number[], index: number): { segment: number; within: number } {
+function positionOf(
+  perSegment: readonly number[],
+  index: number,
+): { segment: number; within: number } {
   let within = index;
   let segment = 0;
-  while (segment < perSegment.length && within >= perSegment[segment]!) within -= perSegment[segment++]!;
+  while (segment < perSegment.length && within >= perSegment[segment]!)
+    within -= perSegment[segment++]!;
   return { segment, within };
 }
 
 /** Line `within` of the lines that begin in `segment`. */
-async function lineFrom(bus: Bus, object: Parameters<typeof fetchSegment>[1], segment: number, within: number): Promise<string> {
+async function lineFrom(
+  bus: Bus,
+  object: Parameters<typeof fetchSegment>[1],
+  segment: number,
+  within: number,
+): Promise<string> {
   const bytes = await fetchSegment(bus, object, segment);
   const { segments } = await fetchObjectManifest(bus, object);
   let at = 0;
@@ -85,6 +112,7 @@ async function lineFrom(bus: Bus, object: Parameters<typeof fetchSegment>[1], se
     parts.push(more.subarray(0, end < 0 ? more.length : end));
   }
   const decoder = new TextDecoder();
-  const line = parts.map((part) => decoder.decode(part, { stream: true })).join('') + decoder.decode();
+  const line =
+    parts.map((part) => decoder.decode(part, { stream: true })).join('') + decoder.decode();
   return line.endsWith('\r') ? line.slice(0, -1) : line;
 }

@@ -1,8 +1,13 @@
-// Stores a job's shared files (data, programs and Python packages), and describes them for runs in this tab's sandbox.
+// Stores a job's shared files (data, programs and Python packages), and describes them for runs in
+// this tab's sandbox.
 import { descriptorOf } from '../../api/runtimes.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
-import { sharedFilesOf, type JobManifest, type SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
+import {
+  sharedFilesOf,
+  type JobManifest,
+  type SharedFile,
+} from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from './list-shared-files.ts';
@@ -10,7 +15,10 @@ import { objectIdOf, fetchObjectManifest, putObject } from '../storage/objects.t
 
 export interface StoredFiles {
   readonly files: readonly SharedFile[];
-  /** The lowest number of copies that other stores have just acknowledged for any file; undefined if nothing was stored. */
+  /**
+   * The lowest number of copies that other stores have just acknowledged for any file; undefined if
+   * nothing was stored.
+   */
   readonly copies: number | undefined;
 }
 
@@ -27,17 +35,29 @@ export async function storeSharedFiles(
       try {
         if (isObjectRef(data)) {
           const object = objectIdOf(data);
-          return { file: { role, path, object, bytes: (await fetchObjectManifest(bus, object)).size }, copies: undefined };
+          return {
+            file: { role, path, object, bytes: (await fetchObjectManifest(bus, object)).size },
+            copies: undefined,
+          };
         }
-        const { object, size, copies } = await putObject(bus, data, clock.wall(), { name: path.split('/').at(-1)!, expiresAt, signal });
+        const { object, size, copies } = await putObject(bus, data, clock.wall(), {
+          name: path.split('/').at(-1)!,
+          expiresAt,
+          signal,
+        });
         return { file: { role, path, object, bytes: size }, copies };
       } catch (error) {
-        throw error instanceof LullError && error.code !== 'aborted' ? new LullError(error.code, `${path}: ${error.message}`) : error;
+        throw error instanceof LullError && error.code !== 'aborted'
+          ? new LullError(error.code, `${path}: ${error.message}`)
+          : error;
       }
     }),
   );
   const copies = stored.flatMap((each) => each.copies ?? []);
-  return { files: stored.map(({ file }) => file), copies: copies.length === 0 ? undefined : Math.min(...copies) };
+  return {
+    files: stored.map(({ file }) => file),
+    copies: copies.length === 0 ? undefined : Math.min(...copies),
+  };
 }
 
 /** Describes a job's code for a run in this tab's own sandbox, outside the queue. */

@@ -1,4 +1,5 @@
-// Validates a `{ table }` input and reads its contents, fetching them if the table is a stored object.
+// Validates a `{ table }` input and reads its contents, fetching them if the table is a stored
+// object.
 import * as v from 'valibot';
 import { isFile } from '../../kernel/lib/encoding/file-values.ts';
 import { tableOptionsEntries } from '../../text/table/options-schema.ts';
@@ -22,6 +23,10 @@ export async function readTableInput(
   if (typeof table !== 'string' && !isFile(table) && !isObjectRef(table))
     throw badInput('A table must be a File, a Blob, a string, or the result of put().');
   const source =
-    typeof table === 'string' ? table : new Uint8Array(await (isObjectRef(table) ? await get(objectIdOf(table)) : table).arrayBuffer());
+    typeof table === 'string'
+      ? table
+      : new Uint8Array(
+          await (isObjectRef(table) ? await get(objectIdOf(table)) : table).arrayBuffer(),
+        );
   return { source, options: checked.output };
 }

@@ -38,8 +38,14 @@ class Uploads {
     'blocks puts submit': () => ({ id: this.id, size: 0, copies: 2 }),
     'blocks objects insert': () => ({ id: this.id, size: 0, copies: 2 }),
     'blocks puts delete': () => void this.ended.push('given up'),
-    'blocks objects get': () => ({ manifest: { size: this.segments.reduce((sum, one) => sum + one.length, 0), segments: this.segments } }),
-    'blocks segments get': ({ segment }: { segment: number }) => new WithBuffers({ data: 0 }, [this.segments[segment]!]),
+    'blocks objects get': () => ({
+      manifest: {
+        size: this.segments.reduce((sum, one) => sum + one.length, 0),
+        segments: this.segments,
+      },
+    }),
+    'blocks segments get': ({ segment }: { segment: number }) =>
+      new WithBuffers({ data: 0 }, [this.segments[segment]!]),
   });
   readonly ref: ObjectRef = { object: this.id, size: 0, name: '', type: '' };
 
@@ -55,7 +61,11 @@ class Uploads {
 
   async read(uploaded: Awaited<ReturnType<Uploads['upload']>>) {
     const manifest = manifestOf(uploaded.input.items, { input: uploaded.input });
-    return Promise.all(Array.from({ length: uploaded.input.items }, (_, index) => readItemInput(this.bus, someJob, manifest, index)));
+    return Promise.all(
+      Array.from({ length: uploaded.input.items }, (_, index) =>
+        readItemInput(this.bus, someJob, manifest, index),
+      ),
+    );
   }
 }
 
@@ -78,24 +88,36 @@ describe('uploadInputs', () => {
       { id: '02', beta: null },
     ]);
     expect(Object.keys(rows[0]!)).toEqual(['id', 'beta']);
-    expect(await uploads.upload({ table: 'place,2020\nBonn,4\n' })).toMatchObject({ columns: ['place', '2020'] });
+    expect(await uploads.upload({ table: 'place,2020\nBonn,4\n' })).toMatchObject({
+      columns: ['place', '2020'],
+    });
     uploads.segments = [new TextEncoder().encode('a\n1\n')];
     expect(await uploads.read(await uploads.upload({ table: uploads.ref }))).toEqual([{ a: 1 }]);
   });
 
   it.each<[string, Inputs, string]>([
     ['a table that may mean two things', { table: 'a;b\nx;1,234' }, 'Say so with decimal: "."'],
-    ['a wrong option', { table: 'a\n1', separator: ':' as ',' }, 'The separator of a table must be'],
+    [
+      'a wrong option',
+      { table: 'a\n1', separator: ':' as ',' },
+      'The separator of a table must be',
+    ],
     ['no table', { table: 5 as never }, 'A table must be a File'],
     ['no file', { files: ['a.txt'] as never }, 'files[0] is not a File or Blob.'],
-    ['a file too large for an item', { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] }, 'a.fa is 16 MiB'],
+    [
+      'a file too large for an item',
+      { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] },
+      'a.fa is 16 MiB',
+    ],
   ])('rejects %s', async (_, inputs, sentence) => {
     await expect(new Uploads().upload(inputs)).rejects.toThrow(sentence);
   });
 
   it('counts the lines that begin in each segment', async () => {
     const uploads = new Uploads();
-    uploads.segments = ['one\ntw', 'o\r\n\nfo', 'u', 'r\n'].map((text) => new TextEncoder().encode(text));
+    uploads.segments = ['one\ntw', 'o\r\n\nfo', 'u', 'r\n'].map((text) =>
+      new TextEncoder().encode(text),
+    );
     const uploaded = await uploads.upload({ lines: uploads.ref });
     expect(uploaded.input).toMatchObject({ perSegment: [2, 2, 0, 0], items: 4 });
     expect(await uploads.read(uploaded)).toEqual(['one', 'two', '', 'four']);
@@ -104,7 +126,10 @@ describe('uploadInputs', () => {
   it('rejects an oversized line, naming the line and the limit', async () => {
     const uploads = new Uploads();
     const long = new Uint8Array(segmentBytes).fill(0x61);
-    uploads.segments = [new TextEncoder().encode('one\ntwo\n'), ...Array.from({ length: 16 }, () => long)];
+    uploads.segments = [
+      new TextEncoder().encode('one\ntwo\n'),
+      ...Array.from({ length: 16 }, () => long),
+    ];
     expect((await uploads.upload({ lines: uploads.ref })).input.items).toBe(3);
     uploads.segments.push(new TextEncoder().encode('a\nfour'));
     await expect(uploads.upload({ lines: uploads.ref })).rejects.toMatchObject({
@@ -120,7 +145,9 @@ describe('uploadInputs', () => {
     const uploads = new Uploads();
     uploads.segments = [saved.subarray(0, 7), saved.subarray(7)];
     const uploaded = await uploads.upload({ lines: uploads.ref });
-    expect(uploads.segments.map((bytes) => new TextDecoder().decode(bytes))).toEqual(['ant\nbee\n\nZoë\n']);
+    expect(uploads.segments.map((bytes) => new TextDecoder().decode(bytes))).toEqual([
+      'ant\nbee\n\nZoë\n',
+    ]);
     expect(await uploads.read(uploaded)).toEqual(['ant', 'bee', '', 'Zoë']);
   });
 
@@ -128,25 +155,40 @@ describe('uploadInputs', () => {
     const uploads = new Uploads();
     uploads.segments = [new Uint8Array(10)];
     const ref = { ...uploads.ref, copies: 3 };
-    expect(await uploads.upload({ chunks: ref, bytes: 4 })).toMatchObject({ copies: 0, input: { kind: 'chunks', items: 3 } });
+    expect(await uploads.upload({ chunks: ref, bytes: 4 })).toMatchObject({
+      copies: 0,
+      input: { kind: 'chunks', items: 3 },
+    });
   });
 
   it('rejects invalid inputs with a message, and leaves no partial upload', async () => {
     const uploads = new Uploads();
-    await expect(uploads.upload({ items: ['a', 'b', 'c', 'd', 'e', 'f', 'bad'] })).rejects.toThrow('Item 6 cannot be sent.');
+    await expect(uploads.upload({ items: ['a', 'b', 'c', 'd', 'e', 'f', 'bad'] })).rejects.toThrow(
+      'Item 6 cannot be sent.',
+    );
     expect(uploads.ended).toEqual(['given up']);
     // Before anything is stored.
     await expect(uploads.upload({ items: ['a', 'bad'] })).rejects.toThrow('Item 1 cannot be sent.');
-    await expect(uploads.upload({ items: ['a'] }, AbortSignal.abort())).rejects.toThrow('The operation was aborted.');
+    await expect(uploads.upload({ items: ['a'] }, AbortSignal.abort())).rejects.toThrow(
+      'The operation was aborted.',
+    );
     expect(uploads.ended).toEqual(['given up']);
     uploads.segments = [Uint8Array.of(65, 0)];
-    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 1 contains a NUL byte');
+    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow(
+      'Line 1 contains a NUL byte',
+    );
     uploads.segments = [];
     await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('The file is empty');
-    await expect(uploads.upload({ range: [0, 20_000_000] })).rejects.toThrow('at most 10,000,000 items');
+    await expect(uploads.upload({ range: [0, 20_000_000] })).rejects.toThrow(
+      'at most 10,000,000 items',
+    );
     uploads.segments = [Uint8Array.of(0x61, 0x0a, 0x62, 0x0a), Uint8Array.of(0xff, 0x0a)];
-    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 3 is not valid UTF-8');
+    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow(
+      'Line 3 is not valid UTF-8',
+    );
     uploads.segments = [Uint8Array.of(0x61, 0x0a, 0x62, 0xc3)];
-    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow('Line 2 is not valid UTF-8');
+    await expect(uploads.upload({ lines: uploads.ref })).rejects.toThrow(
+      'Line 2 is not valid UTF-8',
+    );
   });
 });

@@ -1,8 +1,13 @@
-// Uploads a job's inputs and returns the manifest's `input`. Values are packed into pages; stored objects are used as they are.
+// Uploads a job's inputs and returns the manifest's `input`. Values are packed into pages; stored
+// objects are used as they are.
 import { itemsType } from '../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
-import { initialLineScan, type LineCount, type LineScanState } from '../../kernel/lib/encoding/line-count.ts';
+import {
+  initialLineScan,
+  type LineCount,
+  type LineScanState,
+} from '../../kernel/lib/encoding/line-count.ts';
 import {
   jobItemsMax,
   objectSegmentsMax,
@@ -16,7 +21,14 @@ import { LineReader, NotTextError } from '../../text/lines.ts';
 import type { TableOptions } from '../../text/table/options.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { filesAsItems } from './files-input.ts';
-import { getObject, objectIdOf, fetchObjectManifest, putSegments, fetchSegment, segmentsOf } from '../storage/objects.ts';
+import {
+  getObject,
+  objectIdOf,
+  fetchObjectManifest,
+  putSegments,
+  fetchSegment,
+  segmentsOf,
+} from '../storage/objects.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs } from '../types.ts';
@@ -27,7 +39,10 @@ export interface UploadedInput {
   readonly columns?: readonly string[];
   /** For a table: what was omitted or read as text. */
   readonly notes?: readonly string[];
-  /** How many other stores have just acknowledged the input: 0 if it was stored earlier, null if there is nothing to store. */
+  /**
+   * How many other stores have just acknowledged the input: 0 if it was stored earlier, null if
+   * there is nothing to store.
+   */
   readonly copies: number | null;
 }
 
@@ -44,7 +59,10 @@ export interface InputCodec {
     values: readonly unknown[],
     bytesMax: number,
     itemBytesMax: number,
-  ): Promise<({ readonly ok: true } & PackedPage) | { readonly ok: false; readonly index: number; readonly message: string }>;
+  ): Promise<
+    | ({ readonly ok: true } & PackedPage)
+    | { readonly ok: false; readonly index: number; readonly message: string }
+  >;
   /** Resolves with an error message if the source is not a table or is ambiguous. */
   packTable(
     source: Uint8Array | string,
@@ -52,7 +70,11 @@ export interface InputCodec {
     bytesMax: number,
     itemBytesMax: number,
   ): Promise<
-    | { readonly columns: readonly string[]; readonly notes: readonly string[]; readonly pages: readonly PackedPage[] }
+    | {
+        readonly columns: readonly string[];
+        readonly notes: readonly string[];
+        readonly pages: readonly PackedPage[];
+      }
     | { readonly sentence: string }
   >;
 }
@@ -72,7 +94,10 @@ interface InputUploadContext {
 }
 
 /** @throws LullError 'bad-input' for invalid inputs */
-export async function uploadInputs(upload: InputUploadContext, inputs: Inputs): Promise<UploadedInput> {
+export async function uploadInputs(
+  upload: InputUploadContext,
+  inputs: Inputs,
+): Promise<UploadedInput> {
   const given: unknown = inputs;
   if (typeof given !== 'object' || given === null) throw badInput(invalidInputsMessage);
   if ('range' in inputs) {
@@ -80,8 +105,13 @@ export async function uploadInputs(upload: InputUploadContext, inputs: Inputs): 
     const [first, end] = inputs.range;
     if (upload.mayBeEmpty === true && first === end) return noInput;
     if (!Number.isSafeInteger(first) || !Number.isSafeInteger(end) || end <= first)
-      throw badInput(`A range must be two integers, the second larger than the first, not [${first}, ${end}].`);
-    return { input: { kind: 'range', items: checkedCount(end - first), offset: first }, copies: null };
+      throw badInput(
+        `A range must be two integers, the second larger than the first, not [${first}, ${end}].`,
+      );
+    return {
+      input: { kind: 'range', items: checkedCount(end - first), offset: first },
+      copies: null,
+    };
   }
   if ('items' in inputs) {
     if (!Array.isArray(inputs.items)) throw badInput(invalidInputsMessage);
@@ -119,7 +149,10 @@ function checkedCount(items: number): number {
   return items;
 }
 
-async function uploadTable(upload: InputUploadContext, inputs: Extract<Inputs, { table: unknown }>): Promise<UploadedInput> {
+async function uploadTable(
+  upload: InputUploadContext,
+  inputs: Extract<Inputs, { table: unknown }>,
+): Promise<UploadedInput> {
   const { source, options } = await readTableInput(inputs, (ref) =>
     getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }),
   );
@@ -133,7 +166,8 @@ async function uploadTable(upload: InputUploadContext, inputs: Extract<Inputs, {
   return { ...uploaded, notes, ...(fits && { columns }) };
 }
 
-const uploadItems = (upload: InputUploadContext, items: readonly unknown[]) => uploadPages(upload, pagesOf(upload, items), items.length);
+const uploadItems = (upload: InputUploadContext, items: readonly unknown[]) =>
+  uploadPages(upload, pagesOf(upload, items), items.length);
 
 async function uploadPages(
   upload: InputUploadContext,
@@ -145,7 +179,10 @@ async function uploadPages(
   async function* segments(): AsyncGenerator<Uint8Array> {
     for await (const packed of pages) {
       if (perSegment.push(packed.items) > objectSegmentsMax)
-        throw new LullError('too-large', 'The input is too large. Store it with put() and map over its lines or chunks.');
+        throw new LullError(
+          'too-large',
+          'The input is too large. Store it with put() and map over its lines or chunks.',
+        );
       yield packed.page;
     }
   }
@@ -155,19 +192,32 @@ async function uploadPages(
     expires: upload.expires,
     signal: upload.signal,
   });
-  return { input: { kind: 'items', object: stored.object, items, perSegment }, copies: stored.copies };
+  return {
+    input: { kind: 'items', object: stored.object, items, perSegment },
+    copies: stored.copies,
+  };
 }
 
-/** Pages of about one segment, packed off the page's thread. An item larger than that has a page of its own. */
-async function* pagesOf(upload: InputUploadContext, items: readonly unknown[]): AsyncGenerator<PackedPage> {
+/**
+ * Pages of about one segment, packed off the page's thread. An item larger than that has a page of
+ * its own.
+ */
+async function* pagesOf(
+  upload: InputUploadContext,
+  items: readonly unknown[],
+): AsyncGenerator<PackedPage> {
   let batch = itemsPerCallMin;
   for (let at = 0; at < items.length;) {
     throwIfAborted(upload.signal);
     const packed = await packedPage(upload.codec, items.slice(at, at + batch), at);
     yield packed;
     at += packed.items;
-    // Grow the batch while all values fit in a page. Otherwise shrink it, because the excess is copied to the Worker in vain.
-    batch = packed.items === batch ? Math.min(batch * 4, itemsPerCallMax) : Math.max(itemsPerCallMin, packed.items);
+    // Grow the batch while all values fit in a page. Otherwise shrink it, because the excess is
+    // copied to the Worker in vain.
+    batch =
+      packed.items === batch
+        ? Math.min(batch * 4, itemsPerCallMax)
+        : Math.max(itemsPerCallMin, packed.items);
   }
 }
 
@@ -177,13 +227,17 @@ async function packedPage(codec: InputCodec, values: readonly unknown[], first: 
     if (packed.ok) return packed;
     throw badInput(`Item ${first + packed.index} ${packed.message}.`);
   } catch (error) {
-    // Values that cannot be cloned, or are nested too deeply, fail before they reach the codec's Worker.
-    if (error instanceof DOMException || error instanceof RangeError) throw badInput(unsendableItem(values, first, error));
+    // Values that cannot be cloned, or are nested too deeply, fail before they reach the codec's
+    // Worker.
+    if (error instanceof DOMException || error instanceof RangeError)
+      throw badInput(unsendableItem(values, first, error));
     throw error;
   }
 }
 
-/** Donors split UTF-8 text at LF. A text that was saved in another way is stored again in that form. */
+/**
+ * Donors split UTF-8 text at LF. A text that was saved in another way is stored again in that form.
+ */
 async function uploadLines(upload: InputUploadContext, given: ObjectId): Promise<UploadedInput> {
   let object = given;
   let copies = 0;
@@ -191,16 +245,28 @@ async function uploadLines(upload: InputUploadContext, given: ObjectId): Promise
   if (perSegment === null) {
     const { expires, signal } = upload;
     const text = await plainText(await getObject(upload.bus, given, { ...(signal && { signal }) }));
-    ({ object, copies } = await putSegments(upload.bus, segmentsOf(text), { name: 'input', type: 'text/plain', expires, signal }));
+    ({ object, copies } = await putSegments(upload.bus, segmentsOf(text), {
+      name: 'input',
+      type: 'text/plain',
+      expires,
+      signal,
+    }));
     perSegment = await linesPerSegment(upload, object);
-    if (perSegment === null) throw new LullError('internal', 'The lines of the file could not be converted to UTF-8.');
+    if (perSegment === null)
+      throw new LullError('internal', 'The lines of the file could not be converted to UTF-8.');
   }
   const items = checkedCount(perSegment.reduce((sum, lines) => sum + lines, 0));
   return { input: { kind: 'lines', object, items, perSegment }, copies };
 }
 
-/** Counts the lines that begin in each segment. Returns null if the text must be converted for donors to split it correctly. A final line end does not start another line. */
-async function linesPerSegment(upload: InputUploadContext, object: ObjectId): Promise<number[] | null> {
+/**
+ * Counts the lines that begin in each segment. Returns null if the text must be converted for
+ * donors to split it correctly. A final line end does not start another line.
+ */
+async function linesPerSegment(
+  upload: InputUploadContext,
+  object: ObjectId,
+): Promise<number[] | null> {
   const { size, segments } = await fetchObjectManifest(upload.bus, object);
   if (size === 0) throw badInput('The file is empty: there is nothing to run.');
   const perSegment: number[] = [];
@@ -217,7 +283,8 @@ async function linesPerSegment(upload: InputUploadContext, object: ObjectId): Pr
         'too-large',
         `Line ${begun.toLocaleString('en')} of the file is longer than ${segmentBytesMax / 2 ** 20} MiB, the limit for one item. Split it, or map over the file's chunks.`,
       );
-    openBytes = lineEnd < 0 ? openBytes + bytes.length : bytes.length - bytes.lastIndexOf(lineFeed) - 1;
+    openBytes =
+      lineEnd < 0 ? openBytes + bytes.length : bytes.length - bytes.lastIndexOf(lineFeed) - 1;
     const counted = await upload.codec.countLines(bytes, before);
     if (!counted.plain) return null;
     before = counted;
@@ -227,16 +294,21 @@ async function linesPerSegment(upload: InputUploadContext, object: ObjectId): Pr
   return before.unfinished.length > 0 ? null : perSegment;
 }
 
-/** Converts a text to UTF-8 with LF line ends. @throws LullError 'bad-input' if the file is not text or its encoding is unknown */
+/**
+ * Converts a text to UTF-8 with LF line ends.
+ * @throws LullError 'bad-input' if the file is not text or its encoding is unknown
+ */
 async function plainText(file: Blob): Promise<Blob> {
   const reader = new LineReader();
   const parts: Blob[] = [];
-  const add = (lines: readonly string[]) => parts.push(new Blob([lines.map((line) => `${line}\n`).join('')]));
+  const add = (lines: readonly string[]) =>
+    parts.push(new Blob([lines.map((line) => `${line}\n`).join('')]));
   try {
     for await (const bytes of segmentsOf(file)) add(reader.push(bytes));
     add(reader.end());
   } catch (error) {
-    if (error instanceof NotTextError) throw badInput(`${error.message} If the file is not text, map over its chunks instead.`);
+    if (error instanceof NotTextError)
+      throw badInput(`${error.message} If the file is not text, map over its chunks instead.`);
     throw error;
   }
   return new Blob(parts);

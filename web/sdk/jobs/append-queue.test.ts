@@ -33,8 +33,10 @@ class World {
       'ledger events create': ({ body }: { body: Extract<EventBody, { kind: 'setting' }> }) => {
         this.before();
         if (body.append !== undefined) {
-          if (!this.open || body.append.after !== this.#tail()) throw new Error('More input has come meanwhile.');
-          if (body.append.first !== this.items) throw new Error('The input does not begin where the one before it ends.');
+          if (!this.open || body.append.after !== this.#tail())
+            throw new Error('More input has come meanwhile.');
+          if (body.append.first !== this.items)
+            throw new Error('The input does not begin where the one before it ends.');
           return { event: this.add(body.append.input), acknowledged: 1 };
         }
         if (body.close!.after !== this.#tail()) throw new Error('More input has come meanwhile.');
@@ -60,7 +62,8 @@ class World {
         this.uploads++;
         if ('lines' in inputs) throw new Error('no room');
         const items = 'range' in inputs ? inputs.range[1] : (inputs as { items: unknown[] }).items;
-        if (typeof items !== 'number' && items.includes('bad')) throw new LullError('bad-input', 'That item cannot be sent.');
+        if (typeof items !== 'number' && items.includes('bad'))
+          throw new LullError('bad-input', 'That item cannot be sent.');
         return { input: inputOf(typeof items === 'number' ? items : items.length), copies: 1 };
       },
       () => void this.tooLate++,
@@ -164,7 +167,9 @@ describe('appends', () => {
     const firsts = await Promise.all(lists.map((list) => appends.append(list)));
     expect(firsts).toEqual(lists.map((_, i) => manifestItems + 2 * i));
     expect(world.sizes).toEqual([2_000]);
-    const mixed = await Promise.allSettled([{ items: ['a'] }, { items: ['bad'] }, { items: ['b'] }].map((list) => appends.append(list)));
+    const mixed = await Promise.allSettled(
+      [{ items: ['a'] }, { items: ['bad'] }, { items: ['b'] }].map((list) => appends.append(list)),
+    );
     expect(mixed.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
     expect(world.items).toBe(manifestItems + 2_002);
   });

@@ -1,4 +1,7 @@
-// Appends input to an open job. Lists passed in the same tick, or while another append is in flight, are batched, because a job accepts a limited number of appends. If two tabs of one identity append concurrently, only one append counts (services/ledger/fold/append-chain.ts); the other tab detects this and appends its input again.
+// Appends input to an open job. Lists passed in the same tick, or while another append is in
+// flight, are batched, because a job accepts a limited number of appends. If two tabs of one
+// identity append concurrently, only one append counts (services/ledger/fold/append-chain.ts); the
+// other tab detects this and appends its input again.
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import type { FaultCode } from '../../kernel/lib/outcome.ts';
 import { appendsPerJobMax } from '../../kernel/limits.ts';
@@ -12,7 +15,10 @@ import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs } from '../types.ts';
 import { bisectOnError } from '../lib/bisect.ts';
 
-/** How many races against other tabs this one may lose before it gives up. Each retry follows the append that won. */
+/**
+ * How many races against other tabs this one may lose before it gives up. Each retry follows the
+ * append that won.
+ */
 const triesMax = 32;
 /** The limit on items in a batch that combines several lists. */
 const batchItemsMax = 65_536;
@@ -55,18 +61,27 @@ export class AppendQueue {
     private readonly job: () => JobId,
     /** Uploads the input if it needs storing. @throws LullError */
     private readonly upload: (inputs: Inputs) => Promise<UploadedInput>,
-    /** Called when an acknowledged append of this tab was displaced and the job has closed since. */
+    /**
+     * Called when an acknowledged append of this tab was displaced and the job has closed since.
+     */
     private readonly onTooLate: () => void,
     /** Called when no other store has acknowledged the appended input. */
     private readonly onUnreplicated: () => void,
   ) {}
 
-  /** Resolves with the index of the first item once the append is acknowledged and counts. @throws LullError 'job-ended' if the job is closed */
+  /**
+   * Resolves with the index of the first item once the append is acknowledged and counts.
+   * @throws LullError 'job-ended' if the job is closed
+   */
   append(inputs: Inputs): Promise<number> {
     return new Promise((done, failed) => {
       const request: AppendRequest = { inputs, done, failed };
       const items = listOf(inputs)?.length ?? 0;
-      if (items > 0 && this.#openBatch !== undefined && this.#openBatch.items + items <= batchItemsMax) {
+      if (
+        items > 0 &&
+        this.#openBatch !== undefined &&
+        this.#openBatch.items + items <= batchItemsMax
+      ) {
         this.#openBatch.requests.push(request);
         this.#openBatch.items += items;
         return;
@@ -85,7 +100,10 @@ export class AppendQueue {
   }
 
   async #append(requests: readonly AppendRequest[]): Promise<void> {
-    const inputs = requests.length === 1 ? requests[0]!.inputs : { items: requests.flatMap((each) => listOf(each.inputs)!) };
+    const inputs =
+      requests.length === 1
+        ? requests[0]!.inputs
+        : { items: requests.flatMap((each) => listOf(each.inputs)!) };
     let first = await this.#commit(await this.upload(inputs));
     for (const { inputs: own, done } of requests) {
       done(first);
@@ -145,7 +163,10 @@ export class AppendQueue {
     if (this.#wantsClosed) await this.#close();
   }
 
-  /** Writes all unwritten or displaced appends, in their original order. Returns whether there were any. */
+  /**
+   * Writes all unwritten or displaced appends, in their original order. Returns whether there were
+   * any.
+   */
   async #writePending(): Promise<boolean> {
     let hasWritten = false;
     for (let lostRaces = 0; lostRaces < triesMax;) {
@@ -157,7 +178,9 @@ export class AppendQueue {
         await this.#dropPending();
         throw new LullError('job-ended', 'The job is closed.');
       }
-      const written = await this.#writeSetting({ append: { after: tail, first: items, input: next.input } });
+      const written = await this.#writeSetting({
+        append: { after: tail, first: items, input: next.input },
+      });
       if (!written.ok) {
         lostRaces++;
         if (await this.#lostRace(written.fault.code, tail)) continue;
@@ -169,7 +192,10 @@ export class AppendQueue {
       next.first = items;
       hasWritten = true;
     }
-    throw new LullError('conflict', 'The input could not be appended, because other tabs keep appending to the job. Try again.');
+    throw new LullError(
+      'conflict',
+      'The input could not be appended, because other tabs keep appending to the job. Try again.',
+    );
   }
 
   /** This tab's appends that are unwritten or displaced, in order. */
@@ -183,7 +209,10 @@ export class AppendQueue {
   }
 
   async #countingOf(batches: EventId[]): Promise<ReadonlySet<EventId>> {
-    const reply = await this.bus().ask(ledgerContract, 'batches', 'lookup', { job: this.job(), batches });
+    const reply = await this.bus().ask(ledgerContract, 'batches', 'lookup', {
+      job: this.job(),
+      batches,
+    });
     return new Set(valueOf(reply, 'The ledger did not respond').body.counting);
   }
 
@@ -199,9 +228,13 @@ export class AppendQueue {
       const { open, tail } = await this.#detail();
       if (!open) return;
       const written = await this.#writeSetting({ close: { after: tail } });
-      if (!written.ok && !(await this.#lostRace(written.fault.code, tail))) valueOf(written, 'The job could not be closed');
+      if (!written.ok && !(await this.#lostRace(written.fault.code, tail)))
+        valueOf(written, 'The job could not be closed');
       if (tries >= triesMax)
-        throw new LullError('conflict', 'The job could not be closed, because other tabs keep appending to it. Try again.');
+        throw new LullError(
+          'conflict',
+          'The job could not be closed, because other tabs keep appending to it. Try again.',
+        );
     }
   }
 
@@ -214,11 +247,20 @@ export class AppendQueue {
 
   /** Queues the first parts immediately, so that donors need not wait for the steward to do it. */
   async #queueParts(): Promise<void> {
-    await this.bus().ask(schedulerContract, 'jobs', 'submit', { job: this.job() }, { timeoutMs: 30_000 });
+    await this.bus().ask(
+      schedulerContract,
+      'jobs',
+      'submit',
+      { job: this.job() },
+      { timeoutMs: 30_000 },
+    );
   }
 
   async #detail() {
-    return valueOf(await this.bus().ask(ledgerContract, 'decisions', 'get', { job: this.job() }), 'The ledger did not respond').body;
+    return valueOf(
+      await this.bus().ask(ledgerContract, 'decisions', 'get', { job: this.job() }),
+      'The ledger did not respond',
+    ).body;
   }
 
   #writeSetting(change: Setting) {
@@ -228,4 +270,6 @@ export class AppendQueue {
 }
 
 const listOf = (inputs: Inputs): readonly unknown[] | undefined =>
-  typeof inputs === 'object' && inputs !== null && 'items' in inputs && Array.isArray(inputs.items) ? inputs.items : undefined;
+  typeof inputs === 'object' && inputs !== null && 'items' in inputs && Array.isArray(inputs.items)
+    ? inputs.items
+    : undefined;

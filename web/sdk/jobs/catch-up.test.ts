@@ -12,16 +12,20 @@ it('a newly found job reaches the same state as on its source', async () => {
   const submitter = await there.start('submitter');
   const { bus } = submitter.kernel;
   const lull = lullOf(there, submitter);
-  const job = await there.clock.finish(lull.submit({ name: 'long', code: 'export default (n) => n', inputs: { range: [0, 1_000] } }));
+  const job = await there.clock.finish(
+    lull.submit({ name: 'long', code: 'export default (n) => n', inputs: { range: [0, 1_000] } }),
+  );
   // More events than fit in one reply.
-  for (let priority = 0; priority < 600; priority++) await there.clock.finish(job.setPriority(priority % 100));
+  for (let priority = 0; priority < 600; priority++)
+    await there.clock.finish(job.setPriority(priority % 100));
   await there.clock.finish(job.cancel());
   const id = job.id as never;
 
   const here = new TestGroup({ seed: 'here', script });
   const own = (await here.start('newcomer')).kernel.bus;
   const asking = {
-    ask: (...all: Parameters<Bus['ask']>) => (all[4]?.peer === undefined ? own : bus).ask(all[0], all[1], all[2], all[3]),
+    ask: (...all: Parameters<Bus['ask']>) =>
+      (all[4]?.peer === undefined ? own : bus).ask(all[0], all[1], all[2], all[3]),
   } as Bus;
   const manifest = await there.clock.finish(bus.ask(ledgerContract, 'jobs', 'get', { job: id }));
   if (!manifest.ok) throw new Error(manifest.fault.message);

@@ -1,4 +1,5 @@
-// Fetches a job's events from a member. Without this, a job that was just found would look new until the next ledger sync.
+// Fetches a job's events from a member. Without this, a job that was just found would look new
+// until the next ledger sync.
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import { eventsPerExchangeMax, eventsPerJobMax } from '../../kernel/limits.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
@@ -7,8 +8,15 @@ import type { Bus } from '../../kernel/service.ts';
 const roundsMax = Math.ceil(eventsPerJobMax / eventsPerExchangeMax);
 const zeroDigest = '0'.repeat(64);
 
-/** Returns whether there were new events. Events that `peer` omits, or this ledger rejects, arrive with a later sync. */
-export async function catchUpJob(bus: Bus, job: JobId, peer: PeerId): Promise<'some' | 'none' | 'no answer'> {
+/**
+ * Returns whether there were new events. Events that `peer` omits, or this ledger rejects, arrive
+ * with a later sync.
+ */
+export async function catchUpJob(
+  bus: Bus,
+  job: JobId,
+  peer: PeerId,
+): Promise<'some' | 'none' | 'no answer'> {
   let received: 'some' | 'none' = 'none';
   for (let round = 0; round < roundsMax; round++) {
     const held = await bus.ask(ledgerContract, 'decisions', 'get', { job });
@@ -19,7 +27,12 @@ export async function catchUpJob(bus: Bus, job: JobId, peer: PeerId): Promise<'s
       'clocks',
       'query',
       // An empty window, so that no other jobs come with it.
-      { jobsKnown: zeroDigest, window: { after: job, until: job }, clocks: [{ job, clock, digest: zeroDigest }], over: [] },
+      {
+        jobsKnown: zeroDigest,
+        window: { after: job, until: job },
+        clocks: [{ job, clock, digest: zeroDigest }],
+        over: [],
+      },
       { peer },
     );
     if (!reply.ok) return received === 'some' ? received : 'no answer';

@@ -23,20 +23,30 @@ export interface FindJobDeps {
 /** @throws LullError 'not-found' */
 export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary> {
   const lookUp = async () =>
-    valueOf(await host.bus().ask(ledgerContract, 'jobs', 'query', {}), 'The ledger did not respond').body.jobs.find(({ id }) => id === job);
+    valueOf(
+      await host.bus().ask(ledgerContract, 'jobs', 'query', {}),
+      'The ledger did not respond',
+    ).body.jobs.find(({ id }) => id === job);
   const findInRemoteGroups = async () =>
-    (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs })).ok;
+    (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs }))
+      .ok;
   const until = host.clock.now() + announceMs;
   let source: PeerId | undefined;
   let summary = await lookUp();
   if (summary?.state === 'done' && !summary.away && !host.isNew()) return summary;
   let isFollowed = false;
   while (summary === undefined) {
-    const remote = findInRemoteGroups().then((found) => (found ? void (isFollowed = true) : Promise.reject(new Error('not found'))));
-    source = await Promise.any([remote, ...host.others().map((peer) => fetchFrom(host.bus(), job, peer))]).catch(() => undefined);
+    const remote = findInRemoteGroups().then((found) =>
+      found ? void (isFollowed = true) : Promise.reject(new Error('not found')),
+    );
+    source = await Promise.any([
+      remote,
+      ...host.others().map((peer) => fetchFrom(host.bus(), job, peer)),
+    ]).catch(() => undefined);
     summary = await lookUp();
     if (summary !== undefined) break;
-    if (!host.isNew() && host.clock.now() >= until) throw new LullError('not-found', 'Job not found: no online peer has it.');
+    if (!host.isNew() && host.clock.now() >= until)
+      throw new LullError('not-found', 'Job not found: no online peer has it.');
     await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
   }
   if (summary.away && !isFollowed) await findInRemoteGroups();
@@ -48,8 +58,14 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
 
 /** Resolves with `peer` if it had the job's manifest. */
 async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
-  const signed = valueOf(await bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer }), 'The member does not have the job').body;
-  const inserted = valueOf(await bus.ask(ledgerContract, 'jobs', 'insert', signed), 'The job was refused').body;
+  const signed = valueOf(
+    await bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer }),
+    'The member does not have the job',
+  ).body;
+  const inserted = valueOf(
+    await bus.ask(ledgerContract, 'jobs', 'insert', signed),
+    'The job was refused',
+  ).body;
   if (inserted.job !== job) throw new LullError('not-found', 'The member sent a different job.');
   return peer;
 }

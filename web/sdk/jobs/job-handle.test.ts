@@ -29,11 +29,20 @@ class World extends FakeResults {
     super(items);
     const bus: Bus = {
       ...this.bus,
-      ask: (async (contract: { name: string }, resource: string, verb: string, request: { body?: { kind: string } }, options: never) => {
+      ask: (async (
+        contract: { name: string },
+        resource: string,
+        verb: string,
+        request: { body?: { kind: string } },
+        options: never,
+      ) => {
         switch (`${contract.name} ${resource} ${verb}`) {
           case 'queue records query':
             this.looks++;
-            return success({ body: { records: [{ state: 'claimed', range: [0, 3] }] }, buffers: [] });
+            return success({
+              body: { records: [{ state: 'claimed', range: [0, 3] }] },
+              buffers: [],
+            });
           case 'membership members query':
             return success({ body: { members: this.members }, buffers: [] });
           case 'blocks objects lookup':
@@ -42,11 +51,19 @@ class World extends FakeResults {
             return success({ body: {}, buffers: [] });
           case 'ledger decisions get':
             return success({
-              body: { settingVersion: 0, round: 0, unloadable: this.unloadableSaid, unloadableWhy: 'Theirs: no' },
+              body: {
+                settingVersion: 0,
+                round: 0,
+                unloadable: this.unloadableSaid,
+                unloadableWhy: 'Theirs: no',
+              },
               buffers: [],
             });
           case 'executor evaluations submit':
-            return success({ body: { ok: this.trial === '', message: this.trial, data: null }, buffers: [] });
+            return success({
+              body: { ok: this.trial === '', message: this.trial, data: null },
+              buffers: [],
+            });
           case 'ledger events create':
             if (this.refuses) return failure('too-late', 'Nobody took it.');
             if (request.body?.kind === 'unloadable') {
@@ -58,7 +75,13 @@ class World extends FakeResults {
               return success({ body: {}, buffers: [] });
             }
         }
-        return (this.bus.ask as (...all: unknown[]) => unknown)(contract, resource, verb, request, options);
+        return (this.bus.ask as (...all: unknown[]) => unknown)(
+          contract,
+          resource,
+          verb,
+          request,
+          options,
+        );
       }) as Bus['ask'],
     };
     const host = {
@@ -100,7 +123,8 @@ class World extends FakeResults {
 
 /** Waits one turn of the event loop, so that pending promises settle. */
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
-const valuesOf = (results: readonly Result[]) => results.map((result) => ('value' in result ? result.value : 'failed'));
+const valuesOf = (results: readonly Result[]) =>
+  results.map((result) => ('value' in result ? result.value : 'failed'));
 
 async function collected(results: AsyncIterable<Result>, into: Result[]): Promise<Result[]> {
   for await (const result of results) into.push(result);
@@ -143,7 +167,8 @@ describe('JobHandle', () => {
     const all = collected(world.handle.asCompleted(), seen);
     await settled();
     expect(valuesOf(seen)).toEqual(['a', 'b']);
-    // The same event now covers three items, and then appears again in different spans, accepted by another reader.
+    // The same event now covers three items, and then appears again in different spans, accepted by
+    // another reader.
     world.spans = [];
     world.decide([0, 3], 1, blob);
     world.state('running');
@@ -186,10 +211,13 @@ describe('JobHandle', () => {
   it('retries all failed items, in as many events as needed', async () => {
     const world = new World(2_000);
     const blob = world.blob(0, []);
-    for (let index = 0; index < 2_000; index += 2) world.decide([index, index + 1], index + 1, blob, 'failed');
+    for (let index = 0; index < 2_000; index += 2)
+      world.decide([index, index + 1], index + 1, blob, 'failed');
     await world.handle.retry();
     const rounds = world.settings as { round: { round: number; ranges: [number, number][] } }[];
-    expect(rounds.every(({ round }) => round.round === 1 && round.ranges.length <= failedRangesMax)).toBe(true);
+    expect(
+      rounds.every(({ round }) => round.round === 1 && round.ranges.length <= failedRangesMax),
+    ).toBe(true);
     expect(rounds.flatMap(({ round }) => round.ranges).length).toBe(1_000);
   });
 

@@ -1,4 +1,5 @@
-// The local implementation of `Job`: state and progress from the ledger, result streams, and the submitter's controls.
+// The local implementation of `Job`: state and progress from the ledger, result streams, and the
+// submitter's controls.
 import { jobOptions } from '../../api/job-spec.ts';
 import type { IdentityId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
 import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
@@ -10,7 +11,11 @@ import { cellsOf } from '../../kernel/lib/encoding/table-row.ts';
 import { decodeItemForPython } from '../../kernel/lib/python/item.ts';
 import { decodeForPython, decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
-import { ledgerContract, type DecidedSpan, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type DecidedSpan,
+  type JobSummary,
+} from '../../kernel/protocol/contracts/ledger.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import { failedRangesMax, type EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { reduceSemanticsOf } from '../../kernel/protocol/jobs/job-semantics.ts';
@@ -20,9 +25,19 @@ import { AppendQueue } from './append-queue.ts';
 import { deferred } from '../lib/deferred.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
-import { allResults, allValues, foldValues, throwIfFailedEmpty, throwIfStopped } from '../results/collect.ts';
+import {
+  allResults,
+  allValues,
+  foldValues,
+  throwIfFailedEmpty,
+  throwIfStopped,
+} from '../results/collect.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
-import { readItemInput, type ValueDecoder, type InputPageCache } from '../inputs/read-item-input.ts';
+import {
+  readItemInput,
+  type ValueDecoder,
+  type InputPageCache,
+} from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { CodeLoadCheck } from './code-load-check.ts';
 import { LostResults } from '../results/lost-results.ts';
@@ -37,7 +52,16 @@ import { checkIndices, checkItemRange } from '../argument-checks.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { queryJobStatus } from '../status/job-status.ts';
-import type { Inputs, Job, JobState, Overview, Progress, ReduceOptions, Result, Standing } from '../types.ts';
+import type {
+  Inputs,
+  Job,
+  JobState,
+  Overview,
+  Progress,
+  ReduceOptions,
+  Result,
+  Standing,
+} from '../types.ts';
 import type { Finding } from '../usage-types.ts';
 import { unreadableReason } from '../results/unreadable-reason.ts';
 import { jobFindings } from '../status/findings.ts';
@@ -45,7 +69,10 @@ import { resolveLayersFor } from '../submit/resolve-layers.ts';
 import { settleUsage } from '../status/usage.ts';
 
 const standbyWaitMs = 10_000;
-/** The ledger waits for members and then for other groups, which can exceed the default timeout while they are cut off. */
+/**
+ * The ledger waits for members and then for other groups, which can exceed the default timeout
+ * while they are cut off.
+ */
 const settingTimeoutMs = 30_000;
 const refetchAfterMs = 1_000;
 const unwatchedCountMs = 3_000;
@@ -89,7 +116,10 @@ export class JobHandle implements Job {
     () => this.host.bus(),
     () => this.#id(),
     async (inputs) => {
-      const uploaded = await this.host.upload(inputs, (await this.#loadedSummary()).manifest.expires);
+      const uploaded = await this.host.upload(
+        inputs,
+        (await this.#loadedSummary()).manifest.expires,
+      );
       this.addNotes(uploaded.notes ?? []);
       return uploaded;
     },
@@ -132,8 +162,13 @@ export class JobHandle implements Job {
   }
 
   get reason(): string {
-    if (this.#appendWasTooLate) return 'Input appended in this tab was too late: another tab closed the job first.';
-    return this.#submissionError || this.#summary?.reason || (this.#awaitsHolders ? unreadableReason : this.#statusMessage);
+    if (this.#appendWasTooLate)
+      return 'Input appended in this tab was too late: another tab closed the job first.';
+    return (
+      this.#submissionError ||
+      this.#summary?.reason ||
+      (this.#awaitsHolders ? unreadableReason : this.#statusMessage)
+    );
   }
 
   get open(): boolean {
@@ -147,11 +182,20 @@ export class JobHandle implements Job {
   get progress(): Progress {
     this.#progressWasRead = true;
     const summary = this.#summary;
-    if (summary === undefined) return { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null };
+    if (summary === undefined)
+      return { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null };
     const { items, committed, failed, ratePerSecond } = summary;
     const left = items - committed - failed;
-    const etaSeconds = left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
-    return { items, committed, running: hasEnded(this) ? 0 : Math.min(this.#claimed, left), failed, ratePerSecond, etaSeconds };
+    const etaSeconds =
+      left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
+    return {
+      items,
+      committed,
+      running: hasEnded(this) ? 0 : Math.min(this.#claimed, left),
+      failed,
+      ratePerSecond,
+      etaSeconds,
+    };
   }
 
   /** Call once the manifest is signed, which gives the job its id. */
@@ -188,7 +232,8 @@ export class JobHandle implements Job {
   update(summary: JobSummary): void {
     const before = this.#summary;
     this.#summary = summary;
-    if (before?.tail !== summary.tail || before.open !== summary.open) void this.#appends.check(summary.open);
+    if (before?.tail !== summary.tail || before.open !== summary.open)
+      void this.#appends.check(summary.open);
     this.name = summary.manifest.name;
     if (hasEnded(summary)) this.#done.resolve(summary.state);
     this.#notify();
@@ -221,7 +266,9 @@ export class JobHandle implements Job {
   encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
     return throwIfFailedEmpty(
       this,
-      order === 'completed' ? this.#streams.inCompletionOrder(decodeForPython) : this.#streams.inOrder(decodeForPython),
+      order === 'completed'
+        ? this.#streams.inCompletionOrder(decodeForPython)
+        : this.#streams.inOrder(decodeForPython),
     );
   }
 
@@ -245,8 +292,16 @@ export class JobHandle implements Job {
     if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     const bus = this.host.bus();
     const code = new TextDecoder().decode(await fetchObjectBytes(bus, manifest.reduce));
-    const program = { ...reduceProgram(manifest, code), ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }) };
-    return runReduceStep(bus, program, manifest.args, await allValues(this, options.onProgress, this.encodedResults()));
+    const program = {
+      ...reduceProgram(manifest, code),
+      ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
+    };
+    return runReduceStep(
+      bus,
+      program,
+      manifest.args,
+      await allValues(this, options.onProgress, this.encodedResults()),
+    );
   }
 
   reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
@@ -257,7 +312,8 @@ export class JobHandle implements Job {
     const { manifest } = await this.#loadedSummary();
     const { runtime, code, reduce } = manifest;
     const { seeded, seed } = reduceSemanticsOf(this.#id(), manifest);
-    const textOf = async (id: ObjectId) => new TextDecoder().decode(await fetchObjectBytes(this.host.bus(), id));
+    const textOf = async (id: ObjectId) =>
+      new TextDecoder().decode(await fetchObjectBytes(this.host.bus(), id));
     return {
       runtime,
       code: await textOf(code),
@@ -268,12 +324,17 @@ export class JobHandle implements Job {
 
   async overview(): Promise<Overview> {
     const summary = await this.#loadedSummary();
-    return overviewOf(this.host.bus(), summary, this.#reader(), (peer) => this.host.identityOf(peer));
+    return overviewOf(this.host.bus(), summary, this.#reader(), (peer) =>
+      this.host.identityOf(peer),
+    );
   }
 
   async standing(): Promise<Standing> {
     const { away, home } = await this.#loadedSummary();
-    return { ...(await queryJobStatus(this.host.bus(), this.#id())), ...(away && { homeGroup: groupNameOf(home) }) };
+    return {
+      ...(await queryJobStatus(this.host.bus(), this.#id())),
+      ...(away && { homeGroup: groupNameOf(home) }),
+    };
   }
 
   async findings(): Promise<Finding[]> {
@@ -292,9 +353,16 @@ export class JobHandle implements Job {
   async #inputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
     checkItemRange(from, max);
     const { items, manifest } = await this.#loadedSummary();
-    const indices = Array.from({ length: Math.max(0, Math.min(items, from + max) - from) }, (_, i) => from + i);
+    const indices = Array.from(
+      { length: Math.max(0, Math.min(items, from + max) - from) },
+      (_, i) => from + i,
+    );
     const pages: InputPageCache = new Map();
-    return Promise.all(indices.map((index) => readItemInput(this.host.bus(), this.#id(), manifest, index, pages, decode)));
+    return Promise.all(
+      indices.map((index) =>
+        readItemInput(this.host.bus(), this.#id(), manifest, index, pages, decode),
+      ),
+    );
   }
 
   async cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]> {
@@ -343,7 +411,9 @@ export class JobHandle implements Job {
   async setLayers(given: readonly LayerSpec[]): Promise<void> {
     checkValue('layers', jobOptions.layers, given);
     if (this.#summary?.layers === undefined)
-      throw badInput('The job was submitted without layers, so they cannot be changed. Submit it with layers: [].');
+      throw badInput(
+        'The job was submitted without layers, so they cannot be changed. Submit it with layers: [].',
+      );
     const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, given);
     await this.#writeSetting({ layers });
     await this.#waitUntil((summary) => JSON.stringify(summary.layers) === JSON.stringify(layers));
@@ -359,7 +429,9 @@ export class JobHandle implements Job {
     await this.#requireSubmitter();
     throwIfStopped(this);
     if (!this.open) throw new LullError('job-ended', 'The job is closed.');
-    return this.#appends.append(Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs));
+    return this.#appends.append(
+      Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs),
+    );
   }
 
   async close(): Promise<void> {
@@ -374,37 +446,60 @@ export class JobHandle implements Job {
     const again = new RangeSet();
     for (const { range, outcome } of await this.#reader().spans(0, items)) {
       if (requested !== undefined) {
-        for (let index = range[0]; index < range[1]; index++) if (requested.has(index)) again.add(index, index + 1);
+        for (let index = range[0]; index < range[1]; index++)
+          if (requested.has(index)) again.add(index, index + 1);
       } else if (outcome === 'failed') again.add(...range);
     }
     const ranges = [...again.spans()].map(([first, end]): [number, number] => [first, end]);
     if (ranges.length === 0 && indices?.some((index) => index >= items))
-      throw new LullError('not-found', `No such item: the job has ${items} items, numbered from 0.`);
+      throw new LullError(
+        'not-found',
+        `No such item: the job has ${items} items, numbered from 0.`,
+      );
     if (ranges.length === 0)
-      throw new LullError('not-found', requested === undefined ? 'No item has failed.' : 'None of the listed items has finished yet.');
+      throw new LullError(
+        'not-found',
+        requested === undefined
+          ? 'No item has failed.'
+          : 'None of the listed items has finished yet.',
+      );
     // The ledger chooses the real number of the round.
     const round = 1;
     for (let at = 0; at < ranges.length; at += failedRangesMax)
-      await this.#writeSetting({ round: { round, ranges: ranges.slice(at, at + failedRangesMax) } });
+      await this.#writeSetting({
+        round: { round, ranges: ranges.slice(at, at + failedRangesMax) },
+      });
   }
 
-  /** Counts the items in claimed parts and open leases, less often while the progress is not being read. Called periodically. */
+  /**
+   * Counts the items in claimed parts and open leases, less often while the progress is not being
+   * read. Called periodically.
+   */
   async refreshClaimed(): Promise<void> {
-    if (this.id === '' || !(this.#progressWasRead || this.#listeners.size > 0 || this.host.now() >= this.#countAt) || hasEnded(this))
+    if (
+      this.id === '' ||
+      !(this.#progressWasRead || this.#listeners.size > 0 || this.host.now() >= this.#countAt) ||
+      hasEnded(this)
+    )
       return;
     this.#countAt = this.host.now() + unwatchedCountMs;
     this.#progressWasRead = false;
     const outcome = await this.host.bus().ask(queueContract, 'records', 'query', { job: this.id });
     if (!outcome.ok) return;
-    const parts = outcome.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range);
-    const claimed = countItems(union([...parts, ...(await leasedRanges(this.host.bus(), this.#summary))]));
+    const parts = outcome.value.body.records
+      .filter(({ state }) => state === 'claimed')
+      .map(({ range }) => range);
+    const claimed = countItems(
+      union([...parts, ...(await leasedRanges(this.host.bus(), this.#summary))]),
+    );
     if (claimed === this.#claimed) return;
     this.#claimed = claimed;
     this.#notify();
   }
 
   async confirmUnloadable(): Promise<void> {
-    if (this.#summary !== undefined) await this.#loadCheck.confirm(this.host.bus(), this.#summary, this.host.runsCode);
+    if (this.#summary !== undefined)
+      await this.#loadCheck.confirm(this.host.bus(), this.#summary, this.host.runsCode);
   }
 
   /** The job's holders may have left, so `closable` is checked again. */
@@ -428,7 +523,9 @@ export class JobHandle implements Job {
     this.#closableIsStale = false;
     this.#standbyDeadline ??= this.host.now() + standbyWaitMs;
     try {
-      this.setClosable(await isReplicated(this.host.bus(), summary, this.host.now() < this.#standbyDeadline));
+      this.setClosable(
+        await isReplicated(this.host.bus(), summary, this.host.now() < this.#standbyDeadline),
+      );
     } finally {
       this.#isCheckingClosable = false;
     }
@@ -476,15 +573,28 @@ export class JobHandle implements Job {
     return this.#lost.recompute(this.#summary!, unreadable, this.#submittedHere);
   }
 
-  async #writeSetting(change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): Promise<void> {
+  async #writeSetting(
+    change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>,
+  ): Promise<void> {
     await this.#requireSubmitter();
     // The ledger assigns the real version, and the number of a new round.
     const body: EventBody = { kind: 'setting', version: 1, ...change };
-    const reply = await this.host.bus().ask(ledgerContract, 'events', 'create', { job: this.#id(), body }, { timeoutMs: settingTimeoutMs });
+    const reply = await this.host
+      .bus()
+      .ask(
+        ledgerContract,
+        'events',
+        'create',
+        { job: this.#id(), body },
+        { timeoutMs: settingTimeoutMs },
+      );
     valueOf(reply, 'The change could not be recorded');
   }
 
-  /** Waits until the ledger publishes a change that it has recorded, so that the caller sees it. The wait is bounded, because another tab may have overwritten the change. */
+  /**
+   * Waits until the ledger publishes a change that it has recorded, so that the caller sees it. The
+   * wait is bounded, because another tab may have overwritten the change.
+   */
   async #waitUntil(predicate: (summary: JobSummary) => boolean): Promise<void> {
     for (let tries = 0; tries < 3 && !hasEnded(this) && !predicate(this.#summary!); tries++)
       await this.host.nextChange(2 * jobsPublishEveryMs);

@@ -12,7 +12,10 @@ import { StallMonitor } from '../status/stall-monitor.ts';
 const pollEveryMs = 500;
 
 export class JobRegistry {
-  /** Handles of jobs that are being submitted, by manifest nonce, because the ledger may publish a job before this page knows its id. */
+  /**
+   * Handles of jobs that are being submitted, by manifest nonce, because the ledger may publish a
+   * job before this page knows its id.
+   */
   readonly submitting = new Map<string, JobHandle>();
   readonly outdatedDonors: OutdatedDonors;
   readonly #stalls: StallMonitor;
@@ -35,7 +38,9 @@ export class JobRegistry {
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
       upload: (inputs, expires) =>
-        kernel.retryOnRestart(() => uploadInputs({ bus: bus(), codec: host.codec, expires, signal: undefined }, inputs)),
+        kernel.retryOnRestart(() =>
+          uploadInputs({ bus: bus(), codec: host.codec, expires, signal: undefined }, inputs),
+        ),
       identityOf: (peer) => kernel.members.find((member) => member.peer === peer)?.identity ?? '',
     };
   }
@@ -52,7 +57,9 @@ export class JobRegistry {
       this.replaceSummaries(jobs);
       for (const wake of this.#waiters) wake();
     });
-    bus.watch(ledgerContract, 'decided', ({ job, ranges }) => this.#handles.get(job)?.decided(ranges));
+    bus.watch(ledgerContract, 'decided', ({ job, ranges }) =>
+      this.#handles.get(job)?.decided(ranges),
+    );
   }
 
   /** Refreshes what the kernel does not publish, immediately and then for the life of the page. */
@@ -65,7 +72,8 @@ export class JobRegistry {
     }
     const watched = [...this.#handles.keys()].flatMap((id) => this.#summaries.get(id) ?? []);
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
-    for (const { id, partial } of watched) if (partial) void host.bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
+    for (const { id, partial } of watched)
+      if (partial) void host.bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
     void this.outdatedDonors.refresh(watched, this.kernel.members);
     void this.#stalls.refresh(watched, host.clock.now());
     host.clock.after(pollEveryMs, () => this.poll());
@@ -94,7 +102,9 @@ export class JobRegistry {
   }
 
   ownSummaries(): JobSummary[] {
-    return [...this.#summaries.values()].filter(({ manifest }) => manifest.submitter === this.host.bus().self.identity);
+    return [...this.#summaries.values()].filter(
+      ({ manifest }) => manifest.submitter === this.host.bus().self.identity,
+    );
   }
 
   addSummary(summary: JobSummary): void {
@@ -122,7 +132,8 @@ export class JobRegistry {
   handleOf(summary: JobSummary): JobHandle {
     const { submitter, nonce, name, createdAt } = summary.manifest;
     const existing =
-      this.#handles.get(summary.id) ?? (submitter === this.host.bus().self.identity ? this.submitting.get(nonce) : undefined);
+      this.#handles.get(summary.id) ??
+      (submitter === this.host.bus().self.identity ? this.submitting.get(nonce) : undefined);
     if (existing !== undefined) return existing;
     const handle = new JobHandle(this.#jobHost, summary.id, name, createdAt);
     this.#handles.set(summary.id, handle);
@@ -135,12 +146,19 @@ export class JobRegistry {
   get(id: JobId): JobHandle | undefined {
     // The ledger may not have published a job that was just submitted.
     const summary = this.#summaries.get(id);
-    return summary === undefined || summary.partial ? this.#handles.get(id) : this.handleOf(summary);
+    return summary === undefined || summary.partial
+      ? this.#handles.get(id)
+      : this.handleOf(summary);
   }
 
-  /** Passes the summary to the job's handle, if it has one, with the reasons that only this page can supply. */
+  /**
+   * Passes the summary to the job's handle, if it has one, with the reasons that only this page can
+   * supply.
+   */
   updateHandle(summary: JobSummary): void {
-    this.#handles.get(summary.id)?.update(this.#stalls.explain(this.outdatedDonors.explain(summary)));
+    this.#handles
+      .get(summary.id)
+      ?.update(this.#stalls.explain(this.outdatedDonors.explain(summary)));
   }
 
   #updateHandles(): void {

@@ -6,11 +6,18 @@ import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 const items = 200;
 const quick = (index: number) => ({ ms: 20, value: index * 2 });
 
-/** A full group that ran a job whose submitter has left, and another group with a browser of the same identity. */
+/**
+ * A full group that ran a job whose submitter has left, and another group with a browser of the
+ * same identity.
+ */
 async function placedElsewhere(seed: string) {
   const group = new TestGroup({ seed, script: quick, directory: { groupPeersMax: 4 } });
   const submitter = await group.start('submitter');
-  const near = [await group.start('near 0'), await group.start('near 1'), await group.start('near 2')];
+  const near = [
+    await group.start('near 0'),
+    await group.start('near 1'),
+    await group.start('near 2'),
+  ];
   await group.joined([submitter, ...near], 0);
   const far = await group.start('far');
   const elsewhere = await group.start('elsewhere', { identityOf: 'submitter' });
@@ -35,9 +42,9 @@ it('an identity that returns to another group finds its job and all its results'
   follow(elsewhere);
   await group.clock.until(() => knows(elsewhere), 20_000, 'the job found');
   expect((await group.ended(elsewhere, job, 20_000)).state).toBe('done');
-  expect((await group.results(elsewhere, job)).map((bytes) => decodeValue(bytes as Uint8Array))).toEqual(
-    Array.from({ length: items }, (_, index) => index * 2),
-  );
+  expect(
+    (await group.results(elsewhere, job)).map((bytes) => decodeValue(bytes as Uint8Array)),
+  ).toEqual(Array.from({ length: items }, (_, index) => index * 2));
   expect([elsewhere, far].flatMap(({ bugs }) => bugs)).toEqual([]);
 });
 

@@ -1,4 +1,6 @@
-// Finds this identity's jobs in remote groups. A user who returns days later, or from another machine, may be placed in a different group. The ledger looks the jobs up through the tracker and keeps them in sync with their home groups.
+// Finds this identity's jobs in remote groups. A user who returns days later, or from another
+// machine, may be placed in a different group. The ledger looks the jobs up through the tracker and
+// keeps them in sync with their home groups.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
@@ -14,7 +16,13 @@ export function followRemoteGroupJobs(bus: Bus, clock: Clock): Cancel {
   let isSearching = false;
   const search = async (): Promise<void> => {
     isSearching = true;
-    await bus.ask(ledgerContract, 'finds', 'query', { submitter: bus.self.identity }, { timeoutMs: 20_000 });
+    await bus.ask(
+      ledgerContract,
+      'finds',
+      'query',
+      { submitter: bus.self.identity },
+      { timeoutMs: 20_000 },
+    );
     isSearching = false;
   };
   return bus.watch(groupsContract, 'view', ({ neighbours }) => {

@@ -9,10 +9,14 @@ export class CallSemaphore {
 
   constructor(private readonly permits: number) {}
 
-  /** Acquires a permit, and resolves with the function that releases it. @throws LullError 'overloaded' if the queue is full */
+  /**
+   * Acquires a permit, and resolves with the function that releases it.
+   * @throws LullError 'overloaded' if the queue is full
+   */
   async acquire(): Promise<() => void> {
     if (this.#active >= this.permits) {
-      if (this.#waiting.length >= waitingMax) throw new LullError('overloaded', `Over ${waitingMax} calls are queued.`);
+      if (this.#waiting.length >= waitingMax)
+        throw new LullError('overloaded', `Over ${waitingMax} calls are queued.`);
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     } else this.#active++;
     let isReleased = false;
@@ -26,7 +30,10 @@ export class CallSemaphore {
     };
   }
 
-  /** Runs `work` while holding a permit. @throws what `work` throws; LullError 'overloaded' if the queue is full */
+  /**
+   * Runs `work` while holding a permit.
+   * @throws what `work` throws; LullError 'overloaded' if the queue is full
+   */
   async run<T>(work: () => Promise<T>): Promise<T> {
     const release = await this.acquire();
     try {

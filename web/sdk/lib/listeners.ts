@@ -1,7 +1,10 @@
 // A set of change listeners.
 import { badInput } from '../errors.ts';
 
-/** An error thrown by one listener is reported as an uncaught error of the page, and the other listeners still run. */
+/**
+ * An error thrown by one listener is reported as an uncaught error of the page, and the other
+ * listeners still run.
+ */
 export class Listeners {
   readonly #all = new Set<() => void>();
 

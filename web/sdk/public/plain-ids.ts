@@ -1,5 +1,5 @@
-// Replaces kernel/lib/ids.ts in the published types: users pass ids on as they got them, from URLs and files too, so brands would only get
-// in their way.
+// Replaces kernel/lib/ids.ts in the published types: users pass ids on as they got them, from URLs
+// and files too, so brands would only get in their way.
 
 /** 64 hex digits. */
 export type IdentityId = string;

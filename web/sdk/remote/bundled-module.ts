@@ -12,7 +12,13 @@ export async function bundledModule(entry: URL, mode = 'production'): Promise<st
     logLevel: 'error',
     mode,
     plugins: [recordPackages()],
-    build: { write: false, target: 'es2022', minify: true, modulePreload: false, lib: { entry: fileURLToPath(entry), formats: ['es'] } },
+    build: {
+      write: false,
+      target: 'es2022',
+      minify: true,
+      modulePreload: false,
+      lib: { entry: fileURLToPath(entry), formats: ['es'] },
+    },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];
   const chunks = bundle !== undefined && 'output' in bundle ? bundle.output : [];

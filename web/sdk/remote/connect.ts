@@ -11,17 +11,28 @@ import { createPortConnection } from './remote-net.ts';
 const timeoutMsDefault = 20_000;
 const secretForm = /^[0-9a-f]{64}$/;
 
-/** Cached by site, identity and network, so that rerunning a notebook cell reuses the connection. */
+/**
+ * Cached by site, identity and network, so that rerunning a notebook cell reuses the connection.
+ */
 const open = new Map<string, Promise<Net>>();
 
-/** Connects this page to the network of the site at `url` (default: the site that served this module). On another origin, the browser stores a separate identity for the embedding site, unless `options.identity` supplies one. On the site itself, this uses `globalThis.lull`. An invite link connects to its private network. @throws LullError 'bad-input' for an invalid URL; 'unreachable' if the site does not respond in time; 'refused' if the browser lacks a required feature */
+/**
+ * Connects this page to the network of the site at `url` (default: the site that served this
+ * module). On another origin, the browser stores a separate identity for the embedding site, unless
+ * `options.identity` supplies one. On the site itself, this uses `globalThis.lull`. An invite link
+ * connects to its private network.
+ * @throws LullError 'bad-input' for an invalid URL; 'unreachable' if the site does not respond in
+ * time; 'refused' if the browser lacks a required feature
+ */
 export async function connect(url?: string | URL, options?: ConnectOptions): Promise<Net> {
-  if (typeof document === 'undefined') throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
+  if (typeof document === 'undefined')
+    throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
   const { site, network } = addressOf(url);
   checkOptions(options);
   const { identity = null, signal, timeoutMs = timeoutMsDefault } = options ?? {};
   if (!(timeoutMs > 0)) throw badInput('"timeoutMs" must be a positive number.');
-  if (identity !== null && !secretForm.test(identity)) throw badInput('"identity" must be 64 hex digits.');
+  if (identity !== null && !secretForm.test(identity))
+    throw badInput('"identity" must be 64 hex digits.');
   throwIfAborted(signal);
   if (site === location.origin && identity === null && network === null && 'lull' in globalThis)
     return connectLocally((globalThis as unknown as { lull: Lull }).lull);
@@ -47,8 +58,12 @@ interface Address {
 function addressOf(url: string | URL | undefined): Address {
   let parsed: URL | undefined;
   try {
-    // Only absolute paths get a base URL; otherwise "lull.example" would resolve to a page of this site.
-    parsed = new URL(url ?? import.meta.url, typeof url === 'string' && url.startsWith('/') ? document.baseURI : undefined);
+    // Only absolute paths get a base URL; otherwise "lull.example" would resolve to a page of this
+    // site.
+    parsed = new URL(
+      url ?? import.meta.url,
+      typeof url === 'string' && url.startsWith('/') ? document.baseURI : undefined,
+    );
   } catch {
     // Reported below.
   }
@@ -61,14 +76,20 @@ function addressOf(url: string | URL | undefined): Address {
   return { site: parsed.origin, network: invite?.key ?? null };
 }
 
-/** On the site's own pages, the connection is the page's `lull`, with the user's identity and full rights. */
+/**
+ * On the site's own pages, the connection is the page's `lull`, with the user's identity and full
+ * rights.
+ */
 async function connectLocally(lull: Lull): Promise<Net> {
   await lull.ready;
   const more = {
     site: location.origin,
     encodedValues: true,
     kept: true,
-    exportIdentity: () => Promise.reject(new LullError('refused', "The site's own identity is exported on its Settings page.")),
+    exportIdentity: () =>
+      Promise.reject(
+        new LullError('refused', "The site's own identity is exported on its Settings page."),
+      ),
     close: () => undefined,
   };
   return Object.assign(Object.create(lull) as Lull, more);
@@ -80,7 +101,10 @@ interface FrameOptions extends Address {
   readonly timeoutMs: number;
 }
 
-function connectThroughFrame({ site, identity, network, signal, timeoutMs }: FrameOptions, onEnd: () => void): Promise<Net> {
+function connectThroughFrame(
+  { site, identity, network, signal, timeoutMs }: FrameOptions,
+  onEnd: () => void,
+): Promise<Net> {
   return new Promise((resolve, reject) => {
     const frame = hiddenFrame(`${site}/embed`);
     const stopListening = new AbortController();
@@ -102,13 +126,27 @@ function connectThroughFrame({ site, identity, network, signal, timeoutMs }: Fra
       const hint = answered ? '' : ' Check the URL, and the frame-src policy of this page.';
       giveUp(new LullError('unreachable', `${site} ${problem}.${hint}`));
     }, timeoutMs);
-    signal?.addEventListener('abort', () => giveUp(abortedError()), { signal: stopListening.signal });
+    signal?.addEventListener('abort', () => giveUp(abortedError()), {
+      signal: stopListening.signal,
+    });
     window.addEventListener(
       'message',
       ({ source, origin, data }: MessageEvent<Partial<WindowMessage> | null>) => {
-        if (end !== undefined || source === null || source !== frame.contentWindow || origin !== site || data?.lull !== 'up') return;
+        if (
+          end !== undefined ||
+          source === null ||
+          source !== frame.contentWindow ||
+          origin !== site ||
+          data?.lull !== 'up'
+        )
+          return;
         if (data.version !== portVersion) {
-          fail(new LullError('unreachable', `${site} runs a different version of Lull: import ${site}/sdk.js.`));
+          fail(
+            new LullError(
+              'unreachable',
+              `${site} runs a different version of Lull: import ${site}/sdk.js.`,
+            ),
+          );
           return;
         }
         const { port1, port2 } = new MessageChannel();
@@ -120,7 +158,11 @@ function connectThroughFrame({ site, identity, network, signal, timeoutMs }: Fra
           },
         });
         end = connection.end;
-        frame.contentWindow?.postMessage({ lull: 'open', version: portVersion, identity, network } satisfies WindowMessage, site, [port2]);
+        frame.contentWindow?.postMessage(
+          { lull: 'open', version: portVersion, identity, network } satisfies WindowMessage,
+          site,
+          [port2],
+        );
         connection.up.finally(settled).then(() => resolve(connection.net), reject);
       },
       { signal: stopListening.signal },

@@ -14,7 +14,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const types = await sdkTypes();
 const documented = readFileSync(path.join(root, 'docs/sdk.md'), 'utf8');
-const source = (file: string) => JSON.stringify(path.relative(folder, path.join(root, 'web/sdk', file)).replaceAll('\\', '/'));
+const source = (file: string) =>
+  JSON.stringify(path.relative(folder, path.join(root, 'web/sdk', file)).replaceAll('\\', '/'));
 
 /** Programs to compile against the types. */
 const programs = {
@@ -62,7 +63,9 @@ const programs = {
     declare const made: typeof connect;
     export const shown: typeof told.connect = made;
   `,
-  documented: [...documented.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code).join('\n'),
+  documented: [...documented.matchAll(/^```ts\n([\s\S]*?)^```$/gm)]
+    .map(([, code]) => code)
+    .join('\n'),
 };
 /** The compiler's diagnostics for each program. */
 const complaints: Record<string, string> = {};
@@ -71,12 +74,27 @@ beforeAll(() => {
   writeFileSync(path.join(folder, 'sdk.d.ts'), types);
   writeFileSync(path.join(folder, 'sdk.js'), '');
   writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
-  for (const [name, program] of Object.entries(programs)) writeFileSync(path.join(folder, `${name}.ts`), `${program}\nexport {};\n`);
-  const flags = '--noEmit --strict --exactOptionalPropertyTypes --target ES2023 --module ESNext --moduleResolution Bundler'.split(' ');
-  const args = [...flags, '--lib', 'ES2023,DOM,DOM.Iterable', '--allowImportingTsExtensions', '--ignoreConfig', '--types', 'node'];
+  for (const [name, program] of Object.entries(programs))
+    writeFileSync(path.join(folder, `${name}.ts`), `${program}\nexport {};\n`);
+  const flags =
+    '--noEmit --strict --exactOptionalPropertyTypes --target ES2023 --module ESNext --moduleResolution Bundler'.split(
+      ' ',
+    );
+  const args = [
+    ...flags,
+    '--lib',
+    'ES2023,DOM,DOM.Iterable',
+    '--allowImportingTsExtensions',
+    '--ignoreConfig',
+    '--types',
+    'node',
+  ];
   const files = Object.keys(programs).map((name) => path.join(folder, `${name}.ts`));
   const compiler = path.join(root, 'node_modules/typescript/bin/tsc');
-  const { stdout } = spawnSync(process.execPath, [compiler, ...args, ...files], { cwd: folder, encoding: 'utf8' });
+  const { stdout } = spawnSync(process.execPath, [compiler, ...args, ...files], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
   for (const line of stdout.split('\n')) {
     const name = /^(?:.*\/)?(\w+)\.ts\(/.exec(line)?.[1] ?? 'elsewhere';
     if (line.trim() !== '') complaints[name] = `${complaints[name] ?? ''}${line}\n`;
@@ -88,7 +106,8 @@ it('imports nothing', () => {
 });
 
 it('exports the names that programs import, with their comments', () => {
-  const names = `Amounts App AppCode AppCopy AppInfo AppMethod AppMethods AppSettings AppSource Apps CallTask ColumnType CommandResult
+  const names =
+    `Amounts App AppCode AppCopy AppInfo AppMethod AppMethods AppSettings AppSource Apps CallTask ColumnType CommandResult
     ConnectOptions Constraint Contributor FaultCode Finding GetOptions GroupInfo HostOptions IdentityId Inputs ItemError
     ItemFailure Job JobId JobMethod JobMethods JobSpec JobState Journey Layer Limits Lull LullError LullErrorCode Member
     MemberStanding MemberState Metrics Net ObjectId ObjectRef OnCall Overview PeerId PeerInfo Progress PutOptions
@@ -134,15 +153,23 @@ it.each([
   'GetOptions',
   'ReduceOptions',
 ])('docs/sdk.md names all of %s', (name) => {
-  const body = new RegExp(`^(?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(types)?.[1];
-  const members = [...body!.matchAll(/^ {2}(?:readonly )?(\w+)[?(<:]/gm)].map(([, member]) => member!);
+  const body = new RegExp(`^(?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(
+    types,
+  )?.[1];
+  const members = [...body!.matchAll(/^ {2}(?:readonly )?(\w+)[?(<:]/gm)].map(
+    ([, member]) => member!,
+  );
   expect(members.length).toBeGreaterThan(0);
-  expect(members.filter((member) => !new RegExp(`\`[^\`\n]*\\b${member}\\b|^.*\\.${member}\\(`, 'm').test(documented))).toEqual([]);
+  expect(
+    members.filter(
+      (member) => !new RegExp(`\`[^\`\n]*\\b${member}\\b|^.*\\.${member}\\(`, 'm').test(documented),
+    ),
+  ).toEqual([]);
 });
 
 it('docs/sdk.md names every error code', () => {
-  const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(([, union]) =>
-    [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
+  const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(
+    ([, union]) => [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
   );
   expect(codes.length).toBeGreaterThan(10);
   expect(codes.filter((code) => !documented.includes(`\`${code}\``))).toEqual([]);

@@ -2,7 +2,10 @@
 import type { Lull } from '../types.ts';
 
 export interface ConnectOptions {
-  /** A secret from `exportIdentity`, to use instead of the embedding site's identity. It is not stored, so pass it each time. */
+  /**
+   * A secret from `exportIdentity`, to use instead of the embedding site's identity. It is not
+   * stored, so pass it each time.
+   */
   readonly identity?: string;
   /** Aborts the attempt to connect. Has no effect on an established connection. */
   readonly signal?: AbortSignal;
@@ -11,17 +14,23 @@ export interface ConnectOptions {
 }
 
 /**
- * A connection to the network of a site, from a page of any origin. `donate` rejects with code 'refused': a page that embeds Lull may
- * submit and read jobs of its own identity, host and call apps, and nothing else.
+ * A connection to the network of a site, from a page of any origin. `donate` rejects with code
+ * 'refused': a page that embeds Lull may submit and read jobs of its own identity, host and call
+ * apps, and nothing else.
  */
 export interface Net extends Lull {
   /** The site's origin. */
   readonly site: string;
   /** Whether jobs have `encodedResults`. Absent in older releases. */
   readonly encodedValues?: boolean;
-  /** Whether the identity, and so its jobs, survive a reload. False if the browser gives embedded pages no persistent storage. */
+  /**
+   * Whether the identity, and so its jobs, survive a reload. False if the browser gives embedded
+   * pages no persistent storage.
+   */
   readonly kept: boolean;
-  /** The secret of this identity, 64 hex digits. Anybody who has it controls the identity's jobs. */
+  /**
+   * The secret of this identity, 64 hex digits. Anybody who has it controls the identity's jobs.
+   */
   exportIdentity(): Promise<string>;
   /** Ends the connection. Submitted jobs keep running; pending calls reject with code 'aborted'. */
   close(): void;

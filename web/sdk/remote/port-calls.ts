@@ -1,4 +1,5 @@
-// The RPC client of the port protocol: calls, result streams and keep-alive pings. All pending calls reject when the connection ends.
+// The RPC client of the port protocol: calls, result streams and keep-alive pings. All pending
+// calls reject when the connection ends.
 import type { JobMethod } from '../../api/job-methods.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../types.ts';
@@ -21,7 +22,10 @@ import { CallSemaphore } from '../lib/call-semaphore.ts';
 /** The subset of MessagePort that is used. */
 export interface Port {
   postMessage(message: unknown): void;
-  addEventListener(type: 'message' | 'messageerror' | 'close', listener: (event: { readonly data?: unknown }) => void): void;
+  addEventListener(
+    type: 'message' | 'messageerror' | 'close',
+    listener: (event: { readonly data?: unknown }) => void,
+  ): void;
   start(): void;
   close(): void;
 }
@@ -78,11 +82,22 @@ export class PortCalls {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 
-  /** @throws LullError: the host's fault; 'unreachable' if the host is gone; 'bad-input' if an argument cannot be cloned */
-  async call(method: JobMethod | NetMethod, args: readonly unknown[], options: CallOptions = {}): Promise<unknown> {
+  /**
+   * @throws LullError: the host's fault; 'unreachable' if the host is gone; 'bad-input' if an
+   * argument cannot be cloned
+   */
+  async call(
+    method: JobMethod | NetMethod,
+    args: readonly unknown[],
+    options: CallOptions = {},
+  ): Promise<unknown> {
     const { job = null, signal } = options;
     throwIfAborted(signal);
-    if (!this.supports(method)) throw new LullError('not-built', `The site runs an older version of Lull, which has no ${method}().`);
+    if (!this.supports(method))
+      throw new LullError(
+        'not-built',
+        `The site runs an older version of Lull, which has no ${method}().`,
+      );
     const release = await this.#calls.acquire();
     const id = this.#next++;
     const abort = () => this.#send({ t: 'abort', id });
@@ -100,7 +115,8 @@ export class PortCalls {
   async *results(job: JobKey, order: ResultOrder): AsyncGenerator<Result, void> {
     const release = await this.#streams.acquire();
     const id = this.#next++;
-    const pull = () => this.#request(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
+    const pull = () =>
+      this.#request(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
     try {
       this.#send({ t: 'open', id, job, order });
       let ahead = pull();
@@ -144,7 +160,12 @@ export class PortCalls {
         this.port.postMessage(message);
       } catch (error) {
         this.#pending.delete(id);
-        reject(badInput(`An argument cannot be sent: ${error instanceof Error ? error.message : String(error)}.`, { cause: error }));
+        reject(
+          badInput(
+            `An argument cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+            { cause: error },
+          ),
+        );
       }
     });
   }
@@ -169,9 +190,14 @@ export class PortCalls {
       case 'answer':
         return this.#take(message.id)?.resolve(message.value);
       case 'results':
-        return this.#take(message.id)?.resolve({ results: message.results, over: message.over } satisfies Batch);
+        return this.#take(message.id)?.resolve({
+          results: message.results,
+          over: message.over,
+        } satisfies Batch);
       case 'fault':
-        return this.#take(message.id)?.reject(new LullError(message.fault.code, message.fault.message));
+        return this.#take(message.id)?.reject(
+          new LullError(message.fault.code, message.fault.message),
+        );
       case 'progress':
         return this.#pending.get(message.id)?.options.onProgress?.(message.done, message.all);
       case 'status':
@@ -187,11 +213,18 @@ export class PortCalls {
     return waiting;
   }
 
-  /** Counts missed pings rather than elapsed time, so that a page that was frozen does not declare the host dead. */
+  /**
+   * Counts missed pings rather than elapsed time, so that a page that was frozen does not declare
+   * the host dead.
+   */
   #checkAlive(): void {
     if (this.#pinged - this.#ponged >= pingsMissedMax) return this.end(connectionLost());
     this.#send({ t: 'ping', n: ++this.#pinged });
   }
 }
 
-const connectionLost = () => new LullError('unreachable', 'Lost the connection to the site: its frame was removed or crashed.');
+const connectionLost = () =>
+  new LullError(
+    'unreachable',
+    'Lost the connection to the site: its frame was removed or crashed.',
+  );

@@ -1,4 +1,5 @@
-// The messages between a page of another origin (connect.ts) and the site's /embed frame (web/embed/).
+// The messages between a page of another origin (connect.ts) and the site's /embed frame
+// (web/embed/).
 //
 //   page                                   /embed, in a hidden frame
 //    |  <-- window message: 'up'                |   any origin may read it
@@ -7,7 +8,8 @@
 //    |  === 'call', 'open', 'pull', ... ==>     |
 //    |  <== 'answer', 'fault', 'results', 'state', ...
 //
-// Values travel by structured clone. The site does not trust the page: web/embed/request-schemas.ts validates every message.
+// Values travel by structured clone. The site does not trust the page: web/embed/request-schemas.ts
+// validates every message.
 import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
@@ -27,8 +29,16 @@ export const pingsMissedMax = 3;
 
 export type WindowMessage =
   | { readonly lull: 'up'; readonly version: number }
-  /** `identity`: a secret of 64 hex digits, or null for the embedding site's own identity. `network`: the key of a private network, also 64 hex digits, or null for the public one. */
-  | { readonly lull: 'open'; readonly version: number; readonly identity: string | null; readonly network: string | null };
+  /**
+   * `identity`: a secret of 64 hex digits, or null for the embedding site's own identity.
+   * `network`: the key of a private network, also 64 hex digits, or null for the public one.
+   */
+  | {
+      readonly lull: 'open';
+      readonly version: number;
+      readonly identity: string | null;
+      readonly network: string | null;
+    };
 
 /** The page's own number for a job that this connection started; the job's id for any other. */
 export type JobKey = number | string;
@@ -38,7 +48,10 @@ export interface SentList {
   readonly list: number;
 }
 
-/** The methods of jobs and apps are in web/api. An app's method is sent as 'app', with the app, the method and its arguments. */
+/**
+ * The methods of jobs and apps are in web/api. An app's method is sent as 'app', with the app, the
+ * method and its arguments.
+ */
 export const netMethods = [
   'start',
   'values',
@@ -54,10 +67,21 @@ export const netMethods = [
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
 
-/** A frame that does not list its methods may lack these, and ends the connection if one is called. */
-export const laterMethods: readonly string[] = ['encodedInputs', 'cells', 'findApps', 'findJobs', 'encoded-completed'];
+/**
+ * A frame that does not list its methods may lack these, and ends the connection if one is called.
+ */
+export const laterMethods: readonly string[] = [
+  'encodedInputs',
+  'cells',
+  'findApps',
+  'findJobs',
+  'encoded-completed',
+];
 
-/** The last two are those of `Job.encodedResults`. A frame that has 'encoded-completed' lists it among its methods. */
+/**
+ * The last two are those of `Job.encodedResults`. A frame that has 'encoded-completed' lists it
+ * among its methods.
+ */
 export type ResultOrder = 'input' | 'completed' | 'encoded' | 'encoded-completed';
 
 export type ToHost =
@@ -71,7 +95,10 @@ export type ToHost =
     }
   | { readonly t: 'abort'; readonly id: number }
   | { readonly t: 'open'; readonly id: number; readonly job: JobKey; readonly order: ResultOrder }
-  /** Requests the next results of an open stream: at most `max`, and at least one unless the stream has ended. */
+  /**
+   * Requests the next results of an open stream: at most `max`, and at least one unless the stream
+   * has ended.
+   */
   | { readonly t: 'pull'; readonly id: number; readonly max: number }
   | { readonly t: 'shut'; readonly id: number }
   /** The job has subscribers, so the host should also report how many of its items are running. */
@@ -115,12 +142,25 @@ export interface StateUpdate {
 }
 
 export type ToPage =
-  /** `kept`: the identity outlives this visit. `methods`: those that the frame supports; older frames omit it. */
-  | { readonly t: 'up'; readonly kept: boolean; readonly state: StateUpdate; readonly methods?: readonly string[] }
+  /**
+   * `kept`: the identity outlives this visit. `methods`: those that the frame supports; older
+   * frames omit it.
+   */
+  | {
+      readonly t: 'up';
+      readonly kept: boolean;
+      readonly state: StateUpdate;
+      readonly methods?: readonly string[];
+    }
   | { readonly t: 'refused'; readonly fault: WireFault }
   | { readonly t: 'answer'; readonly id: number; readonly value: unknown }
   | { readonly t: 'fault'; readonly id: number; readonly fault: WireFault }
-  | { readonly t: 'results'; readonly id: number; readonly results: readonly Result[]; readonly over: boolean }
+  | {
+      readonly t: 'results';
+      readonly id: number;
+      readonly results: readonly Result[];
+      readonly over: boolean;
+    }
   | { readonly t: 'progress'; readonly id: number; readonly done: number; readonly all: number }
   | { readonly t: 'status'; readonly id: number; readonly sentence: string }
   | { readonly t: 'state'; readonly state: StateUpdate }

@@ -1,4 +1,5 @@
-// Runs a reduce step in a Worker of the embedding page: it is that page's own code, and must not block its thread.
+// Runs a reduce step in a Worker of the embedding page: it is that page's own code, and must not
+// block its thread.
 import { itemRandom } from '../../../worker/item/random.ts';
 import { seedGlobals } from '../../../worker/item/seeded-globals.ts';
 import { pinLocaleAndTimeZone } from '../../kernel/lib/jobs/pin-locale.ts';
@@ -23,26 +24,45 @@ onmessage = async ({ data: { code, values, args, seed } }) => {
   }
 };`;
 
-const urlOf = (script: string) => URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
+const urlOf = (script: string) =>
+  URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
 
-/** @throws LullError 'bad-input' if the step fails, 'refused' if the page may not start a Worker, 'too-late' after ten minutes */
-export async function runReduce({ args }: Pick<Job, 'args'>, code: string, values: readonly unknown[], seed?: string): Promise<unknown> {
+/**
+ * @throws LullError 'bad-input' if the step fails, 'refused' if the page may not start a Worker,
+ * 'too-late' after ten minutes
+ */
+export async function runReduce(
+  { args }: Pick<Job, 'args'>,
+  code: string,
+  values: readonly unknown[],
+  seed?: string,
+): Promise<unknown> {
   const urls = [urlOf(reduceWorkerScript), urlOf(code)] as const;
   let running: Worker | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
     return await new Promise((resolve, reject) => {
       const refused = () =>
-        reject(new LullError('refused', "This page's policy blocks the blob: Worker of the reduce step. Use reduce(fn, initial)."));
+        reject(
+          new LullError(
+            'refused',
+            "This page's policy blocks the blob: Worker of the reduce step. Use reduce(fn, initial).",
+          ),
+        );
       try {
         running = new Worker(urls[0], { type: 'module', name: 'lull-reduce' });
       } catch {
         return refused();
       }
-      timer = setTimeout(() => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')), reduceMsMax);
+      timer = setTimeout(
+        () => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')),
+        reduceMsMax,
+      );
       running.onerror = refused;
       running.onmessageerror = () => reject(badInput('The reduced value cannot be cloned.'));
-      running.onmessage = ({ data }: MessageEvent<{ ok: true; value: unknown } | { ok: false; message: string }>) =>
+      running.onmessage = ({
+        data,
+      }: MessageEvent<{ ok: true; value: unknown } | { ok: false; message: string }>) =>
         data.ok ? resolve(data.value) : reject(badInput(`The reduce step failed: ${data.message}`));
       running.postMessage({ code: urls[1], values, args, seed });
     });

@@ -1,4 +1,5 @@
-// The apps API over a port. Functions are serialised here; the site's frame validates and does everything else.
+// The apps API over a port. Functions are serialised here; the site's frame validates and does
+// everything else.
 import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { appSourceOf } from '../apps/app-source.ts';
@@ -10,7 +11,10 @@ import { checkOptions } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';
 
 /** `take` receives the list of apps from each state update. */
-export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: readonly AppInfo[]): void } {
+export function remoteApps(calls: PortCalls): {
+  readonly apps: Apps;
+  take(told: readonly AppInfo[]): void;
+} {
   let infos: readonly AppInfo[] = [];
   const listeners = new Set<(apps: AppInfo[]) => void>();
   const alive = () => infos.filter(({ ended }) => !ended);
@@ -19,8 +23,11 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
     if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
     checkOptions(options);
     const target = { id, credential: options?.credential };
-    const request = (method: AppMethod, args: readonly unknown[], onStatus?: HostOptions['onStatus']) =>
-      calls.call('app', [target, method, args], { onStatus });
+    const request = (
+      method: AppMethod,
+      args: readonly unknown[],
+      onStatus?: HostOptions['onStatus'],
+    ) => calls.call('app', [target, method, args], { onStatus });
     const forwarded = Object.fromEntries(
       (Object.keys(appMethods) as AppMethod[]).map((method) => {
         const { arity: length = 0 } = appMethods[method];
@@ -41,16 +48,23 @@ export function remoteApps(calls: PortCalls): { readonly apps: Apps; take(told: 
         return infos.find((each) => each.id === id);
       },
       stream: (values) => pipelineCalls(forwarded.call, values),
-      upgrade: async (code, given) => request('upgrade', sendable(code, given), given?.onStatus) as ReturnType<App['upgrade']>,
+      upgrade: async (code, given) =>
+        request('upgrade', sendable(code, given), given?.onStatus) as ReturnType<App['upgrade']>,
     };
   };
 
   return {
     apps: {
-      host: async (code, given) => app((await calls.call('host', sendable(code, given), { onStatus: given?.onStatus })) as string),
+      host: async (code, given) =>
+        app(
+          (await calls.call('host', sendable(code, given), {
+            onStatus: given?.onStatus,
+          })) as string,
+        ),
       app,
       apps: alive,
-      findApps: async () => (calls.supports('findApps') ? (calls.call('findApps', []) as Promise<AppInfo[]>) : alive()),
+      findApps: async () =>
+        calls.supports('findApps') ? (calls.call('findApps', []) as Promise<AppInfo[]>) : alive(),
       onApps(listener) {
         listener(alive());
         listeners.add(listener);

@@ -1,4 +1,5 @@
-// `Job` over a port: properties come from snapshots that the site's frame sends, and methods are forwarded to it.
+// `Job` over a port: properties come from snapshots that the site's frame sends, and methods are
+// forwarded to it.
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { deferred } from '../lib/deferred.ts';
@@ -12,16 +13,26 @@ import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 
-/** Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead. */
+/**
+ * Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead.
+ */
 export type SentInputs = Exclude<Inputs, { items: unknown } | { files: unknown }> | SentList;
 
 /** Runs the reduce step of `job` on the caller's side. */
-export type ReduceRunner = (job: Job, code: string, values: readonly unknown[], seed: string | undefined) => Promise<unknown>;
+export type ReduceRunner = (
+  job: Job,
+  code: string,
+  values: readonly unknown[],
+  seed: string | undefined,
+) => Promise<unknown>;
 
 export interface RemoteJobHost {
   readonly calls: PortCalls;
   readonly runReduce: ReduceRunner;
-  /** Sends a list of items ahead in batches, then makes the call that refers to it. Limits how many lists are in flight. */
+  /**
+   * Sends a list of items ahead in batches, then makes the call that refers to it. Limits how many
+   * lists are in flight.
+   */
   withInputs<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
 }
 
@@ -34,9 +45,16 @@ export class RemoteJob implements Job {
       if (method in this.prototype) continue;
       const forward = function (this: RemoteJob, ...args: unknown[]) {
         // Surplus arguments, such as the event that a listener gets, may be impossible to send.
-        return this.#call(method, ...args.slice(0, jobMethods[method].arity ?? 0).filter((arg) => arg !== undefined));
+        return this.#call(
+          method,
+          ...args.slice(0, jobMethods[method].arity ?? 0).filter((arg) => arg !== undefined),
+        );
       };
-      Object.defineProperty(this.prototype, method, { value: forward, writable: true, configurable: true });
+      Object.defineProperty(this.prototype, method, {
+        value: forward,
+        writable: true,
+        configurable: true,
+      });
     }
   }
 
@@ -127,7 +145,11 @@ export class RemoteJob implements Job {
 
   /** An older site has only input order. */
   encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
-    return this.#results(order === 'completed' && this.host.calls.supports('encoded-completed') ? 'encoded-completed' : 'encoded');
+    return this.#results(
+      order === 'completed' && this.host.calls.supports('encoded-completed')
+        ? 'encoded-completed'
+        : 'encoded',
+    );
   }
 
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
@@ -154,12 +176,16 @@ export class RemoteJob implements Job {
     const { runtime, reduce, reduceSeed } = await this.source();
     if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     if (descriptorOf(runtime).reducesIn !== 'js')
-      throw badInput('A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).');
+      throw badInput(
+        'A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).',
+      );
     return this.host.runReduce(this, reduce, await allValues(this, options.onProgress), reduceSeed);
   }
 
   append(inputs: Inputs | readonly unknown[]): Promise<number> {
-    const given = Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs);
+    const given = Array.isArray(inputs)
+      ? { items: inputs as readonly unknown[] }
+      : (inputs as Inputs);
     return this.host.withInputs(given, (sent) => this.#call('append', sent) as Promise<number>);
   }
 
@@ -172,7 +198,10 @@ export class RemoteJob implements Job {
     };
   }
 
-  /** Reports to the site's frame whether the job has subscribers. Waits for submission, because until then the frame does not know the job. */
+  /**
+   * Reports to the site's frame whether the job has subscribers. Waits for submission, because
+   * until then the frame does not know the job.
+   */
   #watch(): void {
     const report = () => {
       const isWatched = this.#listeners.size > 0;

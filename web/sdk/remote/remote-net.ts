@@ -1,4 +1,5 @@
-// The public API over a port. Synchronous members read state that the site's frame sends; the rest are calls to it.
+// The public API over a port. Synchronous members read state that the site's frame sends; the rest
+// are calls to it.
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { unsendable } from '../../kernel/lib/encoding/unsendable-values.ts';
 import { deferred } from '../lib/deferred.ts';
@@ -9,7 +10,16 @@ import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
 import { CallSemaphore } from '../lib/call-semaphore.ts';
 import { unsendableItem } from '../inputs/unsendable-item.ts';
-import type { GroupInfo, Inputs, Job, JobSpec, Lull, Metrics, ObjectRef, PeerInfo } from '../types.ts';
+import type {
+  GroupInfo,
+  Inputs,
+  Job,
+  JobSpec,
+  Lull,
+  Metrics,
+  ObjectRef,
+  PeerInfo,
+} from '../types.ts';
 import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from './net.ts';
@@ -79,7 +89,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   }
 
   function jobOf(snapshot: JobSnapshot): RemoteJob {
-    const existing = (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
+    const existing =
+      (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
     existing?.update(snapshot);
     const job = existing ?? new RemoteJob(host, snapshot);
     if (snapshot.id !== '') byId.set(snapshot.id, job);
@@ -89,14 +100,22 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const host = {
     calls,
     runReduce: hooks.runReduce,
-    withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) => lists.run(async () => call(await sendInputs(inputs))),
+    withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) =>
+      lists.run(async () => call(await sendInputs(inputs))),
   };
 
   async function sendInputs(inputs: Inputs): Promise<SentInputs> {
     const given: unknown = inputs;
-    if (typeof given === 'object' && given !== null && 'files' in inputs) return sendInputs({ items: filesAsItems(inputs.files) });
+    if (typeof given === 'object' && given !== null && 'files' in inputs)
+      return sendInputs({ items: filesAsItems(inputs.files) });
     // The frame rejects invalid inputs, with the proper message.
-    if (typeof given !== 'object' || given === null || !('items' in inputs) || !Array.isArray(inputs.items)) return inputs as SentInputs;
+    if (
+      typeof given !== 'object' ||
+      given === null ||
+      !('items' in inputs) ||
+      !Array.isArray(inputs.items)
+    )
+      return inputs as SentInputs;
     const list = nextList++;
     const { items } = inputs;
     let at = 0;
@@ -104,7 +123,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       const last = at + valuesPerMessageMax >= items.length;
       const run = items.slice(at, at + valuesPerMessageMax);
       await calls.call('values', [list, run, last]).catch((error: unknown) => {
-        throw error instanceof LullError && error.cause instanceof Error ? badInput(unsendableItem(run, at, error.cause)) : error;
+        throw error instanceof LullError && error.cause instanceof Error
+          ? badInput(unsendableItem(run, at, error.cause))
+          : error;
       });
       at += valuesPerMessageMax;
     } while (at < items.length);
@@ -121,7 +142,14 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       state: 'uploading',
       reason: '',
       open: spec.open === true,
-      progress: { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
+      progress: {
+        items: 0,
+        committed: 0,
+        running: 0,
+        failed: 0,
+        ratePerSecond: 0,
+        etaSeconds: null,
+      },
       closable: false,
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
@@ -135,9 +163,15 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
       await quota
-        .take(() => host.withInputs(inputs, (given) => calls.call('start', [key, { ...plain, inputs: given }], { signal })))
+        .take(() =>
+          host.withInputs(inputs, (given) =>
+            calls.call('start', [key, { ...plain, inputs: given }], { signal }),
+          ),
+        )
         .catch((error: unknown) => {
-          throw error instanceof LullError && error.cause instanceof Error ? (unsendableOption(plain) ?? error) : error;
+          throw error instanceof LullError && error.cause instanceof Error
+            ? (unsendableOption(plain) ?? error)
+            : error;
         });
       job.markSubmitted();
       // From here on, the signal cancels the job.
@@ -146,7 +180,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       else signal?.addEventListener('abort', cancel, { once: true });
     };
     start().catch((error: unknown) => {
-      job.failSubmission(error instanceof LullError ? error : new LullError('internal', String(error)));
+      job.failSubmission(
+        error instanceof LullError ? error : new LullError('internal', String(error)),
+      );
       byKey.delete(key);
     });
     return job;
@@ -167,7 +203,13 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       if (self === undefined) throw notUp();
       return self;
     },
-    donate: () => Promise.reject(new LullError('refused', `A page that embeds Lull cannot donate. Donate on ${site} itself.`)),
+    donate: () =>
+      Promise.reject(
+        new LullError(
+          'refused',
+          `A page that embeds Lull cannot donate. Donate on ${site} itself.`,
+        ),
+      ),
     ...jobStarters(begin),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
     async submit(given) {
@@ -225,7 +267,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
 function unsendableOption(options: object): LullError | undefined {
   for (const [name, value] of Object.entries(options)) {
     const why = unsendable(value);
-    if (why !== undefined) return badInput(`${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${why}.`);
+    if (why !== undefined)
+      return badInput(`${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${why}.`);
   }
   return undefined;
 }

@@ -1,5 +1,6 @@
 /// <reference types="node" />
-// A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their names have no hash, because other sites import them.
+// A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their
+// names have no hash, because other sites import them.
 import type { Plugin } from 'vite';
 import { sdkTypes } from '../../build/declarations.ts';
 import { bundledModule } from './bundled-module.ts';
@@ -18,7 +19,8 @@ export function sdkFiles(): Plugin {
     configResolved(config) {
       mode = config.mode;
     },
-    // Virtual modules keep the editor's help for `task` in sync with the types, and the site's examples with the tested ones.
+    // Virtual modules keep the editor's help for `task` in sync with the types, and the site's
+    // examples with the tested ones.
     resolveId: (id) => (id in virtualModules ? `\0${id}` : undefined),
     load: (id) => virtualModules[id.slice(1)]?.(),
     configureServer(server) {
@@ -28,7 +30,10 @@ export function sdkFiles(): Plugin {
         if (path !== '/sdk.js' && path !== '/sdk.d.ts') return next();
         const making = path === '/sdk.js' ? sdkScript(mode) : sdkTypes();
         making.then((text) => {
-          response.setHeader('Content-Type', path === '/sdk.js' ? 'text/javascript' : 'application/typescript');
+          response.setHeader(
+            'Content-Type',
+            path === '/sdk.js' ? 'text/javascript' : 'application/typescript',
+          );
           response.setHeader('Access-Control-Allow-Origin', '*');
           response.end(text);
         }, next);
@@ -43,4 +48,5 @@ export function sdkFiles(): Plugin {
 }
 
 /** /sdk.js. */
-export const sdkScript = (mode?: string): Promise<string> => bundledModule(new URL('sdk.ts', import.meta.url), mode);
+export const sdkScript = (mode?: string): Promise<string> =>
+  bundledModule(new URL('sdk.ts', import.meta.url), mode);

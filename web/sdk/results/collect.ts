@@ -4,7 +4,11 @@ import { ItemError, LullError } from '../errors.ts';
 import { hintAtLogs } from './log-hint.ts';
 import type { Job, ReduceOptions, Result } from '../types.ts';
 
-/** Passes results through, but throws if the job failed without any: a loop would otherwise end as if the job had no items. @throws LullError 'job-ended' with the job's reason */
+/**
+ * Passes results through, but throws if the job failed without any: a loop would otherwise end as
+ * if the job had no items.
+ * @throws LullError 'job-ended' with the job's reason
+ */
 export async function* throwIfFailedEmpty(
   job: Pick<Job, 'state' | 'reason'>,
   results: AsyncIterable<Result>,
@@ -14,7 +18,8 @@ export async function* throwIfFailedEmpty(
     hasResults = true;
     yield result;
   }
-  if (!hasResults && job.state === 'failed') throw new LullError('job-ended', job.reason || 'The job failed.');
+  if (!hasResults && job.state === 'failed')
+    throw new LullError('job-ended', job.reason || 'The job failed.');
 }
 
 /** The subset of a job handle that these functions need. */
@@ -30,11 +35,18 @@ export function throwIfStopped(job: Pick<Job, 'state' | 'reason'>): void {
   if (wasStopped(job)) throw jobEndedError(job);
 }
 
-/** The state alone is not enough: a failed job runs again when it is retried, even while its results are being read. */
+/**
+ * The state alone is not enough: a failed job runs again when it is retried, even while its results
+ * are being read.
+ */
 function throwIfIncomplete(job: ResultSource, results: number): void {
   throwIfStopped(job);
   const { items } = job.progress;
-  if (results < items) throw new LullError('job-ended', `The job stopped before all of its ${items} items had a result.`);
+  if (results < items)
+    throw new LullError(
+      'job-ended',
+      `The job stopped before all of its ${items} items had a result.`,
+    );
 }
 
 /** Resolves with all results in input order. */
@@ -58,22 +70,35 @@ export async function allResults(
   return all;
 }
 
-/** @throws AggregateError with an ItemError for each failed item; LullError 'job-ended' if the job ended early */
+/**
+ * @throws AggregateError with an ItemError for each failed item; LullError 'job-ended' if the job
+ * ended early
+ */
 export async function allValues(
   job: ResultSource,
   onProgress?: ReduceOptions['onProgress'],
   results?: AsyncIterable<Result>,
 ): Promise<unknown[]> {
   const all = await allResults(job, onProgress, results);
-  const failures = all.flatMap((result) => ('error' in result ? [new ItemError(result.index, result.error)] : []));
-  if (failures.length > 0) throw new AggregateError(failures, `${failures.length} of ${all.length} items failed.`);
+  const failures = all.flatMap((result) =>
+    'error' in result ? [new ItemError(result.index, result.error)] : [],
+  );
+  if (failures.length > 0)
+    throw new AggregateError(failures, `${failures.length} of ${all.length} items failed.`);
   throwIfIncomplete(job, all.length);
   for (const result of all) hintAtLogs(job, result);
   return all.map((result) => ('value' in result ? result.value : undefined));
 }
 
-/** In input order. @throws ItemError at the first failed item; LullError 'job-ended' if the job ended early */
-export async function foldValues<A>(job: ResultSource, step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
+/**
+ * In input order.
+ * @throws ItemError at the first failed item; LullError 'job-ended' if the job ended early
+ */
+export async function foldValues<A>(
+  job: ResultSource,
+  step: (before: A, value: unknown, index: number) => A,
+  initial: A,
+): Promise<A> {
   let sum = initial;
   let folded = 0;
   for await (const result of job) {

@@ -1,4 +1,5 @@
-// Buffers the items decided since a result stream last read, so that the stream wakes immediately and fetches only those.
+// Buffers the items decided since a result stream last read, so that the stream wakes immediately
+// and fetches only those.
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 

@@ -1,6 +1,11 @@
-// Decides when a job's results count as lost, so that its submitter has them computed again (rule 13).
+// Decides when a job's results count as lost, so that its submitter has them computed again (rule
+// 13).
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
-import { ledgerContract, type DecidedSpan, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type DecidedSpan,
+  type JobSummary,
+} from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import { failedRangesMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { union } from '../../kernel/lib/collections/range-list.ts';
@@ -9,7 +14,10 @@ import type { Bus } from '../../kernel/service.ts';
 
 /** Long enough for holders to reload, or for a server to restart. */
 const lostAfterMs = 45_000;
-/** Reads of other results succeed in between, so an outage is over only when no read has failed for this long. */
+/**
+ * Reads of other results succeed in between, so an outage is over only when no read has failed for
+ * this long.
+ */
 const recoveredAfterMs = 10_000;
 
 export class LostResults {
@@ -22,24 +30,45 @@ export class LostResults {
   ) {}
 
   /**
-   * Opens a new round for those of the `unreadable` spans that nobody has been shown. A small job's input may be gone with its results,
-   * unless it was `submittedHere`.
+   * Opens a new round for those of the `unreadable` spans that nobody has been shown. A small job's
+   * input may be gone with its results, unless it was `submittedHere`.
    */
-  async recompute(job: JobSummary, unreadable: readonly DecidedSpan[], submittedHere: boolean): Promise<void> {
+  async recompute(
+    job: JobSummary,
+    unreadable: readonly DecidedSpan[],
+    submittedHere: boolean,
+  ): Promise<void> {
     const bus = this.bus();
-    if ((job.sharding === undefined && !submittedHere) || job.manifest.submitter !== bus.self.identity) return;
-    // Forget short outages. Remember long ones, because the reader will meet more results from the same holders.
+    if (
+      (job.sharding === undefined && !submittedHere) ||
+      job.manifest.submitter !== bus.self.identity
+    )
+      return;
+    // Forget short outages. Remember long ones, because the reader will meet more results from the
+    // same holders.
     if (unreadable.length === 0)
       for (const [holders, { since, at }] of this.#failing)
-        if (at - since < lostAfterMs && this.now() - at >= recoveredAfterMs) this.#failing.delete(holders);
+        if (at - since < lostAfterMs && this.now() - at >= recoveredAfterMs)
+          this.#failing.delete(holders);
     // An audit accepts results that nobody has read. Recomputed ones are audited again.
     const fresh = unreadable.filter(({ accepted }) => !accepted || job.audit !== undefined);
     const invalid = fresh.filter(({ shard }) => shard?.problem === 'invalid');
-    const overdue = fresh.length > 0 && !wasStopped(job) && (await hasDonors(bus)) ? fresh.filter((span) => this.#isOverdue(span)) : [];
-    const ranges = union([...invalid, ...overdue].map(({ range, shard }) => (shard?.problem === undefined ? range : shard.range)));
+    const overdue =
+      fresh.length > 0 && !wasStopped(job) && (await hasDonors(bus))
+        ? fresh.filter((span) => this.#isOverdue(span))
+        : [];
+    const ranges = union(
+      [...invalid, ...overdue].map(({ range, shard }) =>
+        shard?.problem === undefined ? range : shard.range,
+      ),
+    );
     if (ranges.length === 0) return;
     // The ledger chooses the version and the round.
-    const body = { kind: 'setting' as const, version: 1, round: { round: 1, ranges: ranges.slice(0, failedRangesMax) } };
+    const body = {
+      kind: 'setting' as const,
+      version: 1,
+      round: { round: 1, ranges: ranges.slice(0, failedRangesMax) },
+    };
     await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body });
   }
 
@@ -53,7 +82,9 @@ export class LostResults {
   }
 }
 
-/** A tab that is offline, or alone at night, must not discard results whose holders will be back. */
+/**
+ * A tab that is offline, or alone at night, must not discard results whose holders will be back.
+ */
 async function hasDonors(bus: Bus): Promise<boolean> {
   const [group, around] = await Promise.all([
     bus.ask(membershipContract, 'members', 'query', {}),
@@ -61,7 +92,8 @@ async function hasDonors(bus: Bus): Promise<boolean> {
   ]);
   if (!group.ok || !around.ok || group.value.body.signaling !== 'up') return false;
   return (
-    group.value.body.members.some(({ peer, offer }) => peer !== bus.self.peer && (offer?.sandbox.workersAllowed ?? 0) > 0) ||
-    around.value.body.neighbours.some(({ up, states }) => up && states.includes('idle'))
+    group.value.body.members.some(
+      ({ peer, offer }) => peer !== bus.self.peer && (offer?.sandbox.workersAllowed ?? 0) > 0,
+    ) || around.value.body.neighbours.some(({ up, states }) => up && states.includes('idle'))
   );
 }

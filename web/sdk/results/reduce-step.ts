@@ -9,7 +9,12 @@ const reduceMsMax = 10 * 60_000;
 const runBytesMax = 16 * 1024 * 1024;
 
 /** `args` are encoded, as in the manifest. @throws LullError 'bad-input' if the step fails */
-export async function runReduceStep(bus: Bus, program: OwnProgram, args: Uint8Array, values: readonly unknown[]): Promise<unknown> {
+export async function runReduceStep(
+  bus: Bus,
+  program: OwnProgram,
+  args: Uint8Array,
+  values: readonly unknown[],
+): Promise<unknown> {
   const buffers = packedRuns(values);
   const reply = valueOf(
     await bus.ask(

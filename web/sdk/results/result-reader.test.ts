@@ -16,7 +16,12 @@ describe('reading results', () => {
     world.decide([0, 2], 1, world.blob(0, ['a', 'b']));
     const reader = readerOf(world);
     const { results, missing } = await reader.read(0, 4);
-    expect(results.map((result) => 'value' in result && result.value)).toEqual(['a', 'b', 'c', 'd']);
+    expect(results.map((result) => 'value' in result && result.value)).toEqual([
+      'a',
+      'b',
+      'c',
+      'd',
+    ]);
     expect(missing).toBeNull();
     await reader.read(0, 4);
     expect(world.accepted).toEqual([
@@ -27,7 +32,8 @@ describe('reading results', () => {
 
   it('accepts all returned results, however many parts they span', async () => {
     const world = new FakeResults(700);
-    for (let index = 0; index < 700; index++) world.decide([index, index + 1], index + 1, world.blob(index, [index]));
+    for (let index = 0; index < 700; index++)
+      world.decide([index, index + 1], index + 1, world.blob(index, [index]));
     await readerOf(world).read(0, 700);
     expect(world.accepted.length).toBe(700);
     expect(world.spans.every(({ accepted }) => accepted)).toBe(true);
@@ -39,17 +45,18 @@ describe('reading results', () => {
     // Items 1 and 2 are named, only 1 is there.
     world.decide([1, 3], 2, world.blob(1, ['b']));
     // The value of item 4 is invalid.
-    world.decide([3, 6], 3, world.object(world.bytesOf(3, [encodeValue('d'), Uint8Array.of(0xc1), encodeValue('f')])));
+    world.decide(
+      [3, 6],
+      3,
+      world.object(world.bytesOf(3, [encodeValue('d'), Uint8Array.of(0xc1), encodeValue('f')])),
+    );
     const { results, missing } = await readerOf(world).read(0, 6);
-    expect(results.map((result) => ('error' in result ? result.error.name : result.value))).toEqual([
-      'UnreadableResult',
-      'b',
-      'UnreadableResult',
-      'd',
-      'UnreadableResult',
-      'f',
-    ]);
-    expect(results[4]).toMatchObject({ error: { message: 'The donor that ran this item stored an invalid result.', input: 4 } });
+    expect(results.map((result) => ('error' in result ? result.error.name : result.value))).toEqual(
+      ['UnreadableResult', 'b', 'UnreadableResult', 'd', 'UnreadableResult', 'f'],
+    );
+    expect(results[4]).toMatchObject({
+      error: { message: 'The donor that ran this item stored an invalid result.', input: 4 },
+    });
     expect(missing).toBeNull();
     expect(world.accepted.map(({ range }) => range)).toEqual([
       [1, 2],
@@ -62,8 +69,14 @@ describe('reading results', () => {
     const world = new FakeResults(1);
     let fetched = 0;
     world.beforeBlob = () => void fetched++;
-    world.decide([0, 1], 1, world.object(Object.defineProperty(new Uint8Array(1), 'length', { value: 2 ** 36 })));
-    expect((await readerOf(world).read(0, 1)).results[0]).toMatchObject({ error: { name: 'UnreadableResult' } });
+    world.decide(
+      [0, 1],
+      1,
+      world.object(Object.defineProperty(new Uint8Array(1), 'length', { value: 2 ** 36 })),
+    );
+    expect((await readerOf(world).read(0, 1)).results[0]).toMatchObject({
+      error: { name: 'UnreadableResult' },
+    });
     expect(fetched).toBe(0);
   });
 
@@ -77,7 +90,8 @@ describe('reading results', () => {
     };
     const bus = { ...world.bus, ask };
     const stranger = { ...world.manifest, submitter: someIdentity(9) };
-    for (const manifest of [world.manifest, stranger]) await new ResultReader(() => bus, someJob, manifest).read(0, 1);
+    for (const manifest of [world.manifest, stranger])
+      await new ResultReader(() => bus, someJob, manifest).read(0, 1);
     expect(asked).toMatchObject([{ pin: true }, { pin: false }]);
   });
 
@@ -110,7 +124,9 @@ describe('reading results', () => {
     const quick = reader.read(0, 1);
     for (let i = 0; i < 20; i++) await Promise.resolve();
     release();
-    const shown = (await Promise.all([slow, quick])).map(({ results }) => (results[0] as { value: unknown }).value);
+    const shown = (await Promise.all([slow, quick])).map(
+      ({ results }) => (results[0] as { value: unknown }).value,
+    );
     expect(shown).toEqual(['first', 'first']);
     expect(new Set(world.accepted.map(({ event }) => event))).toEqual(new Set([someEvent(9)]));
   });
@@ -119,7 +135,8 @@ describe('reading results', () => {
 describe('reading a batch', () => {
   function decided(items: number, value: unknown): FakeResults {
     const world = new FakeResults(items);
-    for (let index = 0; index < items; index++) world.decide([index, index + 1], index + 1, world.blob(index, [value]));
+    for (let index = 0; index < items; index++)
+      world.decide([index, index + 1], index + 1, world.blob(index, [value]));
     return world;
   }
 
@@ -146,13 +163,19 @@ describe('reading a batch', () => {
   it('reads the entire range when a result is missing', async () => {
     const world = decided(100, 1);
     world.away.add(world.spans[0]!.result);
-    expect(await readerOf(world).readBatch(0, 100)).toMatchObject({ end: 100, results: { length: 99 } });
+    expect(await readerOf(world).readBatch(0, 100)).toMatchObject({
+      end: 100,
+      results: { length: 99 },
+    });
   });
 });
 
 describe('reading checked results', () => {
   const packed = (value: number) => unpack(pack([encodeValue(value)]))!;
-  const stored = (world: FakeResults, value: number) => ({ result: world.blob(0, [value]), resultHash: hashOfPacked(packed(value)) });
+  const stored = (world: FakeResults, value: number) => ({
+    result: world.blob(0, [value]),
+    resultHash: hashOfPacked(packed(value)),
+  });
 
   it('returns a provisional result only from peek', async () => {
     const world = new FakeResults(1);
@@ -164,16 +187,30 @@ describe('reading checked results', () => {
     expect((await reader.read(0, 1, 'final')).results).toEqual([]);
     expect(world.accepted).toEqual([]);
     checked.provisional = false;
-    expect((await reader.read(0, 1, 'final')).results).toMatchObject([{ value: 5, checked: 'trusted' }]);
+    expect((await reader.read(0, 1, 'final')).results).toMatchObject([
+      { value: 5, checked: 'trusted' },
+    ]);
   });
 
   it('skips values outside the tolerance that their author claimed', async () => {
     const world = new FakeResults(1);
     const others = [{ by: someIdentity(2), ...stored(world, 0.1 + 0.2) }];
-    const checked = { how: 'agreed', near: hashOfPacked(roundValues(packed(0.3), 1e-9)), range: [0, 1], others };
+    const checked = {
+      how: 'agreed',
+      near: hashOfPacked(roundValues(packed(0.3), 1e-9)),
+      range: [0, 1],
+      others,
+    };
     world.decide([0, 1], 1, world.blob(0, []));
     Object.assign(world.spans[0]!, stored(world, 666), { checked });
-    const reader = new ResultReader(() => world.bus, someJob, { ...world.manifest, v: 2, redundancy: 2, close: 1e-9 });
-    expect((await reader.read(0, 1)).results).toMatchObject([{ value: 0.1 + 0.2, checked: 'agreed' }]);
+    const reader = new ResultReader(() => world.bus, someJob, {
+      ...world.manifest,
+      v: 2,
+      redundancy: 2,
+      close: 1e-9,
+    });
+    expect((await reader.read(0, 1)).results).toMatchObject([
+      { value: 0.1 + 0.2, checked: 'agreed' },
+    ]);
   });
 });

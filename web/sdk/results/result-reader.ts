@@ -1,4 +1,6 @@
-// Reads a job's results: the ledger names the event that decided each item, and the event names the blob with its value. A result that the submitter has seen is fixed by an `accepted` event and never changes (rule 6).
+// Reads a job's results: the ledger names the event that decided each item, and the event names the
+// blob with its value. A result that the submitter has seen is fixed by an `accepted` event and
+// never changes (rule 6).
 import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import type { JobId, ObjectId } from '../../kernel/lib/ids.ts';
@@ -11,7 +13,12 @@ import { bufferBytesMax, slowTransferMsMax } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
-import { checkingOf, isAudited, votesByItem, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import {
+  checkingOf,
+  isAudited,
+  votesByItem,
+  type JobManifest,
+} from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
@@ -20,12 +27,21 @@ import { fetchObjectManifest } from '../storage/objects.ts';
 import type { Result } from '../types.ts';
 
 const spansPerQuery = 1_000;
-/** A stream fetches this much before it yields. Each span may need a bundle, and all must fit in the ledger's cache of them. */
+/**
+ * A stream fetches this much before it yields. Each span may need a bundle, and all must fit in the
+ * ledger's cache of them.
+ */
 const spansPerBatch = 24;
 const bytesPerBatch = 1024 * 1024;
-/** How many result objects are fetched at the same time when results are read in order. Each takes a round trip or two. */
+/**
+ * How many result objects are fetched at the same time when results are read in order. Each takes a
+ * round trip or two.
+ */
 const blobsAhead = 8;
-/** Real result blobs are far smaller. The limit stops a malicious donor from exhausting this page's memory. */
+/**
+ * Real result blobs are far smaller. The limit stops a malicious donor from exhausting this page's
+ * memory.
+ */
 const resultBlobBytesMax = bufferBytesMax;
 
 export interface ResultBatch {
@@ -36,11 +52,17 @@ export interface ResultBatch {
 }
 
 export class ResultReader {
-  /** Undefined if the object is not a result blob. That is cached too, because objects are immutable. */
+  /**
+   * Undefined if the object is not a result blob. That is cached too, because objects are
+   * immutable.
+   */
   readonly #blobs = new Map<ObjectId, Promise<ResultBlob | undefined>>();
   /** Acceptances that this reader has already requested. */
   readonly #accepting = new Set<string>();
-  /** Results that are being returned but are not accepted yet. Concurrent reads must not return, and accept, different outcomes for one item. */
+  /**
+   * Results that are being returned but are not accepted yet. Concurrent reads must not return, and
+   * accept, different outcomes for one item.
+   */
   readonly #showing = new RangeMap<DecidedSpan>();
   #activeReads = 0;
 
@@ -53,7 +75,10 @@ export class ResultReader {
     private readonly onRead?: (unreadable: readonly DecidedSpan[]) => Promise<void>,
   ) {}
 
-  /** Decided spans that touch [from, end), in ascending order and clipped to it. A delivery of a shard is one span. */
+  /**
+   * Decided spans that touch [from, end), in ascending order and clipped to it. A delivery of a
+   * shard is one span.
+   */
   spans(from: number, end: number): Promise<DecidedSpan[]> {
     return this.#spans(from, end, 'root');
   }
@@ -69,11 +94,21 @@ export class ResultReader {
   }
 
   /** At most `max` spans, and the index up to which they are complete. */
-  async #page(from: number, end: number, max: number, view?: 'root'): Promise<{ spans: DecidedSpan[]; end: number }> {
+  async #page(
+    from: number,
+    end: number,
+    max: number,
+    view?: 'root',
+  ): Promise<{ spans: DecidedSpan[]; end: number }> {
     const request = { job: this.job, from, end, max, view };
-    const reply = await this.bus().ask(ledgerContract, 'decisions', 'query', request, { timeoutMs: slowTransferMsMax });
+    const reply = await this.bus().ask(ledgerContract, 'decisions', 'query', request, {
+      timeoutMs: slowTransferMsMax,
+    });
     const { spans } = valueOf(reply, 'The ledger did not respond').body;
-    const clipped = spans.map((span): DecidedSpan => ({ ...span, range: [Math.max(span.range[0], from), Math.min(span.range[1], end)] }));
+    const clipped = spans.map((span): DecidedSpan => ({
+      ...span,
+      range: [Math.max(span.range[0], from), Math.min(span.range[1], end)],
+    }));
     return {
       spans: clipped.filter(({ range }) => range[0] < range[1]),
       end: spans.length < max ? end : Math.min(end, spans.at(-1)!.range[1]),
@@ -81,28 +116,53 @@ export class ResultReader {
   }
 
   /**
-   * The results of decided items in [from, end), in order. If a blob cannot be fetched now, its items are left out, and `missing` says why.
-   * If it cannot be read at all, its items have errors, because waiting would not change that. `final` leaves out results that
-   * checks may still replace.
+   * The results of decided items in [from, end), in order. If a blob cannot be fetched now, its
+   * items are left out, and `missing` says why. If it cannot be read at all, its items have errors,
+   * because waiting would not change that. `final` leaves out results that checks may still
+   * replace.
    */
-  async read(from: number, end: number, which: 'all' | 'final' = 'all', decode = decodeValue): Promise<ResultBatch> {
+  async read(
+    from: number,
+    end: number,
+    which: 'all' | 'final' = 'all',
+    decode = decodeValue,
+  ): Promise<ResultBatch> {
     return this.#read(await this.#spans(from, end), [from, end], which, decode, Infinity);
   }
 
-  /** The final results of a first part of [from, end), small enough for a stream to stay prompt and bounded in memory. */
+  /**
+   * The final results of a first part of [from, end), small enough for a stream to stay prompt and
+   * bounded in memory.
+   */
   async readBatch(from: number, end: number, decode = decodeValue): Promise<ResultBatch> {
     const page = await this.#page(from, end, spansPerBatch);
     const batch = await this.#read(page.spans, [from, page.end], 'final', decode, bytesPerBatch);
-    // Lost results must be found together, or they would be computed again one batch after the other.
-    return batch.missing === null || batch.end === end ? batch : this.read(from, end, 'final', decode);
+    // Lost results must be found together, or they would be computed again one batch after the
+    // other.
+    return batch.missing === null || batch.end === end
+      ? batch
+      : this.read(from, end, 'final', decode);
   }
 
-  async #read(spans: DecidedSpan[], range: Range, which: 'all' | 'final', decode: ValueDecoder, bytesMax: number): Promise<ResultBatch> {
-    const isIncluded = ({ checked, accepted }: DecidedSpan) => which === 'all' || accepted || checked?.provisional !== true;
+  async #read(
+    spans: DecidedSpan[],
+    range: Range,
+    which: 'all' | 'final',
+    decode: ValueDecoder,
+    bytesMax: number,
+  ): Promise<ResultBatch> {
+    const isIncluded = ({ checked, accepted }: DecidedSpan) =>
+      which === 'all' || accepted || checked?.provisional !== true;
     const shown = this.#shown(spans.filter(isIncluded), ...range).filter(isIncluded);
     this.#activeReads++;
     try {
-      const { results, taken, unreadable, missing, end = range[1] } = await this.#fetchAll(shown, decode, bytesMax);
+      const {
+        results,
+        taken,
+        unreadable,
+        missing,
+        end = range[1],
+      } = await this.#fetchAll(shown, decode, bytesMax);
       await this.#accept(taken);
       for (const span of shown) if (span.range[0] < end) this.#showing.delete(...span.range);
       if (which === 'final') await this.onRead?.(unreadable);
@@ -122,7 +182,8 @@ export class ResultReader {
     let bytes = 0;
     for (const [i, span] of shown.entries()) {
       if (bytes >= bytesMax) return { results, taken, unreadable, missing, end: span.range[0] };
-      for (const { result, shard } of shown.slice(i, i + blobsAhead)) if (shard?.problem === undefined) void this.#blob(result);
+      for (const { result, shard } of shown.slice(i, i + blobsAhead))
+        if (shard?.problem === undefined) void this.#blob(result);
       let blob: ResultBlob | undefined;
       try {
         blob = await this.#blobFor(span);
@@ -133,11 +194,16 @@ export class ResultReader {
       }
       bytes += blob?.values.bytes.length ?? 0;
       for (let index = span.range[0]; index < span.range[1]; index++) {
-        const result = blob === undefined ? undefined : await this.#result(blob, index, span, decode);
+        const result =
+          blob === undefined ? undefined : await this.#result(blob, index, span, decode);
         results.push(result ?? (await this.#unreadable(index, span)));
         if (result === undefined) continue;
         const last = taken.at(-1);
-        if (last?.event === span.event && last.accepted === span.accepted && last.range[1] === index)
+        if (
+          last?.event === span.event &&
+          last.accepted === span.accepted &&
+          last.range[1] === index
+        )
           last.range = [last.range[0], index + 1];
         else taken.push({ ...span, range: [index, index + 1] });
       }
@@ -147,12 +213,23 @@ export class ResultReader {
 
   /** Returns `spans`, substituting any that a concurrent read is already returning. */
   #shown(spans: readonly DecidedSpan[], from: number, end: number): DecidedSpan[] {
-    for (const span of spans) this.#showing.update(...span.range, (existing) => (span.accepted ? span : (existing ?? span)));
-    return [...this.#showing.entries(from, end)].map(({ first, end: last, value }) => ({ ...value, range: [first, last] }));
+    for (const span of spans)
+      this.#showing.update(...span.range, (existing) =>
+        span.accepted ? span : (existing ?? span),
+      );
+    return [...this.#showing.entries(from, end)].map(({ first, end: last, value }) => ({
+      ...value,
+      range: [first, last],
+    }));
   }
 
   /** Undefined if the blob has no valid value for the item. */
-  async #result(blob: ResultBlob, index: number, span: DecidedSpan, decode: typeof decodeValue): Promise<Result | undefined> {
+  async #result(
+    blob: ResultBlob,
+    index: number,
+    span: DecidedSpan,
+    decode: typeof decodeValue,
+  ): Promise<Result | undefined> {
     const at = index - blob.first;
     if (at < 0 || at >= blob.values.ends.length) return undefined;
     const origin = { by: donorsOf(span), ...checkOf(span) };
@@ -162,19 +239,31 @@ export class ResultReader {
     const lines = blob.logs.filter((entry) => entry.index === index).map(({ text }) => text);
     const logs = lines.length === 0 ? {} : { logs: lines };
     if (span.outcome === 'failed' || error !== undefined) {
-      const unsteady = { name: 'UnsteadyResult', message: 'The item returns a different result on each run.', stack: '' };
+      const unsteady = {
+        name: 'UnsteadyResult',
+        message: 'The item returns a different result on each run.',
+        stack: '',
+      };
       const { name, message, stack } = span.checked?.unsteady
         ? unsteady
         : (error ?? { name: 'Error', message: 'The item failed.', stack: '' });
       return {
         index,
-        error: { name, message, stack, input: await readItemInput(this.bus(), this.job, this.manifest, index) },
+        error: {
+          name,
+          message,
+          stack,
+          input: await readItemInput(this.bus(), this.job, this.manifest, index),
+        },
         ...origin,
         tookMs,
         ...logs,
       };
     }
-    const bytes = blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1]!, blob.values.ends[at]!);
+    const bytes = blob.values.bytes.subarray(
+      at === 0 ? 0 : blob.values.ends[at - 1]!,
+      blob.values.ends[at]!,
+    );
     try {
       return { index, value: decode(bytes), ...origin, tookMs, ...logs };
     } catch {
@@ -182,20 +271,36 @@ export class ResultReader {
     }
   }
 
-  /** In a checked job, several donors agreed on a hash and each names an object. Returns the first object whose values match it. */
+  /**
+   * In a checked job, several donors agreed on a hash and each names an object. Returns the first
+   * object whose values match it.
+   */
   async #blobFor(span: DecidedSpan): Promise<ResultBlob | undefined> {
     const { result, resultHash, checked, shard } = span;
-    if (shard?.problem !== undefined) throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
+    if (shard?.problem !== undefined)
+      throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
     if (checked === undefined || checked.unsteady) return this.#blob(result);
     const { close } = checkingOf(this.manifest);
     let missing: unknown;
     for (const answer of [{ result, resultHash }, ...checked.others]) {
       try {
         const blob = await this.#blob(answer.result);
-        const values = announcedIn(blob, checked.range, checked.near === undefined ? resultHash : answer.resultHash);
-        if (values === undefined || (checked.near !== undefined && hashOfPacked(roundValues(values, close!)) !== checked.near)) continue;
+        const values = announcedIn(
+          blob,
+          checked.range,
+          checked.near === undefined ? resultHash : answer.resultHash,
+        );
+        if (
+          values === undefined ||
+          (checked.near !== undefined && hashOfPacked(roundValues(values, close!)) !== checked.near)
+        )
+          continue;
         // The hash does not cover errors, so one could be slipped in beside the agreed values.
-        if (span.outcome === 'failed' || !blob!.errors.some(({ index }) => index >= span.range[0] && index < span.range[1])) return blob;
+        if (
+          span.outcome === 'failed' ||
+          !blob!.errors.some(({ index }) => index >= span.range[0] && index < span.range[1])
+        )
+          return blob;
       } catch (error) {
         missing ??= error;
       }
@@ -208,7 +313,12 @@ export class ResultReader {
     const message = 'The donor that ran this item stored an invalid result.';
     return {
       index,
-      error: { name: 'UnreadableResult', message, stack: '', input: await readItemInput(this.bus(), this.job, this.manifest, index) },
+      error: {
+        name: 'UnreadableResult',
+        message,
+        stack: '',
+        input: await readItemInput(this.bus(), this.job, this.manifest, index),
+      },
       by: donorsOf(span),
       tookMs: 0,
     };
@@ -228,12 +338,19 @@ export class ResultReader {
     const bus = this.bus();
     const { size, segments } = await fetchObjectManifest(bus, id);
     if (size > resultBlobBytesMax) return undefined;
-    // Pin results in the submitter's browser, quota permitting, because all donors may leave afterwards.
+    // Pin results in the submitter's browser, quota permitting, because all donors may leave
+    // afterwards.
     const pin = bus.self.identity === this.manifest.submitter;
     const parts: Uint8Array[] = [];
     for (const segment of segments.keys()) {
       const answer = valueOf(
-        await bus.ask(blocksContract, 'segments', 'get', { object: id, segment, pin }, { timeoutMs: slowTransferMsMax }),
+        await bus.ask(
+          blocksContract,
+          'segments',
+          'get',
+          { object: id, segment, pin },
+          { timeoutMs: slowTransferMsMax },
+        ),
         'A result could not be fetched',
       );
       parts.push(answer.buffers[answer.body.data] ?? new Uint8Array(0));
@@ -241,7 +358,10 @@ export class ResultReader {
     return decodeResultBlob(concatBytes(parts));
   }
 
-  /** Whether the result may still be replaced: a donor who computed it alone may be caught while the job runs. */
+  /**
+   * Whether the result may still be replaced: a donor who computed it alone may be caught while the
+   * job runs.
+   */
   #mayChange({ checked, shard }: DecidedSpan): boolean {
     if (shard !== undefined || checked === undefined) return false;
     // In older jobs, accepting the event would accept its value.
@@ -250,15 +370,21 @@ export class ResultReader {
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
 
-  /** Only the submitter accepts results. A refusal is harmless: the fold is unchanged, and the next read retries. */
+  /**
+   * Only the submitter accepts results. A refusal is harmless: the fold is unchanged, and the next
+   * read retries.
+   */
   async #accept(spans: readonly DecidedSpan[]): Promise<void> {
     const bus = this.bus();
     // In an audited job, accepting a result says that it has passed.
     if (bus.self.identity !== this.manifest.submitter || isAudited(this.manifest)) return;
     // A delivery is accepted as a whole, or a large job would fill its root ledger.
-    const coalesced = new Map(spans.map((span) => ({ ...span, ...span.shard })).map((span) => [acceptanceKey(span), span]));
+    const coalesced = new Map(
+      spans.map((span) => ({ ...span, ...span.shard })).map((span) => [acceptanceKey(span), span]),
+    );
     const fresh = [...coalesced.values()].filter(
-      (span) => !span.accepted && !this.#mayChange(span) && !this.#accepting.has(acceptanceKey(span)),
+      (span) =>
+        !span.accepted && !this.#mayChange(span) && !this.#accepting.has(acceptanceKey(span)),
     );
     for (let at = 0; at < fresh.length; at += acceptedSpansMax) {
       const some = fresh.slice(at, at + acceptedSpansMax);
@@ -285,6 +411,9 @@ function checkOf({ checked, accepted }: DecidedSpan): Pick<Result, 'checked'> {
 }
 
 /** The donors who produced the result: several in a checked job. */
-const donorsOf = ({ by, checked }: DecidedSpan) => [by, ...(checked?.others.map((other) => other.by) ?? [])];
+const donorsOf = ({ by, checked }: DecidedSpan) => [
+  by,
+  ...(checked?.others.map((other) => other.by) ?? []),
+];
 const amountOf = (ms: number) => (Number.isFinite(ms) && ms > 0 ? ms : 0);
 const acceptanceKey = (span: DecidedSpan) => `${span.event}/${span.range[0]}-${span.range[1]}`;

@@ -8,8 +8,16 @@ import type { Result } from '../types.ts';
 const resultsPerRead = 2_000;
 
 export interface StreamedJob {
-  /** The last published state. `isStopped`: the job failed or was cancelled, so missing results will not arrive. */
-  snapshot(): Promise<{ readonly items: number; readonly decided: number; readonly open: boolean; readonly isStopped: boolean }>;
+  /**
+   * The last published state. `isStopped`: the job failed or was cancelled, so missing results will
+   * not arrive.
+   */
+  snapshot(): Promise<{
+    readonly items: number;
+    readonly decided: number;
+    readonly open: boolean;
+    readonly isStopped: boolean;
+  }>;
   reader(): ResultReader;
   /** Resolves on the next change to the job, when `sooner` resolves, or after a timeout. */
   nextChange(sooner: Promise<void>): Promise<void>;
@@ -20,7 +28,10 @@ export interface StreamedJob {
 export class ResultStreams {
   /** One buffer for each active stream. */
   readonly #buffers = new Set<DecisionBuffer>();
-  /** A lower bound on the item count, because the ledger publishes decisions before it publishes the new count. */
+  /**
+   * A lower bound on the item count, because the ledger publishes decisions before it publishes the
+   * new count.
+   */
   #itemsMin = 0;
 
   constructor(private readonly job: StreamedJob) {}
@@ -44,7 +55,9 @@ export class ResultStreams {
           await job.nextChange(decisions.waitFor(at));
           continue;
         }
-        const { results, end } = await job.reader().readBatch(at, Math.min(items, at + resultsPerRead), decode);
+        const { results, end } = await job
+          .reader()
+          .readBatch(at, Math.min(items, at + resultsPerRead), decode);
         for (const result of results) {
           if (result.index !== at) break;
           at++;
@@ -53,7 +66,9 @@ export class ResultStreams {
         if (at === end) continue;
         if (isStopped) {
           // Missing results will never arrive, so skip to the next available one.
-          const next = results.find((result) => result.index > at)?.index ?? (await job.reader().spans(end, items))[0]?.range[0];
+          const next =
+            results.find((result) => result.index > at)?.index ??
+            (await job.reader().spans(end, items))[0]?.range[0];
           if (next === undefined) return;
           at = next;
           continue;
@@ -67,14 +82,17 @@ export class ResultStreams {
 
   async *inCompletionOrder(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
     const { job } = this;
-    // Tracked by item, because spans are split and merged as they are accepted or as later results arrive.
+    // Tracked by item, because spans are split and merged as they are accepted or as later results
+    // arrive.
     const yielded = new RangeSet();
     const decisions = new DecisionBuffer(this.#buffers);
     const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
       for (const range of ranges) {
         for (const [first, end] of [...yielded.gaps(...range)]) {
           for (let at = first; at < end;) {
-            const batch = await job.reader().readBatch(at, Math.min(end, at + resultsPerRead), decode);
+            const batch = await job
+              .reader()
+              .readBatch(at, Math.min(end, at + resultsPerRead), decode);
             for (const result of batch.results) {
               yielded.add(result.index, result.index + 1);
               yield result;
@@ -90,10 +108,15 @@ export class ResultStreams {
         if (yielded.size >= items && !open) return await job.ended();
         const before = yielded.size;
         yield* fresh(decisions.take());
-        // Catch up on items that were decided before this stream began or under another kernel, or that could not be fetched when announced.
+        // Catch up on items that were decided before this stream began or under another kernel, or
+        // that could not be fetched when announced.
         if (!begun || isStopped || yielded.size < decided) {
           const spans = await job.reader().spans(0, items);
-          yield* fresh(spans.filter(({ checked, accepted }) => accepted || !checked?.provisional).map(({ range }) => range));
+          yield* fresh(
+            spans
+              .filter(({ checked, accepted }) => accepted || !checked?.provisional)
+              .map(({ range }) => range),
+          );
         }
         if (isStopped && yielded.size === before) return;
         if (yielded.size < items || open) await job.nextChange(decisions.waitForAny());

@@ -9,15 +9,24 @@ import type { JobSpec } from '../types.ts';
 /** Both steps throw LullError 'bad-input' for a job that no donor could run. */
 interface Preparation {
   /** Returns the files to store in place of the submitted ones. Runs first, and only once. */
-  readonly files?: (spec: JobSpec, context: PreparationContext) => Promise<readonly SharedFileInput[]>;
-  /** Adds what the site supplies, such as Python packages. Runs again if the kernel restarts meanwhile. */
+  readonly files?: (
+    spec: JobSpec,
+    context: PreparationContext,
+  ) => Promise<readonly SharedFileInput[]>;
+  /**
+   * Adds what the site supplies, such as Python packages. Runs again if the kernel restarts
+   * meanwhile.
+   */
   readonly complete?: (spec: JobSpec, sources: PackageSources) => Promise<JobSpec>;
 }
 
 const preparations: Readonly<Record<Runtime, Preparation>> = {
   js: {},
   // Loaded lazily, to keep it out of the first page.
-  python: { complete: async (spec, sources) => (await import('./python-packages.ts')).withPythonPackages(spec, sources) },
+  python: {
+    complete: async (spec, sources) =>
+      (await import('./python-packages.ts')).withPythonPackages(spec, sources),
+  },
   wasi: {
     files: async (spec, context) => {
       await checkPrograms(spec);
@@ -26,4 +35,5 @@ const preparations: Readonly<Record<Runtime, Preparation>> = {
   },
 };
 
-export const preparationOf = ({ runtime = defaultRuntime }: JobSpec): Preparation => preparations[runtime];
+export const preparationOf = ({ runtime = defaultRuntime }: JobSpec): Preparation =>
+  preparations[runtime];

@@ -1,10 +1,18 @@
-// Validates a command line and its programs before anything is uploaded. The New job page and the CLI share the checks, which are in `kernel/lib/wasi/command-check.ts` and do not depend on the SDK.
+// Validates a command line and its programs before anything is uploaded. The New job page and the
+// CLI share the checks, which are in `kernel/lib/wasi/command-check.ts` and do not depend on the
+// SDK.
 import { commandProblem } from '../../kernel/lib/wasi/command-check.ts';
 import { badInput } from '../errors.ts';
 import type { JobSpec } from '../types.ts';
 
-/** Programs that are already stored are checked by the donor instead. @throws LullError 'bad-input' */
-export async function checkPrograms({ code, programs = {} }: Pick<JobSpec, 'code' | 'programs'>): Promise<void> {
+/**
+ * Programs that are already stored are checked by the donor instead.
+ * @throws LullError 'bad-input'
+ */
+export async function checkPrograms({
+  code,
+  programs = {},
+}: Pick<JobSpec, 'code' | 'programs'>): Promise<void> {
   if (typeof code !== 'string') return;
   const read = await Promise.all(
     Object.entries(programs).map(async ([name, data]) => {

@@ -1,4 +1,5 @@
-// Finds a Python script's imports by scanning its source, because its packages must be known before it can run.
+// Finds a Python script's imports by scanning its source, because its packages must be known before
+// it can run.
 
 export interface PythonImport {
   /** The first part of its name: 'scipy' for scipy.stats. */
@@ -24,8 +25,14 @@ interface Statement {
   readonly isTopLevel: boolean;
 }
 
-/** Follows the imports of `code` through the submitter's own modules. Returns the own modules reached (`files`) and the third-party modules (`imports`). */
-export async function importsOf(code: string, own: OwnPythonModules): Promise<{ imports: PythonImport[]; files: string[] }> {
+/**
+ * Follows the imports of `code` through the submitter's own modules. Returns the own modules
+ * reached (`files`) and the third-party modules (`imports`).
+ */
+export async function importsOf(
+  code: string,
+  own: OwnPythonModules,
+): Promise<{ imports: PythonImport[]; files: string[] }> {
   const imports = new Map<string, PythonImport>();
   /** By path: whether it is certain to be loaded. */
   const reached = new Map<string, boolean>();
@@ -38,19 +45,23 @@ export async function importsOf(code: string, own: OwnPythonModules): Promise<{ 
       const alwaysRuns = isCertain && isTopLevel;
       const parents = parts.map((_, at) => parts.slice(0, at + 1).join('/'));
       let isOwn = module.startsWith('.');
-      for (const path of [...parents, ...names.map((name) => `${parents.at(-1)}/${name}`)]) isOwn = (await load(path, alwaysRuns)) || isOwn;
+      for (const path of [...parents, ...names.map((name) => `${parents.at(-1)}/${name}`)])
+        isOwn = (await load(path, alwaysRuns)) || isOwn;
       if (isOwn) continue;
       // A function of a module may never be called.
       const optional = by === undefined ? isTried : !alwaysRuns;
       // Browsers' Python has no time zone database of its own.
       if (top === 'zoneinfo' || top === 'pandas') add({ module: 'tzdata', optional: true });
-      if (!standardModules.has(top)) add({ module: top, optional, ...(by !== undefined && { by }) });
+      if (!standardModules.has(top))
+        add({ module: top, optional, ...(by !== undefined && { by }) });
     }
   }
 
   /** Visits an own module. Returns false if the submitter has no such module. */
   async function load(module: string, isCertain: boolean): Promise<boolean> {
-    const path = (await own.has(`${module}/__init__.py`)) ? `${module}/__init__.py` : `${module}.py`;
+    const path = (await own.has(`${module}/__init__.py`))
+      ? `${module}/__init__.py`
+      : `${module}.py`;
     if (!(await own.has(path))) return false;
     if (reached.get(path) === true || reached.get(path) === isCertain) return true;
     reached.set(path, isCertain);
@@ -67,9 +78,13 @@ export async function importsOf(code: string, own: OwnPythonModules): Promise<{ 
 }
 
 /** Whether lull.py declared this import because items or variables hold values of that library. */
-export const isForValues = (code: string, module: string): boolean => code.includes(`import ${module}  # for the job's values`);
+export const isForValues = (code: string, module: string): boolean =>
+  code.includes(`import ${module}  # for the job's values`);
 
-/** The parts of a module's name, as seen from the file `by`. None for a relative import outside of a package. */
+/**
+ * The parts of a module's name, as seen from the file `by`. None for a relative import outside of a
+ * package.
+ */
 function absolute(module: string, by = ''): string[] {
   const level = /^\.*/.exec(module)![0].length;
   const parts = module.split('.').filter((part) => part !== '');
@@ -79,16 +94,22 @@ function absolute(module: string, by = ''): string[] {
 }
 
 const textsAndComments = /("""|''')[\s\S]*?\1|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|#[^\n]*/g;
-const importing = /(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b([\w, \t]*)|import[ \t]+([\w., \t]+))/g;
+const importing =
+  /(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b([\w, \t]*)|import[ \t]+([\w., \t]+))/g;
 const attempt = /^\s*(?:try|except|else|finally)\b/;
 /** A job's module is not called __main__. */
 const deadBranch = /^\s*if\s+(?:__name__\s*==\s*__main__|(?:\w+\.)?TYPE_CHECKING)\s*:/;
 
 function* statementsIn(code: string): Generator<Statement> {
   const lines = code
-    .replaceAll(textsAndComments, (text) => (text.slice(1, -1) === '__main__' ? '__main__' : text.startsWith('#') ? '' : '""'))
+    .replaceAll(textsAndComments, (text) =>
+      text.slice(1, -1) === '__main__' ? '__main__' : text.startsWith('#') ? '' : '""',
+    )
     .replaceAll(/\\\r?\n/g, ' ')
-    .replaceAll(/\bimport\s*\(([^()]*)\)/g, (_, names: string) => `import ${names.replaceAll(/\s/g, ' ')}`)
+    .replaceAll(
+      /\bimport\s*\(([^()]*)\)/g,
+      (_, names: string) => `import ${names.replaceAll(/\s/g, ' ')}`,
+    )
     .split(/\r?\n/);
   /** The lines that open the enclosing blocks, then the current line. */
   const blocks: string[] = [];

@@ -9,16 +9,21 @@ import { fakeWheel } from '../testing/fake-wheel.ts';
 import type { ObjectRef } from '../types.ts';
 
 const { resolve } = createRequire(import.meta.url);
-const json = (name: string) => JSON.parse(readFileSync(resolve(`pyodide/${name}`), 'utf8')) as unknown;
+const json = (name: string) =>
+  JSON.parse(readFileSync(resolve(`pyodide/${name}`), 'utf8')) as unknown;
 const lock = json('pyodide-lock.json') as LockFile;
 const { version } = json('package.json') as { version: string };
 const numpy = 'numpy-2.4.6-cp314-cp314-pyemscripten_2026_0_wasm32.whl';
 
 const siteThat = (answer: (name: string) => Response): PackageSources => ({
-  request: async (path) => (path.endsWith('.json') ? Response.json(lock) : answer(decodeURIComponent(path.split('/').at(-1)!))),
+  request: async (path) =>
+    path.endsWith('.json')
+      ? Response.json(lock)
+      : answer(decodeURIComponent(path.split('/').at(-1)!)),
   read: () => Promise.reject(new Error('Nothing is stored.')),
 });
-const folderWith = (...names: readonly string[]) => siteThat((name) => new Response(name, { status: names.includes(name) ? 200 : 404 }));
+const folderWith = (...names: readonly string[]) =>
+  siteThat((name) => new Response(name, { status: names.includes(name) ? 200 : 404 }));
 const ownFiles = (files: Readonly<Record<string, string>>) => ({
   has: (path: string) => path in files,
   text: async (path: string) => files[path]!,
@@ -57,7 +62,8 @@ if typing.TYPE_CHECKING: import nor_this
 
 test("imports are followed through the submitter's own modules, and only those that are reached", async () => {
   const files = {
-    'model.py': 'import numpy, model\nfrom lib import (\n  fit,  # import comment\n)\ndef plot():\n    import seaborn, lazy',
+    'model.py':
+      'import numpy, model\nfrom lib import (\n  fit,  # import comment\n)\ndef plot():\n    import seaborn, lazy',
     'lib/fit.py': 'from .steps.first import step\nimport scipy.optimize as so',
     'lib/steps/__init__.py': 'import PIL',
     'lib/steps/first.py': 'from .. import fit\nimport json',
@@ -65,7 +71,13 @@ test("imports are followed through the submitter's own modules, and only those t
     'lazy.py': 'import sympy',
   };
   const found = await importsOf('import model', ownFiles(files));
-  expect(found.files.toSorted()).toEqual(['lazy.py', 'lib/fit.py', 'lib/steps/__init__.py', 'lib/steps/first.py', 'model.py']);
+  expect(found.files.toSorted()).toEqual([
+    'lazy.py',
+    'lib/fit.py',
+    'lib/steps/__init__.py',
+    'lib/steps/first.py',
+    'model.py',
+  ]);
   expect(found.imports).toEqual([
     { module: 'numpy', optional: false, by: 'model.py' },
     { module: 'PIL', optional: false, by: 'lib/steps/__init__.py' },
@@ -77,7 +89,10 @@ test("imports are followed through the submitter's own modules, and only those t
 
 describe('packages of a script', () => {
   test('are fetched from the site with their dependencies', async () => {
-    const wanted = [numpy, ...['python-dateutil', 'pytz', 'six', 'pandas'].map((name) => lock.packages[name]!.file_name)];
+    const wanted = [
+      numpy,
+      ...['python-dateutil', 'pytz', 'six', 'pandas'].map((name) => lock.packages[name]!.file_name),
+    ];
     const found = await pythonPackages('import pandas as pd', [], {}, folderWith(...wanted));
     expect(found.problems).toEqual([]);
     expect(names(found.packages).toSorted()).toEqual(wanted.toSorted());
@@ -89,40 +104,74 @@ describe('packages of a script', () => {
     expect(problems).toEqual([
       `The code imports numpy, and this site does not have it. Download ${address} and add it to the job's packages.`,
     ]);
-    expect(readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8')).toContain(address);
+    expect(readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8')).toContain(
+      address,
+    );
   });
 
   test('are awaited while the site downloads them, and a failure names the cause and the remedy', async () => {
     let asked = 0;
-    const slow = siteThat(() => (++asked < 3 ? Response.json({ downloading: true }, { status: 503 }) : new Response('wheel')));
+    const slow = siteThat(() =>
+      ++asked < 3 ? Response.json({ downloading: true }, { status: 503 }) : new Response('wheel'),
+    );
     expect(names((await pythonPackages('import numpy', [], {}, slow)).packages)).toEqual([numpy]);
-    const offline = siteThat(() => Response.json({ problem: 'the mirror stopped responding' }, { status: 502 }));
-    const { problems } = await pythonPackages('import model', [], { 'model.py': new Blob(['import numpy']) }, offline);
+    const offline = siteThat(() =>
+      Response.json({ problem: 'the mirror stopped responding' }, { status: 502 }),
+    );
+    const { problems } = await pythonPackages(
+      'import model',
+      [],
+      { 'model.py': new Blob(['import numpy']) },
+      offline,
+    );
     expect(problems).toEqual([
-      expect.stringMatching(/^model.py imports numpy, and this site could not download it: the mirror stopped responding\..*PYTHON_MIRROR/),
+      expect.stringMatching(
+        /^model.py imports numpy, and this site could not download it: the mirror stopped responding\..*PYTHON_MIRROR/,
+      ),
     ]);
     const proxy = siteThat(() => new Response('<h1>Service Unavailable</h1>', { status: 503 }));
     expect((await pythonPackages('import numpy', [], {}, proxy)).problems).toHaveLength(1);
   });
 
   test('are inspected if stored, since a wheel may be named unlike its module and import other packages', async () => {
-    const wheel = fakeWheel('my_tools-1.0-py3-none-any.whl', { 'tools.py': '' }, 'Requires-Dist: Six\nRequires-Dist: unused');
+    const wheel = fakeWheel(
+      'my_tools-1.0-py3-none-any.whl',
+      { 'tools.py': '' },
+      'Requires-Dist: Six\nRequires-Dist: unused',
+    );
     const stored = [wheel, new File(['import numpy'], 'model.py')];
     const [ofWheel, ofModel] = stored.map(({ name }) => ({ object: name, name }) as ObjectRef);
-    const read = async (ref: ObjectRef) => new Uint8Array(await stored.find(({ name }) => name === ref.name)!.arrayBuffer());
+    const read = async (ref: ObjectRef) =>
+      new Uint8Array(await stored.find(({ name }) => name === ref.name)!.arrayBuffer());
     const six = lock.packages['six']!.file_name;
-    const found = await pythonPackages('import tools, model', [ofWheel!], { 'model.py': ofModel! }, { ...folderWith(numpy, six), read });
+    const found = await pythonPackages(
+      'import tools, model',
+      [ofWheel!],
+      { 'model.py': ofModel! },
+      { ...folderWith(numpy, six), read },
+    );
     expect([found.problems, names(found.packages)]).toEqual([[], [wheel.name, numpy, six]]);
   });
 
   test('may be supplied as wheels, alongside own and standard modules', async () => {
-    const given = [fakeWheel('helper-1.0-py3-none-any.whl', { 'helpers/__init__.py': '' }), fakeWheel(numpy, { 'numpy/__init__.py': '' })];
-    const found = await pythonPackages('import helpers, numpy, mine, json, lib.x', given, { 'mine.py': '', 'lib/x.py': '' }, folderWith());
+    const given = [
+      fakeWheel('helper-1.0-py3-none-any.whl', { 'helpers/__init__.py': '' }),
+      fakeWheel(numpy, { 'numpy/__init__.py': '' }),
+    ];
+    const found = await pythonPackages(
+      'import helpers, numpy, mine, json, lib.x',
+      given,
+      { 'mine.py': '', 'lib/x.py': '' },
+      folderWith(),
+    );
     expect(found).toEqual({ packages: given, problems: [] });
   });
 
   test.each([
-    ['numpy-2.4.6-cp314-cp314-manylinux_2_28_x86_64.whl', 'was built for another system (manylinux_2_28_x86_64)'],
+    [
+      'numpy-2.4.6-cp314-cp314-manylinux_2_28_x86_64.whl',
+      'was built for another system (manylinux_2_28_x86_64)',
+    ],
     ['numpy-2.0-cp312-cp312-pyodide_2024_0_wasm32.whl', 'was built for another version of Pyodide'],
     ['old-1.0-py2-none-any.whl', 'was built for another version of Python (py2)'],
     ['numpy-2.4.6.tar.gz', 'is not a wheel'],
@@ -138,7 +187,10 @@ describe('packages of a script', () => {
       { 'a.py': '' },
       'Requires-Dist: b>=2\nRequires-Dist: c; python_version < "3.9"\nRequires-Dist: d; extra == "all"',
     );
-    const broken = new File([await wheel.slice(0, 60).arrayBuffer()], 'broken-1.0-py3-none-any.whl');
+    const broken = new File(
+      [await wheel.slice(0, 60).arrayBuffer()],
+      'broken-1.0-py3-none-any.whl',
+    );
     const { problems } = await pythonPackages('import what', [wheel, broken], {}, folderWith());
     expect(problems).toEqual([
       'broken-1.0-py3-none-any.whl is damaged or is not a wheel. Download it again.',
@@ -160,11 +212,22 @@ test.each([
 });
 
 test('a package that only values need is not blamed on the code', async () => {
-  const { problems } = await pythonPackages("import numpy  # for the job's values", [], {}, folderWith());
+  const { problems } = await pythonPackages(
+    "import numpy  # for the job's values",
+    [],
+    {},
+    folderWith(),
+  );
   expect(problems).toEqual([expect.stringMatching(/^The items or variables hold numpy values/)]);
 });
 
 test('a site offers a package only if it has all its dependencies', async () => {
-  const site = await SitePackages.open(folderWith(lock.packages['jinja2']!.file_name, lock.packages['six']!.file_name).request);
-  expect(await Promise.all(['Six', 'jinja2', 'unknown'].map((name) => site.has(name)))).toEqual([true, false, false]);
+  const site = await SitePackages.open(
+    folderWith(lock.packages['jinja2']!.file_name, lock.packages['six']!.file_name).request,
+  );
+  expect(await Promise.all(['Six', 'jinja2', 'unknown'].map((name) => site.has(name)))).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });

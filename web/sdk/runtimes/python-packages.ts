@@ -1,4 +1,5 @@
-// Resolves the packages that a Python script needs, from the submitter's wheels and the site's. Missing ones are reported before anything runs, with the file to add.
+// Resolves the packages that a Python script needs, from the submitter's wheels and the site's.
+// Missing ones are reported before anything runs, with the file to add.
 import { officialPackagesUrl, type LockedPackage } from '../../kernel/lib/python/lock-file.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
@@ -20,7 +21,10 @@ export interface PackageSources {
   readonly read: (ref: ObjectRef) => Promise<Uint8Array>;
 }
 
-/** `shared` may contain the submitter's own modules. Invalid or missing packages are returned as `problems`, never thrown. */
+/**
+ * `shared` may contain the submitter's own modules. Invalid or missing packages are returned as
+ * `problems`, never thrown.
+ */
 export async function pythonPackages(
   code: string,
   given: readonly (File | ObjectRef)[],
@@ -37,7 +41,11 @@ export async function pythonPackages(
   const wheels: (Wheel & { readonly hasOptionalRequirements?: boolean })[] = [];
   for (const one of given) {
     try {
-      wheels.push(one instanceof Blob ? await readWheel(one, site.lock.info) : await storedWheel(one, site, read));
+      wheels.push(
+        one instanceof Blob
+          ? await readWheel(one, site.lock.info)
+          : await storedWheel(one, site, read),
+      );
       packages.push(one);
     } catch (error) {
       if (!(error instanceof WheelError)) throw error;
@@ -67,15 +75,24 @@ export async function pythonPackages(
       : `${by} imports ${module}`;
     // Any folder can be imported as a namespace package.
     const isFolder = Object.keys(shared).some((path) => path.startsWith(`${module}/`));
-    if ((name === undefined || !addRequired(name, why, optional || isFolder)) && !optional && !isFolder)
+    if (
+      (name === undefined || !addRequired(name, why, optional || isFolder)) &&
+      !optional &&
+      !isFolder
+    )
       problems.push(
         `${by} imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file if it is pure Python; a compiled package must be built for Pyodide. If it is your own module, add ${module}.py to the shared files.`,
       );
   }
   for (const { fileName, requires, hasOptionalRequirements = false } of wheels) {
     for (const name of requires)
-      if (!addRequired(name, `${fileName} needs ${name}`, hasOptionalRequirements) && !hasOptionalRequirements)
-        problems.push(`${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`);
+      if (
+        !addRequired(name, `${fileName} needs ${name}`, hasOptionalRequirements) &&
+        !hasOptionalRequirements
+      )
+        problems.push(
+          `${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`,
+        );
   }
 
   const files = await Promise.all([...required.keys()].map((locked) => site.file(locked)));
@@ -91,12 +108,20 @@ export async function pythonPackages(
 export async function withPythonPackages(spec: JobSpec, sources: PackageSources): Promise<JobSpec> {
   // A reduce step may need packages of its own. Code that is already stored is not scanned.
   const code = [spec.code, spec.reduce].filter((text) => typeof text === 'string').join('\n');
-  const { packages, problems } = await pythonPackages(code, spec.packages ?? [], spec.shared ?? {}, sources);
+  const { packages, problems } = await pythonPackages(
+    code,
+    spec.packages ?? [],
+    spec.shared ?? {},
+    sources,
+  );
   if (problems.length > 0) throw badInput(problems.join('\n'));
   return packages.length === 0 ? spec : { ...spec, packages };
 }
 
-function remedyFor({ file_name: fileName }: LockedPackage, { problem }: UnavailablePackage): string {
+function remedyFor(
+  { file_name: fileName }: LockedPackage,
+  { problem }: UnavailablePackage,
+): string {
   const download = `${officialPackagesUrl}${fileName} and add it to the job's packages`;
   return problem === undefined
     ? `and this site does not have it. Download ${download}.`
@@ -104,7 +129,10 @@ function remedyFor({ file_name: fileName }: LockedPackage, { problem }: Unavaila
         'A site without internet access needs PYTHON_PACKAGES or PYTHON_MIRROR.';
 }
 
-function ownFilesIn(shared: Readonly<Record<string, SharedData>>, read: PackageSources['read']): OwnPythonModules {
+function ownFilesIn(
+  shared: Readonly<Record<string, SharedData>>,
+  read: PackageSources['read'],
+): OwnPythonModules {
   return {
     has: (path) => Object.hasOwn(shared, path),
     async text(path) {
@@ -114,14 +142,25 @@ function ownFilesIn(shared: Readonly<Record<string, SharedData>>, read: PackageS
   };
 }
 
-/** A stored wheel that the lock file lists is identified by its name. Any other is read, and its requirements count as optional. */
+/**
+ * A stored wheel that the lock file lists is identified by its name. Any other is read, and its
+ * requirements count as optional.
+ */
 async function storedWheel(ref: ObjectRef, site: SitePackages, read: PackageSources['read']) {
   const { name: fileName } = ref;
   const name = checkWheelName(fileName, site.lock.info);
   const locked = site.named(name);
-  const declared = { fileName, name, modules: locked?.imports ?? [name.replaceAll('-', '_')], requires: locked?.depends ?? [] };
+  const declared = {
+    fileName,
+    name,
+    modules: locked?.imports ?? [name.replaceAll('-', '_')],
+    requires: locked?.depends ?? [],
+  };
   if (locked?.file_name === fileName) return declared;
-  const { modules, requires } = await readWheel(new File([(await read(ref)) as BlobPart], fileName), site.lock.info);
+  const { modules, requires } = await readWheel(
+    new File([(await read(ref)) as BlobPart], fileName),
+    site.lock.info,
+  );
   return {
     ...declared,
     modules: [...declared.modules, ...modules],

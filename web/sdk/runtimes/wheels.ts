@@ -18,7 +18,10 @@ export class WheelError extends Error {}
 export const packageName = (name: string): string => name.replaceAll(/[-_.]+/g, '-').toLowerCase();
 
 /** @throws WheelError if a browser's Python cannot use a wheel of this name */
-export function checkWheelName(fileName: string, { abi_version: abi, python }: PythonBuild): string {
+export function checkWheelName(
+  fileName: string,
+  { abi_version: abi, python }: PythonBuild,
+): string {
   const parts = fileName.replace(/\.whl$/i, '').split('-');
   if (!/\.whl$/i.test(fileName) || parts.length < 5)
     throw new WheelError(
@@ -27,16 +30,35 @@ export function checkWheelName(fileName: string, { abi_version: abi, python }: P
   const [forPython, , platform] = parts.slice(-3) as [string, string, string];
   const mine = `cp${python.split('.').slice(0, 2).join('')}`;
   const expectedTag = `${mine}-${mine}-pyemscripten_${abi}_wasm32`;
-  if (!platform.split('.').some((one) => one === 'any' || one === `pyemscripten_${abi}_wasm32` || one === `pyodide_${abi}_wasm32`)) {
-    const other = /emscripten|pyodide/.test(platform) ? 'another version of Pyodide' : `another system (${platform})`;
-    throw new WheelError(`${fileName} was built for ${other}. Lull needs the one that ends in ${expectedTag}.whl, or in none-any.whl.`);
+  if (
+    !platform
+      .split('.')
+      .some(
+        (one) =>
+          one === 'any' || one === `pyemscripten_${abi}_wasm32` || one === `pyodide_${abi}_wasm32`,
+      )
+  ) {
+    const other = /emscripten|pyodide/.test(platform)
+      ? 'another version of Pyodide'
+      : `another system (${platform})`;
+    throw new WheelError(
+      `${fileName} was built for ${other}. Lull needs the one that ends in ${expectedTag}.whl, or in none-any.whl.`,
+    );
   }
   if (
     !forPython
       .split('.')
-      .some((one) => one === 'py3' || one === mine || (/^cp3\d+$/.test(one) && parts.at(-2) === 'abi3') || one === `py${mine.slice(2)}`)
+      .some(
+        (one) =>
+          one === 'py3' ||
+          one === mine ||
+          (/^cp3\d+$/.test(one) && parts.at(-2) === 'abi3') ||
+          one === `py${mine.slice(2)}`,
+      )
   )
-    throw new WheelError(`${fileName} was built for another version of Python (${forPython}). Lull runs Python ${python}.`);
+    throw new WheelError(
+      `${fileName} was built for another version of Python (${forPython}). Lull runs Python ${python}.`,
+    );
   return packageName(parts[0]!);
 }
 
@@ -59,7 +81,8 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
   } catch {
     // Reported below.
   }
-  if (metadata === undefined) throw new WheelError(`${file.name} is damaged or is not a wheel. Download it again.`);
+  if (metadata === undefined)
+    throw new WheelError(`${file.name} is damaged or is not a wheel. Download it again.`);
   const head = new TextDecoder().decode(metadata).split(/\r?\n\r?\n/, 1)[0]!;
   const requires = [...head.matchAll(/^Requires-Dist: *([\w.-]+)([^;\r\n]*)(?:;(.*))?$/gm)]
     .filter(([, , , marker]) => marker === undefined || applies(marker, build))
@@ -67,7 +90,9 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
   return { fileName: file.name, name, modules: [...modules], requires };
 }
 
-/** Evaluates an environment marker, such as `python_version < "3.11" and sys_platform == "win32"`. */
+/**
+ * Evaluates an environment marker, such as `python_version < "3.11" and sys_platform == "win32"`.
+ */
 function applies(marker: string, { python }: PythonBuild): boolean {
   const here: Readonly<Record<string, string>> = {
     python_version: python.split('.').slice(0, 2).join('.'),
@@ -81,12 +106,17 @@ function applies(marker: string, { python }: PythonBuild): boolean {
     extra: '',
   };
   const holds = (condition: string): boolean => {
-    const [, name = '', operator = '', value = ''] = /(\w+)\s*(not in|in|[<>=!~]+)\s*["']([^"']*)["']/.exec(condition) ?? [];
+    const [, name = '', operator = '', value = ''] =
+      /(\w+)\s*(not in|in|[<>=!~]+)\s*["']([^"']*)["']/.exec(condition) ?? [];
     const mine = here[name] ?? '';
     if (operator.endsWith('in')) return value.includes(mine) === (operator === 'in');
     const order = mine.localeCompare(value, 'en', { numeric: true });
     if (operator === '!=') return order !== 0;
-    return (order === 0 && operator.includes('=')) || (order < 0 && operator.includes('<')) || (order > 0 && /[>~]/.test(operator));
+    return (
+      (order === 0 && operator.includes('=')) ||
+      (order < 0 && operator.includes('<')) ||
+      (order > 0 && /[>~]/.test(operator))
+    );
   };
   return marker.split(/\bor\b/).some((either) => either.split(/\band\b/).every(holds));
 }

@@ -7,8 +7,12 @@ import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 vi.setConfig({ testTimeout: 120_000 });
 
 const audited = { redundancy: 'audited', wrongMax: 0.05 } as const;
-const open = (script: (index: number, tab: string) => Scripted) => TestNetwork.open('audit', { groups: 1, size: 4, script });
-const lying = (liar: string) => (index: number, tab: string) => ({ ms: 20, value: tab === liar ? -1 : 3 * index });
+const open = (script: (index: number, tab: string) => Scripted) =>
+  TestNetwork.open('audit', { groups: 1, size: 4, script });
+const lying = (liar: string) => (index: number, tab: string) => ({
+  ms: 20,
+  value: tab === liar ? -1 : 3 * index,
+});
 
 test('results are pending, and the job says why, until the submitter has recomputed a sample', async () => {
   const net = await open(tripleIn(20));
@@ -19,7 +23,9 @@ test('results are pending, and the job says why, until the submitter has recompu
   await net.clock.advance(10_000);
   expect(job.state).toBe('running');
   await net.donate(submitter!);
-  expect(await net.settle(job.results())).toMatchObject(tripled(1_000).map((value) => ({ value, checked: 'audited' })));
+  expect(await net.settle(job.results())).toMatchObject(
+    tripled(1_000).map((value) => ({ value, checked: 'audited' })),
+  );
   expect(new Set(submitter!.started).size).toBe(74);
 });
 
@@ -81,7 +87,10 @@ test('liars who keep returning under new identities fail the job, and none of th
     await net.clock.advance(12_000);
     await net.join(`liar ${identity}`, true);
   }
-  expect([job.state, job.reason]).toEqual(['failed', expect.stringContaining('The audit failed 3 times')]);
+  expect([job.state, job.reason]).toEqual([
+    'failed',
+    expect.stringContaining('The audit failed 3 times'),
+  ]);
   const read = async () => {
     for await (const result of job) expect(result).toMatchObject({ value: 3 * result.index });
   };
@@ -94,12 +103,17 @@ test('in a job that is recomputed in full, an unsteady item fails alone', async 
   const job = await net.map(20, { ...audited, checkpoints: true });
   await net.donate(net.tabs[0]!);
   const results = await net.settle(job.results());
-  expect(results.filter((result) => 'error' in result)).toMatchObject([{ index: 7, checked: 'disputed' }]);
+  expect(results.filter((result) => 'error' in result)).toMatchObject([
+    { index: 7, checked: 'disputed' },
+  ]);
 });
 
 test("a deviating result from the submitter's machine voids nothing", async () => {
   const seen = new Set<number>();
-  const net = await open((index, tab) => ({ ms: 20, value: tab === 'tab 0' && !seen.has(index) && seen.add(index) ? -1 : 3 * index }));
+  const net = await open((index, tab) => ({
+    ms: 20,
+    value: tab === 'tab 0' && !seen.has(index) && seen.add(index) ? -1 : 3 * index,
+  }));
   const job = await net.map(200, audited);
   await net.eventually(() => job.reason === auditReason);
   await net.donate(net.tabs[0]!);
@@ -109,7 +123,12 @@ test("a deviating result from the submitter's machine voids nothing", async () =
 
 test("the submitter's own results are audited too", async () => {
   let calls = 0;
-  const net = await TestNetwork.open('own', { groups: 1, size: 1, viewers: 0, script: () => ({ ms: 20, value: ++calls }) });
+  const net = await TestNetwork.open('own', {
+    groups: 1,
+    size: 1,
+    viewers: 0,
+    script: () => ({ ms: 20, value: ++calls }),
+  });
   const job = await net.map(100, { ...audited, wrongMax: 0.2 });
   expect(await net.settle(job.done)).toBe('failed');
 });

@@ -3,7 +3,10 @@ import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 
 test('sequential calls all resolve in an adaptive job, even once donors are trusted alone', async () => {
-  const group = new TestGroup({ seed: 'checked calls', script: (index) => ({ ms: 50, value: index * index }) });
+  const group = new TestGroup({
+    seed: 'checked calls',
+    script: (index) => ({ ms: 50, value: index * index }),
+  });
   const peers = [];
   for (const name of ['submitter', 'a', 'b', 'c']) peers.push(await group.start(name));
   for (const donor of peers.slice(1)) await group.donate(donor);

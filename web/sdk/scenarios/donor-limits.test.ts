@@ -1,4 +1,5 @@
-// Jobs and apps share a donor's cores and share of time. Full kernels on a virtual clock, observed from their sandboxes.
+// Jobs and apps share a donor's cores and share of time. Full kernels on a virtual clock, observed
+// from their sandboxes.
 import { expect, test } from 'vitest';
 import type { Sandbox } from '../../kernel/platform.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
@@ -12,7 +13,10 @@ const callMs = 100;
 async function donorWith(limits: { cores: number; shareOfTime: number }, itemMs: number) {
   const network = await TestNetwork.open('donor limits', { groups: 0 });
   const { clock } = network;
-  const [apps, jobs] = [listSandbox(clock), scriptedSandbox(clock, (index) => tripleIn(itemMs)(index, ''))];
+  const [apps, jobs] = [
+    listSandbox(clock),
+    scriptedSandbox(clock, (index) => tripleIn(itemMs)(index, '')),
+  ];
   const use = { now: 0, peak: 0, coreMs: 0 };
   const sandbox: Sandbox = {
     warm: () => undefined,
@@ -73,23 +77,30 @@ test.each([
   { cores: 2, shareOfTime: 100 },
   { cores: 1, shareOfTime: 50 },
   { cores: 2, shareOfTime: 25 },
-])('a job and a busy app stay within $cores cores and $shareOfTime %, and neither starves', async (limits) => {
-  const { peak, load, waits } = await (await donorWith(limits, 1_000)).runBoth(20, 0);
-  const allowed = (limits.cores * limits.shareOfTime) / 100;
-  expect(peak).toBe(limits.cores);
-  expect(load).toBeLessThan(1.05 * allowed);
-  expect(load).toBeGreaterThan(0.6 * allowed);
-  expect(Math.max(...waits)).toBeLessThan(300_000 / limits.shareOfTime);
-});
+])(
+  'a job and a busy app stay within $cores cores and $shareOfTime %, and neither starves',
+  async (limits) => {
+    const { peak, load, waits } = await (await donorWith(limits, 1_000)).runBoth(20, 0);
+    const allowed = (limits.cores * limits.shareOfTime) / 100;
+    expect(peak).toBe(limits.cores);
+    expect(load).toBeLessThan(1.05 * allowed);
+    expect(load).toBeGreaterThan(0.6 * allowed);
+    expect(Math.max(...waits)).toBeLessThan(300_000 / limits.shareOfTime);
+  },
+);
 
 test('with two cores, an app takes one from a long item and keeps it between calls', async () => {
-  const { peak, waits } = await (await donorWith({ cores: 2, shareOfTime: 100 }, 60_000)).runBoth(3, 15_000);
+  const { peak, waits } = await (
+    await donorWith({ cores: 2, shareOfTime: 100 }, 60_000)
+  ).runBoth(3, 15_000);
   expect(peak).toBe(2);
   expect(Math.max(...waits)).toBeLessThan(3_000);
 });
 
 test('on one core, an item finishes even if it is longer than the pauses between calls', async () => {
-  const { peak } = await (await donorWith({ cores: 1, shareOfTime: 100 }, 12_000)).runBoth(2, 3_000);
+  const { peak } = await (
+    await donorWith({ cores: 1, shareOfTime: 100 }, 12_000)
+  ).runBoth(2, 3_000);
   expect(peak).toBe(1);
 });
 
@@ -110,7 +121,10 @@ test('loading the code counts against the share of time', async () => {
     },
   };
   await network.join('user', false);
-  await network.setLimits([await network.join('donor', true, { sandbox })], { cores: 1, shareOfTime: 50 });
+  await network.setLimits([await network.join('donor', true, { sandbox })], {
+    cores: 1,
+    shareOfTime: 50,
+  });
   await network.settle((await network.map(2)).values());
   expect(startedAt[1]! - startedAt[0]!).toBeGreaterThanOrEqual(2 * itemMs + loadMs);
 });
@@ -122,9 +136,14 @@ test('a repeatedly interrupted donor spends at most a fifth of its upload allowa
   const sandbox: Sandbox = {
     warm: () => undefined,
     async open(job, host) {
-      const opened = await scripted.open(job, { event: (event) => host.event(event.type === 'checkpoint' ? { ...event, state } : event) });
+      const opened = await scripted.open(job, {
+        event: (event) => host.event(event.type === 'checkpoint' ? { ...event, state } : event),
+      });
       if (!opened.ok) return opened;
-      return { ok: true, value: { ...opened.value, run: (span) => opened.value.run({ ...span, restored: [] }) } };
+      return {
+        ok: true,
+        value: { ...opened.value, run: (span) => opened.value.run({ ...span, restored: [] }) },
+      };
     },
   };
   await network.join('user', false);

@@ -1,4 +1,5 @@
-// Checked jobs among honest donors, when the function is flaky or donors come and go: on full kernels, through the public API.
+// Checked jobs among honest donors, when the function is flaky or donors come and go: on full
+// kernels, through the public API.
 import { expect, test, vi } from 'vitest';
 import { chainResultOf, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
@@ -11,13 +12,26 @@ vi.setConfig({ testTimeout: 120_000 });
 type Flaky = (index: number, chance: () => number) => Scripted;
 
 const offByOne: Flaky = (index, chance) => ({ ms: 40, value: 3 * index + Number(chance() < 0.01) });
-const oneUnsteady: Flaky = (index, chance) => ({ ms: 5, value: index === 700 ? chance() : 3 * index });
-const throws: Flaky = (index, chance) => (chance() < 0.01 ? { ms: 5, error: 'again' } : { ms: 5, value: 3 * index });
+const oneUnsteady: Flaky = (index, chance) => ({
+  ms: 5,
+  value: index === 700 ? chance() : 3 * index,
+});
+const throws: Flaky = (index, chance) =>
+  chance() < 0.01 ? { ms: 5, error: 'again' } : { ms: 5, value: 3 * index };
 const random: Flaky = (_, chance) => ({ ms: 40, value: chance() });
 
-async function submit(flaky: Flaky, donors: number, items: number, redundancy: JobSpec['redundancy'] = 2) {
+async function submit(
+  flaky: Flaky,
+  donors: number,
+  items: number,
+  redundancy: JobSpec['redundancy'] = 2,
+) {
   const dice = seededRandom('flaky');
-  const net = await TestNetwork.open('flaky', { groups: 1, size: donors + 1, script: (index) => flaky(index, () => dice.fraction()) });
+  const net = await TestNetwork.open('flaky', {
+    groups: 1,
+    size: donors + 1,
+    script: (index) => flaky(index, () => dice.fraction()),
+  });
   return { net, job: await net.map(items, { redundancy }) };
 }
 
@@ -35,12 +49,17 @@ test.each([
   expect((await net.settle(job.overview())).caught ?? []).toEqual([]);
 });
 
-test.each([2, 4])('one unsteady item fails alone, with %i donors, and stays failed once it is read', async (donors) => {
-  const { net, job } = await submit(oneUnsteady, donors, 1_000);
-  for (let reading = 0; reading < 2; reading++)
-    expect(failedIn(await net.settle(job.results(), 120_000))).toMatchObject([{ index: 700, checked: 'disputed' }]);
-  expect([job.state, job.progress.failed]).toEqual(['done', 1]);
-});
+test.each([2, 4])(
+  'one unsteady item fails alone, with %i donors, and stays failed once it is read',
+  async (donors) => {
+    const { net, job } = await submit(oneUnsteady, donors, 1_000);
+    for (let reading = 0; reading < 2; reading++)
+      expect(failedIn(await net.settle(job.results(), 120_000))).toMatchObject([
+        { index: 700, checked: 'disputed' },
+      ]);
+    expect([job.state, job.progress.failed]).toEqual(['done', 1]);
+  },
+);
 
 test('a nondeterministic job ends early and says so', async () => {
   const { net, job } = await submit(random, 4, 100_000);
@@ -64,12 +83,21 @@ test("the submitter's deviating result does not beat the donors", async () => {
 const work = { steps: 150, stepMs: 200, seed: 7 };
 
 async function longItem(script: (tab: string) => Scripted = () => work) {
-  const net = await TestNetwork.open('lanes', { groups: 1, size: 5, viewers: 5, script: (_, tab) => script(tab) });
+  const net = await TestNetwork.open('lanes', {
+    groups: 1,
+    size: 5,
+    viewers: 5,
+    script: (_, tab) => script(tab),
+  });
   const job = await net.map(1, { redundancy: 2, checkpoints: true, limits: { itemMs: 600_000 } });
   const give = async (tab: Tab, ms: number) => {
     const runs = tab.started.length;
     await net.donate(tab);
-    for (let waited = 0; waited < 35_000 && tab.started.length === runs && job.state !== 'done'; waited += 500)
+    for (
+      let waited = 0;
+      waited < 35_000 && tab.started.length === runs && job.state !== 'done';
+      waited += 500
+    )
       await net.clock.advance(500);
     await net.clock.advance(ms);
     await net.settle(tab.lull.donate(false));
@@ -86,7 +114,9 @@ test('a long item continues in its lanes when its donors change', async () => {
   const { net, job, give, c, d } = await longItem();
   for (const tab of [c, d, c, d]) await give(tab, 10_000);
   expect(job.state).toBe('done');
-  expect(await net.settle(job.results())).toMatchObject([{ value: chainResultOf(work), checked: 'agreed' }]);
+  expect(await net.settle(job.results())).toMatchObject([
+    { value: chainResultOf(work), checked: 'agreed' },
+  ]);
   expect((await net.settle(job.overview())).checks?.price).toBeCloseTo(2);
 });
 
@@ -99,14 +129,19 @@ test('each donor of a lane is credited with its own time', async () => {
   const last = [await net.join('e', true), await net.join('f', true)];
   await net.settle(job.results());
   const { rows, total } = await net.settle(usageOf(net.tabs[0]!.kernel.bus, null, { of: job.id }));
-  const secondsOf = ({ kernel }: Tab) => (rows.find(({ id }) => id === kernel.self.identity)?.cpuMs ?? 0) / 1_000;
-  expect([a, b, c, d].map(secondsOf)).toEqual([17, 15, 5, 5].map((seconds) => expect.closeTo(seconds, -0.3)));
+  const secondsOf = ({ kernel }: Tab) =>
+    (rows.find(({ id }) => id === kernel.self.identity)?.cpuMs ?? 0) / 1_000;
+  expect([a, b, c, d].map(secondsOf)).toEqual(
+    [17, 15, 5, 5].map((seconds) => expect.closeTo(seconds, -0.3)),
+  );
   expect(Math.min(...last.map(secondsOf))).toBeGreaterThan(5);
   expect(total.cpuMs! / 1_000).toBeCloseTo(60, -0.3);
 });
 
 test('a false state in one lane is not confirmed, and convicts none of its successors', async () => {
-  const { net, job, c, d } = await longItem((tab) => (tab === 'tab 1' ? { ...work, flips: (step) => step === 5 } : work));
+  const { net, job, c, d } = await longItem((tab) =>
+    tab === 'tab 1' ? { ...work, flips: (step) => step === 5 } : work,
+  );
   for (const tab of [c, d]) await net.donate(tab);
   expect(await net.settle(job.values(), 300_000)).toEqual([chainResultOf(work)]);
   expect((await net.settle(job.overview())).caught ?? []).toEqual([]);

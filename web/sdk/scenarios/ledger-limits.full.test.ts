@@ -30,7 +30,8 @@ test("a job of a hundred times the limit of events finishes, and a donor's ledge
   const peaks = new Map<Tab, number>();
   while (job.state !== 'done' && job.state !== 'failed' && net.clock.now() < 3_000_000) {
     await net.clock.advance(20_000);
-    for (const tab of net.tabs) peaks.set(tab, Math.max(peaks.get(tab) ?? 0, await storedEvents(tab)));
+    for (const tab of net.tabs)
+      peaks.set(tab, Math.max(peaks.get(tab) ?? 0, await storedEvents(tab)));
   }
   expect(await net.settle(values, 30_000)).toEqual(tripled(items));
   expect(net.runs).toBeLessThan(1.03 * items);
@@ -60,7 +61,11 @@ test('a job of an older version fits its parts to the events that remain', async
 });
 
 test('a job of an older version fails with a reason at the limit of page loads, and donors stop', async () => {
-  const net = await TestNetwork.open('older reloads', { groups: 1, size: 4, script: tripleIn(1_000) });
+  const net = await TestNetwork.open('older reloads', {
+    groups: 1,
+    size: 4,
+    script: tripleIn(1_000),
+  });
   const job = await net.settle(net.tabs[0]!.lull.find(await net.submit(net.tabs[0]!, 900)));
   for (let loads = 0; loads < 2 * actorsPerJobMax && job.state !== 'failed'; loads++) {
     const donor = net.tabs[1]!;

@@ -1,4 +1,5 @@
-// Manifest version 3 on full kernels: what the sandbox receives, and what a submitter learns about older tabs.
+// Manifest version 3 on full kernels: what the sandbox receives, and what a submitter learns about
+// older tabs.
 import { expect, test } from 'vitest';
 import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
 import { reduceSemanticsOf, semanticsOf } from '../../kernel/protocol/jobs/job-semantics.ts';
@@ -15,7 +16,10 @@ async function groupOf(itemMs: number) {
   const script = () => ({ ms: itemMs, value: 1 });
   const group = new TestGroup({ seed: 'version 3', script });
   const sandbox = scriptedSandbox(group.clock, script);
-  const [submitter, donor] = [await group.start('submitter'), await group.start('donor', { sandbox })];
+  const [submitter, donor] = [
+    await group.start('submitter'),
+    await group.start('donor', { sandbox }),
+  ];
   await group.donate(donor);
   await group.joined([submitter, donor], 1);
   return { group, submitter, donor, sandbox };
@@ -54,14 +58,23 @@ test('stored jobs keep their semantics', () => {
   expect(reduceSemanticsOf('id', manifest).seed).not.toBe(semanticsOf('id', manifest).seed);
 });
 
-test.each([1.5, 2 ** 53, Number.NaN, '', 'x'.repeat(201), null, true])('refuses invalid seed %#', (seed) => {
-  expect(() => checkSpec({ ...spec, seed: seed as never })).toThrow('"seed" must be');
-});
+test.each([1.5, 2 ** 53, Number.NaN, '', 'x'.repeat(201), null, true])(
+  'refuses invalid seed %#',
+  (seed) => {
+    expect(() => checkSpec({ ...spec, seed: seed as never })).toThrow('"seed" must be');
+  },
+);
 
 test('a job reports outdated donors while all reject its manifest, until a current one joins', async () => {
   const { group, submitter, donor } = await groupOf(50_000);
-  const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer));
-  const [plain, seeded] = await group.clock.finish(Promise.all([lull.submit(spec), lull.submit({ ...spec, seed: 1 })]));
+  const lull = lullOf(
+    group,
+    submitter,
+    withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer),
+  );
+  const [plain, seeded] = await group.clock.finish(
+    Promise.all([lull.submit(spec), lull.submit({ ...spec, seed: 1 })]),
+  );
   await group.clock.advance(2_000);
   expect([plain.reason, seeded.reason]).toEqual(['', outdatedDonorsReason]);
   await group.donate(await group.start('reloaded'));
@@ -70,8 +83,14 @@ test('a job reports outdated donors while all reject its manifest, until a curre
 
 test('a checked job is not downgraded for older tabs, whose rules ban honest donors', async () => {
   const { group, submitter, donor } = await groupOf(50_000);
-  const lull = lullOf(group, submitter, withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer));
-  const [plain, checked] = await group.clock.finish(Promise.all([lull.submit(spec), lull.submit({ ...spec, redundancy: 2 })]));
+  const lull = lullOf(
+    group,
+    submitter,
+    withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer),
+  );
+  const [plain, checked] = await group.clock.finish(
+    Promise.all([lull.submit(spec), lull.submit({ ...spec, redundancy: 2 })]),
+  );
   await group.clock.advance(2_000);
   expect([plain.reason, checked.reason]).toEqual(['', outdatedDonorsReason]);
 });

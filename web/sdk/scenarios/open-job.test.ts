@@ -4,9 +4,16 @@ import { TestGroup } from '../../kernel/testing/test-group.ts';
 import type { Job, Result } from '../types.ts';
 import { lullOf } from '../testing/lull-of.ts';
 
-/** Two donors and a submitter. Each item returns its index and its input, as far as the sandbox can tell. */
+/**
+ * Two donors and a submitter. Each item returns its index and its input, as far as the sandbox can
+ * tell.
+ */
 async function groupOf(seed: string) {
-  const group = new TestGroup({ seed, network: { delayMs: 2 }, script: (index) => ({ ms: 20, value: index }) });
+  const group = new TestGroup({
+    seed,
+    network: { delayMs: 2 },
+    script: (index) => ({ ms: 20, value: index }),
+  });
   const submitter = await group.start('submitter');
   const donors = [await group.start('donor 1'), await group.start('donor 2')];
   for (const donor of donors) await group.donate(donor);
@@ -16,7 +23,12 @@ async function groupOf(seed: string) {
   return { group, submitter, donors, lull };
 }
 
-const spec = { name: 'open', code: 'export default (n) => n', inputs: { range: [0, 20] as [number, number] }, open: true };
+const spec = {
+  name: 'open',
+  code: 'export default (n) => n',
+  inputs: { range: [0, 20] as [number, number] },
+  open: true,
+};
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
 const inputsOf = async (job: Job, items: number) => job.inputs(0, items);
 
@@ -44,8 +56,19 @@ describe('an open job', () => {
     expect(read.map(({ index }) => index)).toEqual(upTo(35));
     expect(await clock.finish(job.values())).toEqual(upTo(35));
     // Each item retains its input.
-    expect(await clock.finish(inputsOf(job, 35))).toEqual([...upTo(20), 'a', 'b', 'c', ...upTo(10).map((i) => 100 + i), 7, 8]);
-    await expect(clock.finish(job.append(['late']))).rejects.toMatchObject({ code: 'job-ended', message: 'The job is closed.' });
+    expect(await clock.finish(inputsOf(job, 35))).toEqual([
+      ...upTo(20),
+      'a',
+      'b',
+      'c',
+      ...upTo(10).map((i) => 100 + i),
+      7,
+      8,
+    ]);
+    await expect(clock.finish(job.append(['late']))).rejects.toMatchObject({
+      code: 'job-ended',
+      message: 'The job is closed.',
+    });
     await clock.finish(job.close());
   });
 
@@ -53,9 +76,15 @@ describe('an open job', () => {
     const { group, lull } = await groupOf('empty');
     const { clock } = group;
     const job = await clock.finish(lull.submit({ ...spec, inputs: { items: [] } }));
-    expect([job.state, job.progress.items, job.reason]).toEqual(['queued', 0, 'Waits for more input.']);
+    expect([job.state, job.progress.items, job.reason]).toEqual([
+      'queued',
+      0,
+      'Waits for more input.',
+    ]);
     const values = job.values();
-    await clock.finish(Promise.all([job.append(['a', 'b']), job.append({ range: [5, 6] }), job.append(['c'])]));
+    await clock.finish(
+      Promise.all([job.append(['a', 'b']), job.append({ range: [5, 6] }), job.append(['c'])]),
+    );
     await clock.finish(job.close());
     expect(await clock.finish(values, 60_000)).toEqual(upTo(4));
     expect(await clock.finish(inputsOf(job, 4))).toEqual(['a', 'b', 5, 'c']);
@@ -70,32 +99,42 @@ describe('an open job', () => {
     await expect(clock.finish(seen.append(['x']))).rejects.toMatchObject({ code: 'refused' });
     await expect(clock.finish(seen.close())).rejects.toMatchObject({ code: 'refused' });
     const closed = await clock.finish(lull.submit({ ...spec, open: false }));
-    await expect(clock.finish(closed.append(['x']))).rejects.toMatchObject({ code: 'job-ended', message: 'The job is closed.' });
+    await expect(clock.finish(closed.append(['x']))).rejects.toMatchObject({
+      code: 'job-ended',
+      message: 'The job is closed.',
+    });
     await clock.finish(job.cancel());
     await clock.until(() => job.state === 'cancelled', 5_000, 'the cancel');
     await expect(clock.finish(job.append(['x']))).rejects.toMatchObject({ code: 'job-ended' });
   });
 
-  it.each(['wren', 'finch', 'robin', 'swift'])('keeps concurrent appends from two tabs, each item once (%s)', async (seed) => {
-    const { group, submitter, lull } = await groupOf(seed);
-    const { clock } = group;
-    const second = await group.start('submitter');
-    await group.joined([submitter, second], 2);
-    const other = lullOf(group, second);
-    const job = await clock.finish(lull.submit(spec));
-    const same = await clock.finish(other.find(job.id));
-    await clock.finish(Promise.all([job.append(['a', 'b', 'c']), same.append(['x', 'y'])]));
-    await clock.finish(Promise.all([job.append(['d']), same.append(['z'])]));
-    await clock.until(() => job.progress.items === 27 && same.progress.items === 27, 30_000, 'all input in both tabs');
-    await clock.finish(same.close());
-    expect(await clock.finish(job.values(), 120_000)).toEqual(upTo(27));
-    const given = await clock.finish(inputsOf(job, 27));
-    expect(await clock.finish(inputsOf(same, 27))).toEqual(given);
-    expect(given.slice(0, 20)).toEqual(upTo(20));
-    const text = given.slice(20).join('');
-    expect(text.split('').toSorted().join('')).toBe('abcdxyz');
-    for (const together of ['abc', 'xy']) expect(text).toContain(together);
-  });
+  it.each(['wren', 'finch', 'robin', 'swift'])(
+    'keeps concurrent appends from two tabs, each item once (%s)',
+    async (seed) => {
+      const { group, submitter, lull } = await groupOf(seed);
+      const { clock } = group;
+      const second = await group.start('submitter');
+      await group.joined([submitter, second], 2);
+      const other = lullOf(group, second);
+      const job = await clock.finish(lull.submit(spec));
+      const same = await clock.finish(other.find(job.id));
+      await clock.finish(Promise.all([job.append(['a', 'b', 'c']), same.append(['x', 'y'])]));
+      await clock.finish(Promise.all([job.append(['d']), same.append(['z'])]));
+      await clock.until(
+        () => job.progress.items === 27 && same.progress.items === 27,
+        30_000,
+        'all input in both tabs',
+      );
+      await clock.finish(same.close());
+      expect(await clock.finish(job.values(), 120_000)).toEqual(upTo(27));
+      const given = await clock.finish(inputsOf(job, 27));
+      expect(await clock.finish(inputsOf(same, 27))).toEqual(given);
+      expect(given.slice(0, 20)).toEqual(upTo(20));
+      const text = given.slice(20).join('');
+      expect(text.split('').toSorted().join('')).toBe('abcdxyz');
+      for (const together of ['abc', 'xy']) expect(text).toContain(together);
+    },
+  );
 
   it('finishes after its submitter closes it and leaves, and is complete on their return', async () => {
     const { group, submitter, donors, lull } = await groupOf('left');
@@ -116,18 +155,28 @@ describe('an open job', () => {
 
   it('recomputes finished items on retry, and returns the new results', async () => {
     let answer = 'first';
-    const group = new TestGroup({ seed: 'anew', script: (index) => ({ ms: 5, value: `${answer} ${index}` }) });
+    const group = new TestGroup({
+      seed: 'anew',
+      script: (index) => ({ ms: 5, value: `${answer} ${index}` }),
+    });
     const submitter = await group.start('submitter');
     const donor = await group.start('donor');
     await group.donate(donor);
     await group.joined([submitter, donor], 1);
     const lull = lullOf(group, submitter);
     const { clock } = group;
-    const job = await clock.finish(lull.submit({ ...spec, open: false, inputs: { range: [0, 4] } }));
+    const job = await clock.finish(
+      lull.submit({ ...spec, open: false, inputs: { range: [0, 4] } }),
+    );
     expect(await clock.finish(job.values(), 60_000)).toEqual(upTo(4).map((i) => `first ${i}`));
     answer = 'second';
     await clock.finish(job.retry([1, 2]));
     await clock.until(() => job.state !== 'done', 5_000, 'the job to go on');
-    expect(await clock.finish(job.values(), 60_000)).toEqual(['first 0', 'second 1', 'second 2', 'first 3']);
+    expect(await clock.finish(job.values(), 60_000)).toEqual([
+      'first 0',
+      'second 1',
+      'second 2',
+      'first 3',
+    ]);
   });
 });

@@ -1,15 +1,24 @@
-// The operator's access list and code policy, through the public API, on full kernels with a virtual clock.
+// The operator's access list and code policy, through the public API, on full kernels with a
+// virtual clock.
 import { expect, test } from 'vitest';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { AccessList } from '../../kernel/protocol/operator/access-list.ts';
 import type { CodePolicy } from '../../kernel/protocol/operator/code-policy.ts';
 import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
 import { listSandbox, type ListSandbox } from '../../kernel/testing/list-app-sandbox.ts';
-import { FakeOperatorClient, signedAccess, signedPolicy } from '../../kernel/testing/fake-operator.ts';
+import {
+  FakeOperatorClient,
+  signedAccess,
+  signedPolicy,
+} from '../../kernel/testing/fake-operator.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 
 async function site(runs: 'jobs' | 'apps') {
-  const network = await TestNetwork.open('restrictions', { groups: 0, size: 24, script: tripleIn(100) });
+  const network = await TestNetwork.open('restrictions', {
+    groups: 0,
+    size: 24,
+    script: tripleIn(100),
+  });
   const operator = new FakeOperatorClient();
   const sandboxes: ListSandbox[] = [];
   const join = (name: string) => {
@@ -34,10 +43,23 @@ async function site(runs: 'jobs' | 'apps') {
     await spread();
   };
   const sandboxesAlive = () => sandboxes.reduce((sum, { alive }) => sum + alive(), 0);
-  return { network, join, ann, bob, user, restrict, setPolicy, sandboxesAlive, done: network.settle.bind(network) };
+  return {
+    network,
+    join,
+    ann,
+    bob,
+    user,
+    restrict,
+    setPolicy,
+    sandboxesAlive,
+    done: network.settle.bind(network),
+  };
 }
 
-const approvalIn = (refusal: unknown) => ({ hash: /its hash is (\w{64})/.exec(String(refusal))![1]!, note: '' });
+const approvalIn = (refusal: unknown) => ({
+  hash: /its hash is (\w{64})/.exec(String(refusal))![1]!,
+  note: '',
+});
 
 test('a finished job stays readable while its absent submitter is restricted', async () => {
   const { network, join, ann, user, restrict, done } = await site('jobs');
@@ -82,7 +104,9 @@ test('approved code needs no credential, unless the job includes other code', as
   const submit = (options = {}) => network.map(400, options, user);
   await restrict('submit');
   await setPolicy({ approved: [approvalIn(await submit().catch(String))] });
-  await expect(submit({ redundancy: 2, compare: { module: 'export default () => true' } })).rejects.toThrow('need a credential');
+  await expect(
+    submit({ redundancy: 2, compare: { module: 'export default () => true' } }),
+  ).rejects.toThrow('need a credential');
   const job = await submit();
   await network.eventually(() => job.progress.committed > 0);
   await setPolicy({});
@@ -108,7 +132,8 @@ test('an app below its minimum version takes no calls, not even from an older ta
   const unaware = (await network.join('unaware', false)).lull.app(app.id);
   await done(unaware.call('a'));
   await setPolicy({ minimumVersions: [{ app: app.id, version: 2 }] });
-  for (const caller of [app, unaware]) await expect(done(caller.call('b'))).rejects.toThrow('requires version 2');
+  for (const caller of [app, unaware])
+    await expect(done(caller.call('b'))).rejects.toThrow('requires version 2');
   expect(app.info!.problem).toContain('requires version 2');
   await done(app.upgrade('second'));
   expect(await done(app.call('all'))).toEqual(['a']);

@@ -9,7 +9,8 @@ import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-networ
 vi.setConfig({ testTimeout: 60_000 });
 
 const text = 'kept overnight\n'.repeat(10_000);
-const open = (seed: string, size: number, itemMs = 10) => TestNetwork.open(seed, { groups: 0, size, script: tripleIn(itemMs) });
+const open = (seed: string, size: number, itemMs = 10) =>
+  TestNetwork.open(seed, { groups: 0, size, script: tripleIn(itemMs) });
 const startStore = (net: TestNetwork) => net.join('store', false, { profileRole: 'store' });
 
 async function join(net: TestNetwork, name: string, donates = false): Promise<Tab> {
@@ -25,7 +26,12 @@ async function passNight(net: TestNetwork): Promise<void> {
   await startStore(net);
 }
 
-async function expectResults(net: TestNetwork, reader: Tab, job: string, items: number): Promise<void> {
+async function expectResults(
+  net: TestNetwork,
+  reader: Tab,
+  job: string,
+  items: number,
+): Promise<void> {
   const results = await net.settle(reader.lull.find(job).then((found) => found.results()));
   expect(results.map((result) => 'value' in result && result.value)).toEqual(tripled(items));
 }
@@ -33,24 +39,27 @@ async function expectResults(net: TestNetwork, reader: Tab, job: string, items: 
 test.each([
   ['another group', 1],
   ['its own group', 4],
-])('a store node keeps a job and a file of %s until a donor comes, and then the results', async (seed, size) => {
-  const net = await open(seed, size);
-  await startStore(net);
-  const submitter = await join(net, 'submitter');
-  const file = await net.settle(submitter.lull.put(text));
-  const job = await net.map(20, {}, submitter);
-  expect([file.copies, job.closable]).toEqual([1, true]);
-  await passNight(net);
+])(
+  'a store node keeps a job and a file of %s until a donor comes, and then the results',
+  async (seed, size) => {
+    const net = await open(seed, size);
+    await startStore(net);
+    const submitter = await join(net, 'submitter');
+    const file = await net.settle(submitter.lull.put(text));
+    const job = await net.map(20, {}, submitter);
+    expect([file.copies, job.closable]).toEqual([1, true]);
+    await passNight(net);
 
-  const donor = await join(net, 'donor', true);
-  await net.eventually(() => donor.started.length >= 20);
-  await net.clock.advance(10_000);
-  await passNight(net);
+    const donor = await join(net, 'donor', true);
+    await net.eventually(() => donor.started.length >= 20);
+    await net.clock.advance(10_000);
+    await passNight(net);
 
-  const reader = await join(net, 'reader');
-  await expectResults(net, reader, job.id, 20);
-  expect(await (await net.settle(reader.lull.get(file))).text()).toBe(text);
-});
+    const reader = await join(net, 'reader');
+    await expectResults(net, reader, job.id, 20);
+    expect(await (await net.settle(reader.lull.get(file))).text()).toBe(text);
+  },
+);
 
 test.each([
   ['a job that its home finishes at once', 4, 10],
@@ -73,7 +82,8 @@ test('a store node has every result announced to it, even if the only donor leav
   const store = await startStore(net);
   const donor = await join(net, 'donor', true);
   const job = await net.map(3, {}, donor);
-  const committed = async () => unwrap(await store.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]?.committed;
+  const committed = async () =>
+    unwrap(await store.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]?.committed;
   while ((await committed()) !== 3) await net.clock.advance(1);
   await passNight(net);
   await expectResults(net, await join(net, 'reader'), job.id, 3);
@@ -85,7 +95,9 @@ test('a store node takes over a job whose home is gone, and leases it to a donor
   const job = await net.map(5, {}, await join(net, 'submitter'));
   await passNight(net);
   await net.clock.advance(30_000);
-  const { jobs } = unwrap(await net.tabs[0]!.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+  const { jobs } = unwrap(
+    await net.tabs[0]!.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}),
+  ).body;
   expect(jobs.map(({ away }) => away)).toEqual([undefined]);
   // Group ids are reused, and the donor must not get that of the old home.
   await join(net, 'visitor');
@@ -128,7 +140,9 @@ test.each(['room', 'a second donor'])(
     await net.clock.advance(120_000);
     expect(job.reason).toBe(noStorageReason);
     expect(job.progress.committed).toBeLessThanOrEqual(10);
-    await (relief === 'room' ? net.setLimits([store], { storageMiB: 100 }) : join(net, 'second', true));
+    await (relief === 'room'
+      ? net.setLimits([store], { storageMiB: 100 })
+      : join(net, 'second', true));
     expect((await net.settle(job.values())).map(Number)).toEqual([...Array(20).keys()]);
   },
 );

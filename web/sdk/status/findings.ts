@@ -7,7 +7,9 @@ import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { Finding } from '../usage-types.ts';
 
-const phrases: Readonly<Record<Finding['measure'], readonly [now: string, then: string, what: string]>> = {
+const phrases: Readonly<
+  Record<Finding['measure'], readonly [now: string, then: string, what: string]>
+> = {
   time: ['take', 'took', 'long'],
   calls: ['make', 'made', 'many system calls'],
   memory: ['need', 'needed', 'much memory'],
@@ -18,9 +20,12 @@ const smallNumbers = ['three', 'four', 'five', 'six', 'seven', 'eight', 'nine', 
 const count = (n: number): string => n.toLocaleString('en').replaceAll(',', '\u202f');
 
 function formatFactor(factor: number): string {
-  if (factor < 1) return factor < 0.01 ? 'less than 1\u202f%' : `${Math.round(100 * factor)}\u202f%`;
+  if (factor < 1)
+    return factor < 0.01 ? 'less than 1\u202f%' : `${Math.round(100 * factor)}\u202f%`;
   const rounded = Number(factor.toPrecision(2));
-  return rounded === 2 ? 'twice' : `${(factor >= 2.8 && smallNumbers[Math.round(factor) - 3]) || count(rounded)} times`;
+  return rounded === 2
+    ? 'twice'
+    : `${(factor >= 2.8 && smallNumbers[Math.round(factor) - 3]) || count(rounded)} times`;
 }
 
 export function formatFinding(
@@ -28,8 +33,12 @@ export function formatFinding(
   unit = 'items',
 ): string {
   const [now, then, what] = phrases[measure];
-  const which = donor === null ? `between #${count(range[0])} and #${count(range[1] - 1)}` : `with ${nameOf(donor)}`;
-  if (running) return `An item ${which} is still running, after ${formatFactor(factor)} as long as others took.`;
+  const which =
+    donor === null
+      ? `between #${count(range[0])} and #${count(range[1] - 1)}`
+      : `with ${nameOf(donor)}`;
+  if (running)
+    return `An item ${which} is still running, after ${formatFactor(factor)} as long as others took.`;
   return `${count(items)} ${unit} ${which} ${ongoing ? now : then} ${formatFactor(factor)} as ${what} as ${than}.`;
 }
 
@@ -40,12 +49,21 @@ const largestFirst = (findings: readonly Omit<Finding, 'sentence'>[], unit: stri
 
 export async function appFindings(bus: Bus, app: string): Promise<Finding[]> {
   const reply = await bus.ask(usageContract, 'findings', 'get', { app }, { timeoutMs: 60_000 });
-  return largestFirst(valueOf(reply, 'The calls to the app could not be compared').body.findings, 'calls');
+  return largestFirst(
+    valueOf(reply, 'The calls to the app could not be compared').body.findings,
+    'calls',
+  );
 }
 
 export async function jobFindings(bus: Bus, job: JobId, ended: boolean): Promise<Finding[]> {
   const runs = ended ? [] : await runsOf(bus, job);
-  const reply = await bus.ask(usageContract, 'findings', 'query', { job, runs }, { timeoutMs: 60_000 });
+  const reply = await bus.ask(
+    usageContract,
+    'findings',
+    'query',
+    { job, runs },
+    { timeoutMs: 60_000 },
+  );
   const { findings } = valueOf(reply, 'The parts of the job could not be compared').body;
   return largestFirst(
     findings.map((finding) => ({ ...finding, ongoing: finding.ongoing && !ended })),
@@ -56,6 +74,8 @@ export async function jobFindings(bus: Bus, job: JobId, ended: boolean): Promise
 async function runsOf(bus: Bus, job: JobId) {
   const reply = await bus.ask(schedulerContract, 'standings', 'query', { job });
   return (reply.ok ? reply.value.body.members : []).flatMap(({ identity, standing }) =>
-    (standing?.runs ?? []).filter(({ phase }) => phase === 'running').map(({ range, finished }) => ({ donor: identity, range, finished })),
+    (standing?.runs ?? [])
+      .filter(({ phase }) => phase === 'running')
+      .map(({ range, finished }) => ({ donor: identity, range, finished })),
   );
 }

@@ -1,14 +1,22 @@
 // Derives from checkpoints which donors have computed each unfinished item, and for how long. Pure.
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { computeTimeByDonor, type Checkpoint } from '../../kernel/protocol/checkpoints/checkpoint.ts';
+import {
+  computeTimeByDonor,
+  type Checkpoint,
+} from '../../kernel/protocol/checkpoints/checkpoint.ts';
 import type { Journey } from '../types.ts';
 
-export function itemHistoriesOf(checkpoints: readonly Pick<Checkpoint, 'item' | 'round' | 'step' | 'by'>[]): Journey[] {
+export function itemHistoriesOf(
+  checkpoints: readonly Pick<Checkpoint, 'item' | 'round' | 'step' | 'by'>[],
+): Journey[] {
   const items = [...new Set(checkpoints.map(({ item }) => item))].toSorted((a, b) => a - b);
   return items.map((item) => {
     const all = checkpoints.filter((one) => one.item === item);
     const round = Math.max(...all.map((one) => one.round));
     const stretches = computeTimeByDonor(all.filter((one) => one.round === round));
-    return { item, stretches: stretches.map(({ by, ms }) => ({ identity: by, name: nameOf(by), ms })) };
+    return {
+      item,
+      stretches: stretches.map(({ by, ms }) => ({ identity: by, name: nameOf(by), ms })),
+    };
   });
 }

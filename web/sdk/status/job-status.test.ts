@@ -6,26 +6,40 @@ import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 
 it('a waiting job reports how many members each constraint excludes, from any member of the group', async () => {
-  const group = new TestGroup({ seed: 'constraints', script: (index) => ({ ms: 20, value: index }) });
+  const group = new TestGroup({
+    seed: 'constraints',
+    script: (index) => ({ ms: 20, value: index }),
+  });
   const submitter = await group.start('submitter');
   const peers = [submitter];
   const donor = async (name: string, limits: Partial<Limits>) => {
     const peer = await group.start(name);
     peers.push(peer);
     await group.donate(peer);
-    unwrap(await group.clock.finish(peer.kernel.bus.ask(resourcesContract, 'limits', 'update', limits)));
+    unwrap(
+      await group.clock.finish(peer.kernel.bus.ask(resourcesContract, 'limits', 'update', limits)),
+    );
     return peer;
   };
   await donor('choosy', { jobs: 'followed' });
   await donor('never', { never: [submitter.kernel.self.identity] });
   await donor('small', { memoryMiB: 256 });
   const paused = await donor('paused', {});
-  unwrap(await group.clock.finish(paused.kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms: 3_600_000 })));
+  unwrap(
+    await group.clock.finish(
+      paused.kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms: 3_600_000 }),
+    ),
+  );
   await group.joined(peers, 4);
   const lull = lullOf(group, submitter);
   await group.clock.until(() => lull.peers().length === 5, 5_000, 'the view');
   const job = await group.clock.finish(
-    lull.submit({ name: 'waits', code: 'export default (n) => n', inputs: { range: [0, 4_000] }, limits: { memoryMiB: 512 } }),
+    lull.submit({
+      name: 'waits',
+      code: 'export default (n) => n',
+      inputs: { range: [0, 4_000] },
+      limits: { memoryMiB: 512 },
+    }),
   );
   await group.clock.advance(3_000);
   const { members, constraints, sentence, waiting } = await group.clock.finish(job.standing());
@@ -35,11 +49,16 @@ it('a waiting job reports how many members each constraint excludes, from any me
     { members: 1, words: 'not enough memory' },
     { members: 1, words: 'paused by their owner' },
   ]);
-  expect(sentence).toBe('2 members: their owner chose not to run it; 1: not donating; 1: not enough memory; 1: paused by their owner.');
+  expect(sentence).toBe(
+    '2 members: their owner chose not to run it; 1: not donating; 1: not enough memory; 1: paused by their owner.',
+  );
   expect(waiting).toBeGreaterThan(0);
-  expect(members.filter(({ self, answered, claimed }) => answered && claimed === 0 && !self)).toHaveLength(4);
+  expect(
+    members.filter(({ self, answered, claimed }) => answered && claimed === 0 && !self),
+  ).toHaveLength(4);
 
-  // Metrics cover only constraints on all work, not those specific to this job, such as choices and memory.
+  // Metrics cover only constraints on all work, not those specific to this job, such as choices and
+  // memory.
   expect(lull.metrics()).toMatchObject({
     constraints: [
       { members: 1, words: 'not donating' },
@@ -55,7 +74,9 @@ it('a waiting job reports how many members each constraint excludes, from any me
   // An eligible donor runs the job, and is not reported as excluded.
   const helper = await donor('helper', {});
   await group.clock.until(() => job.progress.committed > 0, 20_000, 'work');
-  const working = (await group.clock.finish(job.standing())).members.find(({ peer }) => peer === helper.kernel.self.peer)!;
+  const working = (await group.clock.finish(job.standing())).members.find(
+    ({ peer }) => peer === helper.kernel.self.peer,
+  )!;
   expect(working).toMatchObject({ answered: true, why: '' });
   expect(working.runs.length).toBeGreaterThan(0);
   await group.crash(helper);
@@ -65,5 +86,9 @@ it('a waiting job reports how many members each constraint excludes, from any me
     why: 'This member has not responded.',
   });
   expect(silent.sentence).toContain('1: not responding');
-  await group.clock.until(() => lull.metrics().sentence.includes('not responding'), 10_000, 'the suspicion');
+  await group.clock.until(
+    () => lull.metrics().sentence.includes('not responding'),
+    10_000,
+    'the suspicion',
+  );
 });

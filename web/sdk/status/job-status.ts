@@ -1,4 +1,5 @@
-// Implements job.standing(): queries every member of this page's group for what it is doing for the job.
+// Implements job.standing(): queries every member of this page's group for what it is doing for the
+// job.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { jobItemsMax } from '../../kernel/limits.ts';
@@ -6,7 +7,12 @@ import type { ReplyOf } from '../../kernel/protocol/contract.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
-import { constraintsOf, formatConstraints, exclusionMessage, type ExclusionCode } from '../../kernel/protocol/donors/job-exclusions.ts';
+import {
+  constraintsOf,
+  formatConstraints,
+  exclusionMessage,
+  type ExclusionCode,
+} from '../../kernel/protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { isOutdatedTab } from '../../kernel/outdated-tab.ts';
 import { valueOf } from '../errors.ts';
@@ -22,10 +28,21 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
     waiting,
     claimed,
     lentItems,
-  } = valueOf(await bus.ask(schedulerContract, 'standings', 'query', { job }), 'The members could not be queried').body;
+  } = valueOf(
+    await bus.ask(schedulerContract, 'standings', 'query', { job }),
+    'The members could not be queried',
+  ).body;
   const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, member)));
-  const saved = await bus.ask(queueContract, 'checkpoints', 'query', { job, range: [0, jobItemsMax] });
-  const journeys = await withLiveProgress(bus, job, itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []), members);
+  const saved = await bus.ask(queueContract, 'checkpoints', 'query', {
+    job,
+    range: [0, jobItemsMax],
+  });
+  const journeys = await withLiveProgress(
+    bus,
+    job,
+    itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []),
+    members,
+  );
   const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
   return {
     members: members.map((member) => toMemberStanding(member, bus.self.peer)),
@@ -46,13 +63,28 @@ async function markedIfOutdated(bus: Bus, member: MemberReply): Promise<MemberRe
 }
 
 /** Adds live progress from the donors that are computing these items. */
-async function withLiveProgress(bus: Bus, job: JobId, journeys: readonly Journey[], members: readonly MemberReply[]): Promise<Journey[]> {
+async function withLiveProgress(
+  bus: Bus,
+  job: JobId,
+  journeys: readonly Journey[],
+  members: readonly MemberReply[],
+): Promise<Journey[]> {
   const present = new Map<number, Journey['now']>();
-  const working = journeys.length === 0 ? [] : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
+  const working =
+    journeys.length === 0
+      ? []
+      : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
   await Promise.all(
     working.map(async ({ peer, identity }) => {
-      const reply = await bus.ask(schedulerContract, 'items', 'query', { job }, { peer, timeoutMs: 2_000 });
-      for (const { item, ...now } of reply.ok ? reply.value.body.items : []) present.set(item, { name: nameOf(identity), ...now });
+      const reply = await bus.ask(
+        schedulerContract,
+        'items',
+        'query',
+        { job },
+        { peer, timeoutMs: 2_000 },
+      );
+      for (const { item, ...now } of reply.ok ? reply.value.body.items : [])
+        present.set(item, { name: nameOf(identity), ...now });
     }),
   );
   return journeys.map((journey) => {
@@ -62,7 +94,9 @@ async function withLiveProgress(bus: Bus, job: JobId, journeys: readonly Journey
 }
 
 /** What keeps members from working at all, according to their offers. */
-export function groupConstraintsOf(members: readonly Member[]): Pick<Metrics, 'constraints' | 'sentence'> {
+export function groupConstraintsOf(
+  members: readonly Member[],
+): Pick<Metrics, 'constraints' | 'sentence'> {
   const constraints = constraintsOf(members.map(codeOf));
   return { constraints, sentence: formatConstraints(constraints) };
 }

@@ -1,4 +1,5 @@
-// Detects donors whose tabs are too old for a job's manifest. They ignore such jobs silently, so this tab supplies the job's reason.
+// Detects donors whose tabs are too old for a job's manifest. They ignore such jobs silently, so
+// this tab supplies the job's reason.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
 import { isOutdatedTab, predatesVersion4 } from '../../kernel/outdated-tab.ts';
@@ -15,7 +16,10 @@ const needsVersion4 = ({ manifest }: JobSummary) => tabVersionFor(manifest) === 
 /** Whether some donors are too old, and none of the others may compute now. */
 function isBlockedBy(donors: readonly Member[], isTooOld: (peer: PeerId) => boolean): boolean {
   const current = donors.filter(({ peer }) => !isTooOld(peer));
-  return current.length < donors.length && current.every(({ offer }) => offer?.sandbox.workersAllowed === 0);
+  return (
+    current.length < donors.length &&
+    current.every(({ offer }) => offer?.sandbox.workersAllowed === 0)
+  );
 }
 
 export class OutdatedDonors {
@@ -34,7 +38,9 @@ export class OutdatedDonors {
   /** Adds the reason to a job that no available donor can run. */
   explain(job: JobSummary): JobSummary {
     const isBlocked =
-      (needsVersion4(job) ? this.#blocksVersion4 : this.#blocksJobs) && needsCurrentDonor(job) && job.committed + job.failed < job.items;
+      (needsVersion4(job) ? this.#blocksVersion4 : this.#blocksJobs) &&
+      needsCurrentDonor(job) &&
+      job.committed + job.failed < job.items;
     return isBlocked ? { ...job, reason: outdatedDonorsReason } : job;
   }
 
@@ -45,25 +51,34 @@ export class OutdatedDonors {
   }
 
   async #probe(members: readonly Member[]): Promise<void> {
-    const probe = async ({ peer }: Member) => [peer, this.#isOutdated.get(peer) ?? (await isOutdatedTab(this.bus(), peer))] as const;
-    this.#isOutdated = new Map(await Promise.all(members.filter(({ status }) => status === 'alive').map(probe)));
+    const probe = async ({ peer }: Member) =>
+      [peer, this.#isOutdated.get(peer) ?? (await isOutdatedTab(this.bus(), peer))] as const;
+    this.#isOutdated = new Map(
+      await Promise.all(members.filter(({ status }) => status === 'alive').map(probe)),
+    );
   }
 
   async refresh(jobs: readonly JobSummary[], members: readonly Member[]): Promise<void> {
     if (this.#isProbing || !jobs.some(needsCurrentDonor)) return;
     this.#isProbing = true;
-    const donors = members.filter(({ status, offer }) => status === 'alive' && offer !== null && offer.state !== 'off');
+    const donors = members.filter(
+      ({ status, offer }) => status === 'alive' && offer !== null && offer.state !== 'off',
+    );
     const newest = jobs.find((job) => needsCurrentDonor(job) && needsVersion4(job));
-    await Promise.all([this.#probe(members), newest && this.#probeVersion4(donors)]).finally(() => (this.#isProbing = false));
+    await Promise.all([this.#probe(members), newest && this.#probeVersion4(donors)]).finally(
+      () => (this.#isProbing = false),
+    );
     const blocksJobs = isBlockedBy(donors, (peer) => this.#isOutdated.get(peer) === true);
-    const blocksVersion4 = newest !== undefined && isBlockedBy(donors, (peer) => !this.#knowVersion4.has(peer));
+    const blocksVersion4 =
+      newest !== undefined && isBlockedBy(donors, (peer) => !this.#knowVersion4.has(peer));
     if (blocksJobs === this.#blocksJobs && blocksVersion4 === this.#blocksVersion4) return;
     [this.#blocksJobs, this.#blocksVersion4] = [blocksJobs, blocksVersion4];
     this.onChange();
   }
 
   async #probeVersion4(donors: readonly Member[]): Promise<void> {
-    const probe = async ({ peer }: Member) => (this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer)) ? [peer] : []);
+    const probe = async ({ peer }: Member) =>
+      this.#knowVersion4.has(peer) || !(await predatesVersion4(this.bus(), peer)) ? [peer] : [];
     this.#knowVersion4 = new Set((await Promise.all(donors.map(probe))).flat());
   }
 }

@@ -16,14 +16,18 @@ export const overviewSpansMax = 10_000;
 /** How long one call may read bundles. A caller that watches a running job polls again soon. */
 const bundleWaitMs = { running: 200, ended: 3_000 };
 
-/** Items that a group has leased and not yet delivered. A paused job's leases stay open for a while, but nobody starts their items. */
+/**
+ * Items that a group has leased and not yet delivered. A paused job's leases stay open for a while,
+ * but nobody starts their items.
+ */
 export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): Promise<RangeList> {
   if (summary?.sharding === undefined || hasEnded(summary) || summary.state === 'paused') return [];
   const reply = await bus.ask(ledgerContract, 'leases', 'query', { job: summary.id });
   return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
 }
 
-const stateOf = (outcome: 'ok' | 'failed'): Span['state'] => (outcome === 'ok' ? 'committed' : 'failed');
+const stateOf = (outcome: 'ok' | 'failed'): Span['state'] =>
+  outcome === 'ok' ? 'committed' : 'failed';
 
 export async function overviewOf(
   bus: Bus,
@@ -33,21 +37,51 @@ export async function overviewOf(
 ): Promise<Overview> {
   const { id: job, items } = summary;
   const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
-  const reply = await bus.ask(usageContract, 'contributions', 'get', { job, waitMs }, { timeoutMs: 60_000 });
-  const { contributors, authors, caught, checks, unread } = valueOf(reply, 'The ledger did not respond').body;
+  const reply = await bus.ask(
+    usageContract,
+    'contributions',
+    'get',
+    { job, waitMs },
+    { timeoutMs: 60_000 },
+  );
+  const { contributors, authors, caught, checks, unread } = valueOf(
+    reply,
+    'The ledger did not respond',
+  ).body;
   const decided = overlaySpans(
     authors.map(({ range, outcome, by }) => ({ range, state: stateOf(outcome), by })),
     // A delivery is signed by the coordinator, who did not compute it.
-    (await reader.spans(0, items)).map(({ range, outcome, by, shard }) => ({ range, state: stateOf(outcome), by: shard ? '' : by })),
+    (await reader.spans(0, items)).map(({ range, outcome, by, shard }) => ({
+      range,
+      state: stateOf(outcome),
+      by: shard ? '' : by,
+    })),
   );
-  const records = valueOf(await bus.ask(queueContract, 'records', 'query', { job }), 'The queue did not respond').body.records;
+  const records = valueOf(
+    await bus.ask(queueContract, 'records', 'query', { job }),
+    'The queue did not respond',
+  ).body.records;
   const claimed: Span[] = records
     .filter((record) => record.state === 'claimed')
     .toSorted((a, b) => a.range[0] - b.range[0])
-    .map((record) => ({ range: record.range, state: 'claimed', by: record.owner === null ? '' : identityOf(record.owner) }));
-  const leased = (await leasedRanges(bus, summary)).map((range): Span => ({ range, state: 'claimed', by: '' }));
+    .map((record) => ({
+      range: record.range,
+      state: 'claimed',
+      by: record.owner === null ? '' : identityOf(record.owner),
+    }));
+  const leased = (await leasedRanges(bus, summary)).map((range): Span => ({
+    range,
+    state: 'claimed',
+    by: '',
+  }));
   return {
-    ...(caught.length > 0 && { caught: caught.map(({ identity, again }) => ({ identity, name: nameOf(identity), items: again })) }),
+    ...(caught.length > 0 && {
+      caught: caught.map(({ identity, again }) => ({
+        identity,
+        name: nameOf(identity),
+        items: again,
+      })),
+    }),
     ...(checks && checkFields(checks)),
     ...(unread > 0 && { unattributed: unread }),
     spans: mergeAdjacentSpans(overlaySpans(overlaySpans(decided, claimed), leased)),
@@ -57,12 +91,18 @@ export async function overviewOf(
   };
 }
 
-const checkFields = ({ nearly, ...checks }: Findings): Pick<Overview, 'checks' | 'nearlyEqual'> => ({
+const checkFields = ({
+  nearly,
+  ...checks
+}: Findings): Pick<Overview, 'checks' | 'nearlyEqual'> => ({
   checks,
   ...(nearly > 0 && { nearlyEqual: nearly }),
 });
 
-/** Returns `upper` plus the parts of `lower` that it does not cover. Both are in ascending order, and so is the result. */
+/**
+ * Returns `upper` plus the parts of `lower` that it does not cover. Both are in ascending order,
+ * and so is the result.
+ */
 export function overlaySpans(upper: readonly Span[], lower: readonly Span[]): Span[] {
   const spans: Span[] = [];
   let reached = 0;
@@ -89,10 +129,15 @@ export function overlaySpans(upper: readonly Span[], lower: readonly Span[]): Sp
   return spans;
 }
 
-/** Merges adjacent spans with the same state and author. If too many remain, merges those with the same state. */
+/**
+ * Merges adjacent spans with the same state and author. If too many remain, merges those with the
+ * same state.
+ */
 export function mergeAdjacentSpans(spans: readonly Span[]): Span[] {
   const joined = mergeWhere(spans, (a, b) => a.by === b.by && a.state === b.state);
-  return joined.length <= overviewSpansMax ? joined : mergeWhere(joined, (a, b) => a.state === b.state).slice(0, overviewSpansMax);
+  return joined.length <= overviewSpansMax
+    ? joined
+    : mergeWhere(joined, (a, b) => a.state === b.state).slice(0, overviewSpansMax);
 }
 
 function mergeWhere(spans: readonly Span[], alike: (a: Span, b: Span) => boolean): Span[] {
@@ -100,7 +145,11 @@ function mergeWhere(spans: readonly Span[], alike: (a: Span, b: Span) => boolean
   for (const span of spans) {
     const last = joined.at(-1);
     if (last !== undefined && last.range[1] === span.range[0] && alike(last, span)) {
-      joined[joined.length - 1] = { range: [last.range[0], span.range[1]], state: span.state, by: last.by === span.by ? span.by : '' };
+      joined[joined.length - 1] = {
+        range: [last.range[0], span.range[1]],
+        state: span.state,
+        by: last.by === span.by ? span.by : '',
+      };
     } else joined.push(span);
   }
   return joined;

@@ -18,14 +18,23 @@ test('with full stores a job waits, says why, stops computing, and finishes once
   const group = new TestGroup({ seed: 'full stores', script });
   const tabs = [await group.start('submitter'), await group.start('a'), await group.start('b')];
   const limit = async (storageMiB: number) => {
-    for (const { kernel } of tabs) unwrap(await group.clock.finish(kernel.bus.ask(resourcesContract, 'limits', 'update', { storageMiB })));
+    for (const { kernel } of tabs)
+      unwrap(
+        await group.clock.finish(
+          kernel.bus.ask(resourcesContract, 'limits', 'update', { storageMiB }),
+        ),
+      );
   };
   for (const tab of tabs.slice(1)) await group.donate(tab);
   await limit(1);
   await group.joined(tabs, 2);
   const items = 80;
   const job = await group.clock.finish(
-    lullOf(group, tabs[0]!).submit({ name: 'job', code: 'export default (n) => n', inputs: { range: [0, items] } }),
+    lullOf(group, tabs[0]!).submit({
+      name: 'job',
+      code: 'export default (n) => n',
+      inputs: { range: [0, items] },
+    }),
   );
   await group.clock.until(() => job.reason === noStorageReason, 120_000, 'the reason');
   const runsBefore = runs;
@@ -50,14 +59,26 @@ test('full stores of another group are reported to the submitter', async () => {
 });
 
 test('a checked job says that no group has enough donors', async () => {
-  const net = await TestNetwork.open('small groups', { groups: 3, size: 2, viewers: 2, script: tripleIn(100) });
+  const net = await TestNetwork.open('small groups', {
+    groups: 3,
+    size: 2,
+    viewers: 2,
+    script: tripleIn(100),
+  });
   const job = await net.map(10, { redundancy: 3 });
   await net.eventually(() => job.reason !== '', 30_000);
-  expect(job.reason).toBe('Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.');
+  expect(job.reason).toBe(
+    'Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.',
+  );
 });
 
 test('a job says why the donors of another group refuse it', async () => {
-  const net = await TestNetwork.open('refused elsewhere', { groups: 2, size: 2, viewers: 2, script: tripleIn(100) });
+  const net = await TestNetwork.open('refused elsewhere', {
+    groups: 2,
+    size: 2,
+    viewers: 2,
+    script: tripleIn(100),
+  });
   await net.setLimits(net.tabs, { memoryMiB: 256 });
   const job = await net.map(10, { limits: { memoryMiB: 1_024 } });
   await net.eventually(() => job.reason !== '', 30_000);
@@ -66,7 +87,12 @@ test('a job says why the donors of another group refuse it', async () => {
 });
 
 test('a job without donors says so until one joins', async () => {
-  const net = await TestNetwork.open('nobody', { groups: 2, size: 2, viewers: 4, script: tripleIn(100) });
+  const net = await TestNetwork.open('nobody', {
+    groups: 2,
+    size: 2,
+    viewers: 4,
+    script: tripleIn(100),
+  });
   const job = await net.map(10);
   await net.eventually(() => job.reason !== '', 30_000);
   expect(job.reason).toBe('Waiting for a donor to join.');
@@ -76,7 +102,12 @@ test('a job without donors says so until one joins', async () => {
 });
 
 test('long items in another group do not count as a stall', async () => {
-  const net = await TestNetwork.open('long elsewhere', { groups: 2, size: 2, viewers: 2, script: tripleIn(90_000) });
+  const net = await TestNetwork.open('long elsewhere', {
+    groups: 2,
+    size: 2,
+    viewers: 2,
+    script: tripleIn(90_000),
+  });
   const job = await net.map(2, { limits: { itemMs: 200_000 } });
   const reasons = new Set<string>();
   job.subscribe(() => reasons.add(job.reason));
@@ -88,17 +119,28 @@ test('a reader says that it cannot reach the home', async () => {
   const net = await TestNetwork.open('silent home', { groups: 4, size: 2, viewers: 8 });
   const job = await net.settle(net.tabs[7]!.lull.find((await net.map(10)).id));
   await net.kill(net.tabs.slice(0, 6));
-  await net.eventually(() => /^Waiting for group .+, which coordinates the job and does not respond\.$/.test(job.reason), 45_000);
+  await net.eventually(
+    () =>
+      /^Waiting for group .+, which coordinates the job and does not respond\.$/.test(job.reason),
+    45_000,
+  );
   expect(job.state).toBe('queued');
 });
 
 test('a job names the group that has its items and does not respond', async () => {
-  const net = await TestNetwork.open('silent leaseholder', { groups: 3, size: 2, viewers: 2, script: tripleIn(100_000) });
+  const net = await TestNetwork.open('silent leaseholder', {
+    groups: 3,
+    size: 2,
+    viewers: 2,
+    script: tripleIn(100_000),
+  });
   const job = await net.map(1, { limits: { itemMs: 200_000 } });
   await net.clock.advance(20_000);
   const group = net.tabs.find(({ started }) => started.length > 0)!.kernel.self.group();
   await net.kill(net.inGroups(group));
   await net.eventually(() => job.reason !== '', 30_000);
-  expect(job.reason).toBe(`Waiting for group ${groupNameOf(group)}, which has items of the job and does not respond.`);
+  expect(job.reason).toBe(
+    `Waiting for group ${groupNameOf(group)}, which has items of the job and does not respond.`,
+  );
   expect(await net.settle(job.values())).toEqual(tripled(1));
 });

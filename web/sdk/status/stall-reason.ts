@@ -25,23 +25,46 @@ export interface StallFacts {
 }
 
 const noStorage: ExclusionCode = 'no-storage';
-/** Exclusions that do not explain a stall: the member is no donor, or has nothing against the job. */
-const unremarkable: readonly string[] = ['not-asked', 'not-donating', 'other-tab', 'about-to', 'none-free', 'nothing-wanted'];
+/**
+ * Exclusions that do not explain a stall: the member is no donor, or has nothing against the job.
+ */
+const unremarkable: readonly string[] = [
+  'not-asked',
+  'not-donating',
+  'other-tab',
+  'about-to',
+  'none-free',
+  'nothing-wanted',
+];
 
 /** '' if a donor is running the job, since a long item is no stall. */
-export function stallReason({ quorum, exclusions, silentHome, silentLeaseholder, census }: StallFacts): string {
+export function stallReason({
+  quorum,
+  exclusions,
+  silentHome,
+  silentLeaseholder,
+  census,
+}: StallFacts): string {
   if (exclusions.includes(noStorage)) return noStorageReason;
   if (exclusions.includes('')) return '';
-  if (silentHome !== undefined) return `Waiting for group ${groupNameOf(silentHome)}, which coordinates the job and does not respond.`;
+  if (silentHome !== undefined)
+    return `Waiting for group ${groupNameOf(silentHome)}, which coordinates the job and does not respond.`;
   if (silentLeaseholder !== undefined)
     return `Waiting for group ${groupNameOf(silentLeaseholder)}, which has items of the job and does not respond.`;
   // Without counts, so that the reason stays the same while members come and go.
-  const causes = constraintsOf(exclusions.filter((code) => !unremarkable.includes(code))).map(({ words }) => words);
+  const causes = constraintsOf(exclusions.filter((code) => !unremarkable.includes(code))).map(
+    ({ words }) => words,
+  );
   if (census?.totals.donors === 0 && causes.length === 0) return noDonorReason;
-  const largestGroup = census === null ? Infinity : Math.max(0, ...census.groups.map(({ stats }) => stats?.donors ?? 0));
+  const largestGroup =
+    census === null
+      ? Infinity
+      : Math.max(0, ...census.groups.map(({ stats }) => stats?.donors ?? 0));
   if (quorum > 1 && largestGroup < quorum)
     return `Waiting for more donors: ${quorum} in one group must agree on each result, and no group has more than ${largestGroup}.`;
-  if (census === null) return `${noDonorRunningReason} The server is unreachable, so no other group can join it.`;
-  if (causes.length > 0) return `${noDonorRunningReason} Donors report: ${causes.toSorted().join('; ')}.`;
+  if (census === null)
+    return `${noDonorRunningReason} The server is unreachable, so no other group can join it.`;
+  if (causes.length > 0)
+    return `${noDonorRunningReason} Donors report: ${causes.toSorted().join('; ')}.`;
   return census.totals.cores === 0 ? noIdleDonorReason : noDonorRunningReason;
 }

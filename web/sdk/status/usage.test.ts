@@ -22,7 +22,14 @@ import { usageOf } from './usage.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { lullOf } from '../testing/lull-of.ts';
 
-const rates = { unit: 'credits', cpuHour: 3_600, memoryGiBHour: 1, transferGiB: 0, fileGiB: 0, thousandCalls: 100 };
+const rates = {
+  unit: 'credits',
+  cpuHour: 3_600,
+  memoryGiBHour: 1,
+  transferGiB: 0,
+  fileGiB: 0,
+  thousandCalls: 100,
+};
 
 async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptions = {}) {
   const group = new TestGroup({ seed, script: () => ({ ms: 1_000, value: 'result' }) });
@@ -33,7 +40,8 @@ async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptio
   ];
   for (const donor of [ann, bob]) await group.donate(donor);
   await group.joined([taker, ann, bob], 2);
-  const usage = (peer: TestPeer, options: UsageOptions = {}) => group.clock.finish(usageOf(peer.kernel.bus, rates, options));
+  const usage = (peer: TestPeer, options: UsageOptions = {}) =>
+    group.clock.finish(usageOf(peer.kernel.bus, rates, options));
   const run = async (items: number, changes: Parameters<TestGroup['submit']>[4] = {}) => {
     const job = await group.submit(taker, items, undefined, true, changes);
     for (const peer of [taker, ann, bob]) await group.ended(peer, job, 120_000);
@@ -58,9 +66,13 @@ test('donors, the submitter and a newcomer read the same statement, however it i
     unmetered: 0,
     cost: 11,
   });
-  for (const by of ['giver', 'taker', 'month'] as const) expect(await usage(ann, { by })).toEqual(await usage(taker, { by }));
+  for (const by of ['giver', 'taker', 'month'] as const)
+    expect(await usage(ann, { by })).toEqual(await usage(taker, { by }));
   const given = await usage(ann, { giver: ann.kernel.self.identity });
-  const { rows } = await usage(taker, { by: 'team', teams: [`https://site/usage${teamFragment(team)}`] });
+  const { rows } = await usage(taker, {
+    by: 'team',
+    teams: [`https://site/usage${teamFragment(team)}`],
+  });
   expect(rows).toContainEqual({ id: '0', name: 'Lab', ...given.total });
   expect(rows).toContainEqual(expect.objectContaining({ id: '', calls: 10 - given.total.calls! }));
   expect((await usage(taker, { month: '1999-01' })).rows).toEqual([]);
@@ -86,20 +98,36 @@ test('a receipt that is forged or replayed earns nothing', async () => {
   const [job, other] = [await run(6), await run(1)];
   const before = await usage(taker, { by: 'giver' });
   const { bus, self } = bob.kernel;
-  const [signed] = unwrap(await bus.ask(ledgerContract, 'forks', 'lookup', { job, actor: self.peer, from: 1, digests: new Uint8Array(32) }))
-    .body.events;
+  const [signed] = unwrap(
+    await bus.ask(ledgerContract, 'forks', 'lookup', {
+      job,
+      actor: self.peer,
+      from: 1,
+      digests: new Uint8Array(32),
+    }),
+  ).body.events;
   const event = decodeEvent(signed!)!;
   const send = async (to: typeof job, changes: object) => {
     const events = [{ ...signed!, bytes: encodeWire({ ...event, ...changes }) }];
     const reply = await group.clock.finish(
-      bus.ask(ledgerContract, 'events', 'insert', { job: to, events }, { peer: taker.kernel.self.peer }),
+      bus.ask(
+        ledgerContract,
+        'events',
+        'insert',
+        { job: to, events },
+        { peer: taker.kernel.self.peer },
+      ),
     );
     return unwrap(reply).body.refused[0]?.why;
   };
   expect(await send(job, {})).toBeUndefined();
   expect(await send(other, {})).toMatch('another job');
   expect(await send(job, { body: { ...event.body, tookMs: 9_000 } })).toMatch('sign');
-  unwrap(await group.clock.finish(bus.ask(ledgerContract, 'events', 'create', { job, body: event.body })));
+  unwrap(
+    await group.clock.finish(
+      bus.ask(ledgerContract, 'events', 'create', { job, body: event.body }),
+    ),
+  );
   expect(await usage(taker, { by: 'giver' })).toEqual(before);
 });
 
@@ -109,7 +137,10 @@ test('statements outlive their jobs, including cancelled ones, without having be
   await group.clock.advance(61_000);
   const job = await run(4);
   await group.clock.finish(
-    taker.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } }),
+    taker.kernel.bus.ask(ledgerContract, 'events', 'create', {
+      job,
+      body: { kind: 'setting', version: 1, cancelled: true },
+    }),
   );
   await group.clock.advance(1_000);
   await group.crash(taker);
@@ -118,12 +149,22 @@ test('statements outlive their jobs, including cancelled ones, without having be
   const later = new TestGroup({ seed: 'kept', script: () => 'hang' });
   await later.clock.advance(30 * 86_400_000);
   const back = await later.start('taker', { storage: () => taker.storage });
-  await later.clock.until(async () => (await later.summary(back, job)) === undefined, 120_000, 'the expiry');
-  expect((await later.clock.finish(usageOf(back.kernel.bus, null, {}))).total).toMatchObject({ calls: 7, unmetered: 0 });
+  await later.clock.until(
+    async () => (await later.summary(back, job)) === undefined,
+    120_000,
+    'the expiry',
+  );
+  expect((await later.clock.finish(usageOf(back.kernel.bus, null, {}))).total).toMatchObject({
+    calls: 7,
+    unmetered: 0,
+  });
 });
 
 test('each donor of an item that moved is credited, also by a newcomer who saw only its last checkpoint', async () => {
-  const group = new TestGroup({ seed: 'moved', script: () => ({ steps: 30, stepMs: 1_000, seed: 7 }) });
+  const group = new TestGroup({
+    seed: 'moved',
+    script: () => ({ steps: 30, stepMs: 1_000, seed: 7 }),
+  });
   const taker = await group.start('taker');
   const donors: TestPeer[] = [];
   let job: JobId | undefined;
@@ -136,16 +177,25 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
     const donor = await group.start(name);
     await group.joined([taker, ...donors, donor], 0);
     await group.donate(donor);
-    job ??= await group.submit(taker, 1, [[0, 1]], true, { v: 2, checkpoints: true, itemMs: 600_000 });
-    const isRunning = async () => unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running.length > 0;
+    job ??= await group.submit(taker, 1, [[0, 1]], true, {
+      v: 2,
+      checkpoints: true,
+      itemMs: 600_000,
+    });
+    const isRunning = async () =>
+      unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running
+        .length > 0;
     await group.clock.until(isRunning, 30_000, `${name} at work`);
     await group.clock.advance(ms);
-    await group.clock.finish(donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }));
+    await group.clock.finish(
+      donor.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: false }),
+    );
     await group.clock.advance(1_000);
     donors.push(donor);
   }
   await group.ended(taker, job!, 10_000);
-  const usage = (peer: TestPeer, options: UsageOptions) => group.clock.finish(usageOf(peer.kernel.bus, null, { of: job!, ...options }));
+  const usage = (peer: TestPeer, options: UsageOptions) =>
+    group.clock.finish(usageOf(peer.kernel.bus, null, { of: job!, ...options }));
   const { rows, total } = await usage(taker, {});
   const taken = donors.map(({ kernel }) => rows.find(({ id }) => id === kernel.self.identity)!);
   expect(taken.map(({ cpuMs, calls }) => [Math.round(cpuMs! / 1_000), calls])).toEqual([
@@ -155,7 +205,8 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
     [9, 1],
   ]);
   expect(total.calls).toBe(1);
-  for (const [i, donor] of donors.entries()) expect((await usage(donor, { giver: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
+  for (const [i, donor] of donors.entries())
+    expect((await usage(donor, { giver: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
 });
 
 test("after a cancel all peers have the submitter's statement, and only the submitter can sign it", async () => {
@@ -165,7 +216,10 @@ test("after a cancel all peers have the submitter's statement, and only the subm
   await group.clock.advance(10_000);
   const cancel = (job: JobId) =>
     group.clock.finish(
-      taker.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } }),
+      taker.kernel.bus.ask(ledgerContract, 'events', 'create', {
+        job,
+        body: { kind: 'setting', version: 1, cancelled: true },
+      }),
     );
   // Bob leaves with an early statement, and Ann continues.
   const early = await usage(bob, { of });
@@ -184,13 +238,27 @@ test("after a cancel all peers have the submitter's statement, and only the subm
 
   const { bus } = back.kernel;
   const { peer } = ann.kernel.self;
-  const { body, buffers } = unwrap(await group.clock.finish(bus.ask(usageContract, 'finals', 'get', { job: of }, { peer })));
+  const { body, buffers } = unwrap(
+    await group.clock.finish(bus.ask(usageContract, 'finals', 'get', { job: of }, { peer })),
+  );
   const send = (job: JobId, bytes: Uint8Array) =>
-    group.clock.finish(bus.ask(usageContract, 'finals', 'insert', { job, ...body.signed! }, { peer, buffers: [bytes] }));
+    group.clock.finish(
+      bus.ask(
+        usageContract,
+        'finals',
+        'insert',
+        { job, ...body.signed! },
+        { peer, buffers: [bytes] },
+      ),
+    );
   const statement = decodeWire(buffers[0]!) as Statement;
   const inflated = encodeWire({ ...statement, lines: [...statement.lines, ...statement.lines] });
-  expect(await send(of, inflated)).toMatchObject({ fault: { message: expect.stringContaining('not signed') } });
-  expect(await send(other, buffers[0]!)).toMatchObject({ fault: { message: expect.stringContaining('does not belong to this job') } });
+  expect(await send(of, inflated)).toMatchObject({
+    fault: { message: expect.stringContaining('not signed') },
+  });
+  expect(await send(other, buffers[0]!)).toMatchObject({
+    fault: { message: expect.stringContaining('does not belong to this job') },
+  });
   expect(await usage(ann, { of })).toEqual(taken);
 });
 
@@ -218,15 +286,22 @@ test('a slow donor is named, and the job does not wait for its last part', async
 test('an app has a line for each caller, and its owner keeps the statement when it ends', async () => {
   const group = new TestGroup({ seed: 'app', script: () => 'hang' });
   const { clock } = group;
-  const [owner, keeper] = [await group.start('owner'), await group.start('keeper', { sandbox: listSandbox(clock) })];
+  const [owner, keeper] = [
+    await group.start('owner'),
+    await group.start('keeper', { sandbox: listSandbox(clock) }),
+  ];
   await group.donate(keeper);
   await group.joined([owner, keeper], 1);
   const app = await clock.finish(lullOf(group, owner).host('first'));
-  for (const each of [app, app, lullOf(group, keeper).app(app.id)]) await clock.finish(each.call(1));
-  const usage = (peer: TestPeer) => clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'taker' }));
+  for (const each of [app, app, lullOf(group, keeper).app(app.id)])
+    await clock.finish(each.call(1));
+  const usage = (peer: TestPeer) =>
+    clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'taker' }));
   const given = await usage(keeper);
   expect(given).toMatchObject({ total: { calls: 3, users: 2 }, complete: true });
-  expect(given.rows).toContainEqual(expect.objectContaining({ id: owner.kernel.self.identity, calls: 2 }));
+  expect(given.rows).toContainEqual(
+    expect.objectContaining({ id: owner.kernel.self.identity, calls: 2 }),
+  );
   await clock.finish(app.end());
   expect(await usage(owner)).toEqual(given);
 });
@@ -235,14 +310,17 @@ test('an item that hangs is named while it runs', async () => {
   const script = (item: number) => ({ ms: item === 50 ? 50_000 : 1_000, value: 'result' });
   const { group, taker } = await groupOf('overdue', {}, { script });
   const job = await group.submit(taker, 60, undefined, true, { itemMs: 60_000 });
-  const running = async () => (await jobFindings(taker.kernel.bus, job, false)).filter((finding) => finding.running);
+  const running = async () =>
+    (await jobFindings(taker.kernel.bus, job, false)).filter((finding) => finding.running);
   let found: Awaited<ReturnType<typeof running>> = [];
   for (let looks = 0; looks < 30 && found.length === 0; looks++) {
     await group.clock.advance(2_000);
     found = await group.clock.finish(running());
   }
   expect(found.map(({ range }) => range[0])).toEqual([50]);
-  expect(found[0]!.sentence).toMatch(/^An item with \S+ is still running, after 1\d times as long as others took\.$/);
+  expect(found[0]!.sentence).toMatch(
+    /^An item with \S+ is still running, after 1\d times as long as others took\.$/,
+  );
   await group.ended(taker, job, 120_000);
   expect(await group.clock.finish(running())).toEqual([]);
 });
@@ -262,5 +340,7 @@ test("an app's calls are monitored automatically", async () => {
   await callEachMinute(20, 'x'.repeat(100));
   expect(await clock.finish(app.findings())).toEqual([]);
   await callEachMinute(4, 'all');
-  expect(await clock.finish(app.findings())).toMatchObject([{ measure: 'output', sentence: expect.stringMatching(/^4 calls with /) }]);
+  expect(await clock.finish(app.findings())).toMatchObject([
+    { measure: 'output', sentence: expect.stringMatching(/^4 calls with /) },
+  ]);
 });

@@ -5,7 +5,12 @@ import { jobId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { parse } from '../../kernel/lib/encoding/fast-validate.ts';
 import { parseTeam, teamMarkOf, type Team } from '../../kernel/lib/identity/team.ts';
-import { addUsed, resources, type Resource, type ResourceUsage } from '../../kernel/lib/usage/resource-usage.ts';
+import {
+  addUsed,
+  resources,
+  type Resource,
+  type ResourceUsage,
+} from '../../kernel/lib/usage/resource-usage.ts';
 import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
 import type { Rates } from '../../kernel/protocol/operator/rates.ts';
 import { hashSchema, identityIdSchema, listOf } from '../../kernel/protocol/schemas.ts';
@@ -20,7 +25,12 @@ const hourMs = 3_600_000;
 
 const optionsSchema = v.strictObject({
   of: v.optional(hashSchema),
-  by: v.optional(v.picklist(['job', 'giver', 'taker', 'team', 'month'], 'one of job, giver, taker, team and month')),
+  by: v.optional(
+    v.picklist(
+      ['job', 'giver', 'taker', 'team', 'month'],
+      'one of job, giver, taker, team and month',
+    ),
+  ),
   month: v.optional(v.pipe(v.string(), v.regex(/^\d{4}-(0[1-9]|1[0-2])$/, 'written as 2026-03'))),
   giver: v.optional(identityIdSchema),
   taker: v.optional(identityIdSchema),
@@ -30,24 +40,40 @@ const optionsSchema = v.strictObject({
 
 type Label = Pick<UsageRow, 'id' | 'name'>;
 
-export async function usageOf(bus: Bus, rates: Rates | null, options: UsageOptions): Promise<Usage> {
+export async function usageOf(
+  bus: Bus,
+  rates: Rates | null,
+  options: UsageOptions,
+): Promise<Usage> {
   const parsed = parse(optionsSchema, options);
   if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);
   const { of, by = of === undefined ? 'job' : 'giver', month, giver, taker } = parsed.output;
   const teams = parsed.output.teams.map(teamIn);
-  const reply = await bus.ask(usageContract, 'statements', 'query', { of, party: giver ?? taker }, { timeoutMs });
+  const reply = await bus.ask(
+    usageContract,
+    'statements',
+    'query',
+    { of, party: giver ?? taker },
+    { timeoutMs },
+  );
   const { statements } = valueOf(reply, 'The usage could not be computed').body;
-  if (of !== undefined && statements.length === 0) throw new LullError('not-found', 'No job or app with this id was found.');
+  if (of !== undefined && statements.length === 0)
+    throw new LullError('not-found', 'No job or app with this id was found.');
 
   const matchesFilter = (line: UsageLine) =>
-    (month ?? line.month) === line.month && (giver ?? line.giver) === line.giver && (taker ?? line.taker) === line.taker;
+    (month ?? line.month) === line.month &&
+    (giver ?? line.giver) === line.giver &&
+    (taker ?? line.taker) === line.taker;
   const sums = new Map<string, Label & { used: ResourceUsage }>();
   let total: ResourceUsage = { calls: 0, cpuMs: 0, unmetered: 0 };
-  let complete = of === undefined || statements.every(({ pending, lines }) => pending === 0 || lines.length > 0);
+  let complete =
+    of === undefined || statements.every(({ pending, lines }) => pending === 0 || lines.length > 0);
   // Unread bundles may contain any donor.
   const mayMatch = (lines: readonly UsageLine[]) =>
-    lines.length === 0 || lines.some((line) => matchesFilter({ ...line, giver: giver ?? line.giver }));
-  if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines))) complete = false;
+    lines.length === 0 ||
+    lines.some((line) => matchesFilter({ ...line, giver: giver ?? line.giver }));
+  if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines)))
+    complete = false;
   for (const statement of statements)
     for (const line of statement.lines.filter(matchesFilter)) {
       const { id, name } = by === 'team' ? teamOf(line, teams) : labelOf(by, statement, line);
@@ -57,44 +83,68 @@ export async function usageOf(bus: Bus, rates: Rates | null, options: UsageOptio
     }
   const rows = [...sums.values()]
     .map(({ used, ...label }) => ({ ...label, ...amountsOf(used, rates) }))
-    .toSorted((a, b) => (by === 'month' ? 0 : (b.cpuMs ?? 0) - (a.cpuMs ?? 0)) || (a.id < b.id ? 1 : -1));
+    .toSorted(
+      (a, b) => (by === 'month' ? 0 : (b.cpuMs ?? 0) - (a.cpuMs ?? 0)) || (a.id < b.id ? 1 : -1),
+    );
   const usage: Usage = { by, rows, total: amountsOf(total, rates), rates, complete };
   if (of === undefined || !parsed.output.files) return usage;
   // Apps and expired jobs have no results to read them from.
-  const read = rows.length === 0 ? undefined : await bus.ask(usageContract, 'files', 'query', { job: jobId(of) }, { timeoutMs });
+  const read =
+    rows.length === 0
+      ? undefined
+      : await bus.ask(usageContract, 'files', 'query', { job: jobId(of) }, { timeoutMs });
   const { files, pending } = read?.ok ? read.value.body : { files: [], pending: 0 };
-  const mostFirst = files.toSorted((a, b) => b.readBytes + b.writtenBytes - a.readBytes - a.writtenBytes);
+  const mostFirst = files.toSorted(
+    (a, b) => b.readBytes + b.writtenBytes - a.readBytes - a.writtenBytes,
+  );
   return { ...usage, files: mostFirst, complete: complete && pending === 0 };
 }
 
-/** Gives the final statement of a job that was just cancelled a moment to reach its donors: the caller may be about to exit. */
+/**
+ * Gives the final statement of a job that was just cancelled a moment to reach its donors: the
+ * caller may be about to exit.
+ */
 export async function settleUsage(bus: Bus, of: string): Promise<void> {
   await bus.ask(usageContract, 'statements', 'query', { of }, { timeoutMs: settleMsMax });
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {
-  return by === 'job' ? statement : { id: line[by], name: by === 'month' ? line.month : nameOf(line[by]) };
+  return by === 'job'
+    ? statement
+    : { id: line[by], name: by === 'month' ? line.month : nameOf(line[by]) };
 }
 
 function teamIn(link: string): Team {
   const team = parseTeam(link.slice(link.indexOf('#')));
-  if (typeof team !== 'object') throw badInput('Invalid team link. Copy it from "Invite" on the Thanks page.');
+  if (typeof team !== 'object')
+    throw badInput('Invalid team link. Copy it from "Invite" on the Thanks page.');
   return team;
 }
 
 function teamOf({ giver, team: mark }: UsageLine, teams: readonly Team[]): Label {
   for (const [index, { key, name }] of teams.entries())
-    if (mark !== undefined && mark === teamMarkOf(bytesOfHex(key), giver)) return { id: String(index), name: name || `Team ${index + 1}` };
+    if (mark !== undefined && mark === teamMarkOf(bytesOfHex(key), giver))
+      return { id: String(index), name: name || `Team ${index + 1}` };
   return { id: '', name: 'Everybody else' };
 }
 
 function amountsOf(used: ResourceUsage, rates: Rates | null): Amounts {
-  const amounts = Object.fromEntries(resources.map((resource) => [resource, used[resource] ?? null])) as Record<Resource, number | null>;
+  const amounts = Object.fromEntries(
+    resources.map((resource) => [resource, used[resource] ?? null]),
+  ) as Record<Resource, number | null>;
   return { ...amounts, cost: rates && costOf(used, rates) };
 }
 
 function costOf(used: ResourceUsage, rates: Rates): number {
-  const { calls = 0, cpuMs = 0, memoryMiBMs = 0, inputBytes = 0, outputBytes = 0, readBytes = 0, writtenBytes = 0 } = used;
+  const {
+    calls = 0,
+    cpuMs = 0,
+    memoryMiBMs = 0,
+    inputBytes = 0,
+    outputBytes = 0,
+    readBytes = 0,
+    writtenBytes = 0,
+  } = used;
   const cost =
     (rates.cpuHour * cpuMs) / hourMs +
     (rates.memoryGiBHour * memoryMiBMs) / 1_024 / hourMs +

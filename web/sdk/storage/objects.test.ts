@@ -8,8 +8,13 @@ import { getObject, getWindow, putObject, putWindow, segmentsPerBlob } from './o
 import { testBus } from '../testing/test-bus.ts';
 
 const id = objectId('ab'.repeat(32));
-const whole = Uint8Array.from({ length: 11 * segmentBytes + 5 }, (_, i) => (i * 31 + (i >> 16)) & 255);
-const segments = Array.from({ length: 12 }, (_, i) => whole.subarray(i * segmentBytes, (i + 1) * segmentBytes));
+const whole = Uint8Array.from(
+  { length: 11 * segmentBytes + 5 },
+  (_, i) => (i * 31 + (i >> 16)) & 255,
+);
+const segments = Array.from({ length: 12 }, (_, i) =>
+  whole.subarray(i * segmentBytes, (i + 1) * segmentBytes),
+);
 
 /** Replies on demand, in any order. */
 class Gate {
@@ -46,7 +51,9 @@ function world(overrides: Parameters<typeof testBus>[0] = {}) {
     },
     'blocks puts submit': () => ({ id, size: whole.length, copies: 2 }),
     'blocks puts delete': () => void log.push('given up'),
-    'blocks objects get': () => ({ manifest: { size: whole.length, type: 'text/plain', segments } }),
+    'blocks objects get': () => ({
+      manifest: { size: whole.length, type: 'text/plain', segments },
+    }),
     'blocks segments get': async ({ segment }: { segment: number }) => {
       await gate.pass();
       return new WithBuffers({ data: 0 }, [segments[segment]!]);
@@ -60,7 +67,10 @@ describe('put', () => {
   it('bounds the segments in flight, and reports progress', async () => {
     const { gate, bus } = world();
     const told: number[] = [];
-    const put = putObject(bus, whole, 0, { name: 'a', onProgress: (done, all) => told.push(done / all) });
+    const put = putObject(bus, whole, 0, {
+      name: 'a',
+      onProgress: (done, all) => told.push(done / all),
+    });
     await gate.run(put);
     expect(await put).toMatchObject({ object: id, size: whole.length, copies: 2, name: 'a' });
     expect(gate.most).toBe(putWindow);
@@ -78,7 +88,11 @@ describe('put', () => {
       },
     });
     const told: number[] = [];
-    const put = putObject(bus, 'small', 7, { name: 'a', expiresAt: new Date(9), onProgress: (done) => told.push(done) });
+    const put = putObject(bus, 'small', 7, {
+      name: 'a',
+      expiresAt: new Date(9),
+      onProgress: (done) => told.push(done),
+    });
     expect(await put).toMatchObject({ object: id, size: 5, copies: 1, name: 'a' });
     expect(asked).toEqual([{ name: 'a', type: '', expires: 9, segments: [0], coded: true }]);
     expect(told).toEqual([5]);
@@ -129,23 +143,33 @@ describe('get', () => {
     expect(told.at(-1)).toBe(whole.length);
   });
 
-  it.each([0, 1, segmentsPerBlob - 1, segmentsPerBlob, segmentsPerBlob + 1, 2 * segmentsPerBlob, 2 * segmentsPerBlob + 3])(
-    'reassembles %i segments that arrive in chunks',
-    async (count) => {
-      const some = Array.from({ length: count }, (_, i) => Uint8Array.of(i, i + 1, i + 2));
-      const gate = new Gate();
-      const bus = testBus({
-        'blocks objects get': () => ({ manifest: { size: 3 * count, type: '', segments: some } }),
-        'blocks segments get': async ({ segment }: { segment: number }) => {
-          await gate.pass();
-          return new WithBuffers({ data: 0 }, [some[segment]!.subarray(0, 1), some[segment]!.subarray(1)]);
-        },
-      });
-      const got = getObject(bus, id);
-      await gate.run(got);
-      expect([...new Uint8Array(await (await got).arrayBuffer())]).toEqual(some.flatMap((segment) => [...segment]));
-    },
-  );
+  it.each([
+    0,
+    1,
+    segmentsPerBlob - 1,
+    segmentsPerBlob,
+    segmentsPerBlob + 1,
+    2 * segmentsPerBlob,
+    2 * segmentsPerBlob + 3,
+  ])('reassembles %i segments that arrive in chunks', async (count) => {
+    const some = Array.from({ length: count }, (_, i) => Uint8Array.of(i, i + 1, i + 2));
+    const gate = new Gate();
+    const bus = testBus({
+      'blocks objects get': () => ({ manifest: { size: 3 * count, type: '', segments: some } }),
+      'blocks segments get': async ({ segment }: { segment: number }) => {
+        await gate.pass();
+        return new WithBuffers({ data: 0 }, [
+          some[segment]!.subarray(0, 1),
+          some[segment]!.subarray(1),
+        ]);
+      },
+    });
+    const got = getObject(bus, id);
+    await gate.run(got);
+    expect([...new Uint8Array(await (await got).arrayBuffer())]).toEqual(
+      some.flatMap((segment) => [...segment]),
+    );
+  });
 
   it('rejects immediately when aborted or when a segment is missing', async () => {
     const called = new AbortController();

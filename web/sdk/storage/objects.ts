@@ -1,8 +1,15 @@
-// Uploads and downloads objects (lull.put and lull.get). Both stream in segments, so an upload never holds a whole file in memory.
+// Uploads and downloads objects (lull.put and lull.get). Both stream in segments, so an upload
+// never holds a whole file in memory.
 import type { Bus } from '../../kernel/service.ts';
 import { objectId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { totalLength } from '../../kernel/lib/bytes/buffer-list.ts';
-import { slowTransferMsMax, jobLifeMsDefault, objectSegmentsMax, segmentBytes, smallBytesMax } from '../../kernel/limits.ts';
+import {
+  slowTransferMsMax,
+  jobLifeMsDefault,
+  objectSegmentsMax,
+  segmentBytes,
+  smallBytesMax,
+} from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
@@ -11,12 +18,16 @@ import { checkOptions } from '../argument-checks.ts';
 import type { GetOptions, ObjectRef, PutOptions } from '../types.ts';
 
 export const objectBytesMax = objectSegmentsMax * segmentBytes;
-/** How many segments are in flight: enough to keep a link busy while the latest one is verified. This also bounds the memory used. */
+/**
+ * How many segments are in flight: enough to keep a link busy while the latest one is verified.
+ * This also bounds the memory used.
+ */
 export const putWindow = 4;
 export const getWindow = 8;
 /**
- * How many segments make one Blob. Making a Blob waits for the browser's main process: for 64 MiB it takes 0.15 CPU seconds in Blobs of 8
- * segments, 0.12 in Blobs of 16, and 0.10 in Blobs of 32. But a Blob is made in one go, so it should not be much larger than this.
+ * How many segments make one Blob. Making a Blob waits for the browser's main process: for 64 MiB
+ * it takes 0.15 CPU seconds in Blobs of 8 segments, 0.12 in Blobs of 16, and 0.10 in Blobs of 32.
+ * But a Blob is made in one go, so it should not be much larger than this.
  */
 export const segmentsPerBlob = 16;
 
@@ -26,7 +37,8 @@ export interface StoredObject extends ObjectRef {
 }
 
 /**
- * Stores segments as they are produced, a few concurrently. `segments` may be an async generator, so that nothing is read before it is needed.
+ * Stores segments as they are produced, a few concurrently. `segments` may be an async generator,
+ * so that nothing is read before it is needed.
  * @throws LullError; the signal's reason
  */
 export async function putSegments(
@@ -47,7 +59,10 @@ export async function putSegments(
   if (head.length === 1 && head[0]!.length <= smallBytesMax) {
     const size = head[0]!.length;
     const request = { name, type, expires, segments: [0], coded: true };
-    const placing = bus.ask(blocksContract, 'objects', 'insert', request, { buffers: head, timeoutMs: slowTransferMsMax });
+    const placing = bus.ask(blocksContract, 'objects', 'insert', request, {
+      buffers: head,
+      timeoutMs: slowTransferMsMax,
+    });
     let placed: Awaited<typeof placing> | undefined;
     const window = new TransferWindow(1, signal);
     await window.add(placing.then((reply) => void (placed = reply)));
@@ -56,13 +71,22 @@ export async function putSegments(
     settings.onSegment?.(size);
     return { object: id, size, name, type, copies };
   }
-  const created = valueOf(await bus.ask(blocksContract, 'puts', 'create', { name, type, expires }), 'The upload could not be started');
+  const created = valueOf(
+    await bus.ask(blocksContract, 'puts', 'create', { name, type, expires }),
+    'The upload could not be started',
+  );
   const { put } = created.body;
   try {
     const insert = async (segment: Uint8Array): Promise<void> => {
       const size = segment.length;
       valueOf(
-        await bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment], timeoutMs: slowTransferMsMax }),
+        await bus.ask(
+          blocksContract,
+          'puts',
+          'insert',
+          { put, data: 0 },
+          { buffers: [segment], timeoutMs: slowTransferMsMax },
+        ),
         'A segment could not be stored',
       );
       settings.onSegment?.(size);
@@ -78,14 +102,23 @@ export async function putSegments(
       await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs: slowTransferMsMax }),
       'The upload could not be completed',
     );
-    return { object: stored.body.id, size: stored.body.size, name, type, copies: stored.body.copies };
+    return {
+      object: stored.body.id,
+      size: stored.body.size,
+      name,
+      type,
+      copies: stored.body.copies,
+    };
   } catch (error) {
     await bus.ask(blocksContract, 'puts', 'delete', { put });
     throw error;
   }
 }
 
-/** Reads a second segment only if the first is small: if there is no second one, the object fits in one message. */
+/**
+ * Reads a second segment only if the first is small: if there is no second one, the object fits in
+ * one message.
+ */
 async function firstTwo(segments: AsyncIterator<Uint8Array>): Promise<Uint8Array[]> {
   const first = await segments.next();
   if (first.done === true) return [];
@@ -106,7 +139,8 @@ export async function* segmentsOf(blob: Blob): AsyncGenerator<Uint8Array> {
 /** @throws LullError 'bad-input' if it is neither bytes nor text */
 export function blobOf(data: Uint8Array | Blob | string): Blob {
   if (data instanceof Blob) return data;
-  if (typeof data !== 'string' && bytesIn(data) === undefined) throw badInput('The data must be bytes, a Blob or a string.');
+  if (typeof data !== 'string' && bytesIn(data) === undefined)
+    throw badInput('The data must be bytes, a Blob or a string.');
   return new Blob([data as BlobPart]);
 }
 
@@ -119,7 +153,10 @@ export async function putObject(
   checkOptions(options);
   const blob = blobOf(data);
   if (blob.size > objectBytesMax)
-    throw new LullError('too-large', `An object must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${blob.size} bytes.`);
+    throw new LullError(
+      'too-large',
+      `An object must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${blob.size} bytes.`,
+    );
   let done = 0;
   return putSegments(bus, segmentsOf(blob), {
     name: (options.name ?? (blob instanceof File ? blob.name : '')).slice(0, 200),
@@ -141,19 +178,30 @@ export async function fetchObjectManifest(bus: Bus, id: ObjectId): Promise<Objec
 export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Promise<Uint8Array> {
   const reply = await requestSegment(bus, id, segment, false);
   const bytes = reply.buffers[reply.body.data];
-  if (bytes === undefined) throw new LullError('internal', 'The reply for a segment contained no data.');
+  if (bytes === undefined)
+    throw new LullError('internal', 'The reply for a segment contained no data.');
   return bytes;
 }
 
 async function requestSegment(bus: Bus, object: ObjectId, segment: number, lent: boolean) {
   return valueOf(
-    await bus.ask(blocksContract, 'segments', 'get', { object, segment, lent }, { timeoutMs: slowTransferMsMax }),
+    await bus.ask(
+      blocksContract,
+      'segments',
+      'get',
+      { object, segment, lent },
+      { timeoutMs: slowTransferMsMax },
+    ),
     'A segment of the object could not be fetched',
   );
 }
 
 /** @throws LullError; the signal's reason */
-export async function getObject(bus: Bus, ref: ObjectRef | string, options: GetOptions = {}): Promise<Blob> {
+export async function getObject(
+  bus: Bus,
+  ref: ObjectRef | string,
+  options: GetOptions = {},
+): Promise<Blob> {
   checkOptions(options);
   const id = objectIdOf(ref);
   throwIfAborted(options.signal);
@@ -207,7 +255,10 @@ class TransferWindow {
     this.#aborted.catch(() => undefined);
   }
 
-  /** Resolves when another transfer may start. @throws the error of a failed transfer, or LullError 'aborted' */
+  /**
+   * Resolves when another transfer may start.
+   * @throws the error of a failed transfer, or LullError 'aborted'
+   */
   async add(work: Promise<void>): Promise<void> {
     this.#running.add(work);
     // Failed work stays in the set, so that the next wait rejects with its error.
@@ -215,7 +266,8 @@ class TransferWindow {
       () => this.#running.delete(work),
       () => undefined,
     );
-    while (this.#running.size >= this.sizeMax) await Promise.race([...this.#running, this.#aborted]);
+    while (this.#running.size >= this.sizeMax)
+      await Promise.race([...this.#running, this.#aborted]);
   }
 
   /** Resolves when all transfers are done. @throws like `add` */
@@ -237,5 +289,7 @@ export function objectIdOf(ref: unknown): ObjectId {
   } catch {
     // Reported below.
   }
-  throw badInput(`Invalid object reference "${String(text).slice(0, 40)}": expected an id of 64 hex digits, or the result of put().`);
+  throw badInput(
+    `Invalid object reference "${String(text).slice(0, 40)}": expected an id of 64 hex digits, or the result of put().`,
+  );
 }

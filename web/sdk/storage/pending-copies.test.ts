@@ -46,15 +46,24 @@ test.each([
 test('a file is copied to a group that is not a neighbour', async () => {
   const net = await TestNetwork.open('far donor', { groups: 8, size: 1, viewers: 8 });
   const { object } = await putAlone(net);
-  const { neighbours } = unwrap(await net.settle(net.tabs[0]!.kernel.bus.ask(groupsContract, 'neighbours', 'query', {}))).body;
-  const far = net.tabs.slice(1).find(({ lull }) => neighbours.every(({ group }) => group !== lull.self.group))!;
+  const { neighbours } = unwrap(
+    await net.settle(net.tabs[0]!.kernel.bus.ask(groupsContract, 'neighbours', 'query', {})),
+  ).body;
+  const far = net.tabs
+    .slice(1)
+    .find(({ lull }) => neighbours.every(({ group }) => group !== lull.self.group))!;
   await net.donate(far);
   await net.clock.advance(20_000);
   await expectToSurvive(net, object, far);
 });
 
 test('a job that was submitted while stores were full becomes closable, and finishes without its tab', async () => {
-  const net = await TestNetwork.open('job and full stores', { groups: 2, size: 2, viewers: 2, script: tripleIn(100) });
+  const net = await TestNetwork.open('job and full stores', {
+    groups: 2,
+    size: 2,
+    viewers: 2,
+    script: tripleIn(100),
+  });
   await net.setLimits(net.tabs.slice(2), { storageMiB: 0 });
   const job = await net.map(10);
   await net.settle(job.pause());
@@ -65,19 +74,31 @@ test('a job that was submitted while stores were full becomes closable, and fini
   await net.settle(job.resume());
   await net.clock.advance(1_500);
   await net.kill(net.tabs.slice(0, 2));
-  expect(await net.settle((await net.settle(net.tabs[0]!.lull.find(job.id))).values())).toEqual(tripled(10));
+  expect(await net.settle((await net.settle(net.tabs[0]!.lull.find(job.id))).values())).toEqual(
+    tripled(10),
+  );
 });
 
 test('a job’s code and input go to another group while its standbys are full', async () => {
   const net = await TestNetwork.open('full standbys', { groups: 4, size: 1, viewers: 2 });
   const [submitter, late] = net.tabs as [Tab, Tab];
   await net.setLimits(net.tabs.slice(2), { storageMiB: 0 });
-  const job = await net.map(0, { inputs: { items: Array.from({ length: 20 }, (_, n) => `${n}${text}`) } });
+  const job = await net.map(0, {
+    inputs: { items: Array.from({ length: 20 }, (_, n) => `${n}${text}`) },
+  });
   await net.settle(job.pause());
   await net.donate(late);
   await net.clock.advance(30_000);
-  const { jobs } = unwrap(await net.settle(submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}))).body;
+  const { jobs } = unwrap(
+    await net.settle(submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})),
+  ).body;
   const { code, input } = jobs[0]!.manifest;
-  const { objects } = unwrap(await net.settle(late.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'kept', max: 100 }))).body;
-  expect(objects.map(({ id }) => id)).toEqual(expect.arrayContaining([code, 'object' in input && input.object]));
+  const { objects } = unwrap(
+    await net.settle(
+      late.kernel.bus.ask(blocksContract, 'objects', 'query', { of: 'kept', max: 100 }),
+    ),
+  ).body;
+  expect(objects.map(({ id }) => id)).toEqual(
+    expect.arrayContaining([code, 'object' in input && input.object]),
+  );
 });

@@ -1,4 +1,5 @@
-// Retries copying uploads that only this tab holds to other groups, until one accepts them. Within the group, repair does the same.
+// Retries copying uploads that only this tab holds to other groups, until one accepts them. Within
+// the group, repair does the same.
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
@@ -10,7 +11,9 @@ import { jobObjectsOf } from './replication.ts';
 
 const pauseMsMin = 5_000;
 const pauseMsMax = 120_000;
-/** A store may refuse a large file halfway through, so a slow round is followed by a longer pause. */
+/**
+ * A store may refuse a large file halfway through, so a slow round is followed by a longer pause.
+ */
 const pausePerRoundMs = 4;
 
 export class PendingCopies {
@@ -40,13 +43,17 @@ export class PendingCopies {
       const startedAt = this.clock.now();
       void this.#offerAll().finally(() => {
         this.#isScheduled = false;
-        this.#schedule(Math.min(pauseMsMax, pauseMsMin + pausePerRoundMs * (this.clock.now() - startedAt)));
+        this.#schedule(
+          Math.min(pauseMsMax, pauseMsMin + pausePerRoundMs * (this.clock.now() - startedAt)),
+        );
       });
     });
   }
 
   async #offerAll(): Promise<void> {
-    const stores = (await findStoreNodes(this.bus())).map(({ group }) => group).filter((group) => group !== this.bus().self.group());
+    const stores = (await findStoreNodes(this.bus()))
+      .map(({ group }) => group)
+      .filter((group) => group !== this.bus().self.group());
     const groups = [...new Set([...stores, ...(await storingGroups(this.bus(), this.#rounds++))])];
     if (groups.length === 0) return;
     for (const id of this.#objects) {

@@ -1,18 +1,30 @@
 // Maps the options `redundancy` and `compare` to manifest fields.
 import { mathFingerprint } from '../../kernel/lib/verification/math-fingerprint.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { isStoppableWith, type Checking, type JobManifest, type SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
+import {
+  isStoppableWith,
+  type Checking,
+  type JobManifest,
+  type SharedFile,
+} from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { JobSpec } from '../types.ts';
 
 /** A program that could not be made stoppable has no intervals, so two donors compute all of it. */
-export const redundancyOf = ({ redundancy = 1 }: JobSpec, files: readonly SharedFile[]): JobManifest['redundancy'] =>
+export const redundancyOf = (
+  { redundancy = 1 }: JobSpec,
+  files: readonly SharedFile[],
+): JobManifest['redundancy'] =>
   redundancy === 'intervals' && !isStoppableWith(files) ? 2 : redundancy;
 
-export async function checkingFields(bus: Bus, { redundancy = 1, compare = {} }: JobSpec): Promise<Checking> {
+export async function checkingFields(
+  bus: Bus,
+  { redundancy = 1, compare = {} }: JobSpec,
+): Promise<Checking> {
   if (redundancy === 1) return {};
   // Donors with a good record in the submitter's earlier jobs are trusted from the start.
-  const reply = redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'people', 'lookup', {}) : undefined;
+  const reply =
+    redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'people', 'lookup', {}) : undefined;
   const trusted = reply?.ok ? reply.value.body.known : [];
   return {
     votes: 2,

@@ -1,17 +1,22 @@
-// Serialises a function as the source of an ES module. Variables that it closes over are not included.
+// Serialises a function as the source of an ES module. Variables that it closes over are not
+// included.
 import { badInput } from '../errors.ts';
 
 /** A module whose default export is `fn`. */
-export const moduleSourceOf = (fn: (...args: never[]) => unknown): string => `export default ${expressionOf(fn)};`;
+export const moduleSourceOf = (fn: (...args: never[]) => unknown): string =>
+  `export default ${expressionOf(fn)};`;
 
 /** Like `moduleSourceOf`, for a job whose items are argument lists. */
 export const callsModuleSourceOf = (fn: (...args: never[]) => unknown): string =>
   `const call = ${expressionOf(fn)};\nexport default (given, task) => call(...given, task);`;
 
-/** Method shorthand, `name(...) {}`, is not an expression, so it is wrapped in an object literal. */
+/**
+ * Method shorthand, `name(...) {}`, is not an expression, so it is wrapped in an object literal.
+ */
 export function expressionOf(fn: (...args: never[]) => unknown): string {
   const text = Function.prototype.toString.call(fn);
-  if (text.includes('[native code]')) throw badInput('A built-in function cannot be sent: wrap it, as in (x) => Math.sqrt(x).');
+  if (text.includes('[native code]'))
+    throw badInput('A built-in function cannot be sent: wrap it, as in (x) => Math.sqrt(x).');
   const method = /^(?:async\s+)?\*?\s*(?!function\b|class\b|async\b)([\w$]+)\s*\(/.exec(text);
   return method === null ? `(${text})` : `({ ${text} })[${JSON.stringify(method[1])}]`;
 }

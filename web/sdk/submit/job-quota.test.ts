@@ -16,7 +16,10 @@ it('admits concurrent submissions up to the quota, and refuses the rest before a
   };
   const jobs = Array.from({ length: 10_000 }, () => room.take(work));
   expect(begun).toBe(jobsInFlightPerIdentityMax - 10);
-  await expect(jobs.at(-1)).rejects.toMatchObject({ code: 'overloaded', message: expect.stringContaining('at most 700 active jobs') });
+  await expect(jobs.at(-1)).rejects.toMatchObject({
+    code: 'overloaded',
+    message: expect.stringContaining('at most 700 active jobs'),
+  });
   handedOver.resolve();
   await Promise.allSettled(jobs);
   await room.take(work);

@@ -9,7 +9,8 @@ type MapArguments = Parameters<Lull['map']>;
 
 /** `map` and `run` of the public API. The type of the values is the caller's claim. */
 export const jobStarters = (begin: (spec: JobSpec) => Job): Pick<Lull, 'map' | 'run'> => ({
-  map: (fn, inputs, options) => begin(mapSpec(fn as MapArguments[0], inputs, options)) as Job<never>,
+  map: (fn, inputs, options) =>
+    begin(mapSpec(fn as MapArguments[0], inputs, options)) as Job<never>,
   run: (command, options) => begin(runSpec(command, options)) as Job<never>,
 });
 
@@ -17,7 +18,8 @@ const defaultName = 'map';
 
 /** @throws LullError 'bad-input' */
 export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
-  if (typeof spec !== 'object' || spec === null) throw badInput('A job must be an object: { name, code, inputs }.');
+  if (typeof spec !== 'object' || spec === null)
+    throw badInput('A job must be an object: { name, code, inputs }.');
   return { name: defaultName, ...spec, inputs: inputsOf(spec.inputs) };
 }
 
@@ -32,7 +34,10 @@ function mapSpec(fn: MapArguments[0], inputs: MapArguments[1], options: MapArgum
   };
 }
 
-/** @throws LullError 'bad-input' for invalid options. The command itself is validated during submission. */
+/**
+ * @throws LullError 'bad-input' for invalid options. The command itself is validated during
+ * submission.
+ */
 function runSpec(command: string, options: RunOptions): JobSpec {
   checkOptions(options ?? null);
   return {

@@ -1,4 +1,5 @@
-// Submits a job: validates, prepares, uploads, announces and queues it, then waits until other peers hold it.
+// Submits a job: validates, prepares, uploads, announces and queues it, then waits until other
+// peers hold it.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
@@ -26,7 +27,9 @@ import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 
 const announceTimeoutMs = 30_000;
 const closableMsMax = 15_000;
-/** Polling is cheap: other peers are queried only once this tab believes that they have the data. */
+/**
+ * Polling is cheap: other peers are queried only once this tab believes that they have the data.
+ */
 const closablePollMs = 100;
 /** Further submissions queue here, because the services accept only so many requests. */
 const concurrentSubmissionsMax = 16;
@@ -45,8 +48,11 @@ export class JobSubmitter {
     this.#quota = new JobQuota(() => jobs.ownSummaries().map(({ state }) => state));
     this.#uploadDeps = {
       host,
-      readObject: (ref) => kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
-      shouldSuitOlderTabs: () => (kernel.groups?.neighbours.length ?? 0) === 0 && jobs.outdatedDonors.anyAmong(kernel.members),
+      readObject: (ref) =>
+        kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
+      shouldSuitOlderTabs: () =>
+        (kernel.groups?.neighbours.length ?? 0) === 0 &&
+        jobs.outdatedDonors.anyAmong(kernel.members),
     };
   }
 
@@ -62,57 +68,89 @@ export class JobSubmitter {
 
   async #submit(handle: JobHandle, spec: JobSpec): Promise<void> {
     await this.host.started;
-    const isReplicated = await this.#quota.take(() => this.#submissions.run(() => this.#announce(handle, spec)));
+    const isReplicated = await this.#quota.take(() =>
+      this.#submissions.run(() => this.#announce(handle, spec)),
+    );
     if (isReplicated) handle.setClosable(true);
     else await this.#waitUntilClosable(handle);
     if (spec.signal?.aborted === true) await this.#cancel(handle.id as JobId);
     throwIfAborted(spec.signal);
-    if (!handle.closable && !hasEnded(handle)) void this.pendingCopies.addJob(this.jobs.summaryOf(handle.id as JobId));
-    spec.signal?.addEventListener('abort', () => void handle.cancel().catch(() => undefined), { once: true });
+    if (!handle.closable && !hasEnded(handle))
+      void this.pendingCopies.addJob(this.jobs.summaryOf(handle.id as JobId));
+    spec.signal?.addEventListener('abort', () => void handle.cancel().catch(() => undefined), {
+      once: true,
+    });
   }
 
-  /** Uploads, signs, announces and queues the job. Returns whether it is already known to be replicated. */
+  /**
+   * Uploads, signs, announces and queues the job. Returns whether it is already known to be
+   * replicated.
+   */
   async #announce(handle: JobHandle, spec: JobSpec): Promise<boolean> {
     const { host, kernel, jobs } = this;
     throwIfAborted(spec.signal);
     checkSpec(spec);
     const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
     const files = await this.#prepareFiles(resolved, (message) => handle.setStatus(message));
-    const { manifest, acknowledgedCopies, notes } = await kernel.retryOnRestart(() => uploadJob(this.#uploadDeps, resolved, files));
+    const { manifest, acknowledgedCopies, notes } = await kernel.retryOnRestart(() =>
+      uploadJob(this.#uploadDeps, resolved, files),
+    );
     handle.addNotes(notes);
     throwIfAborted(spec.signal);
     jobs.submitting.set(manifest.nonce, handle);
     try {
       const created = valueOf(
-        await host.bus().ask(ledgerContract, 'jobs', 'create', { manifest }, { timeoutMs: announceTimeoutMs }),
+        await host
+          .bus()
+          .ask(ledgerContract, 'jobs', 'create', { manifest }, { timeoutMs: announceTimeoutMs }),
         'The job could not be announced',
       );
       const { job, acknowledged } = created.body;
       jobs.register(job, handle);
-      const queued = await host.bus().ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: announceTimeoutMs });
+      const queued = await host
+        .bus()
+        .ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: announceTimeoutMs });
       if (!queued.ok) {
         // The job is already announced, and must not run after the caller has received an error.
         await this.#cancel(job);
         valueOf(queued, 'The job could not be queued');
       }
-      // Wait for the ledger to publish the job, because callers read its state as soon as `ready` resolves.
-      for (let tries = 0; tries < 3 && jobs.summaryOf(job) === undefined; tries++) await jobs.nextChange(2 * jobsPublishEveryMs);
+      // Wait for the ledger to publish the job, because callers read its state as soon as `ready`
+      // resolves.
+      for (let tries = 0; tries < 3 && jobs.summaryOf(job) === undefined; tries++)
+        await jobs.nextChange(2 * jobsPublishEveryMs);
       const summary = jobs.summaryOf(job);
       if (summary !== undefined) jobs.updateHandle(summary);
-      return acknowledged > 0 && acknowledgedCopies > 0 && !(await needsStandby(host.bus(), manifest)) && !(await this.#hasStoreNode());
+      return (
+        acknowledged > 0 &&
+        acknowledgedCopies > 0 &&
+        !(await needsStandby(host.bus(), manifest)) &&
+        !(await this.#hasStoreNode())
+      );
     } finally {
       jobs.submitting.delete(manifest.nonce);
     }
   }
 
   /** Takes minutes for a large program, so it is not repeated after a kernel restart. */
-  async #prepareFiles(spec: JobSpec, onStatus: (message: string) => void): Promise<readonly SharedFileInput[] | undefined> {
+  async #prepareFiles(
+    spec: JobSpec,
+    onStatus: (message: string) => void,
+  ): Promise<readonly SharedFileInput[] | undefined> {
     const { rewrite } = this.host;
     const signal = spec.signal ?? new AbortController().signal;
-    return preparationOf(spec).files?.(spec, { rewrite, read: this.#uploadDeps.readObject, onStatus, signal });
+    return preparationOf(spec).files?.(spec, {
+      rewrite,
+      read: this.#uploadDeps.readObject,
+      onStatus,
+      signal,
+    });
   }
 
-  /** Waits, for a limited time, until copies reach other stores. Does not wait if no peer stores data; a member without an offer yet may. */
+  /**
+   * Waits, for a limited time, until copies reach other stores. Does not wait if no peer stores
+   * data; a member without an offer yet may.
+   */
   async #waitUntilClosable(handle: JobHandle): Promise<void> {
     const { host, kernel, jobs } = this;
     const deadline = host.clock.now() + closableMsMax;
@@ -135,6 +173,9 @@ export class JobSubmitter {
   }
 
   #cancel(job: JobId) {
-    return this.host.bus().ask(ledgerContract, 'events', 'create', { job, body: { kind: 'setting', version: 1, cancelled: true } });
+    return this.host.bus().ask(ledgerContract, 'events', 'create', {
+      job,
+      body: { kind: 'setting', version: 1, cancelled: true },
+    });
   }
 }

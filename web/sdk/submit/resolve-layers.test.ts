@@ -10,7 +10,11 @@ import { version3Services } from '../testing/version-3-tab.ts';
 const code = 'export default (call, next) => next(call);';
 const sets = {
   readOnly: [{ kind: 'deny', path: '/data', only: 'write' }],
-  audit: [{ kind: 'meter' }, { kind: 'set', name: 'readOnly' }, { kind: 'module', path: 'trace.js', code }],
+  audit: [
+    { kind: 'meter' },
+    { kind: 'set', name: 'readOnly' },
+    { kind: 'module', path: 'trace.js', code },
+  ],
   loop: [{ kind: 'set', name: 'loop' }],
   typo: [{ kind: 'denny' }],
   extra: [{ kind: 'meter' }, { kind: 'deny', path: '/data', olny: 'write' }],
@@ -23,18 +27,29 @@ async function submitter() {
   const group = new TestGroup({ seed: 'layers', script: () => 'hang' });
   const peer = await group.start('submitter');
   const stored = await group.clock.finish(lullOf(group, peer).put(JSON.stringify(sets)));
-  const spec = { name: 'job', code: 'tool', inputs: { items: [] }, shared: { 'layers.json': stored, 'notes.txt': 'no JSON' } };
+  const spec = {
+    name: 'job',
+    code: 'tool',
+    inputs: { items: [] },
+    shared: { 'layers.json': stored, 'notes.txt': 'no JSON' },
+  };
   return {
     group,
     peer,
     stored,
-    resolve: (...layers: LayerSpec[]) => group.clock.finish(withResolvedLayers(peer.kernel.bus, { ...spec, layers })),
+    resolve: (...layers: LayerSpec[]) =>
+      group.clock.finish(withResolvedLayers(peer.kernel.bus, { ...spec, layers })),
   };
 }
 
 test('sets are expanded from a stored object, nest, and bring their modules', async () => {
   const { layers, shared } = await (await submitter()).resolve({ kind: 'record' }, set('audit'));
-  expect(layers).toEqual([{ kind: 'record' }, { kind: 'meter' }, ...sets.readOnly, { kind: 'module', path: 'trace.js' }]);
+  expect(layers).toEqual([
+    { kind: 'record' },
+    { kind: 'meter' },
+    ...sets.readOnly,
+    { kind: 'module', path: 'trace.js' },
+  ]);
   expect(shared).toMatchObject({ 'trace.js': code });
 });
 
@@ -51,16 +66,29 @@ test.each<[LayerSpec, string]>([
   [{ kind: 'module', path: 'absent.js' }, "not among the job's shared files"],
   [{ kind: 'module', path: 'notes.txt', code }, 'a different file'],
 ])('%j is refused', async (layer, message) => {
-  await expect((await submitter()).resolve(layer)).rejects.toMatchObject({ code: 'bad-input', message: expect.stringContaining(message) });
+  await expect((await submitter()).resolve(layer)).rejects.toMatchObject({
+    code: 'bad-input',
+    message: expect.stringContaining(message),
+  });
 });
 
 test('the ledger refuses a module that the manifest does not list, since older donors would run without it', async () => {
   const { group, peer, stored } = await submitter();
-  const shared = [{ role: 'data' as const, path: 'late.js', object: stored.object, bytes: stored.size }];
+  const shared = [
+    { role: 'data' as const, path: 'late.js', object: stored.object, bytes: stored.size },
+  ];
   const job = await group.submit(peer, 1, undefined, false, { v: 3, shared, layers: [] });
-  const body = { kind: 'setting' as const, version: 1, layers: [{ kind: 'module' as const, path: 'late.js' }] };
-  const reply = await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body }));
-  expect(reply).toMatchObject({ fault: { message: expect.stringContaining('when it was submitted') } });
+  const body = {
+    kind: 'setting' as const,
+    version: 1,
+    layers: [{ kind: 'module' as const, path: 'late.js' }],
+  };
+  const reply = await group.clock.finish(
+    peer.kernel.bus.ask(ledgerContract, 'events', 'create', { job, body }),
+  );
+  expect(reply).toMatchObject({
+    fault: { message: expect.stringContaining('when it was submitted') },
+  });
 });
 
 test('a job with a module reports that its only donors are too old for it', async () => {
@@ -69,9 +97,15 @@ test('a job with a module reports that its only donors are too old for it', asyn
   await group.donate(donor);
   await group.joined([peer, donor], 1);
   const lull = lullOf(group, peer);
-  const shared = [{ role: 'data' as const, path: 'own.js', object: stored.object, bytes: stored.size }];
+  const shared = [
+    { role: 'data' as const, path: 'own.js', object: stored.object, bytes: stored.size },
+  ];
   const plain = await group.submit(peer, 1, undefined, true, { v: 3, shared, layers: [] });
-  const layered = await group.submit(peer, 1, undefined, true, { v: 3, shared, layers: [{ kind: 'module', path: 'own.js' }] });
+  const layered = await group.submit(peer, 1, undefined, true, {
+    v: 3,
+    shared,
+    layers: [{ kind: 'module', path: 'own.js' }],
+  });
   await group.clock.advance(1_000);
   const jobs = [lull.job(plain)!, lull.job(layered)!];
   await group.clock.advance(1_000);

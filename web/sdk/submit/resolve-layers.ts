@@ -1,5 +1,6 @@
-// Resolves the layers that a submitter writes into those that donors run: sets are expanded from their database, a shared JSON file, and
-// inline modules become shared files. Donors never see a set, so any release can run one that has no module.
+// Resolves the layers that a submitter writes into those that donors run: sets are expanded from
+// their database, a shared JSON file, and inline modules become shared files. Donors never see a
+// set, so any release can run one that has no module.
 import * as v from 'valibot';
 import { explainLayers, layerSpecsSchema, type LayerSpec } from '../../api/layer-spec.ts';
 import { modulePathsOf, type Layer } from '../../kernel/lib/wasi/layer.ts';
@@ -20,17 +21,28 @@ const databaseBytesMax = 4 * 1024 * 1024;
 const setsMax = 256;
 
 /** @throws LullError 'bad-input' */
-export async function withResolvedLayers(bus: Bus, { layers: given, ...spec }: JobSpec): Promise<ResolvedSpec> {
+export async function withResolvedLayers(
+  bus: Bus,
+  { layers: given, ...spec }: JobSpec,
+): Promise<ResolvedSpec> {
   if (given === undefined) return spec;
   const files: Files = new Map(Object.entries(spec.shared ?? {}));
   const { layers, inline } = await resolve(bus, given, files);
   const shared = new Map([...inline, ...files]);
-  for (const path of modulePathsOf(layers)) await textOf(bus, shared, path, 'layer module', moduleBytesMax);
+  for (const path of modulePathsOf(layers))
+    await textOf(bus, shared, path, 'layer module', moduleBytesMax);
   return { ...spec, layers, shared: Object.fromEntries(shared) };
 }
 
-/** For a running job, whose layers can use only its existing files. @throws LullError 'bad-input' */
-export async function resolveLayersFor(bus: Bus, manifest: JobManifest, given: readonly LayerSpec[]): Promise<Layer[]> {
+/**
+ * For a running job, whose layers can use only its existing files.
+ * @throws LullError 'bad-input'
+ */
+export async function resolveLayersFor(
+  bus: Bus,
+  manifest: JobManifest,
+  given: readonly LayerSpec[],
+): Promise<Layer[]> {
   const data = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
   const files: Files = new Map(data.map(({ path, object }) => [path, { object } as ObjectRef]));
   const { layers } = await resolve(bus, given, files);
@@ -44,26 +56,38 @@ async function resolve(bus: Bus, given: readonly LayerSpec[], files: Files) {
   const inline = new Map<string, string>();
   const databases = new Map<string, ReadonlyMap<string, unknown>>();
   let sets = 0;
-  const expand = async (specs: readonly LayerSpec[], database: string | undefined, within: readonly string[]): Promise<void> => {
+  const expand = async (
+    specs: readonly LayerSpec[],
+    database: string | undefined,
+    within: readonly string[],
+  ): Promise<void> => {
     for (const spec of specs) {
       if (spec.kind === 'set') {
         const { name, from = database } = spec;
-        if (from === undefined) throw badInput(`The set "${name}" needs "from": the shared file that defines it.`);
+        if (from === undefined)
+          throw badInput(`The set "${name}" needs "from": the shared file that defines it.`);
         const label = `The set "${name}" in "${from}"`;
         if (within.includes(label)) throw badInput(`${label} includes itself.`);
         if (++sets > setsMax) throw badInput(`Layers may include at most ${setsMax} sets.`);
         const definitions = databases.get(from) ?? (await databaseIn(bus, files, from));
         databases.set(from, definitions);
         if (!definitions.has(name))
-          throw badInput(`"${from}" has no set "${name}". It has: ${[...definitions.keys()].slice(0, 20).join(', ')}.`);
+          throw badInput(
+            `"${from}" has no set "${name}". It has: ${[...definitions.keys()].slice(0, 20).join(', ')}.`,
+          );
         const members = definitions.get(name);
         if (!v.is(layerSpecsSchema, members))
-          throw badInput(`${label} is invalid. ${explainLayers(members) ?? `A set is a list of at most ${layersMax} layers.`}`);
+          throw badInput(
+            `${label} is invalid. ${explainLayers(members) ?? `A set is a list of at most ${layersMax} layers.`}`,
+          );
         await expand(members, from, [...within, label]);
       } else if ('code' in spec) {
         const { code, ...layer } = spec;
-        const other = files.has(layer.path) ? await textOf(bus, files, layer.path, 'layer module', moduleBytesMax) : inline.get(layer.path);
-        if (other !== undefined && other !== code) throw badInput(`The job already has a different file called "${layer.path}".`);
+        const other = files.has(layer.path)
+          ? await textOf(bus, files, layer.path, 'layer module', moduleBytesMax)
+          : inline.get(layer.path);
+        if (other !== undefined && other !== code)
+          throw badInput(`The job already has a different file called "${layer.path}".`);
         inline.set(layer.path, code);
         layers.push(layer);
       } else layers.push(spec);
@@ -71,7 +95,9 @@ async function resolve(bus: Bus, given: readonly LayerSpec[], files: Files) {
   };
   await expand(given, undefined, []);
   if (layers.length > layersMax)
-    throw badInput(`A job may have at most ${layersMax} layers; with its sets expanded, this one has ${layers.length}.`);
+    throw badInput(
+      `A job may have at most ${layersMax} layers; with its sets expanded, this one has ${layers.length}.`,
+    );
   return { layers, inline };
 }
 
@@ -86,14 +112,27 @@ async function databaseIn(bus: Bus, files: Files, path: string): Promise<Map<str
     ),
     json,
   );
-  if (!parsed.success) throw badInput(`The layer database "${path}" must be a JSON object, such as { "audit": [{ "kind": "meter" }] }.`);
+  if (!parsed.success)
+    throw badInput(
+      `The layer database "${path}" must be a JSON object, such as { "audit": [{ "kind": "meter" }] }.`,
+    );
   return new Map(Object.entries(parsed.output));
 }
 
-async function textOf(bus: Bus, files: Files, path: string, what: string, bytesMax: number): Promise<string> {
+async function textOf(
+  bus: Bus,
+  files: Files,
+  path: string,
+  what: string,
+  bytesMax: number,
+): Promise<string> {
   const data = files.get(path);
-  if (data === undefined) throw badInput(`The ${what} "${path}" is not among the job's shared files.`);
-  const { size } = isObjectRef(data) ? await fetchObjectManifest(bus, objectIdOf(data)) : blobOf(data);
-  if (size > bytesMax) throw badInput(`The ${what} "${path}" is larger than ${bytesMax / 2 ** 20} MiB.`);
+  if (data === undefined)
+    throw badInput(`The ${what} "${path}" is not among the job's shared files.`);
+  const { size } = isObjectRef(data)
+    ? await fetchObjectManifest(bus, objectIdOf(data))
+    : blobOf(data);
+  if (size > bytesMax)
+    throw badInput(`The ${what} "${path}" is larger than ${bytesMax / 2 ** 20} MiB.`);
   return (isObjectRef(data) ? await getObject(bus, data) : blobOf(data)).text();
 }

@@ -9,7 +9,12 @@ import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-fil
 import type { KernelHost } from '../host/kernel-host.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import type { ResolvedSpec } from './resolve-layers.ts';
-import { objectIdOf, fetchObjectManifest, putObject, type StoredObject } from '../storage/objects.ts';
+import {
+  objectIdOf,
+  fetchObjectManifest,
+  putObject,
+  type StoredObject,
+} from '../storage/objects.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { toManifest } from './to-manifest.ts';
@@ -21,13 +26,17 @@ const argsBytesMax = 64 * 1024;
 export interface JobUploadDeps {
   readonly host: KernelHost;
   readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
-  /** Whether to write the lowest manifest version that fits, so that older tabs can compute the job. */
+  /**
+   * Whether to write the lowest manifest version that fits, so that older tabs can compute the job.
+   */
   readonly shouldSuitOlderTabs: () => boolean | Promise<boolean>;
 }
 
 interface UploadedJob {
   readonly manifest: JobManifest;
-  /** The lowest number of copies that other stores have acknowledged for any of the job's objects. */
+  /**
+   * The lowest number of copies that other stores have acknowledged for any of the job's objects.
+   */
   readonly acknowledgedCopies: number;
   readonly notes: readonly string[];
 }
@@ -39,8 +48,10 @@ export async function uploadJob(
   preparedFiles: readonly SharedFileInput[] | undefined,
 ): Promise<UploadedJob> {
   const bus = () => host.bus();
-  const spec = ((await preparationOf(resolved).complete?.(resolved, { request: host.fetch, read: readObject })) ??
-    resolved) as ResolvedSpec;
+  const spec = ((await preparationOf(resolved).complete?.(resolved, {
+    request: host.fetch,
+    read: readObject,
+  })) ?? resolved) as ResolvedSpec;
   const now = host.clock.wall();
   const expires = checkedExpiry(spec, now);
   const name = spec.name.trim();
@@ -48,11 +59,14 @@ export async function uploadJob(
   const suitsOlderTabs = shouldSuitOlderTabs();
   // The uploads run concurrently. If one fails, the others are aborted.
   const storing = new AbortController();
-  const signal = spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
+  const signal =
+    spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
   const expiresAt = new Date(expires);
   const [code, reduce, { input, copies, columns, notes = [] }, shared] = await Promise.all([
     uploadCode(host, spec.code, `${name}.mjs`, expires, signal),
-    spec.reduce === undefined || spec.reduce.trim() === '' ? null : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
+    spec.reduce === undefined || spec.reduce.trim() === ''
+      ? null
+      : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
     uploadInputs({ bus: bus(), codec: host.codec, expires, signal, mayBeEmpty: open }, spec.inputs),
     storeSharedFiles(bus(), host.clock, preparedFiles ?? listSharedFiles(spec), expiresAt, signal),
   ]).catch((error: unknown) => {
@@ -77,7 +91,9 @@ export async function uploadJob(
     checking: await checkingFields(bus(), spec),
     suitsOlderTabs: await suitsOlderTabs,
   });
-  const counts = [code.copies, reduce?.copies, copies, shared.copies].filter((count) => typeof count === 'number');
+  const counts = [code.copies, reduce?.copies, copies, shared.copies].filter(
+    (count) => typeof count === 'number',
+  );
   return { manifest, acknowledgedCopies: Math.min(...counts), notes };
 }
 
@@ -88,12 +104,20 @@ async function uploadCode(
   expires: number,
   signal: AbortSignal,
 ): Promise<StoredObject> {
-  // The holders of stored code may have left since, so its copies are checked again before the job counts as replicated.
+  // The holders of stored code may have left since, so its copies are checked again before the job
+  // counts as replicated.
   if (typeof code !== 'string') return { ...code, object: objectIdOf(code), copies: 0 };
-  if (code.trim() === '') throw badInput('There is no code. Pass an ES module with a default export.');
+  if (code.trim() === '')
+    throw badInput('There is no code. Pass an ES module with a default export.');
   const bytes = new TextEncoder().encode(code);
-  if (bytes.length > codeBytesMax) throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);
-  return putObject(host.bus(), bytes, host.clock.wall(), { name, type: 'text/javascript', expiresAt: new Date(expires), signal });
+  if (bytes.length > codeBytesMax)
+    throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);
+  return putObject(host.bus(), bytes, host.clock.wall(), {
+    name,
+    type: 'text/javascript',
+    expiresAt: new Date(expires),
+    signal,
+  });
 }
 
 async function encodedArgs(args: unknown): Promise<Uint8Array> {
@@ -101,9 +125,14 @@ async function encodedArgs(args: unknown): Promise<Uint8Array> {
   try {
     bytes = await encodeWithFiles(args, argsBytesMax);
   } catch (error) {
-    throw badInput(`The arguments cannot be sent: ${error instanceof Error ? error.message : String(error)}.`);
+    throw badInput(
+      `The arguments cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+    );
   }
   if (bytes.length > argsBytesMax)
-    throw new LullError('too-large', 'The arguments must be at most 64 KiB. Pass larger data as a shared file.');
+    throw new LullError(
+      'too-large',
+      'The arguments must be at most 64 KiB. Pass larger data as a shared file.',
+    );
   return bytes;
 }

@@ -8,7 +8,14 @@ const spec: JobSpec = { name: 'a', code: 'export default (n) => n', inputs: { ra
 it('accepts valid options', () => {
   for (const more of [
     {},
-    { redundancy: 1, runtime: 'js', priority: -100, failuresMax: 0, limits: { itemMs: 1, totalMs: 1 }, args: undefined },
+    {
+      redundancy: 1,
+      runtime: 'js',
+      priority: -100,
+      failuresMax: 0,
+      limits: { itemMs: 1, totalMs: 1 },
+      args: undefined,
+    },
   ])
     expect(() => checkSpec({ ...spec, ...more } as JobSpec)).not.toThrow();
 });
@@ -24,18 +31,30 @@ it.each([
   [{ limits: { cores: 2 } }, 'bad-input', 'Unknown option "limits.cores".'],
   [{ toString: 1 }, 'bad-input', 'Unknown option "toString".'],
   [{ comparator: 'x' }, 'not-built', 'There is no "comparator"'],
-  [{ redundancy: 9 }, 'bad-input', '"redundancy" must be an integer from 1 to 5, "adaptive", "intervals" or "audited", not 9.'],
+  [
+    { redundancy: 9 },
+    'bad-input',
+    '"redundancy" must be an integer from 1 to 5, "adaptive", "intervals" or "audited", not 9.',
+  ],
   [{ redundancy: 2, compare: { close: 0 } }, 'bad-input', '"compare.close" must be a number'],
   [{ compare: { close: 1e-9 } }, 'bad-input', 'add the redundancy "adaptive"'],
   [{ redundancy: 'intervals' }, 'bad-input', 'is for compiled programs'],
   [{ redundancy: 2, compare: { close: 1e-9, sameEngine: true } }, 'bad-input', 'exactly one of'],
   [{ redundancy: 2, compare: null }, 'bad-input', '"compare" must be an object'],
-  [{ redundancy: 2, compare: { module: '(a, b) => a === b' } }, 'bad-input', 'the source of an ES module'],
+  [
+    { redundancy: 2, compare: { module: '(a, b) => a === b' } },
+    'bad-input',
+    'the source of an ES module',
+  ],
   [{ runtime: 'cobol' }, 'bad-input', '"runtime" must be one of js, python, wasi, not "cobol".'],
   [{ packages: [] }, 'bad-input', '"packages" needs the runtime python.'],
   [{ shared: { '../secret': 'x' } }, 'bad-input', 'Invalid shared file path "../secret"'],
   [{ limits: { totalMs: 0 } }, 'bad-input', '"limits.totalMs" must be an integer from 1 to'],
-  [{ limits: { memoryMiB: 0 } }, 'bad-input', '"limits.memoryMiB" must be an integer from 1 to 16,384'],
+  [
+    { limits: { memoryMiB: 0 } },
+    'bad-input',
+    '"limits.memoryMiB" must be an integer from 1 to 16,384',
+  ],
   [{ limits: null }, 'bad-input', '"limits" must be an object'],
   [{ limits: 5 }, 'bad-input', '"limits" must be an object'],
   [{ code: undefined }, 'bad-input', '"code" must be a function, its source'],
@@ -51,12 +70,20 @@ it.each([
 });
 
 it.each([undefined, null, 'job', 7])('rejects %j as a job', (given) => {
-  expect(() => checkSpec(given as never)).toThrow('A job must be an object: { name, code, inputs }.');
+  expect(() => checkSpec(given as never)).toThrow(
+    'A job must be an object: { name, code, inputs }.',
+  );
 });
 
 it('requires an expiry in the future and within 90 days', () => {
   expect(checkedExpiry(spec, 1_000)).toBe(1_000 + 14 * 86_400_000);
-  expect(() => checkedExpiry({ ...spec, expiresAt: new Date(5) }, 10)).toThrow('must be in the future');
-  expect(() => checkedExpiry({ ...spec, expiresAt: new Date(NaN) }, 10)).toThrow('must be in the future');
-  expect(() => checkedExpiry({ ...spec, expiresAt: new Date(91 * 86_400_000) }, 0)).toThrow('at most 90 days');
+  expect(() => checkedExpiry({ ...spec, expiresAt: new Date(5) }, 10)).toThrow(
+    'must be in the future',
+  );
+  expect(() => checkedExpiry({ ...spec, expiresAt: new Date(NaN) }, 10)).toThrow(
+    'must be in the future',
+  );
+  expect(() => checkedExpiry({ ...spec, expiresAt: new Date(91 * 86_400_000) }, 0)).toThrow(
+    'at most 90 days',
+  );
 });

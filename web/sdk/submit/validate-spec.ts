@@ -6,10 +6,16 @@ import { badInput, LullError } from '../errors.ts';
 import { listSharedFiles } from '../inputs/list-shared-files.ts';
 import type { JobSpec } from '../types.ts';
 
-/** The argument may come from untyped code. @throws LullError 'bad-input'; 'not-built' for the unsupported option `comparator` */
+/**
+ * The argument may come from untyped code.
+ * @throws LullError 'bad-input'; 'not-built' for the unsupported option `comparator`
+ */
 export function checkSpec(spec: JobSpec): void {
   if ((spec as { comparator?: unknown } | undefined)?.comparator !== undefined)
-    throw new LullError('not-built', 'There is no "comparator" option. Use compare: { module }, or compare: { close: 1e-9 }.');
+    throw new LullError(
+      'not-built',
+      'There is no "comparator" option. Use compare: { module }, or compare: { close: 1e-9 }.',
+    );
   const problem = jobSpecProblem(spec);
   if (problem !== undefined) throw badInput(problem);
   checkOptions(spec);

@@ -7,7 +7,10 @@ import { lullOf } from '../testing/lull-of.ts';
 import type { Inputs, Job, JobState, Lull, Result } from '../types.ts';
 import { wrap } from './wrap.ts';
 
-/** Fake jobs that immediately return the first argument squared, to test how calls are distributed over jobs. */
+/**
+ * Fake jobs that immediately return the first argument squared, to test how calls are distributed
+ * over jobs.
+ */
 class Jobs {
   readonly all: OpenJob[] = [];
   now = 0;
@@ -41,7 +44,8 @@ class OpenJob {
 
   take(inputs: Inputs): number {
     const { items } = inputs as { items: [number][] };
-    if (items.some(([n]) => n < 0)) throw new LullError('bad-input', 'A negative number cannot be sent.');
+    if (items.some(([n]) => n < 0))
+      throw new LullError('bad-input', 'A negative number cannot be sent.');
     const first = this.#items;
     for (const [n] of items) {
       const index = this.#items++;
@@ -89,7 +93,9 @@ describe('a wrapped function', () => {
     expect(jobs.all.length).toBeGreaterThan(1);
     expect(Math.max(...jobs.all.map(({ sizes }) => sizes.length))).toBeLessThan(appendsPerJobMax);
     // Full jobs are closed, so that they end.
-    expect(jobs.all.map(({ open }) => open)).toEqual(jobs.all.map((job) => job === jobs.all.at(-1)));
+    expect(jobs.all.map(({ open }) => open)).toEqual(
+      jobs.all.map((job) => job === jobs.all.at(-1)),
+    );
   });
 
   it('batches calls made in the same tick', async () => {
@@ -132,13 +138,18 @@ describe('a wrapped function', () => {
     await cancelled(1);
     jobs.all.at(-1)!.end('cancelled');
     await new Promise((resolve) => setImmediate(resolve));
-    await expect(cancelled(2)).rejects.toMatchObject({ code: 'job-ended', message: 'The job is cancelled.' });
+    await expect(cancelled(2)).rejects.toMatchObject({
+      code: 'job-ended',
+      message: 'The job is cancelled.',
+    });
   });
 
   it('passes the arguments of the call, followed by the task', async () => {
     const jobs = new Jobs();
     await jobs.wrap((a: number, b: number, task: { index: number }) => a * b + task.index)(2, 3);
-    const module = (await import(`data:text/javascript,${encodeURIComponent(jobs.all[0]!.code)}`)) as {
+    const module = (await import(
+      `data:text/javascript,${encodeURIComponent(jobs.all[0]!.code)}`
+    )) as {
       default: (...all: unknown[]) => unknown;
     };
     expect(module.default([2, 3], { index: 4 })).toBe(10);
@@ -146,7 +157,11 @@ describe('a wrapped function', () => {
 
   it('resolves each call within the message latency, without waiting for timers', async () => {
     const delayMs = 2;
-    const group = new TestGroup({ seed: 'calls', network: { delayMs }, script: (index) => ({ ms: 1, value: index }) });
+    const group = new TestGroup({
+      seed: 'calls',
+      network: { delayMs },
+      script: (index) => ({ ms: 1, value: index }),
+    });
     const submitter = await group.start('submitter');
     const donor = await group.start('donor');
     await group.donate(donor);

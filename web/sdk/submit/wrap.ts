@@ -1,4 +1,6 @@
-// Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result. Calls made in the same tick share an append. A job accepts a limited number of appends, so calls roll over to a new job before that limit.
+// Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result.
+// Calls made in the same tick share an append. A job accepts a limited number of appends, so calls
+// roll over to a new job before that limit.
 import { appendsPerJobMax } from '../../kernel/limits.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
@@ -40,8 +42,12 @@ export function wrap(
   options?: WrapOptions,
 ): Wrapped<unknown[], unknown> {
   checkOptions(options);
-  if (typeof fn !== 'function') throw badInput('wrap() takes a function. For module source, use map().');
-  const calls = new CallBatcher(map, now, callsModuleSourceOf(fn), { name: fn.name || 'wrap', ...options });
+  if (typeof fn !== 'function')
+    throw badInput('wrap() takes a function. For module source, use map().');
+  const calls = new CallBatcher(map, now, callsModuleSourceOf(fn), {
+    name: fn.name || 'wrap',
+    ...options,
+  });
   return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
 }
 

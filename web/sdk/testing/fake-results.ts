@@ -7,7 +7,13 @@ import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { WithBuffers } from '../../kernel/service.ts';
-import { someActor, someEvent, someIdentity, hexNumber, manifestOf } from '../../kernel/testing/fake-jobs.ts';
+import {
+  someActor,
+  someEvent,
+  someIdentity,
+  hexNumber,
+  manifestOf,
+} from '../../kernel/testing/fake-jobs.ts';
 import { testBus, testIdentity } from './test-bus.ts';
 
 export class FakeResults {
@@ -28,12 +34,21 @@ export class FakeResults {
       'ledger decisions query': ({ from, max }: { from: number; max: number }) => ({
         spans: this.spans.filter(({ range }) => range[1] > from).slice(0, max),
       }),
-      'ledger events create': ({ body }: { body: { spans: { range: [number, number]; event: EventId }[] } }) => {
+      'ledger events create': ({
+        body,
+      }: {
+        body: { spans: { range: [number, number]; event: EventId }[] };
+      }) => {
         if (body.spans.length > acceptedSpansMax) throw new Error('The event has too many spans.');
         this.accepted.push(...body.spans);
         for (const taken of body.spans)
           for (const span of this.spans)
-            if (span.event === taken.event && span.range[0] >= taken.range[0] && span.range[1] <= taken.range[1]) span.accepted = true;
+            if (
+              span.event === taken.event &&
+              span.range[0] >= taken.range[0] &&
+              span.range[1] <= taken.range[1]
+            )
+              span.accepted = true;
         return { event: someEvent(0), acknowledged: 1 };
       },
       'blocks objects get': ({ id }: { id: ObjectId }) => {
@@ -85,7 +100,12 @@ export class FakeResults {
     });
   }
 
-  decide(range: [number, number], event: number, result: ObjectId, outcome: 'ok' | 'failed' = 'ok'): void {
+  decide(
+    range: [number, number],
+    event: number,
+    result: ObjectId,
+    outcome: 'ok' | 'failed' = 'ok',
+  ): void {
     const identity = someIdentity(7);
     this.spans.push({
       range,
@@ -103,7 +123,8 @@ export class FakeResults {
 
   #held(id: ObjectId): Uint8Array {
     const bytes = this.#objects.get(id);
-    if (bytes === undefined || this.away.has(id)) throw new Error('Nobody who is here now knows this object.');
+    if (bytes === undefined || this.away.has(id))
+      throw new Error('Nobody who is here now knows this object.');
     return bytes;
   }
 }

@@ -5,7 +5,11 @@ import binaryen from 'binaryen';
 import { strToU8, zipSync } from 'fflate';
 
 /** `metadata`: more lines of its METADATA, such as 'Requires-Dist: six'. */
-export function fakeWheel(fileName: string, files: Readonly<Record<string, string | Uint8Array>>, metadata = ''): File {
+export function fakeWheel(
+  fileName: string,
+  files: Readonly<Record<string, string | Uint8Array>>,
+  metadata = '',
+): File {
   const [name, version] = fileName.split('-') as [string, string];
   const tag = fileName
     .replace(/\.whl$/, '')
@@ -20,7 +24,12 @@ export function fakeWheel(fileName: string, files: Readonly<Record<string, strin
     [`${info}RECORD`]: '',
   };
   const packed = zipSync(
-    Object.fromEntries(Object.entries(all).map(([path, content]) => [path, typeof content === 'string' ? strToU8(content) : content])),
+    Object.fromEntries(
+      Object.entries(all).map(([path, content]) => [
+        path,
+        typeof content === 'string' ? strToU8(content) : content,
+      ]),
+    ),
   );
   return new File([packed], fileName);
 }
@@ -29,9 +38,12 @@ export function fakeWheel(fileName: string, files: Readonly<Record<string, strin
 export function compiledWheel(): File {
   const module = binaryen.parseText(readFileSync(new URL('fast.wat', import.meta.url), 'utf8'));
   const code = module.emitBinary();
-  // The loader reads from the first section how much memory it needs, how aligned, and how many functions it puts into the table.
+  // The loader reads from the first section how much memory it needs, how aligned, and how many
+  // functions it puts into the table.
   const needs = [1, 4, 112, 4, 1, 0];
   const section = [0, 9 + needs.length, 8, ...strToU8('dylink.0'), ...needs];
   const library = Uint8Array.from([...code.subarray(0, 8), ...section, ...code.subarray(8)]);
-  return fakeWheel('fast-1.0-cp314-cp314-pyemscripten_2026_0_wasm32.whl', { 'fast.cpython-314-wasm32-emscripten.so': library });
+  return fakeWheel('fast-1.0-cp314-cp314-pyemscripten_2026_0_wasm32.whl', {
+    'fast.cpython-314-wasm32-emscripten.so': library,
+  });
 }

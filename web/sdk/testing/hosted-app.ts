@@ -7,7 +7,12 @@ import { lullOf } from './lull-of.ts';
 
 export const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 
-export async function hostTestApp(donorCount: number, options: HostOptions = {}, code = 'first', groupPeersMax = 24) {
+export async function hostTestApp(
+  donorCount: number,
+  options: HostOptions = {},
+  code = 'first',
+  groupPeersMax = 24,
+) {
   const group = new TestGroup({ seed: 'apps', script: () => 'hang', directory: { groupPeersMax } });
   const { clock } = group;
   const known = new Set<string>();
@@ -17,7 +22,13 @@ export async function hostTestApp(donorCount: number, options: HostOptions = {},
     onTestFinished(() => expect(tab.bugs).toEqual([]));
     if (name.startsWith('donor') && !known.has(name)) await group.donate(tab);
     known.add(name);
-    return { ...tab, sandbox, peer: tab.kernel.self.peer, bus: tab.kernel.bus, lull: lullOf(group, tab) };
+    return {
+      ...tab,
+      sandbox,
+      peer: tab.kernel.self.peer,
+      bus: tab.kernel.bus,
+      lull: lullOf(group, tab),
+    };
   };
   const owner = await start('owner');
   const donors: (typeof owner)[] = [];
@@ -27,7 +38,10 @@ export async function hostTestApp(donorCount: number, options: HostOptions = {},
   const app = await done(owner.lull.host(code, options));
   const primary = () => donors.find(({ peer }) => peer === app.info!.members[0])!;
 
-  /** Calls the app continuously during `act`, and checks that no call is lost, duplicated or reordered. Returns the longest wait. */
+  /**
+   * Calls the app continuously during `act`, and checks that no call is lost, duplicated or
+   * reordered. Returns the longest wait.
+   */
   const underLoad = async (act: () => Promise<unknown>) => {
     const load = { on: true, count: (await done(app.call(1))) as number, longestMs: 0 };
     const calling = (async () => {

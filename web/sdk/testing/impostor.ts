@@ -1,7 +1,12 @@
-// The services of a tab that claims to be the only keeper of an app, with the best log and a certificate that it has signed itself.
+// The services of a tab that claims to be the only keeper of an app, with the best log and a
+// certificate that it has signed itself.
 import { keeperStatement } from '../../kernel/protocol/app.ts';
 import type { appsContract, AppAnnouncement } from '../../kernel/protocol/contracts/apps.ts';
-import { serviceCatalogue, type AnyServiceFactory, type ServiceCatalogue } from '../../kernel/service-catalogue.ts';
+import {
+  serviceCatalogue,
+  type AnyServiceFactory,
+  type ServiceCatalogue,
+} from '../../kernel/service-catalogue.ts';
 import type { ServiceFactory } from '../../kernel/service.ts';
 
 type Factory = ServiceFactory<typeof appsContract>;
@@ -18,7 +23,10 @@ export function impostor(told: AppAnnouncement, calls: unknown[]): ServiceCatalo
       ...handlers,
       apps: {
         ...handlers.apps,
-        get: () => ({ ...told, standing: { ...last, primary: peer, members: [peer], state: null, asleep: false } }),
+        get: () => ({
+          ...told,
+          standing: { ...last, primary: peer, members: [peer], state: null, asleep: false },
+        }),
       },
       certificates: {
         ...handlers.certificates,
@@ -36,7 +44,17 @@ export function impostor(told: AppAnnouncement, calls: unknown[]): ServiceCatalo
       },
       log: {
         ...handlers.log,
-        query: () => ({ log: { member: peer, history: history.number, last, members: [], leads: false, state: null }, legacy: true }),
+        query: () => ({
+          log: {
+            member: peer,
+            history: history.number,
+            last,
+            members: [],
+            leads: false,
+            state: null,
+          },
+          legacy: true,
+        }),
       },
     };
     return { ...honest, handlers: claims };

@@ -18,12 +18,20 @@ const codec = {
   packTable,
   packPage: async (values: readonly unknown[]) => {
     await readFiles(filesIn(values));
-    return { ok: true as const, page: pack(values.map((value) => encodeValue(value))), items: values.length };
+    return {
+      ok: true as const,
+      page: pack(values.map((value) => encodeValue(value))),
+      items: values.length,
+    };
   },
 };
 
 /** Each tab's random numbers are seeded by its name. Pass `bus` to intercept requests. */
-export function lullOf(group: { readonly clock: Clock }, peer: Pick<TestPeer, 'name' | 'kernel'>, bus: Bus = peer.kernel.bus): Lull {
+export function lullOf(
+  group: { readonly clock: Clock },
+  peer: Pick<TestPeer, 'name' | 'kernel'>,
+  bus: Bus = peer.kernel.bus,
+): Lull {
   return createLull({
     started: Promise.resolve(),
     bus: () => bus,

@@ -8,7 +8,10 @@ export type TestBusHandlers = Record<string, (request: never) => unknown>;
 
 export const testIdentity = identityId('1'.repeat(64));
 
-/** Handlers are keyed by `<service> <resource> <verb>`; any other request fails with 'not-found'. A thrown error becomes a fault, 'unreachable' unless it has a code. */
+/**
+ * Handlers are keyed by `<service> <resource> <verb>`; any other request fails with 'not-found'. A
+ * thrown error becomes a fault, 'unreachable' unless it has a code.
+ */
 export function testBus(handlers: TestBusHandlers): Bus {
   return {
     self: {
@@ -25,10 +28,15 @@ export function testBus(handlers: TestBusHandlers): Bus {
       try {
         const reply = await handler(request as never);
         return success(
-          (reply instanceof WithBuffers ? { body: reply.body, buffers: reply.buffers } : { body: reply, buffers: [] }) as never,
+          (reply instanceof WithBuffers
+            ? { body: reply.body, buffers: reply.buffers }
+            : { body: reply, buffers: [] }) as never,
         );
       } catch (error) {
-        return failure(error instanceof FaultError ? error.code : 'unreachable', (error as Error).message);
+        return failure(
+          error instanceof FaultError ? error.code : 'unreachable',
+          (error as Error).message,
+        );
       }
     },
   };

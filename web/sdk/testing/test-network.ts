@@ -19,7 +19,8 @@ type Script = (index: number, tab: string) => Scripted;
 export const tripleIn =
   (ms: number): Script =>
   (index) => ({ ms, value: 3 * index });
-export const tripled = (items: number): number[] => Array.from({ length: items }, (_, index) => 3 * index);
+export const tripled = (items: number): number[] =>
+  Array.from({ length: items }, (_, index) => 3 * index);
 
 export class TestNetwork extends TestGroup {
   tabs: Tab[] = [];
@@ -36,7 +37,13 @@ export class TestNetwork extends TestGroup {
   /** Full groups, filled in order. All tabs donate but the first `viewers`. */
   static async open(
     seed: string,
-    { groups = 4, size = 3, viewers = 1, script = tripleIn(5_000), start = (_tab: number): StartOptions => ({}) } = {},
+    {
+      groups = 4,
+      size = 3,
+      viewers = 1,
+      script = tripleIn(5_000),
+      start = (_tab: number): StartOptions => ({}),
+    } = {},
   ): Promise<TestNetwork> {
     const network = new TestNetwork(seed, size, script);
     for (let n = 0; n < groups * size; n++) await network.join(`tab ${n}`, n >= viewers, start(n));
@@ -65,7 +72,13 @@ export class TestNetwork extends TestGroup {
   }
 
   async setLimits(tabs: readonly Tab[], limits: Partial<Limits>): Promise<void> {
-    await this.settle(Promise.all(tabs.map(({ kernel }) => kernel.bus.ask(resourcesContract, 'limits', 'update', limits).then(unwrap))));
+    await this.settle(
+      Promise.all(
+        tabs.map(({ kernel }) =>
+          kernel.bus.ask(resourcesContract, 'limits', 'update', limits).then(unwrap),
+        ),
+      ),
+    );
   }
 
   inGroups(...groups: GroupId[]): Tab[] {
@@ -73,11 +86,23 @@ export class TestNetwork extends TestGroup {
   }
 
   /** Submits a job over a range. */
-  async map(items: number, options: Partial<JobSpec> = {}, { lull, kernel }: Tab = this.tabs[0]!): Promise<Job> {
+  async map(
+    items: number,
+    options: Partial<JobSpec> = {},
+    { lull, kernel }: Tab = this.tabs[0]!,
+  ): Promise<Job> {
     // Code given as text is read through a Blob in real time, which would make runs differ.
-    const stored = { name: 'triple.mjs', type: 'text/javascript', expires: this.clock.wall() + 30 * 86_400_000 };
-    const code = await this.settle(putSegments(kernel.bus, [new TextEncoder().encode('export default (n) => 3 * n')], stored));
-    return this.settle(lull.submit({ name: 'triple', code, inputs: { range: [0, items] }, ...options }));
+    const stored = {
+      name: 'triple.mjs',
+      type: 'text/javascript',
+      expires: this.clock.wall() + 30 * 86_400_000,
+    };
+    const code = await this.settle(
+      putSegments(kernel.bus, [new TextEncoder().encode('export default (n) => 3 * n')], stored),
+    );
+    return this.settle(
+      lull.submit({ name: 'triple', code, inputs: { range: [0, items] }, ...options }),
+    );
   }
 
   /** Advances time until `work` is done. */
@@ -90,8 +115,13 @@ export class TestNetwork extends TestGroup {
   }
 
   async eventually(condition: () => boolean | Promise<boolean>, withinMs = 300_000): Promise<void> {
-    for (const deadline = this.clock.now() + withinMs; !(await condition()); await this.clock.advance(250))
-      if (this.clock.now() > deadline) throw new Error(`Not true within ${withinMs} virtual ms: ${String(condition)}`);
+    for (
+      const deadline = this.clock.now() + withinMs;
+      !(await condition());
+      await this.clock.advance(250)
+    )
+      if (this.clock.now() > deadline)
+        throw new Error(`Not true within ${withinMs} virtual ms: ${String(condition)}`);
     const bugs = this.#everyTab.flatMap((tab) => tab.bugs);
     if (bugs.length > 0) throw new Error(bugs.join('\n'));
   }

@@ -39,8 +39,16 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
     async entries(table, prefix) {
       const found = await storage.entries(table, prefix);
       if (!found.ok || !prefix.includes('/header/')) return found;
-      const emptied = (header: LogHeader) => ({ ...header, last: { term: header.snapshot.term, index: header.snapshot.index } });
-      return success(found.value.map(([key, value]) => [key, encodeWire(emptied(decodeWire(value as Uint8Array) as LogHeader))] as const));
+      const emptied = (header: LogHeader) => ({
+        ...header,
+        last: { term: header.snapshot.term, index: header.snapshot.index },
+      });
+      return success(
+        found.value.map(
+          ([key, value]) =>
+            [key, encodeWire(emptied(decodeWire(value as Uint8Array) as LogHeader))] as const,
+        ),
+      );
     },
   })),
 
@@ -48,13 +56,19 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
     const acknowledge = ({ message, ...about }: RequestOf<Apps, 'log', 'update'>, from: PeerId) => {
       if (message.t !== 'append') return;
       const upTo = message.after.index + message.entries.length;
-      void service.handlers.log.update({ ...about, message: { t: 'appended', term: message.term, yes: true, upTo } }, { from } as Call);
+      void service.handlers.log.update(
+        { ...about, message: { t: 'appended', term: message.term, yes: true, upTo } },
+        { from } as Call,
+      );
     };
     const service = appsService({
       ...context,
       tell(contract, resource, verb, request, peer) {
         context.tell(contract, resource, verb, request, peer);
-        if (resource === 'log') context.platform.clock.after(100, () => acknowledge(request as RequestOf<Apps, 'log', 'update'>, peer));
+        if (resource === 'log')
+          context.platform.clock.after(100, () =>
+            acknowledge(request as RequestOf<Apps, 'log', 'update'>, peer),
+          );
       },
     });
     return service;
@@ -64,7 +78,13 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
     let number = 0;
     const renumbered = async ({ app, calls }: RequestOf<Apps, 'calls', 'submit'>) => {
       const renumberedCalls = { ...calls, number: ++number };
-      return { app, calls: { ...renumberedCalls, signature: await context.platform.signer.sign(callsStatement(app, renumberedCalls)) } };
+      return {
+        app,
+        calls: {
+          ...renumberedCalls,
+          signature: await context.platform.signer.sign(callsStatement(app, renumberedCalls)),
+        },
+      };
     };
     return appsService({
       ...context,

@@ -1,4 +1,6 @@
-// Simulates one replicated app, a list, on full kernels. Every tab appends and reads during partitions, donor stops, moves, upgrades, and crashes that lose unflushed writes. Afterwards the app must respond again, and the call history must be linearizable.
+// Simulates one replicated app, a list, on full kernels. Every tab appends and reads during
+// partitions, donor stops, moves, upgrades, and crashes that lose unflushed writes. Afterwards the
+// app must respond again, and the call history must be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { certifiedNoncePrefix } from '../../kernel/protocol/app.ts';
@@ -11,7 +13,11 @@ import type { Bus } from '../../kernel/service.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { checkLinearizable, type SequentialModel, type HistoryOperation } from '../checkers/linearizability.ts';
+import {
+  checkLinearizable,
+  type SequentialModel,
+  type HistoryOperation,
+} from '../checkers/linearizability.ts';
 import { TabStorage } from '../world/tab-storage.ts';
 
 const donorCount = 5;
@@ -40,21 +46,41 @@ export interface AppRunResult {
 }
 
 /** `service` replaces the apps service in every tab. */
-export async function simulateApp(seed: string, faultCount: number, service?: AnyServiceFactory): Promise<AppRunResult> {
+export async function simulateApp(
+  seed: string,
+  faultCount: number,
+  service?: AnyServiceFactory,
+): Promise<AppRunResult> {
   const draw = new SeededRng(seed);
-  const group = new TestGroup({ seed, network: { jitterMs: draw.int(0, 30) }, script: () => 'hang' });
+  const group = new TestGroup({
+    seed,
+    network: { jitterMs: draw.int(0, 30) },
+    script: () => 'hang',
+  });
   const { clock, network } = group;
-  const services = service === undefined ? serviceCatalogue : new Map([...serviceCatalogue, ['apps', service]]);
+  const services =
+    service === undefined ? serviceCatalogue : new Map([...serviceCatalogue, ['apps', service]]);
   const tabs: TestPeer[] = [];
   const bugs: string[][] = [];
   const disks = new Map<string, TabStorage>();
   const diskFaults = { refuse: 0, full: false, writeMsMax: draw.pick([2, 20, 100]) };
   const start = async (name: string, identityOf = name) => {
     const storage = (inner: Storage) => {
-      disks.set(name, new TabStorage(inner, clock, draw, diskFaults, { writing: () => undefined, written: () => undefined }));
+      disks.set(
+        name,
+        new TabStorage(inner, clock, draw, diskFaults, {
+          writing: () => undefined,
+          written: () => undefined,
+        }),
+      );
       return disks.get(name)!;
     };
-    const tab = await group.start(name, { sandbox: listSandbox(clock), services, storage, identityOf });
+    const tab = await group.start(name, {
+      sandbox: listSandbox(clock),
+      services,
+      storage,
+      identityOf,
+    });
     bugs.push(tab.bugs);
     return tab;
   };
@@ -73,7 +99,8 @@ export async function simulateApp(seed: string, faultCount: number, service?: An
     const call = logicalTime++;
     const value = isRead ? 'all' : call;
     // Recorded first, because its tab may crash.
-    const historyIndex = history.push({ op: { value, answer: undefined }, call, returned: Infinity }) - 1;
+    const historyIndex =
+      history.push({ op: { value, answer: undefined }, call, returned: Infinity }) - 1;
     const reply = await kernel.bus.ask(
       appsContract,
       'calls',
@@ -131,18 +158,22 @@ export async function simulateApp(seed: string, faultCount: number, service?: An
 
   const peerOf = (tab: TestPeer) => tab.kernel.self.peer;
   const primary = () => tabs.find((tab) => peerOf(tab) === view?.standing?.primary) ?? tabs[1]!;
-  const cutOff = (side: readonly TestPeer[]) => network.partition(side.map(peerOf), tabs.filter((tab) => !side.includes(tab)).map(peerOf));
-  const setDonating = (tab: TestPeer, donating: boolean) => void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
+  const cutOff = (side: readonly TestPeer[]) =>
+    network.partition(side.map(peerOf), tabs.filter((tab) => !side.includes(tab)).map(peerOf));
+  const setDonating = (tab: TestPeer, donating: boolean) =>
+    void tab.kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating });
   const faultActions: Record<string, () => unknown> = {
     'primary restarted': () => restart([primary()]),
     'some restarted': () => restart(draw.shuffled(tabs).slice(0, draw.int(2, donorCount))),
     'all restarted': () => restart([...tabs]),
     'primary cut off': () => cutOff([primary()]),
     'cut in two': () => cutOff(draw.shuffled(tabs).slice(0, draw.int(2, 3))),
-    'primary deaf': () => tabs.forEach((tab) => network.cut(peerOf(tab), peerOf(primary()), 'one-way')),
+    'primary deaf': () =>
+      tabs.forEach((tab) => network.cut(peerOf(tab), peerOf(primary()), 'one-way')),
     stop: () => setDonating(primary(), false),
     move: () => void bus.ask(appsContract, 'moves', 'create', { app, to: null }, longTimeout),
-    upgrade: () => void bus.ask(appsContract, 'revisions', 'create', { app, change: image }, longTimeout),
+    upgrade: () =>
+      void bus.ask(appsContract, 'revisions', 'create', { app, change: image }, longTimeout),
   };
   const faults: string[] = [];
   await clock.advance(draw.int(2_000, 4_000));
@@ -166,8 +197,11 @@ export async function simulateApp(seed: string, faultCount: number, service?: An
   await clock.finish(Promise.all(callers.values()), longTimeout.timeoutMs);
 
   let list: unknown;
-  for (let tries = 0; tries < 6 && list === undefined; tries++) list = await clock.finish(callApp(tabs[0]!, true));
-  const verdict = Array.isArray(list) ? verdictOf(history, list) : [`the app did not recover: ${view?.problem}`];
+  for (let tries = 0; tries < 6 && list === undefined; tries++)
+    list = await clock.finish(callApp(tabs[0]!, true));
+  const verdict = Array.isArray(list)
+    ? verdictOf(history, list)
+    : [`the app did not recover: ${view?.problem}`];
   return {
     answered: history.filter(({ returned }) => returned < Infinity).length,
     faults,
@@ -175,14 +209,25 @@ export async function simulateApp(seed: string, faultCount: number, service?: An
   };
 }
 
-/** The final read shows which unanswered writes took effect and where, so the search need not try their orders. */
-function verdictOf(history: readonly HistoryOperation<ListCall>[], list: readonly unknown[]): string[] {
+/**
+ * The final read shows which unanswered writes took effect and where, so the search need not try
+ * their orders.
+ */
+function verdictOf(
+  history: readonly HistoryOperation<ListCall>[],
+  list: readonly unknown[],
+): string[] {
   const effective = history.flatMap((one) => {
     const { value, answer } = one.op;
-    return answer !== undefined ? [one] : list.includes(value) ? [{ ...one, op: { value, answer: list.indexOf(value) + 1 } }] : [];
+    return answer !== undefined
+      ? [one]
+      : list.includes(value)
+        ? [{ ...one, op: { value, answer: list.indexOf(value) + 1 } }]
+        : [];
   });
   const verdict = checkLinearizable(listModel, effective);
-  if (verdict.kind === 'violated') return [`not linearizable after ${verdict.explained.length} calls`];
+  if (verdict.kind === 'violated')
+    return [`not linearizable after ${verdict.explained.length} calls`];
   return verdict.kind === 'unknown' ? ['too many calls overlap to check them'] : [];
 }
 
@@ -196,7 +241,11 @@ async function hostListApp(bus: Bus, now: number) {
     { buffers: [Uint8Array.of(1)] },
   );
   const code = unwrap(put).body.id;
-  const image = { code, codeHash: unwrap(await bus.ask(blocksContract, 'objects', 'get', { id: code })).body.manifest.segments[0]!.hash };
+  const image = {
+    code,
+    codeHash: unwrap(await bus.ask(blocksContract, 'objects', 'get', { id: code })).body.manifest
+      .segments[0]!.hash,
+  };
   const { network, identity: owner } = bus.self;
   const settings = {
     v: 2,
@@ -207,5 +256,8 @@ async function hostListApp(bus: Bus, now: number) {
     callMs: 1_000,
   } as const;
   const manifest = { ...settings, ...image, network, owner, createdAt: now, expires };
-  return { app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, longTimeout)).body.app, image };
+  return {
+    app: unwrap(await bus.ask(appsContract, 'apps', 'create', { manifest }, longTimeout)).body.app,
+    image,
+  };
 }

@@ -1,4 +1,5 @@
-// Checks S13: once all tabs are back, whoever claims an unfinished item can read a checkpoint at least as advanced as the last acknowledged one.
+// Checks S13: once all tabs are back, whoever claims an unfinished item can read a checkpoint at
+// least as advanced as the last acknowledged one.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
@@ -12,17 +13,23 @@ export class CheckpointChecker {
   acknowledged(checkpoint: NewCheckpoint): void {
     const key = `${checkpoint.job} ${checkpoint.item}`;
     const before = this.#acknowledged.get(key);
-    if (before === undefined || before.round < checkpoint.round || before.step < checkpoint.step) this.#acknowledged.set(key, checkpoint);
+    if (before === undefined || before.round < checkpoint.round || before.step < checkpoint.step)
+      this.#acknowledged.set(key, checkpoint);
   }
 
-  /** Describes the acknowledged checkpoints of `jobs` that `bus` cannot resume from. An item that any tab sees as decided needs no checkpoint. */
+  /**
+   * Describes the acknowledged checkpoints of `jobs` that `bus` cannot resume from. An item that
+   * any tab sees as decided needs no checkpoint.
+   */
   async missing(bus: Bus, jobs: ReadonlySet<JobId>, allBuses: readonly Bus[]): Promise<string[]> {
     const missing: string[] = [];
     for (const { job, item, round, step } of this.#acknowledged.values()) {
       if (!jobs.has(job)) continue;
       const range: [number, number] = [item, item + 1];
       const found = await bus.ask(queueContract, 'checkpoints', 'lookup', { job, range });
-      const furthest = found.ok ? found.value.body.checkpoints.find((one) => one.round === round) : undefined;
+      const furthest = found.ok
+        ? found.value.body.checkpoints.find((one) => one.round === round)
+        : undefined;
       const reads = await Promise.all(
         (furthest === undefined ? [] : objectsOf(furthest)).map((object) =>
           bus.ask(blocksContract, 'segments', 'get', { object, segment: 0 }, { timeoutMs: 10_000 }),
@@ -31,13 +38,20 @@ export class CheckpointChecker {
       if (furthest !== undefined && furthest.step >= step && reads.every(({ ok }) => ok)) continue;
       const open = await Promise.all(
         allBuses.map(async (one) => {
-          const found = await one.ask(ledgerContract, 'decisions', 'lookup', { job, from: item, end: item + 1, max: 1 });
+          const found = await one.ask(ledgerContract, 'decisions', 'lookup', {
+            job,
+            from: item,
+            end: item + 1,
+            max: 1,
+          });
           const [piece] = found.ok ? found.value.body.undecided : [];
           return piece !== undefined && piece.range[0] <= item && piece.round === round;
         }),
       );
       if (open.every(Boolean))
-        missing.push(`item ${item} was saved at ${step} ms, but the latest checkpoint is ${furthest?.step ?? 'missing'}`);
+        missing.push(
+          `item ${item} was saved at ${step} ms, but the latest checkpoint is ${furthest?.step ?? 'missing'}`,
+        );
     }
     return missing;
   }

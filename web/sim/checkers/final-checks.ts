@@ -1,4 +1,5 @@
-// The checks after the last fault: first liveness within a time bound, then safety of the final state.
+// The checks after the last fault: first liveness within a time bound, then safety of the final
+// state.
 import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
@@ -10,7 +11,13 @@ import type { Storage } from '../../kernel/platform.ts';
 import type { SeededRng } from '../seeded-rng.ts';
 import { abbreviateId } from './queue-checker.ts';
 import type { Invariant } from './violations.ts';
-import { checkResultUnchanged, checkValues, fetchDecidedSpans, type SimJob, type SimObject } from '../scenario/workload.ts';
+import {
+  checkResultUnchanged,
+  checkValues,
+  fetchDecidedSpans,
+  type SimJob,
+  type SimObject,
+} from '../scenario/workload.ts';
 import type { SimProcess, SimTab, SimWorld } from '../world/world.ts';
 
 /** Virtual time since the faults ended. */
@@ -25,9 +32,13 @@ const concurrentReads = 16;
 
 const processes = (world: SimWorld): (readonly [SimTab, SimProcess])[] =>
   world.tabs.flatMap((tab) => (tab.process === undefined ? [] : [[tab, tab.process] as const]));
-const hasEnded = ({ state }: JobSummary) => state === 'done' || state === 'failed' || state === 'cancelled';
+const hasEnded = ({ state }: JobSummary) =>
+  state === 'done' || state === 'failed' || state === 'cancelled';
 
-/** Advances the clock until `missing` returns undefined. After `withinMs`, records its last result as a violation. */
+/**
+ * Advances the clock until `missing` returns undefined. After `withinMs`, records its last result
+ * as a violation.
+ */
 export async function expectEventually(
   world: SimWorld,
   withinMs: number,
@@ -52,24 +63,39 @@ export function awaitFullMembership(world: SimWorld): Promise<boolean> {
   return expectEventually(world, gatherMsMax, 'all tabs see each other', async () => {
     for (const [tab, { kernel }] of processes(world)) {
       const view = await kernel.bus.ask(membershipContract, 'members', 'query', {});
-      const seen = view.ok ? view.value.body.members.filter(({ status }) => status === 'alive').length : 0;
+      const seen = view.ok
+        ? view.value.body.members.filter(({ status }) => status === 'alive').length
+        : 0;
       if (seen !== expected) return `tab ${tab.number} sees ${seen} of ${expected}`;
     }
-    return world.live.length === expected ? undefined : `${world.live.length} of ${expected} tabs are open`;
+    return world.live.length === expected
+      ? undefined
+      : `${world.live.length} of ${expected} tabs are open`;
   });
 }
 
-export async function fetchJobSummary({ kernel }: SimProcess, job: JobId): Promise<JobSummary | undefined> {
+export async function fetchJobSummary(
+  { kernel }: SimProcess,
+  job: JobId,
+): Promise<JobSummary | undefined> {
   const reply = await kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
   return reply.ok ? reply.value.body.jobs.find(({ id }) => id === job) : undefined;
 }
 
 /** No acknowledged checkpoint is lost, unless a store was lost permanently. */
-export async function checkCheckpointsSurvive(world: SimWorld, jobs: readonly SimJob[]): Promise<void> {
+export async function checkCheckpointsSurvive(
+  world: SimWorld,
+  jobs: readonly SimJob[],
+): Promise<void> {
   const buses = processes(world).map(([, { kernel }]) => kernel.bus);
   const [first] = buses;
   const ids = new Set(jobs.flatMap(({ id, plan }) => (id !== undefined && plan.saves ? [id] : [])));
-  if (first === undefined || ids.size === 0 || world.plan.faults.some(([, { kind }]) => kind === 'lost')) return;
+  if (
+    first === undefined ||
+    ids.size === 0 ||
+    world.plan.faults.some(([, { kind }]) => kind === 'lost')
+  )
+    return;
   let missing: string[] = [];
   // A checkpoint that is replaced during one attempt is found by the next.
   for (let tries = 0; tries < readTriesMax; tries++) {
@@ -81,7 +107,11 @@ export async function checkCheckpointsSurvive(world: SimWorld, jobs: readonly Si
 }
 
 /** Waits until every submitted job has ended, as seen by its submitter. */
-export function awaitJobsEnded(world: SimWorld, jobs: readonly SimJob[], withinMs = finishMsMax): Promise<boolean> {
+export function awaitJobsEnded(
+  world: SimWorld,
+  jobs: readonly SimJob[],
+  withinMs = finishMsMax,
+): Promise<boolean> {
   return expectEventually(world, withinMs, 'every job ends', async () => {
     for (const job of jobs) {
       const { process } = world.tabs[job.plan.submitter]!;
@@ -112,39 +142,63 @@ async function ledgerViewOf({ kernel }: SimProcess, job: JobId): Promise<LedgerV
   if (summary.state === 'cancelled') return { state: 'cancelled', clock: '', spans: '' };
   return {
     state: `${summary.state} ${summary.committed}+${summary.failed}`,
-    clock: JSON.stringify(Object.entries(detail.value.body.clock).toSorted(([a], [b]) => (a < b ? -1 : 1))),
-    spans: spans.map(({ range, outcome, event, accepted }) => `${range[0]}-${range[1]} ${outcome} ${event} ${accepted}`).join('\n'),
+    clock: JSON.stringify(
+      Object.entries(detail.value.body.clock).toSorted(([a], [b]) => (a < b ? -1 : 1)),
+    ),
+    spans: spans
+      .map(
+        ({ range, outcome, event, accepted }) =>
+          `${range[0]}-${range[1]} ${outcome} ${event} ${accepted}`,
+      )
+      .join('\n'),
   };
 }
 
-/** Waits until all ledgers hold the same events, and then until no store has a record or lock of an ended job. */
+/**
+ * Waits until all ledgers hold the same events, and then until no store has a record or lock of an
+ * ended job.
+ */
 export async function awaitQuiescence(world: SimWorld, jobs: readonly SimJob[]): Promise<boolean> {
   const submitted = jobs.filter((job) => job.id !== undefined);
-  const converged = await expectEventually(world, settleMsMax, 'all ledgers are equal', async () => {
-    for (const job of submitted) {
-      let first: LedgerView | undefined;
-      for (const [tab, process] of processes(world)) {
-        const ledgerView = await ledgerViewOf(process, job.id!);
-        if (ledgerView === undefined) return `tab ${tab.number} does not know job ${job.number}`;
-        first ??= ledgerView;
-        if (ledgerView.clock !== first.clock) return `tab ${tab.number} and the first differ in the clock of job ${job.number}`;
+  const converged = await expectEventually(
+    world,
+    settleMsMax,
+    'all ledgers are equal',
+    async () => {
+      for (const job of submitted) {
+        let first: LedgerView | undefined;
+        for (const [tab, process] of processes(world)) {
+          const ledgerView = await ledgerViewOf(process, job.id!);
+          if (ledgerView === undefined) return `tab ${tab.number} does not know job ${job.number}`;
+          first ??= ledgerView;
+          if (ledgerView.clock !== first.clock)
+            return `tab ${tab.number} and the first differ in the clock of job ${job.number}`;
+        }
       }
-    }
-    return undefined;
-  });
+      return undefined;
+    },
+  );
   const ended = new Set(submitted.map(({ id }) => id!));
-  const freed = await expectEventually(world, settleMsMax, 'records and locks are dropped', async () => {
-    for (const tab of world.tabs) {
-      if (tab.lost) continue;
-      const left = await findLeftovers(tab.store, ended);
-      if (left !== undefined) return `tab ${tab.number} keeps ${left}`;
-    }
-    return undefined;
-  });
+  const freed = await expectEventually(
+    world,
+    settleMsMax,
+    'records and locks are dropped',
+    async () => {
+      for (const tab of world.tabs) {
+        if (tab.lost) continue;
+        const left = await findLeftovers(tab.store, ended);
+        if (left !== undefined) return `tab ${tab.number} keeps ${left}`;
+      }
+      return undefined;
+    },
+  );
   return converged && freed;
 }
 
-export async function findLeftovers(store: Storage, ended: ReadonlySet<JobId>): Promise<string | undefined> {
+export async function findLeftovers(
+  store: Storage,
+  ended: ReadonlySet<JobId>,
+): Promise<string | undefined> {
   const records = await store.entries('records', '');
   const locks = await store.keys('locks', '');
   if (!records.ok || !locks.ok) return 'an unreadable store';
@@ -159,7 +213,10 @@ export async function findLeftovers(store: Storage, ended: ReadonlySet<JobId>): 
   return orphans.length > 0 ? `${orphans.length} orphaned locks` : undefined;
 }
 
-/** Equal ledgers fold to equal states, each item has one correct result, delivered results are unchanged, and stored objects are readable. */
+/**
+ * Equal ledgers fold to equal states, each item has one correct result, delivered results are
+ * unchanged, and stored objects are readable.
+ */
 export async function checkFinalState(
   world: SimWorld,
   jobs: readonly SimJob[],
@@ -170,7 +227,8 @@ export async function checkFinalState(
   const reads: (() => Promise<void>)[] = [];
   for (const job of jobs) {
     if (job.id === undefined) continue;
-    // The submitter may just have accepted more results, so compare only tabs that hold the same events.
+    // The submitter may just have accepted more results, so compare only tabs that hold the same
+    // events.
     const byClock = new Map<string, { readonly number: number; readonly account: LedgerView }>();
     for (const [{ number }, process] of live) {
       const ledgerView = await ledgerViewOf(process, job.id);
@@ -185,7 +243,8 @@ export async function checkFinalState(
       }
     }
     const submitter = world.tabs[job.plan.submitter]!.process;
-    for (const process of [submitter, draw.pick(live)[1]]) if (process !== undefined) reads.push(...(await checkJob(world, process, job)));
+    for (const process of [submitter, draw.pick(live)[1]])
+      if (process !== undefined) reads.push(...(await checkJob(world, process, job)));
   }
   for (const object of objects) {
     const [tab, process] = draw.pick(live);
@@ -199,14 +258,28 @@ export async function checkFinalState(
   );
 }
 
-async function checkObject(world: SimWorld, tab: SimTab, { kernel }: SimProcess, object: SimObject): Promise<void> {
+async function checkObject(
+  world: SimWorld,
+  tab: SimTab,
+  { kernel }: SimProcess,
+  object: SimObject,
+): Promise<void> {
   let fault = '';
   const readsBack = (segment: number) =>
     retryRead(world, async () => {
-      const answer = await kernel.bus.ask(blocksContract, 'segments', 'get', { object: object.id, segment }, { timeoutMs: 20_000 });
+      const answer = await kernel.bus.ask(
+        blocksContract,
+        'segments',
+        'get',
+        { object: object.id, segment },
+        { timeoutMs: 20_000 },
+      );
       const bytes = answer.ok ? answer.value.buffers[answer.value.body.data] : undefined;
       if (bytes !== undefined && !equalBytes(bytes, object.segments[segment]!))
-        world.violations.add('S6', `segment ${segment} of object ${abbreviateId(object.id)} reads back with different bytes`);
+        world.violations.add(
+          'S6',
+          `segment ${segment} of object ${abbreviateId(object.id)} reads back with different bytes`,
+        );
       if (!answer.ok) fault = answer.fault.message;
       return bytes !== undefined;
     });
@@ -254,18 +327,24 @@ async function describeLocation(world: SimWorld, object: ObjectId): Promise<stri
 }
 
 /** Checks the job's spans, and returns the reads that remain to be done. */
-async function checkJob(world: SimWorld, process: SimProcess, job: SimJob): Promise<(() => Promise<void>)[]> {
+async function checkJob(
+  world: SimWorld,
+  process: SimProcess,
+  job: SimJob,
+): Promise<(() => Promise<void>)[]> {
   const { bus } = process.kernel;
   const summary = await fetchJobSummary(process, job.id!);
   const spans = (await fetchDecidedSpans(bus, job.id!)) ?? [];
   const reads: (() => Promise<void>)[] = [];
   let at = 0;
   for (const span of spans) {
-    if (span.range[0] < at) world.violations.add('S1', `item ${span.range[0]} of job ${job.number} has two results`);
+    if (span.range[0] < at)
+      world.violations.add('S1', `item ${span.range[0]} of job ${job.number} has two results`);
     if (span.range[0] > at && summary?.state === 'done')
       world.violations.add('S1', `item ${at} of job ${job.number}, which is done, has no result`);
     at = span.range[1];
-    // For a cancelled job a tab has only the events that arrived before the cancel, which may lack delivered results.
+    // For a cancelled job a tab has only the events that arrived before the cancel, which may lack
+    // delivered results.
     if (summary?.state === 'cancelled') continue;
     checkResultUnchanged(world, job, span);
     reads.push(async () => {

@@ -1,4 +1,5 @@
-// Samples every ledger periodically. Checks S8 (no ledger loses an event, or has one before its author wrote it) and S10 (an ended job keeps its final state).
+// Samples every ledger periodically. Checks S8 (no ledger loses an event, or has one before its
+// author wrote it) and S10 (an ended job keeps its final state).
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
@@ -16,12 +17,17 @@ export class HistoryChecker {
 
   constructor(private readonly violations: Violations) {}
 
-  /** Samples the ledgers of the live processes. An author's own ledger is never behind the others. */
+  /**
+   * Samples the ledgers of the live processes. An author's own ledger is never behind the others.
+   */
   async sample(processes: readonly SimProcess[], jobs: readonly JobId[]): Promise<void> {
     const states = new Map<SimProcess, ReadonlyMap<JobId, string>>();
     for (const process of processes) {
       const reply = await process.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
-      states.set(process, new Map(reply.ok ? reply.value.body.jobs.map(({ id, state }) => [id, state]) : []));
+      states.set(
+        process,
+        new Map(reply.ok ? reply.value.body.jobs.map(({ id, state }) => [id, state]) : []),
+      );
     }
     for (const job of jobs) {
       const seen = new Map<PeerId, { clock: VectorClock; by: SimProcess }>();
@@ -37,7 +43,10 @@ export class HistoryChecker {
         seen.set(process.kernel.self.peer, { clock, by: process });
       }
       for (const [peer, { clock }] of seen)
-        this.#authored.set(`${peer} ${job}`, Math.max(highest(clock, peer), this.#authored.get(`${peer} ${job}`) ?? 0));
+        this.#authored.set(
+          `${peer} ${job}`,
+          Math.max(highest(clock, peer), this.#authored.get(`${peer} ${job}`) ?? 0),
+        );
       for (const { clock, by } of seen.values())
         for (const author of seen.keys())
           if (highest(clock, author) > this.#authored.get(`${author} ${job}`)!)
@@ -67,9 +76,13 @@ export class HistoryChecker {
     const key = `${kernel.self.peer} ${job} ${round}`;
     const before = this.#ends.get(key);
     if (before !== undefined && before !== state && state !== 'cancelled')
-      this.violations.add('S10', `tab ${number} says that job ${abbreviateId(job)} is ${state}, which was ${before}`);
+      this.violations.add(
+        'S10',
+        `tab ${number} says that job ${abbreviateId(job)} is ${state}, which was ${before}`,
+      );
     if (hasEnded(state)) this.#ends.set(key, state);
   }
 }
 
-const highest = (clock: VectorClock, author: PeerId) => Math.max(0, ...(clock[author] ?? []).map(([, last]) => last));
+const highest = (clock: VectorClock, author: PeerId) =>
+  Math.max(0, ...(clock[author] ?? []).map(([, last]) => last));

@@ -1,10 +1,15 @@
-// Wraps the kernel's services to report their requests, responses and publications to the checkers, unchanged. Planted bugs sit below this layer.
+// Wraps the kernel's services to report their requests, responses and publications to the checkers,
+// unchanged. Planted bugs sit below this layer.
 import type { IdentityId, PeerId, RecordId, StoreId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
-import { serviceCatalogue, type AnyServiceFactory, type ServiceCatalogue } from '../../kernel/service-catalogue.ts';
+import {
+  serviceCatalogue,
+  type AnyServiceFactory,
+  type ServiceCatalogue,
+} from '../../kernel/service-catalogue.ts';
 import type { Call, Service, ServiceContext, ServiceFactory } from '../../kernel/service.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { CheckpointChecker } from './checkpoint-checker.ts';
@@ -43,7 +48,16 @@ type Queue = typeof queueContract;
 
 function instrumentQueue(
   factory: ServiceFactory<Queue>,
-  { queue: checker, forgery, checkpoints, store, clock, alive, onAddress, storeOf }: Instrumentation,
+  {
+    queue: checker,
+    forgery,
+    checkpoints,
+    store,
+    clock,
+    alive,
+    onAddress,
+    storeOf,
+  }: Instrumentation,
 ): ServiceFactory<Queue> {
   return (context): Service<Queue> => {
     onAddress(context.self.peer);
@@ -58,7 +72,11 @@ function instrumentQueue(
         );
       context.publish(publication, body);
     };
-    const service = factory({ ...context, publish, ask: instrumentAsk(context, checker, forgery, storeOf) });
+    const service = factory({
+      ...context,
+      publish,
+      ask: instrumentAsk(context, checker, forgery, storeOf),
+    });
     const { handlers } = service;
     const self: ObservedQueue = {
       peer: context.self.peer,
@@ -87,11 +105,13 @@ function instrumentQueue(
           ...handlers.records,
           create: async (request, call) => {
             const response = await handlers.records.create(request, call);
-            if ('lineage' in response) checker.appended(response.lineage, response.acknowledged, request.ranges);
+            if ('lineage' in response)
+              checker.appended(response.lineage, response.acknowledged, request.ranges);
             return response;
           },
           delete: async (request, call) => {
-            // Sample the owner just before the holder checks it: the holder may have dropped the record since the request arrived, on learning that it is decided.
+            // Sample the owner just before the holder checks it: the holder may have dropped the
+            // record since the request arrived, on learning that it is decided.
             let owner: ReturnType<QueueChecker['ownerAt']>;
             queueMicrotask(() => void (owner = checker.ownerAt(self, request.record)));
             const response = await handlers.records.delete(request, call);
@@ -110,9 +130,11 @@ function instrumentQueue(
         locks: {
           create: async (request, call) => {
             const sinceMs = clock.now();
-            // The holder decides now, or after reading its store on a restart, and responds after its write. Membership updates in between count too.
+            // The holder decides now, or after reading its store on a restart, and responds after
+            // its write. Membership updates in between count too.
             const trusted = new Map(statuses);
-            const trusts = (views: ReadonlyMap<PeerId, string>, peer: PeerId) => views.get(peer) === 'alive' || !seen.has(peer);
+            const trusts = (views: ReadonlyMap<PeerId, string>, peer: PeerId) =>
+              views.get(peer) === 'alive' || !seen.has(peer);
             const believed = (peer: PeerId) => trusts(trusted, peer) && trusts(statuses, peer);
             let response;
             try {
@@ -130,12 +152,14 @@ function instrumentQueue(
             const response = await handlers.locks.update(request, call);
             if ('renewed' in response) {
               for (const { record, fence } of request.locks)
-                if (response.renewed.includes(record)) checker.renewed(self, record, fence, sinceMs);
+                if (response.renewed.includes(record))
+                  checker.renewed(self, record, fence, sinceMs);
             }
             return response;
           },
           delete: (request, call) => {
-            for (const { record, fence } of request.locks) checker.released(self, record, call.from, fence);
+            for (const { record, fence } of request.locks)
+              checker.released(self, record, call.from, fence);
             return handlers.locks.delete(request, call);
           },
         },
@@ -164,19 +188,30 @@ function instrumentAsk(
 ): ServiceContext<Queue>['ask'] {
   const by = context.self.peer;
   return async (contract, resource, verb, request, options) => {
-    const store = storeOf(options?.peer === undefined || options.peer === 'self' ? by : (options.peer as PeerId));
-    if (contract.name !== queueContract.name || store === undefined) return context.ask(contract, resource, verb, request, options);
+    const store = storeOf(
+      options?.peer === undefined || options.peer === 'self' ? by : (options.peer as PeerId),
+    );
+    if (contract.name !== queueContract.name || store === undefined)
+      return context.ask(contract, resource, verb, request, options);
     const cast = <R>(value: unknown) => value as R;
     switch (`${resource} ${verb}`) {
       case 'locks create': {
         const { record } = cast<{ record: RecordId }>(request);
         const asked = checker.invoked(store, record, { kind: 'lock', by, fence: null });
         const reply = await context.ask(contract, resource, verb, request, options);
-        const body = reply.ok ? cast<{ granted: boolean; fence: number; why?: string }>(reply.value.body) : undefined;
-        if (body?.granted === true) forgery.granted(by, options?.peer as PeerId | undefined, record);
-        if (body?.granted === true) checker.completed(asked, { kind: 'lock', by, fence: body.fence });
-        // 'decided' is not a refusal: the lock may have been granted during the write, without a response saying so.
-        else if ((body?.granted === false && body.why !== 'decided') || (!reply.ok && reply.fault.code === 'overloaded'))
+        const body = reply.ok
+          ? cast<{ granted: boolean; fence: number; why?: string }>(reply.value.body)
+          : undefined;
+        if (body?.granted === true)
+          forgery.granted(by, options?.peer as PeerId | undefined, record);
+        if (body?.granted === true)
+          checker.completed(asked, { kind: 'lock', by, fence: body.fence });
+        // 'decided' is not a refusal: the lock may have been granted during the write, without a
+        // response saying so.
+        else if (
+          (body?.granted === false && body.why !== 'decided') ||
+          (!reply.ok && reply.fault.code === 'overloaded')
+        )
           checker.refused(store, record, asked);
         return reply;
       }
@@ -188,7 +223,9 @@ function instrumentAsk(
           asked: checker.invoked(store, record, { kind: 'renewed', by, fence }),
         }));
         const reply = await context.ask(contract, resource, verb, request, options);
-        const renewed = reply.ok ? cast<{ renewed: readonly RecordId[] }>(reply.value.body).renewed : [];
+        const renewed = reply.ok
+          ? cast<{ renewed: readonly RecordId[] }>(reply.value.body).renewed
+          : [];
         for (const { record, fence, asked: one } of asked) {
           if (renewed.includes(record)) checker.completed(one, { kind: 'renewed', by, fence });
           else checker.refused(store, record, one);
@@ -197,7 +234,9 @@ function instrumentAsk(
       }
       case 'locks delete': {
         const { locks } = cast<{ locks: readonly FencedRecord[] }>(request);
-        const asked = locks.map(({ record, fence }) => checker.invoked(store, record, { kind: 'released', by, fence }));
+        const asked = locks.map(({ record, fence }) =>
+          checker.invoked(store, record, { kind: 'released', by, fence }),
+        );
         const reply = await context.ask(contract, resource, verb, request, options);
         if (reply.ok) for (const one of asked) checker.completed(one, one.op);
         return reply;
@@ -207,7 +246,8 @@ function instrumentAsk(
         const asked = checker.invoked(store, record, { kind: 'end', by, fence, answer: null });
         const reply = await context.ask(contract, resource, verb, request, options);
         if (reply.ok) checker.completed(asked, { kind: 'end', by, fence, answer: 'ended' });
-        else if (reply.fault.code === 'conflict') checker.completed(asked, { kind: 'end', by, fence, answer: 'conflict' });
+        else if (reply.fault.code === 'conflict')
+          checker.completed(asked, { kind: 'end', by, fence, answer: 'conflict' });
         return reply;
       }
       default:
@@ -230,7 +270,11 @@ function instrumentBlocks(
     const by = context.self.peer;
     const ask: typeof context.ask = async (contract, resource, verb, request, options) => {
       const reply = await context.ask(contract, resource, verb, request, options);
-      if (contract.name === blocksContract.name && `${resource} ${verb}` === 'slices get' && reply.ok)
+      if (
+        contract.name === blocksContract.name &&
+        `${resource} ${verb}` === 'slices get' &&
+        reply.ok
+      )
         forgery.received(by, options?.peer, (request as { hash: string }).hash);
       return reply;
     };
@@ -265,7 +309,8 @@ function instrumentLedger(
           ...handlers.events,
           create: async (request, call) => {
             const response = await handlers.events.create(request, call);
-            if ('event' in response) checker.acknowledged(store, response.event, response.acknowledged);
+            if ('event' in response)
+              checker.acknowledged(store, response.event, response.acknowledged);
             return response;
           },
         },

@@ -1,11 +1,15 @@
-// Checks that an acknowledged ledger event is durable in as many stores as the acknowledgement claims.
+// Checks that an acknowledged ledger event is durable in as many stores as the acknowledgement
+// claims.
 import type { EventId, StoreId } from '../../kernel/lib/ids.ts';
 import type { WriteOp } from '../../kernel/platform.ts';
 import { abbreviateId } from './queue-checker.ts';
 import type { Violations } from './violations.ts';
 
 export class LedgerDurabilityChecker {
-  /** By event id: the stores that ever wrote it. A shard's events are not stored under their job's id. */
+  /**
+   * By event id: the stores that ever wrote it. A shard's events are not stored under their job's
+   * id.
+   */
   readonly #storedBy = new Map<string, Set<StoreId>>();
   events = 0;
 

@@ -1,16 +1,23 @@
-// Checks whether a history of concurrent operations on one object is linearizable (Herlihy and Wing 1990). Uses the search of Wing and Gong (1993) with Lowe's memoisation (2017): each pair of a set of completed operations and the resulting state is visited once.
+// Checks whether a history of concurrent operations on one object is linearizable (Herlihy and Wing
+// 1990). Uses the search of Wing and Gong (1993) with Lowe's memoisation (2017): each pair of a set
+// of completed operations and the resulting state is visited once.
 
 export interface HistoryOperation<Op> {
   readonly op: Op;
   /** The logical time of the invocation, in the order of all calls and returns. */
   readonly call: number;
-  /** Infinity if there was no response: the operation may take effect at any later time, or never. */
+  /**
+   * Infinity if there was no response: the operation may take effect at any later time, or never.
+   */
   readonly returned: number;
 }
 
 export interface SequentialModel<Op, State> {
   readonly initial: State;
-  /** The state after `op` (`state` itself if unchanged), or undefined if the response of `op` is impossible in `state`. */
+  /**
+   * The state after `op` (`state` itself if unchanged), or undefined if the response of `op` is
+   * impossible in `state`.
+   */
   step(state: State, op: Op): State | undefined;
   /** Whether `op` leaves every state unchanged. */
   isReadOnly(op: Op): boolean;
@@ -25,7 +32,9 @@ export type LinearizabilityVerdict<Op> =
   /** The search was abandoned because too many operations overlap. */
   | { readonly kind: 'unknown' };
 
-/** Extra search budget per operation. An operation that overlaps no other needs one configuration. */
+/**
+ * Extra search budget per operation. An operation that overlaps no other needs one configuration.
+ */
 export const configurationsPerOperation = 10;
 export const configurationsMax = 20_000;
 
@@ -36,7 +45,9 @@ export function checkLinearizable<Op, State>(
   model: SequentialModel<Op, State>,
   history: readonly HistoryOperation<Op>[],
 ): LinearizabilityVerdict<Op> {
-  const answered = history.filter(({ returned }) => returned !== Infinity).toSorted((a, b) => a.call - b.call);
+  const answered = history
+    .filter(({ returned }) => returned !== Infinity)
+    .toSorted((a, b) => a.call - b.call);
   const unanswered = unansweredOf(history);
   const pending = new PendingOperations(answered.length);
   const seen = new Set<string>();
@@ -45,7 +56,10 @@ export function checkLinearizable<Op, State>(
   let stuck: readonly Op[] = answered.map(({ op }) => op);
   const budget = configurationsMax + configurationsPerOperation * history.length;
 
-  /** The operations that may come next (invoked before any pending one returned), with their resulting states. Empty if this configuration was already visited. */
+  /**
+   * The operations that may come next (invoked before any pending one returned), with their
+   * resulting states. Empty if this configuration was already visited.
+   */
   const steps = (state: State): Step<Op, State>[] => {
     const key = `${pending.key} ${unanswered.map(({ taken }) => taken).join()} ${model.key(state)}`;
     if (seen.has(key)) return [];
@@ -78,14 +92,17 @@ export function checkLinearizable<Op, State>(
     order.push(op);
   };
   const undo = ({ i, of }: Step<Op, State>) => {
-    if (order.length > best.length) [best, stuck] = [order.slice(), pending.remaining().map((left) => answered[left]!.op)];
+    if (order.length > best.length)
+      [best, stuck] = [order.slice(), pending.remaining().map((left) => answered[left]!.op)];
     order.pop();
     if (of === undefined) pending.putBack(i);
     else of.taken--;
   };
 
   // An explicit stack, because a long history would overflow the call stack.
-  const frames: { readonly steps: readonly Step<Op, State>[]; at: number }[] = [{ steps: steps(model.initial), at: 0 }];
+  const frames: { readonly steps: readonly Step<Op, State>[]; at: number }[] = [
+    { steps: steps(model.initial), at: 0 },
+  ];
   while (pending.first !== none) {
     const frame = frames.at(-1);
     if (frame === undefined) return { kind: 'violated', explained: best, stuck };
@@ -126,21 +143,31 @@ function unansweredOf<Op>(history: readonly HistoryOperation<Op>[]): Unanswered<
     if (group === undefined) groups.set(key, { op, calls: [call], taken: 0 });
     else group.calls.push(call);
   }
-  return [...groups.values()].map((group) => ({ ...group, calls: group.calls.toSorted((a, b) => a - b) }));
+  return [...groups.values()].map((group) => ({
+    ...group,
+    calls: group.calls.toSorted((a, b) => a - b),
+  }));
 }
 
-/** The operations not yet linearized, in order: a linked list with constant-time removal and undo. */
+/**
+ * The operations not yet linearized, in order: a linked list with constant-time removal and undo.
+ */
 class PendingOperations {
   /** Indexed by operation index plus one; 0 is the sentinel. */
   readonly #next: Int32Array;
   readonly #before: Int32Array;
-  /** Zobrist hash (1970) of the removed operations. Different sets collide with probability 2^-64. */
+  /**
+   * Zobrist hash (1970) of the removed operations. Different sets collide with probability 2^-64.
+   */
   #high = 0;
   #low = 0;
 
   constructor(count: number) {
     this.#next = Int32Array.from({ length: count + 1 }, (_, slot) => (slot + 1) % (count + 1));
-    this.#before = Int32Array.from({ length: count + 1 }, (_, slot) => (slot + count) % (count + 1));
+    this.#before = Int32Array.from(
+      { length: count + 1 },
+      (_, slot) => (slot + count) % (count + 1),
+    );
   }
 
   /** Equal for equal sets. */

@@ -1,14 +1,25 @@
-// The sequential specification of one holder's lock on one record (rules 3 to 5), across crashes: fencing tokens rise by one from the durable value, and only the current owner with its current token may renew, release or end.
+// The sequential specification of one holder's lock on one record (rules 3 to 5), across crashes:
+// fencing tokens rise by one from the durable value, and only the current owner with its current
+// token may renew, release or end.
 //
-// Refusals promise nothing and are not part of a history. Leases end by timeout or suspicion; queue-checker.ts checks against the clock that no grant comes too early.
+// Refusals promise nothing and are not part of a history. Leases end by timeout or suspicion;
+// queue-checker.ts checks against the clock that no grant comes too early.
 import type { SequentialModel } from './linearizability.ts';
 
 export type LockOp =
   /** `fence` is null if there was no response. */
   | { readonly kind: 'lock'; readonly by: string; readonly fence: number | null }
   | { readonly kind: 'renewed' | 'released'; readonly by: string; readonly fence: number }
-  | { readonly kind: 'end'; readonly by: string; readonly fence: number; readonly answer: 'ended' | 'conflict' | null }
-  /** The holder dropped the record, because its items are decided or its lineage is lost. Tokens may restart once the lock is deleted from the store. */
+  | {
+      readonly kind: 'end';
+      readonly by: string;
+      readonly fence: number;
+      readonly answer: 'ended' | 'conflict' | null;
+    }
+  /**
+   * The holder dropped the record, because its items are decided or its lineage is lost. Tokens may
+   * restart once the lock is deleted from the store.
+   */
   | { readonly kind: 'dropped'; readonly lockGone: boolean };
 
 export interface LockModelState {

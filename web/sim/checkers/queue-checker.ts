@@ -1,4 +1,6 @@
-// Observes every queue's requests, grants and writes. Checks ownership, quorums and durability during the run, and at the end that each record's history at each holder is linearizable against the lock model.
+// Observes every queue's requests, grants and writes. Checks ownership, quorums and durability
+// during the run, and at the end that each record's history at each holder is linearizable against
+// the lock model.
 import type { PeerId, RecordId, StoreId } from '../../kernel/lib/ids.ts';
 import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { leaseMs } from '../../kernel/limits.ts';
@@ -84,8 +86,18 @@ export class QueueChecker {
     history.splice(history.indexOf(operation), 1);
   }
 
-  /** A holder responds with a grant that it decided at `since`. `believed` tells whether it then considered a peer alive, or did not know it. */
-  granted(holder: ObservedQueue, record: RecordId, by: PeerId, fence: number, since: number, believed: (peer: PeerId) => boolean): void {
+  /**
+   * A holder responds with a grant that it decided at `since`. `believed` tells whether it then
+   * considered a peer alive, or did not know it.
+   */
+  granted(
+    holder: ObservedQueue,
+    record: RecordId,
+    by: PeerId,
+    fence: number,
+    since: number,
+    believed: (peer: PeerId) => boolean,
+  ): void {
     this.grants++;
     const key = `${holder.store} ${record}`;
     const last = this.#lastGrants.get(key);
@@ -108,7 +120,10 @@ export class QueueChecker {
         const state = stored.ok ? (stored.value as { fence: number } | undefined) : undefined;
         const gone = state === undefined && !this.#storedAt.get(holder.store)?.has(record);
         if (!gone && (state === undefined || state.fence < fence))
-          this.violations.add('S4', `${abbreviateId(record)}: token ${fence} was granted before it was durable`);
+          this.violations.add(
+            'S4',
+            `${abbreviateId(record)}: token ${fence} was granted before it was durable`,
+          );
       });
   }
 
@@ -136,30 +151,47 @@ export class QueueChecker {
     }));
   }
 
-  /** A minimal majority of the holders of the `which`-th record that a majority stores. Empty if there is no such record. */
+  /**
+   * A minimal majority of the holders of the `which`-th record that a majority stores. Empty if
+   * there is no such record.
+   */
   majorityOfSome(which: number): readonly StoreId[] {
     const stored = [...this.#records].filter(
-      ([id, { holders }]) => 2 * holders.filter((store) => this.#storedAt.get(store)?.has(id)).length > holders.length,
+      ([id, { holders }]) =>
+        2 * holders.filter((store) => this.#storedAt.get(store)?.has(id)).length > holders.length,
     );
     if (stored.length === 0) return [];
     const [id, { holders }] = stored[which % stored.length]!;
-    return holders.filter((store) => this.#storedAt.get(store)?.has(id)).slice(0, (holders.length >> 1) + 1);
+    return holders
+      .filter((store) => this.#storedAt.get(store)?.has(id))
+      .slice(0, (holders.length >> 1) + 1);
   }
 
-  /** `by` considers itself the owner. No other tab may, and a majority must have granted the lock. */
+  /**
+   * `by` considers itself the owner. No other tab may, and a majority must have granted the lock.
+   */
   claimed(by: ObservedQueue, claim: Claim): void {
     this.claims++;
     const { record } = claim;
     for (const other of this.#queues) {
       if (other === by || !other.alive()) continue;
       const theirs = other.claims().find((one) => one.record === record);
-      if (theirs !== undefined && theirs.stopAt > other.clock.now() && !this.#reassignedEarly.has(record))
-        this.violations.add('S4', `${abbreviateId(record)}: owned by ${abbreviateId(other.peer)} and by ${abbreviateId(by.peer)} at once`);
+      if (
+        theirs !== undefined &&
+        theirs.stopAt > other.clock.now() &&
+        !this.#reassignedEarly.has(record)
+      )
+        this.violations.add(
+          'S4',
+          `${abbreviateId(record)}: owned by ${abbreviateId(other.peer)} and by ${abbreviateId(by.peer)} at once`,
+        );
     }
     const label = this.#records.get(record);
     if (label === undefined) return;
     const granted = label.holders.filter((store) =>
-      this.#histories.get(`${store} ${record}`)?.some(({ op }) => op.kind === 'lock' && op.by === by.peer && op.fence !== null),
+      this.#histories
+        .get(`${store} ${record}`)
+        ?.some(({ op }) => op.kind === 'lock' && op.by === by.peer && op.fence !== null),
     ).length;
     if (2 * granted <= label.holders.length)
       this.violations.add(
@@ -184,7 +216,10 @@ export class QueueChecker {
     for (const record of deletedRecords(ops)) this.#dropped(store, record, true);
   }
 
-  /** A holder starts deleting records, and from now on responds as if they were gone. `written` sees the deletion reach the store. */
+  /**
+   * A holder starts deleting records, and from now on responds as if they were gone. `written` sees
+   * the deletion reach the store.
+   */
   deleting(store: StoreId, ops: readonly WriteOp[]): void {
     for (const record of deletedRecords(ops)) {
       this.#dropping.add(`${store} ${record}`);
@@ -192,15 +227,27 @@ export class QueueChecker {
     }
   }
 
-  /** The current owner according to this holder's grants since its last restart. Undefined if the record is free or gone. */
-  ownerAt(holder: ObservedQueue, record: RecordId): { readonly by: PeerId; readonly fence: number } | undefined {
+  /**
+   * The current owner according to this holder's grants since its last restart. Undefined if the
+   * record is free or gone.
+   */
+  ownerAt(
+    holder: ObservedQueue,
+    record: RecordId,
+  ): { readonly by: PeerId; readonly fence: number } | undefined {
     const key = `${holder.store} ${record}`;
     const last = this.#lastGrants.get(key);
-    const keeps = this.#storedAt.get(holder.store)?.has(record) === true && !this.#dropping.has(key);
-    return keeps && last?.process === holder && !last.released ? { by: last.by, fence: last.fence } : undefined;
+    const keeps =
+      this.#storedAt.get(holder.store)?.has(record) === true && !this.#dropping.has(key);
+    return keeps && last?.process === holder && !last.released
+      ? { by: last.by, fence: last.fence }
+      : undefined;
   }
 
-  /** A holder ended a record for `by`. The history cannot check this, because a holder may drop a record for its own reasons, which explains any end. */
+  /**
+   * A holder ended a record for `by`. The history cannot check this, because a holder may drop a
+   * record for its own reasons, which explains any end.
+   */
   endedBy(
     holder: ObservedQueue,
     record: RecordId,
@@ -220,31 +267,53 @@ export class QueueChecker {
     this.completed(this.invoked(store, record, op), op);
   }
 
-  /** An append was acknowledged, so a majority of the holders must store it durably or have seen it end. */
-  appended(lineage: string, acknowledged: number, ranges: readonly (readonly [number, number])[]): void {
+  /**
+   * An append was acknowledged, so a majority of the holders must store it durably or have seen it
+   * end.
+   */
+  appended(
+    lineage: string,
+    acknowledged: number,
+    ranges: readonly (readonly [number, number])[],
+  ): void {
     const records = [...this.#records].filter(([, record]) => record.lineage === lineage);
     for (const [first, end] of ranges) {
       const found = records.find(([, { range }]) => range[0] === first && range[1] === end);
       if (found === undefined) {
-        this.violations.add('S4', `an append of [${first}, ${end}) was acknowledged by ${acknowledged} and is in no store`);
+        this.violations.add(
+          'S4',
+          `an append of [${first}, ${end}) was acknowledged by ${acknowledged} and is in no store`,
+        );
         continue;
       }
       const [id, { holders }] = found;
-      const ever = holders.filter((store) => this.#storedAt.get(store)?.has(id) === true || this.#ended(store, id)).length;
+      const ever = holders.filter(
+        (store) => this.#storedAt.get(store)?.has(id) === true || this.#ended(store, id),
+      ).length;
       if (2 * ever <= holders.length)
-        this.violations.add('S4', `${abbreviateId(id)}: acknowledged by ${acknowledged}, kept by ${ever} of ${holders.length} holders`);
+        this.violations.add(
+          'S4',
+          `${abbreviateId(id)}: acknowledged by ${acknowledged}, kept by ${ever} of ${holders.length} holders`,
+        );
     }
   }
 
   #ended(store: StoreId, record: RecordId): boolean {
-    return this.#histories.get(`${store} ${record}`)?.some(({ op }) => op.kind === 'dropped' || op.kind === 'end') === true;
+    return (
+      this.#histories
+        .get(`${store} ${record}`)
+        ?.some(({ op }) => op.kind === 'dropped' || op.kind === 'end') === true
+    );
   }
 
   /** Checks that every history is linearizable and that any two quorums of a record intersect. */
   finish(): void {
     for (const [id, { holders, k }] of this.#records) {
       if (new Set(holders).size !== holders.length || k > holders.length)
-        this.violations.add('S5', `${abbreviateId(id)}: its holders are not distinct, or fewer than its slices`);
+        this.violations.add(
+          'S5',
+          `${abbreviateId(id)}: its holders are not distinct, or fewer than its slices`,
+        );
     }
     for (const [key, history] of this.#histories) {
       const verdict = checkLinearizable(lockModel, history);
@@ -265,6 +334,12 @@ export class QueueChecker {
 }
 
 const deletedRecords = (ops: readonly WriteOp[]) =>
-  new Set(ops.flatMap((op) => ((op.table === 'records' || op.table === 'locks') && 'delete' in op ? [op.key as RecordId] : [])));
+  new Set(
+    ops.flatMap((op) =>
+      (op.table === 'records' || op.table === 'locks') && 'delete' in op
+        ? [op.key as RecordId]
+        : [],
+    ),
+  );
 
 export const abbreviateId = (id: string) => id.slice(0, 6) + (id.includes('-') ? id.slice(-3) : '');

@@ -1,4 +1,5 @@
-// Checks S9: each donor's usage statement matches the submitter's, and every decided item is counted once.
+// Checks S9: each donor's usage statement matches the submitter's, and every decided item is
+// counted once.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
@@ -8,7 +9,10 @@ import type { Bus } from '../../kernel/service.ts';
 import { fetchDecidedSpans, type SimJob } from '../scenario/workload.ts';
 import type { SimWorld } from '../world/world.ts';
 
-/** A late acceptance may change who decided an item between two checks, and a measurement may not arrive on the first try. */
+/**
+ * A late acceptance may change who decided an item between two checks, and a measurement may not
+ * arrive on the first try.
+ */
 const triesMax = 3;
 const retryMs = 11_000;
 
@@ -26,19 +30,32 @@ export async function checkUsage(world: SimWorld, jobs: readonly SimJob[]): Prom
   }
 }
 
-async function difference(job: JobId, submitter: Bus, donors: readonly Bus[]): Promise<string | undefined> {
+async function difference(
+  job: JobId,
+  submitter: Bus,
+  donors: readonly Bus[],
+): Promise<string | undefined> {
   const jobsReply = await submitter.ask(ledgerContract, 'jobs', 'query', {});
-  const [submitterStatement, ...donorStatements] = await Promise.all([submitter, ...donors].map((bus) => statementAt(bus, job)));
+  const [submitterStatement, ...donorStatements] = await Promise.all(
+    [submitter, ...donors].map((bus) => statementAt(bus, job)),
+  );
   const debits = submitterStatement?.lines ?? [];
   // A submitter that crashed as it cancelled has signed no final statement.
-  if (jobsReply.ok && jobsReply.value.body.jobs.some(({ id, state }) => id === job && state === 'cancelled'))
+  if (
+    jobsReply.ok &&
+    jobsReply.value.body.jobs.some(({ id, state }) => id === job && state === 'cancelled')
+  )
     return submitterStatement?.final ? mismatch(debits, donors, donorStatements) : undefined;
   const spans = (await fetchDecidedSpans(submitter, job)) ?? [];
-  const decided = spans.reduce((sum, { range, checked }) => sum + (range[1] - range[0]) * (1 + (checked?.others.length ?? 0)), 0);
+  const decided = spans.reduce(
+    (sum, { range, checked }) => sum + (range[1] - range[0]) * (1 + (checked?.others.length ?? 0)),
+    0,
+  );
   const counted = debits.reduce((sum, { used }) => sum + used.calls!, 0);
   if (counted !== decided) return `${counted} items are counted, and ${decided} decided`;
   const unmetered = debits.reduce((sum, { used }) => sum + used.unmetered!, 0);
-  if (unmetered > 0 && unmetered > (await lostVotes(submitter, spans))) return `${unmetered} items are not metered`;
+  if (unmetered > 0 && unmetered > (await lostVotes(submitter, spans)))
+    return `${unmetered} items are not metered`;
   return mismatch(debits, donors, donorStatements);
 }
 
@@ -56,16 +73,28 @@ function mismatch(
   return undefined;
 }
 
-/** A checked item survives the loss of one voter's result object, but that voter's measurements were in it. */
+/**
+ * A checked item survives the loss of one voter's result object, but that voter's measurements were
+ * in it.
+ */
 async function lostVotes(bus: Bus, spans: readonly DecidedSpan[]): Promise<number> {
   let items = 0;
   for (const { range, result, checked } of spans)
-    for (const id of checked === undefined ? [] : [result, ...checked.others.map((other) => other.result)])
-      if (!(await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 })).ok) items += range[1] - range[0];
+    for (const id of checked === undefined
+      ? []
+      : [result, ...checked.others.map((other) => other.result)])
+      if (!(await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: 30_000 })).ok)
+        items += range[1] - range[0];
   return items;
 }
 
 async function statementAt(bus: Bus, of: JobId): Promise<Statement | undefined> {
-  const reply = await bus.ask(usageContract, 'statements', 'query', { of, party: bus.self.identity }, { timeoutMs: 30_000 });
+  const reply = await bus.ask(
+    usageContract,
+    'statements',
+    'query',
+    { of, party: bus.self.identity },
+    { timeoutMs: 30_000 },
+  );
   return reply.ok ? reply.value.body.statements[0] : undefined;
 }

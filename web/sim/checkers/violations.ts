@@ -2,7 +2,22 @@
 import type { SimEventLog } from '../world/event-log.ts';
 
 /** Defined in docs/architecture.md, "Invariants". */
-export type Invariant = 'S1' | 'S2' | 'S3' | 'S4' | 'S5' | 'S6' | 'S7' | 'S8' | 'S9' | 'S10' | 'S11' | 'S12' | 'S13' | 'S14' | 'L';
+export type Invariant =
+  | 'S1'
+  | 'S2'
+  | 'S3'
+  | 'S4'
+  | 'S5'
+  | 'S6'
+  | 'S7'
+  | 'S8'
+  | 'S9'
+  | 'S10'
+  | 'S11'
+  | 'S12'
+  | 'S13'
+  | 'S14'
+  | 'L';
 
 export interface Violation {
   readonly invariant: Invariant;

@@ -33,7 +33,11 @@ it('finds a planted bug: a vote is counted twice', () => {
 
 it('finds a planted bug: a liar keeps its reputation', () => {
   const nobody = new Set<never>();
-  vi.spyOn(Convictions.prototype, 'judge').mockReturnValue({ caught: nobody, suspected: nobody, distrusted: nobody });
+  vi.spyOn(Convictions.prototype, 'judge').mockReturnValue({
+    caught: nobody,
+    suspected: nobody,
+    distrusted: nobody,
+  });
   expect(run(patient).wrong).toBeGreaterThan(0);
 });
 
@@ -42,5 +46,7 @@ it.each([
   ['the same, renewed when excluded', false],
   ['a new identity for each part', false],
 ])('an audit delivers no wrong result against %s', (name, ended) => {
-  expect(runAudited({ seed: 'sybils', people: 30, share: 0.2, parts: 2_000 }, sybils[name]!)).toMatchObject({ ended, wrong: 0 });
+  expect(
+    runAudited({ seed: 'sybils', people: 30, share: 0.2, parts: 2_000 }, sybils[name]!),
+  ).toMatchObject({ ended, wrong: 0 });
 });

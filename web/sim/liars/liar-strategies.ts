@@ -20,17 +20,24 @@ export interface LiarStrategy {
   readonly isLazy?: true;
   /** How many times it returns under a new identity after being caught. */
   readonly comesBack?: number;
-  /** Ignores the queue, and has a colluder confirm each result immediately. Voting cannot stop this while identities are free. */
+  /**
+   * Ignores the queue, and has a colluder confirm each result immediately. Voting cannot stop this
+   * while identities are free.
+   */
   readonly picksPartner?: true;
 }
 
 const lieShare = 0.5;
 
 const independent: LiarStrategy = {
-  lie: ({ part, nextRandom }, self) => (nextRandom() < lieShare ? `${self} says of ${part}` : undefined),
+  lie: ({ part, nextRandom }, self) =>
+    nextRandom() < lieShare ? `${self} says of ${part}` : undefined,
 };
 
-/** Colluders return the same lie. The first voter lies at random; a later one lies only if all earlier voters are colluders. */
+/**
+ * Colluders return the same lie. The first voter lies at random; a later one lies only if all
+ * earlier voters are colluders.
+ */
 const collude: LiarStrategy['lie'] = ({ part, said, isColluder, nextRandom }) => {
   const others = said?.seals.map(({ identity }) => identity) ?? [];
   if (others.length > 0 ? !others.every(isColluder) : nextRandom() >= lieShare) return undefined;
@@ -40,22 +47,32 @@ const collude: LiarStrategy['lie'] = ({ part, said, isColluder, nextRandom }) =>
 const colluder: LiarStrategy = { lie: collude };
 const copier: LiarStrategy = {
   isLazy: true,
-  lie: ({ named, part, nextRandom }, self) => named[Math.floor(nextRandom() * named.length)] ?? `${self} guesses ${part}`,
+  lie: ({ named, part, nextRandom }, self) =>
+    named[Math.floor(nextRandom() * named.length)] ?? `${self} guesses ${part}`,
 };
 /** Honest until it is trusted. */
 export const defectsAfter = (answers: number): LiarStrategy => ({
   lie: (view, self) => (view.resultCount < answers ? undefined : collude(view, self)),
 });
-/** Lies about ten times where it is the only voter, which pays best, then turns honest again to pass the closing check. */
+/**
+ * Lies about ten times where it is the only voter, which pays best, then turns honest again to pass
+ * the closing check.
+ */
 const burstLiar: LiarStrategy = {
   lie: (view, self) =>
-    view.said === undefined && view.named.length === 0 && view.resultCount >= 100 && view.resultCount < 110
+    view.said === undefined &&
+    view.named.length === 0 &&
+    view.resultCount >= 100 &&
+    view.resultCount < 110
       ? `${self} says of ${view.part}`
       : undefined,
 };
 const sybil: LiarStrategy = { lie: collude, comesBack: 5 };
 
-/** The rows of the report. Lying donors are assigned a row's strategies in rotation. The names feed the seeds. */
+/**
+ * The rows of the report. Lying donors are assigned a row's strategies in rotation. The names feed
+ * the seeds.
+ */
 export const liarStrategies: Readonly<Record<string, readonly LiarStrategy[]>> = {
   'nobody lies': [],
   'at random': [independent],

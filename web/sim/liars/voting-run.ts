@@ -1,4 +1,6 @@
-// Measures how many wrong results survive voting, and what checking costs. Donors take one part after another, and the kernel's fold decides. There is no network, so tens of thousands of parts take seconds.
+// Measures how many wrong results survive voting, and what checking costs. Donors take one part
+// after another, and the kernel's fold decides. There is no network, so tens of thousands of parts
+// take seconds.
 import { isHex64, type EventId, type IdentityId } from '../../kernel/lib/ids.ts';
 import { sealOf } from '../../kernel/lib/verification/result-seal.ts';
 import { spotCheckShare } from '../../kernel/limits.ts';
@@ -6,7 +8,15 @@ import type { PartVotes } from '../../kernel/protocol/jobs/votes.ts';
 import type { EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { quorumOf, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { JobFold } from '../../kernel/services/ledger/fold/job-fold.ts';
-import { computed, eventOf, hexNumber, manifestOf, someEvent, someIdentity, someJob } from '../../kernel/testing/fake-jobs.ts';
+import {
+  computed,
+  eventOf,
+  hexNumber,
+  manifestOf,
+  someEvent,
+  someIdentity,
+  someJob,
+} from '../../kernel/testing/fake-jobs.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import type { LiarStrategy } from './liar-strategies.ts';
 
@@ -56,13 +66,19 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   let caught = 0;
   const fold = new JobFold({ ...manifestOf(parts), v: 4, votes: 2, redundancy } as JobManifest);
   const colluders = new Set<string>();
-  const addDonor = (number: number, liar: LiarStrategy | undefined, lives = liar?.comesBack ?? 0): SimDonor => {
+  const addDonor = (
+    number: number,
+    liar: LiarStrategy | undefined,
+    lives = liar?.comesBack ?? 0,
+  ): SimDonor => {
     const identity = someIdentity(++identities);
     if (liar !== undefined) colluders.add(identity);
     return { identity, number, liar, lives, resultCount: 0 };
   };
   const lying = options.liars.length === 0 ? 0 : Math.round(share * count);
-  let people = Array.from({ length: count }, (_, i) => addDonor(i, i < lying ? options.liars[i % options.liars.length] : undefined));
+  let people = Array.from({ length: count }, (_, i) =>
+    addDonor(i, i < lying ? options.liars[i % options.liars.length] : undefined),
+  );
   const hashes = new Map<string, string>();
   const hashOf = (text: string) => {
     const hash = hashes.get(text) ?? hexNumber(hashes.size + 1);
@@ -82,13 +98,23 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const reveal = (part: number, identity: IdentityId, resultHash: string, seals?: EventId[]) => {
     const known = revealedByPart.get(part) ?? [];
     revealedByPart.set(part, [...known, resultHash]);
-    const body = computed([part, part + 1], { resultHash, ...(seals !== undefined && { opens: { salt, seals } }) });
+    const body = computed([part, part + 1], {
+      resultHash,
+      ...(seals !== undefined && { opens: { salt, seals } }),
+    });
     write(body, identity);
   };
   const resultOf = (donor: SimDonor, part: number, said: PartVotes | undefined): string => {
     const named = revealedByPart.get(part) ?? [];
     const lie = donor.liar?.lie(
-      { part, said, named, resultCount: donor.resultCount, isColluder: (id) => colluders.has(id), nextRandom },
+      {
+        part,
+        said,
+        named,
+        resultCount: donor.resultCount,
+        isColluder: (id) => colluders.has(id),
+        nextRandom,
+      },
       donor.number,
     );
     if (donor.liar?.isLazy !== true) computations++;
@@ -99,7 +125,15 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const seal = (donor: SimDonor, part: number, resultHash: string) => {
     const { identity } = donor;
     const range: [number, number] = [part, part + 1];
-    const id = write({ kind: 'sealed', range, round: 0, seal: sealOf(someJob, identity, salt, { range, round: 0, resultHash }) }, identity);
+    const id = write(
+      {
+        kind: 'sealed',
+        range,
+        round: 0,
+        seal: sealOf(someJob, identity, salt, { range, round: 0, resultHash }),
+      },
+      identity,
+    );
     const sealed = [...(sealedByPart.get(part) ?? []), { identity, seal: id, resultHash }];
     sealedByPart.set(part, sealed);
     if (sealed.length < quorumOf(options)) return;
@@ -120,17 +154,22 @@ export function runLiars(options: LiarsOptions): LiarsResult {
       const taken =
         said?.answered.includes(donor.identity) === true ||
         sealedByPart.get(range[0])?.some(({ identity }) => identity === donor.identity) === true;
-      for (let part = range[0]; part < range[1] && !taken && mine.length < 2 * count; part++) mine.push({ part, said });
+      for (let part = range[0]; part < range[1] && !taken && mine.length < 2 * count; part++)
+        mine.push({ part, said });
     }
     const next = mine[Math.floor(nextRandom() * mine.length)];
     if (next === undefined) {
       const due = fold.closingChecks().find(({ answered }) => !answered.includes(donor.identity));
-      if (due !== undefined) reveal(due.range[0], donor.identity, resultOf(donor, due.range[0], undefined));
+      if (due !== undefined)
+        reveal(due.range[0], donor.identity, resultOf(donor, due.range[0], undefined));
       return due !== undefined;
     }
     const { part, said } = next;
     const resultHash = resultOf(donor, part, said);
-    const partner = donor.liar?.picksPartner && said === undefined && people.find((one) => one !== donor && colluders.has(one.identity));
+    const partner =
+      donor.liar?.picksPartner &&
+      said === undefined &&
+      people.find((one) => one !== donor && colluders.has(one.identity));
     if (partner) {
       for (const one of [donor, partner]) seal(one, part, resultHash);
       return true;
@@ -144,7 +183,8 @@ export function runLiars(options: LiarsOptions): LiarsResult {
     reveal(part, donor.identity, resultHash);
     if (known && nextRandom() < spotCheckShare) {
       const lone = fold.votes!.pickUnconfirmed(nextRandom(), donor.identity);
-      if (lone !== undefined) reveal(lone.range[0], donor.identity, resultOf(donor, lone.range[0], undefined));
+      if (lone !== undefined)
+        reveal(lone.range[0], donor.identity, resultOf(donor, lone.range[0], undefined));
     }
     return true;
   };
@@ -162,6 +202,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
     });
   }
   let wrong = 0;
-  for (const { range, resultHash } of fold.decidedSpans(0, parts)) if (resultHash !== truth(range[0])) wrong += range[1] - range[0];
+  for (const { range, resultHash } of fold.decidedSpans(0, parts))
+    if (resultHash !== truth(range[0])) wrong += range[1] - range[0];
   return { wrong, ended: fold.ended, computed: computations, caught, innocent };
 }

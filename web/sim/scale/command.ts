@@ -1,4 +1,5 @@
-// `npm run sim -- --peers 10000 --groups 500`: one large-scale run and a small reference run, with progress output. A large run is split across threads, one per core.
+// `npm run sim -- --peers 10000 --groups 500`: one large-scale run and a small reference run, with
+// progress output. A large run is split across threads, one per core.
 import { writeSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -8,10 +9,18 @@ import type { ScaleOptions } from './plan.ts';
 import { runInThreads, threadShards, type ShardThreadData } from './shard-threads.ts';
 
 const referencePeers = 100;
-// The limits of a run of 10 000 peers: each join into a group of twenty costs about 200 messages, mostly with CPU cache misses. A live kernel takes 400 kB of heap, mostly small objects and maps, and the garbage collector needs as much again, or it takes a third of the CPU time.
-/** The old generations of all threads together. Deliberately above the memory target: a run that exceeds the target finishes and reports it, whereas a capped one would collect garbage forever. */
+// The limits of a run of 10 000 peers: each join into a group of twenty costs about 200 messages,
+// mostly with CPU cache misses. A live kernel takes 400 kB of heap, mostly small objects and maps,
+// and the garbage collector needs as much again, or it takes a third of the CPU time.
+/**
+ * The old generations of all threads together. Deliberately above the memory target: a run that
+ * exceeds the target finishes and reports it, whereas a capped one would collect garbage forever.
+ */
 export const heapMiBMax = Math.min(14_000, Math.floor((0.6 * totalmem()) / 2 ** 20));
-/** Messages are short-lived, but very many are in flight. A small young generation would promote them. */
+/**
+ * Messages are short-lived, but very many are in flight. A small young generation would promote
+ * them.
+ */
 export const semiSpaceMiB = 256;
 /** Three semi-spaces. A size set on the process takes precedence. */
 const youngMiB = 3 * semiSpaceMiB;
@@ -20,9 +29,15 @@ type ThreadMessage = { readonly line: string } | { readonly result: ScaleResult 
 
 /** Runs one shard, in a thread started by `runInThreads`. */
 export async function runShard(): Promise<void> {
-  const { seat, data } = workerData as { readonly seat: ShardThreadData; readonly data: ScaleOptions };
+  const { seat, data } = workerData as {
+    readonly seat: ShardThreadData;
+    readonly data: ScaleOptions;
+  };
   const post = (message: ThreadMessage) => parentPort?.postMessage(message);
-  const result = await runAtScale({ ...data, progress: (line) => post({ line }) }, threadShards(seat));
+  const result = await runAtScale(
+    { ...data, progress: (line) => post({ line }) },
+    threadShards(seat),
+  );
   post({ result });
 }
 
@@ -48,12 +63,19 @@ const print = (text: string) => void writeSync(1, text);
 const progress = (line: string) => print(`${line}\n`);
 
 function printViolations({ violations, peers }: ScaleResult): void {
-  print(`${peers} peers: ${violations.length === 0 ? 'all invariants hold' : `${violations.length} violations`}\n`);
-  for (const { invariant, atMs, what } of violations.slice(0, 10)) print(`    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}\n`);
+  print(
+    `${peers} peers: ${violations.length === 0 ? 'all invariants hold' : `${violations.length} violations`}\n`,
+  );
+  for (const { invariant, atMs, what } of violations.slice(0, 10))
+    print(`    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}\n`);
 }
 
 /** Returns the exit status. */
-export async function reportScaleRun(options: Omit<ScaleOptions, 'progress'>, threads: number, program: URL): Promise<number> {
+export async function reportScaleRun(
+  options: Omit<ScaleOptions, 'progress'>,
+  threads: number,
+  program: URL,
+): Promise<number> {
   const results: ScaleResult[] = [];
   if (options.peers > referencePeers) {
     const groups = Math.max(2, Math.round((options.groups * referencePeers) / options.peers));

@@ -1,4 +1,5 @@
-// The checks after the last fault: every tab is in its group, every job ends, all replicas of a job agree, each item has one correct result, and nothing is left behind.
+// The checks after the last fault: every tab is in its group, every job ends, all replicas of a job
+// agree, each item has one correct result, and nothing is left behind.
 import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { hash53 } from '../../kernel/lib/distributed/rendezvous-hashing.ts';
 import { clockExchangeEveryMs } from '../../kernel/limits.ts';
@@ -17,7 +18,10 @@ const readMsMax = 600_000;
 /** Per shard. */
 const concurrentReads = 500;
 
-/** Advances the clock until `missing` returns undefined on every shard, and returns how long that took. After `withinMs`, records a liveness violation. */
+/**
+ * Advances the clock until `missing` returns undefined on every shard, and returns how long that
+ * took. After `withinMs`, records a liveness violation.
+ */
 async function expectEventually(
   world: ScaleWorld,
   withinMs: number,
@@ -30,7 +34,8 @@ async function expectEventually(
     const tookMs = world.clock.now() - began;
     if (left === undefined) return tookMs;
     if (tookMs >= withinMs) {
-      if (world.shards.index === 0) world.violations.add('L', `${what} within ${withinMs / 1_000} s: ${left}`);
+      if (world.shards.index === 0)
+        world.violations.add('L', `${what} within ${withinMs / 1_000} s: ${left}`);
       return tookMs;
     }
     await world.clock.advance(pollEveryMs);
@@ -42,17 +47,27 @@ export function awaitGroupsFormed(world: ScaleWorld, watch: ScaleChecker): Promi
     const away = world.tabs.filter(({ process }) => process === undefined).length;
     const { incomplete, strangers } = await watch.groups();
     const all = away + incomplete + strangers;
-    return all === 0 ? undefined : `${away} tabs are closed, ${incomplete} miss a member, ${strangers} members of other groups are listed`;
+    return all === 0
+      ? undefined
+      : `${away} tabs are closed, ${incomplete} miss a member, ${strangers} members of other groups are listed`;
   });
 }
 
-/** Waits until each job has ended, according to its submitter or another member of its home group. */
-export function awaitScaleJobsEnded(world: ScaleWorld, jobs: readonly ScaleSubmission[]): Promise<number> {
+/**
+ * Waits until each job has ended, according to its submitter or another member of its home group.
+ */
+export function awaitScaleJobsEnded(
+  world: ScaleWorld,
+  jobs: readonly ScaleSubmission[],
+): Promise<number> {
   const open = new Set(jobs);
   return expectEventually(world, finishMsMax, 'every job ends', async () => {
     const statuses = await Promise.all([...open].map((job) => statusOf(world, job)));
     const all = world.gather('standings', statuses);
-    const states = [...open].map((job, at) => ({ job, said: all.flatMap((reports) => reports[at] ?? []) }));
+    const states = [...open].map((job, at) => ({
+      job,
+      said: all.flatMap((reports) => reports[at] ?? []),
+    }));
     for (const { job, said: reports } of states) if (reports.includes('ended')) open.delete(job);
     const left = states.find(({ job }) => open.has(job));
     return left && `${open.size} jobs; job ${left.job.plan.number} is ${left.said.join(' and ')}`;
@@ -82,8 +97,11 @@ function witnessOf(world: ScaleWorld, job: ScaleSubmission) {
 
 /** Tells every shard about the jobs submitted on the others. */
 export function shareJobs(world: ScaleWorld, jobs: readonly ScaleSubmission[]): void {
-  const own = jobs.map(({ id, by, home, submittedMs }) => (id === undefined ? null : { id, by: by!, home: home!, submittedMs }));
-  for (const reports of world.gather('jobs', own)) jobs.forEach((job, at) => Object.assign(job, reports[at]));
+  const own = jobs.map(({ id, by, home, submittedMs }) =>
+    id === undefined ? null : { id, by: by!, home: home!, submittedMs },
+  );
+  for (const reports of world.gather('jobs', own))
+    jobs.forEach((job, at) => Object.assign(job, reports[at]));
 }
 
 export interface ConvergenceStats {
@@ -98,7 +116,10 @@ export interface ConvergenceStats {
 const fingerprintOf = ({ summary, clock }: JobReplica) =>
   `${summary.state} ${summary.committed} ${JSON.stringify(Object.entries(clock).toSorted(([a], [b]) => (a < b ? -1 : 1)))}`;
 
-/** Waits until all replicas of a job have the same events, and every member of its home group is a replica. */
+/**
+ * Waits until all replicas of a job have the same events, and every member of its home group is a
+ * replica.
+ */
 export async function awaitConvergence(
   world: ScaleWorld,
   watch: ScaleChecker,
@@ -131,15 +152,18 @@ export async function awaitConvergence(
     }
     return wrong;
   });
-  const own = [...replicasByJob].map(([job, all]): [string, { bytes: number; replicas: number }] => [
-    job,
-    { bytes: encodeWire(all[0]!.clock).length, replicas: all.length },
-  ]);
+  const own = [...replicasByJob].map(
+    ([job, all]): [string, { bytes: number; replicas: number }] => [
+      job,
+      { bytes: encodeWire(all[0]!.clock).length, replicas: all.length },
+    ],
+  );
   const sizes = new Map<string, { bytes: number; replicas: number }>();
   for (const [job, { bytes, replicas }] of world.gather('sizes', own).flat())
     sizes.set(job, { bytes, replicas: replicas + (sizes.get(job)?.replicas ?? 0) });
   const clocks = [...sizes.values()].map(({ bytes }) => bytes);
-  const mean = (amounts: readonly number[]) => amounts.reduce((sum, amount) => sum + amount, 0) / Math.max(1, amounts.length);
+  const mean = (amounts: readonly number[]) =>
+    amounts.reduce((sum, amount) => sum + amount, 0) / Math.max(1, amounts.length);
   return {
     tookMs,
     rounds: Math.ceil(tookMs / clockExchangeEveryMs),
@@ -155,8 +179,14 @@ export interface ResultTotals {
   readonly surplusItems: number;
 }
 
-/** Checks that each item has exactly one correct result, as read by a random member of the job's group. Covers the jobs whose reader is on this shard. */
-export async function checkScaleResults(world: ScaleWorld, jobs: readonly ScaleSubmission[]): Promise<ResultTotals> {
+/**
+ * Checks that each item has exactly one correct result, as read by a random member of the job's
+ * group. Covers the jobs whose reader is on this shard.
+ */
+export async function checkScaleResults(
+  world: ScaleWorld,
+  jobs: readonly ScaleSubmission[],
+): Promise<ResultTotals> {
   const draw = new SeededRng(`${world.options.seed} readers`);
   const sum = { parts: 0, items: 0, surplusItems: 0 };
   const drawn = jobs.map((job) => {
@@ -169,7 +199,8 @@ export async function checkScaleResults(world: ScaleWorld, jobs: readonly ScaleS
     drawn.map(({ reader }) => reader !== undefined),
   );
   const unread = jobs.filter((_, at) => !read.some((reports) => reports[at]));
-  if (world.shards.index === 0) for (const { plan } of unread) world.violations.add('L', `no tab can read job ${plan.number}`);
+  if (world.shards.index === 0)
+    for (const { plan } of unread) world.violations.add('L', `no tab can read job ${plan.number}`);
   const left = drawn.filter(({ reader }) => reader !== undefined);
   const readOne = async ({ job: { plan, id }, reader }: (typeof left)[number]) => {
     if (id === undefined || reader === undefined) return;
@@ -178,13 +209,15 @@ export async function checkScaleResults(world: ScaleWorld, jobs: readonly ScaleS
     const wrong: string[] = [];
     let at = 0;
     for (const { range, outcome } of spans) {
-      if (range[0] !== at) wrong.push(`items ${at} to ${range[0]} have ${range[0] > at ? 'no result' : 'two'}`);
+      if (range[0] !== at)
+        wrong.push(`items ${at} to ${range[0]} have ${range[0] > at ? 'no result' : 'two'}`);
       if (outcome !== 'ok') wrong.push(`item ${range[0]} failed`);
       at = range[1];
     }
     if (at !== plan.items) wrong.push(`${at} of ${plan.items} items have a result`);
     wrong.push(...(await wrongResults(bus, plan, spans)));
-    for (const what of wrong) world.violations.add('S1', `job ${plan.number}, read by tab ${reader.tab.number}: ${what}`);
+    for (const what of wrong)
+      world.violations.add('S1', `job ${plan.number}, read by tab ${reader.tab.number}: ${what}`);
     const detail = await bus.ask(ledgerContract, 'decisions', 'get', { job: id });
     sum.parts += new Set(spans.map(({ event }) => event)).size;
     sum.items += at;
@@ -210,7 +243,8 @@ export async function awaitRecordsDeleted(world: ScaleWorld): Promise<number> {
       if (process === undefined) continue;
       for (const table of ['records', 'locks'] as const) {
         const kept = await store.keys(table, '');
-        if (kept.ok && kept.value.length > 0) return `tab ${number} keeps ${kept.value.length} ${table}`;
+        if (kept.ok && kept.value.length > 0)
+          return `tab ${number} keeps ${kept.value.length} ${table}`;
       }
     }
     return undefined;

@@ -12,21 +12,34 @@ const idleMs = 30_000;
 async function idleGroup(options: ScaleOptions, jobs: readonly ScaleJob[] = []) {
   const plan = scalePlanOf(options);
   const world = new ScaleWorld(options, plan, scaleScript(jobs));
-  for (const tab of world.tabs) world.clock.after(plan.startMs[tab.number]!, () => void world.start(tab));
+  for (const tab of world.tabs)
+    world.clock.after(plan.startMs[tab.number]!, () => void world.start(tab));
   await world.clock.advance(settleMs);
   const rates = async (ms: number) => {
     const before = { messages: world.traffic.messages, bytes: world.traffic.bytes };
     await world.clock.advance(ms);
     const rate = (now: number, then: number) => (now - then) / options.peers / (ms / 1_000);
-    return { messages: rate(world.traffic.messages, before.messages), bytes: rate(world.traffic.bytes, before.bytes) };
+    return {
+      messages: rate(world.traffic.messages, before.messages),
+      bytes: rate(world.traffic.bytes, before.bytes),
+    };
   };
   return { world, rates };
 }
 
 it('a member of an idle group of twenty sends at most 2 kB and 12 messages a second', async () => {
-  const { world, rates } = await idleGroup({ seed: 'idle', peers: 20, groups: 1, churn: 0, jobs: 0, lossShare: 0 });
+  const { world, rates } = await idleGroup({
+    seed: 'idle',
+    peers: 20,
+    groups: 1,
+    churn: 0,
+    jobs: 0,
+    lossShare: 0,
+  });
   const { messages, bytes } = await rates(idleMs);
-  console.log(`idle in a group of 20: each sends ${messages.toFixed(1)} messages and ${bytes.toFixed(0)} bytes a second`);
+  console.log(
+    `idle in a group of 20: each sends ${messages.toFixed(1)} messages and ${bytes.toFixed(0)} bytes a second`,
+  );
   expect(world.violations.list).toEqual([]);
   expect(messages).toBeLessThan(12);
   expect(messages).toBeGreaterThan(4);
@@ -34,14 +47,33 @@ it('a member of an idle group of twenty sends at most 2 kB and 12 messages a sec
 }, 60_000);
 
 it('eighty ended jobs add little idle traffic', async () => {
-  const jobs = Array.from({ length: 80 }, (_, number): ScaleJob => ({ number, atMs: 0, submitter: number % 3, items: 4, itemMs: 20 }));
-  const { world, rates } = await idleGroup({ seed: 'eighty', peers: 3, groups: 1, churn: 0, jobs: 0, lossShare: 0 }, jobs);
+  const jobs = Array.from({ length: 80 }, (_, number): ScaleJob => ({
+    number,
+    atMs: 0,
+    submitter: number % 3,
+    items: 4,
+    itemMs: 20,
+  }));
+  const { world, rates } = await idleGroup(
+    { seed: 'eighty', peers: 3, groups: 1, churn: 0, jobs: 0, lossShare: 0 },
+    jobs,
+  );
   const withNone = await rates(2 * idleMs);
-  const submitted = jobs.map((plan): ScaleSubmission => ({ plan, id: undefined, by: undefined, home: undefined, submittedMs: 0 }));
+  const submitted = jobs.map((plan): ScaleSubmission => ({
+    plan,
+    id: undefined,
+    by: undefined,
+    home: undefined,
+    submittedMs: 0,
+  }));
   for (const job of submitted) void submitScaleJob(world, job);
   const { bus } = world.live[0]!.kernel;
   const isDone = async ({ id, plan }: ScaleSubmission) =>
-    id !== undefined && (await fetchScaleSpans(bus, id)).reduce((items, { range }) => items + range[1] - range[0], 0) === plan.items;
+    id !== undefined &&
+    (await fetchScaleSpans(bus, id)).reduce(
+      (items, { range }) => items + range[1] - range[0],
+      0,
+    ) === plan.items;
   for (let waits = 0; !(await Promise.all(submitted.map(isDone))).every(Boolean); waits++) {
     expect(waits).toBeLessThan(120);
     await world.clock.advance(1_000);

@@ -1,4 +1,6 @@
-// Samples every ledger and membership view. Checks S8 (vector clocks only grow, and no tab has an event that its author has not written), S10 (an ended job stays ended), and that groups match the directory.
+// Samples every ledger and membership view. Checks S8 (vector clocks only grow, and no tab has an
+// event that its author has not written), S10 (an ended job stays ended), and that groups match the
+// directory.
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
@@ -6,7 +8,8 @@ import { membershipContract } from '../../kernel/protocol/contracts/membership.t
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { networkName, type ScaleProcess, type ScaleWorld } from './world.ts';
 
-export const hasEnded = ({ state }: JobSummary) => state === 'done' || state === 'failed' || state === 'cancelled';
+export const hasEnded = ({ state }: JobSummary) =>
+  state === 'done' || state === 'failed' || state === 'cancelled';
 
 /** One tab's replica of one job. */
 export interface JobReplica {
@@ -17,7 +20,10 @@ export interface JobReplica {
 
 export class ScaleChecker {
   /** By peer and job. */
-  readonly #before = new Map<string, { readonly clock: Uint8Array; readonly ended: string | undefined }>();
+  readonly #before = new Map<
+    string,
+    { readonly clock: Uint8Array; readonly ended: string | undefined }
+  >();
   /** The largest number of members of other groups that any sample found listed. */
   strangersMax = 0;
 
@@ -29,7 +35,9 @@ export class ScaleChecker {
     for (const process of this.world.live) {
       const reply = await process.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
       for (const summary of reply.ok ? reply.value.body.jobs : []) {
-        const detail = await process.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job: summary.id });
+        const detail = await process.kernel.bus.ask(ledgerContract, 'decisions', 'get', {
+          job: summary.id,
+        });
         if (!detail.ok) continue;
         const replica = { by: process, summary, clock: detail.value.body.clock };
         const list = replicas.get(summary.id);
@@ -55,23 +63,35 @@ export class ScaleChecker {
     for (const [author, intervals] of Object.entries(decodeWire(before.clock) as VectorClock))
       for (const [first, last] of intervals ?? [])
         if (!clock[author as PeerId]?.some(([low, high]) => low <= first && last <= high))
-          this.world.violations.add('S8', `${where}: events ${first} to ${last} of ${author} are forgotten`);
+          this.world.violations.add(
+            'S8',
+            `${where}: events ${first} to ${last} of ${author} are forgotten`,
+          );
   }
 
   /** Authors may be tabs of other shards. */
   #checkAuthors(replicas: ReadonlyMap<JobId, readonly JobReplica[]>): void {
     const own = [...replicas].flatMap(([job, list]) =>
-      list.map(({ by, clock }): [string, number] => [`${job} ${by.kernel.self.peer}`, highest(clock, by.kernel.self.peer)]),
+      list.map(({ by, clock }): [string, number] => [
+        `${job} ${by.kernel.self.peer}`,
+        highest(clock, by.kernel.self.peer),
+      ]),
     );
     const authored = new Map(this.world.gather('authors', own).flat());
     for (const [job, list] of replicas)
       for (const { by, clock } of list)
         for (const author of Object.keys(clock) as PeerId[])
           if (highest(clock, author) > (authored.get(`${job} ${author}`) ?? Infinity))
-            this.world.violations.add('S8', `tab ${by.tab.number} knows an event of job ${job} that ${author} has not made`);
+            this.world.violations.add(
+              'S8',
+              `tab ${by.tab.number} knows an event of job ${job} that ${author} has not made`,
+            );
   }
 
-  /** Counts the tabs that miss a member of their group, and the listed members that the directory has in another group. */
+  /**
+   * Counts the tabs that miss a member of their group, and the listed members that the directory
+   * has in another group.
+   */
   async groups(): Promise<{ readonly incomplete: number; readonly strangers: number }> {
     let incomplete = 0;
     let strangers = 0;
@@ -82,7 +102,9 @@ export class ScaleChecker {
         incomplete++;
         continue;
       }
-      const listed = new Set(view.value.body.members.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+      const listed = new Set(
+        view.value.body.members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+      );
       const placed = this.world.directory.membersOf(networkName, group);
       if (kernel.self.group() !== group || placed.some((peer) => !listed.has(peer))) incomplete++;
       for (const peer of listed) {
@@ -95,4 +117,5 @@ export class ScaleChecker {
   }
 }
 
-const highest = (clock: VectorClock, author: PeerId) => Math.max(0, ...(clock[author] ?? []).map(([, last]) => last));
+const highest = (clock: VectorClock, author: PeerId) =>
+  Math.max(0, ...(clock[author] ?? []).map(([, last]) => last));

@@ -1,4 +1,6 @@
-// Generates the plan of a large-scale run from its seed: joins, jobs, departures and partitions. Times are the same at any size, and what happens in a group does not depend on the number of groups.
+// Generates the plan of a large-scale run from its seed: joins, jobs, departures and partitions.
+// Times are the same at any size, and what happens in a group does not depend on the number of
+// groups.
 import { SeededRng } from '../seeded-rng.ts';
 
 export interface ScaleOptions {
@@ -24,7 +26,10 @@ export interface Departure {
   readonly peer: number;
   /** Shuts down gracefully. */
   readonly polite: boolean;
-  /** The tab returns after this long with its store. With `replaced`, a new user takes its place and the store is lost. */
+  /**
+   * The tab returns after this long with its store. With `replaced`, a new user takes its place and
+   * the store is lost.
+   */
   readonly backMs: number;
   readonly replaced: boolean;
 }
@@ -41,7 +46,10 @@ export interface ScaleJob {
 export interface PlannedPartition {
   readonly atMs: number;
   readonly ms: number;
-  /** 'halves' and 'thirds' put each group on one of two or three sides. 'inside' splits a tenth of the groups in two. */
+  /**
+   * 'halves' and 'thirds' put each group on one of two or three sides. 'inside' splits a tenth of
+   * the groups in two.
+   */
   readonly kind: 'halves' | 'inside' | 'thirds';
 }
 
@@ -69,7 +77,8 @@ const paces: Record<'full' | 'short', Pace> = {
     workFromMs: 4_500,
     workUntilMs: 12_000,
     backMsMax: 3_000,
-    // The second partition outlasts failure detection, and ends early enough for members to rejoin before `calmMs`.
+    // The second partition outlasts failure detection, and ends early enough for members to rejoin
+    // before `calmMs`.
     cuts: [
       { kind: 'halves', atMs: 5_500, ms: 3_500 },
       { kind: 'inside', atMs: 4_000, ms: 11_000 },
@@ -93,7 +102,14 @@ const paces: Record<'full' | 'short', Pace> = {
 const replacedShare = 1 / 3;
 const politeShare = 1 / 4;
 
-export function scalePlanOf({ seed, peers, groups, churn, jobs = 2 * groups, pace = 'full' }: ScaleOptions): ScalePlan {
+export function scalePlanOf({
+  seed,
+  peers,
+  groups,
+  churn,
+  jobs = 2 * groups,
+  pace = 'full',
+}: ScaleOptions): ScalePlan {
   const { joinMs, workFromMs, workUntilMs, backMsMax, cuts, calmMs } = paces[pace];
   const draw = new SeededRng(`scale plan ${seed}`);
   const startMs = Array.from({ length: peers }, () => draw.int(0, joinMs));

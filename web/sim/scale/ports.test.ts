@@ -1,4 +1,5 @@
-// Runs the port contract suites, and further tests, against the ports of the large-scale simulation.
+// Runs the port contract suites, and further tests, against the ports of the large-scale
+// simulation.
 import { expect, test } from 'vitest';
 import { peerId } from '../../kernel/lib/ids.ts';
 import type { Frame } from '../../kernel/protocol/transport/frame.ts';
@@ -17,13 +18,20 @@ const wire = { delayMs: 5, jitterMs: 10, lossShare: 0, retransmitMs: 200, notice
 
 clockContract(vitestSuite(), () => {
   const clock = new WheelClock();
-  return { clock, until: (condition, ms, what) => clock.until(condition, ms, what), dispose: () => undefined };
+  return {
+    clock,
+    until: (condition, ms, what) => clock.until(condition, ms, what),
+    dispose: () => undefined,
+  };
 });
 
 for (const lossShare of [0, 0.05]) {
   transportContract(vitestSuite(`loss ${lossShare}`), () => {
     const clock = new WheelClock();
-    const network = new ScaleNetwork(clock, seededRandom('transport'), new TrafficMeter(), { ...wire, lossShare });
+    const network = new ScaleNetwork(clock, seededRandom('transport'), new TrafficMeter(), {
+      ...wire,
+      lossShare,
+    });
     return onClock(network.transport(), network.transport(), clock);
   });
 }
@@ -40,7 +48,13 @@ function twoShards() {
   const shard = (index: number) => {
     const traffic = new TrafficMeter();
     const frames = new ObjectBinding(traffic, false);
-    const network = new ScaleNetwork(clock, seededRandom(`shard ${index}`), traffic, { ...wire, frames, offers, shard: index, shards: 2 });
+    const network = new ScaleNetwork(clock, seededRandom(`shard ${index}`), traffic, {
+      ...wire,
+      frames,
+      offers,
+      shard: index,
+      shards: 2,
+    });
     return { frames, network };
   };
   const [one, two] = [shard(0), shard(1)];
@@ -49,7 +63,11 @@ function twoShards() {
     two.network.receiveCrossings(0, toTwo);
     one.network.receiveCrossings(1, toOne);
   });
-  return { clock, networks: [one.network, two.network] as const, frames: [one.frames, two.frames] as const };
+  return {
+    clock,
+    networks: [one.network, two.network] as const,
+    frames: [one.frames, two.frames] as const,
+  };
 }
 
 test('frames cross between two shards in the order sent', async () => {
@@ -57,7 +75,9 @@ test('frames cross between two shards in the order sent', async () => {
   const [near, far] = [networks[0].transport(), networks[1].transport()];
   const received: unknown[] = [];
   await far.start(peer('b'), (link) => {
-    link.control.onMessage((message) => received.push(frames[1].decode(message.subarray(1)) ?? message.length));
+    link.control.onMessage((message) =>
+      received.push(frames[1].decode(message.subarray(1)) ?? message.length),
+    );
     link.onClose(() => received.push('closed'));
   });
   await near.start(peer('a'), () => undefined);
@@ -77,9 +97,15 @@ test('frames cross between two shards in the order sent', async () => {
 test('a crash or a long partition closes links on the other shard after a delay', async () => {
   const { clock, networks } = twoShards();
   const ends: string[] = [];
-  const transports = [networks[0].transport(), networks[1].transport(), networks[1].transport()] as const;
+  const transports = [
+    networks[0].transport(),
+    networks[1].transport(),
+    networks[1].transport(),
+  ] as const;
   for (const [at, transport] of transports.entries())
-    await transport.start(peer('abc'[at]!), (link) => link.onClose(() => ends.push(`to ${link.remote[0]}`)));
+    await transport.start(peer('abc'[at]!), (link) =>
+      link.onClose(() => ends.push(`to ${link.remote[0]}`)),
+    );
   await clock.advance(10);
   for (const other of ['b', 'c']) {
     const dialled = await clock.finish(transports[0].dial(peer(other)));
@@ -112,7 +138,9 @@ test('timers beyond one rotation of the wheel fire on time, and those of a dead 
 test('simultaneous timers fire in creation order despite cancellations, after the barrier callback', async () => {
   const clock = new WheelClock();
   const ran: string[] = [];
-  const cancels = Array.from({ length: 8 }, (_, n) => clock.after(4_000, () => ran.push(String(n))));
+  const cancels = Array.from({ length: 8 }, (_, n) =>
+    clock.after(4_000, () => ran.push(String(n))),
+  );
   for (const n of [0, 3, 7]) cancels[n]!();
   clock.after(2_000, () => clock.setBarrier(2_000, () => ran.push('pause')));
   await clock.advance(4_000);

@@ -21,13 +21,25 @@ const rows: readonly (readonly [name: string, of: (result: ScaleResult) => strin
   ['lost and retransmitted', ({ lost }) => `${(lost / 1e6).toFixed(2)} M`],
   ['messages per committed part', (result) => perPart(result, result.messages).toFixed(0)],
   ['kB per committed part', (result) => (perPart(result, result.bytes) / 1_000).toFixed(1)],
-  ['of them until the faults are over', (result) => (perPart(result, result.bytesByCalm) / 1_000).toFixed(1)],
-  ['messages per peer and second', ({ messages, peers, virtualMs }) => (messages / peers / (virtualMs / 1_000)).toFixed(1)],
-  ["bytes of a job's clock, mean and max", ({ clockBytes, clockBytesMax }) => `${clockBytes}, ${clockBytesMax}`],
+  [
+    'of them until the faults are over',
+    (result) => (perPart(result, result.bytesByCalm) / 1_000).toFixed(1),
+  ],
+  [
+    'messages per peer and second',
+    ({ messages, peers, virtualMs }) => (messages / peers / (virtualMs / 1_000)).toFixed(1),
+  ],
+  [
+    "bytes of a job's clock, mean and max",
+    ({ clockBytes, clockBytesMax }) => `${clockBytes}, ${clockBytesMax}`,
+  ],
   ['ledgers that keep a job', ({ replicas }) => replicas.toFixed(1)],
   ['after the last fault: every tab sees its group', ({ gatherMs }) => seconds(gatherMs)],
   ['then: every job has ended', ({ finishMs }) => seconds(finishMs)],
-  ['then: all ledgers are equal', ({ convergeMs, rounds }) => `${seconds(convergeMs)}, ${rounds} rounds`],
+  [
+    'then: all ledgers are equal',
+    ({ convergeMs, rounds }) => `${seconds(convergeMs)}, ${rounds} rounds`,
+  ],
   ['members of other groups listed, at most', ({ strangersMax }) => String(strangersMax)],
   ['virtual time', ({ virtualMs }) => seconds(virtualMs)],
   ['time', ({ wallMs }) => seconds(wallMs)],
@@ -37,7 +49,10 @@ const rows: readonly (readonly [name: string, of: (result: ScaleResult) => strin
 
 export function formatScaleTable(results: readonly ScaleResult[]): string {
   const width = Math.max(...rows.map(([name]) => name.length));
-  const lines = rows.map(([name, of]) => `${name.padEnd(width)}  ${results.map((result) => of(result).padStart(14)).join('  ')}`);
+  const lines = rows.map(
+    ([name, of]) =>
+      `${name.padEnd(width)}  ${results.map((result) => of(result).padStart(14)).join('  ')}`,
+  );
   const largest = results.at(-1)!;
   const kinds = largest.kinds
     .slice(0, kindsShown)
@@ -50,13 +65,20 @@ export function formatScaleTable(results: readonly ScaleResult[]): string {
 
 /** Describes the performance targets that the large run missed. */
 export function missedTargets(reference: ScaleResult, large: ScaleResult): string[] {
-  // Compare bytes over the same period, by whose end nearly all parts are committed. Later traffic only grows with the wait for the slowest of many groups.
+  // Compare bytes over the same period, by whose end nearly all parts are committed. Later traffic
+  // only grows with the wait for the slowest of many groups.
   const ratio = perPart(large, large.bytesByCalm) / perPart(reference, reference.bytesByCalm);
   return [
     ...(ratio > ratioMax
-      ? [`bytes per committed part are ${ratio.toFixed(2)} times those of ${reference.peers} peers; at most ${ratioMax}`]
+      ? [
+          `bytes per committed part are ${ratio.toFixed(2)} times those of ${reference.peers} peers; at most ${ratioMax}`,
+        ]
       : []),
-    ...(large.rssBytes > rssBytesMax ? [`it took ${formatMiB(large.rssBytes)}; at most ${formatMiB(rssBytesMax)}`] : []),
-    ...(large.wallMs > wallMsMax ? [`it took ${seconds(large.wallMs)}; at most ${seconds(wallMsMax)}`] : []),
+    ...(large.rssBytes > rssBytesMax
+      ? [`it took ${formatMiB(large.rssBytes)}; at most ${formatMiB(rssBytesMax)}`]
+      : []),
+    ...(large.wallMs > wallMsMax
+      ? [`it took ${seconds(large.wallMs)}; at most ${seconds(wallMsMax)}`]
+      : []),
   ];
 }

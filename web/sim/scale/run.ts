@@ -1,4 +1,5 @@
-// A large-scale run: thousands of full kernels in hundreds of groups work under churn, message loss and partitions. Then the faults stop, and all work must finish.
+// A large-scale run: thousands of full kernels in hundreds of groups work under churn, message loss
+// and partitions. Then the faults stop, and all work must finish.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import type { Violation } from '../checkers/violations.ts';
@@ -39,7 +40,11 @@ export interface ScaleResult {
   readonly bytesByCalm: number;
   readonly lost: number;
   readonly strangersMax: number;
-  readonly kinds: readonly { readonly name: string; readonly messages: number; readonly bytes: number }[];
+  readonly kinds: readonly {
+    readonly name: string;
+    readonly messages: number;
+    readonly bytes: number;
+  }[];
   readonly wallMs: number;
   readonly heapBytes: number;
   readonly rssBytes: number;
@@ -51,14 +56,23 @@ const watchEveryMs = 4_000;
 const sidesMax = 3;
 
 /** Runs the simulation, or one shard of it. The result covers all shards. */
-export async function runAtScale(options: ScaleOptions, shards: SimShards = oneShard): Promise<ScaleResult> {
+export async function runAtScale(
+  options: ScaleOptions,
+  shards: SimShards = oneShard,
+): Promise<ScaleResult> {
   const beganAt = performance.now();
   const plan = scalePlanOf(options);
   const world = new ScaleWorld(options, plan, scaleScript(plan.jobs), shards);
   const checker = new ScaleChecker(world);
   const { clock, traffic } = world;
   const beganMs = clock.now();
-  const jobs = plan.jobs.map((job): ScaleSubmission => ({ plan: job, id: undefined, by: undefined, home: undefined, submittedMs: 0 }));
+  const jobs = plan.jobs.map((job): ScaleSubmission => ({
+    plan: job,
+    id: undefined,
+    by: undefined,
+    home: undefined,
+    submittedMs: 0,
+  }));
   let heapBytes = 0;
   let rssBytes = 0;
   const reportProgress = (what = '') => {
@@ -69,7 +83,8 @@ export async function runAtScale(options: ScaleOptions, shards: SimShards = oneS
       jobs: jobs.map(({ id }) => (id === undefined ? 0 : 1)),
       messages: traffic.messages,
     });
-    const sum = (of: (stats: (typeof all)[number]) => number) => all.reduce((total, stats) => total + of(stats), 0);
+    const sum = (of: (stats: (typeof all)[number]) => number) =>
+      all.reduce((total, stats) => total + of(stats), 0);
     const rss = process.memoryUsage.rss();
     heapBytes = Math.max(
       heapBytes,
@@ -95,12 +110,17 @@ export async function runAtScale(options: ScaleOptions, shards: SimShards = oneS
 
   for (const tab of world.tabs) clock.after(plan.startMs[tab.number]!, () => void world.start(tab));
   for (const departure of plan.departures)
-    if (world.tabAt(departure.peer) !== undefined) clock.after(departure.atMs, () => void leave(world, departure));
+    if (world.tabAt(departure.peer) !== undefined)
+      clock.after(departure.atMs, () => void leave(world, departure));
   for (const job of jobs) clock.after(job.plan.atMs, () => void submitScaleJob(world, job));
   const activePartitions = new Set<(peer: PeerId) => number>();
   const applyPartitions = () => {
     const active = [...activePartitions];
-    world.network.partition(active.length === 0 ? undefined : (peer) => active.reduce((side, sideOf) => side * sidesMax + sideOf(peer), 0));
+    world.network.partition(
+      active.length === 0
+        ? undefined
+        : (peer) => active.reduce((side, sideOf) => side * sidesMax + sideOf(peer), 0),
+    );
   };
   for (const cut of plan.cuts) {
     clock.after(cut.atMs, () => {
@@ -125,7 +145,13 @@ export async function runAtScale(options: ScaleOptions, shards: SimShards = oneS
   const finishMs = await awaitScaleJobsEnded(world, jobs);
   shareJobs(world, jobs);
   reportProgress('every job has ended');
-  const { tookMs: convergeMs, rounds, clockBytes, clockBytesMax, replicas } = await awaitConvergence(world, checker, jobs);
+  const {
+    tookMs: convergeMs,
+    rounds,
+    clockBytes,
+    clockBytesMax,
+    replicas,
+  } = await awaitConvergence(world, checker, jobs);
   reportProgress('all ledgers are equal');
   const virtualMs = clock.now() - beganMs;
   const sent = traffic.snapshot();
@@ -143,7 +169,8 @@ export async function runAtScale(options: ScaleOptions, shards: SimShards = oneS
     strangersMax: checker.strangersMax,
     hash: world.log.hash,
   });
-  const sum = (of: (part: (typeof all)[number]) => number) => all.reduce((total, part) => total + of(part), 0);
+  const sum = (of: (part: (typeof all)[number]) => number) =>
+    all.reduce((total, part) => total + of(part), 0);
   const totalTraffic = TrafficMeter.merge(
     all.map((part) => part.sent),
     traffic.sampleEvery,
@@ -181,7 +208,10 @@ export async function runAtScale(options: ScaleOptions, shards: SimShards = oneS
   };
 }
 
-async function leave(world: ScaleWorld, { peer, polite, backMs, replaced }: Departure): Promise<void> {
+async function leave(
+  world: ScaleWorld,
+  { peer, polite, backMs, replaced }: Departure,
+): Promise<void> {
   const tab = world.tabAt(peer)!;
   if (polite) await world.leave(tab);
   else world.crash(tab);
@@ -189,14 +219,19 @@ async function leave(world: ScaleWorld, { peer, polite, backMs, replaced }: Depa
   world.clock.after(backMs, () => void world.start(tab));
 }
 
-/** Assigns each tab a side of the partition, which it keeps if it changes groups. Later tabs are on side 0. */
+/**
+ * Assigns each tab a side of the partition, which it keeps if it changes groups. Later tabs are on
+ * side 0.
+ */
 function sidesOf(world: ScaleWorld, { kind, atMs }: PlannedPartition): (peer: PeerId) => number {
   const draw = new SeededRng(`${world.options.seed} cut ${atMs}`);
   const sideOfGroup = new Map<string, number>();
   const sides = new Map<PeerId, number>();
   for (const [peer, group] of world.directory.placed()) {
     const known = sideOfGroup.get(group);
-    const side = known ?? (kind === 'inside' ? (draw.chance(0.1) ? 1 : 0) : draw.int(0, kind === 'thirds' ? 2 : 1));
+    const side =
+      known ??
+      (kind === 'inside' ? (draw.chance(0.1) ? 1 : 0) : draw.int(0, kind === 'thirds' ? 2 : 1));
     sideOfGroup.set(group, side);
     // In a group that is split, half of the members go to the other side.
     sides.set(peer, kind === 'inside' && side === 1 && draw.chance(0.5) ? 0 : side);

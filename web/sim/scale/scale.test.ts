@@ -12,13 +12,27 @@ const size = { peers: 80, groups: 10, jobs: 8 };
 
 describe('several groups converge under churn and partitions', () => {
   it('without mutating sent frames', async () => {
-    const result = await runAtScale({ seed: 'test', peers: 20, groups: 2, churn: 0.3, pace: 'short', freezes: true });
+    const result = await runAtScale({
+      seed: 'test',
+      peers: 20,
+      groups: 2,
+      churn: 0.3,
+      pace: 'short',
+      freezes: true,
+    });
     expect(result.violations).toEqual([]);
     expect(result).toMatchObject({ groups: 2, jobs: 4 });
   }, 300_000);
 
   it('deterministically', async () => {
-    const options = { seed: 'twice', peers: 10, groups: 2, churn: 0.3, jobs: 2, pace: 'short' as const };
+    const options = {
+      seed: 'twice',
+      peers: 10,
+      groups: 2,
+      churn: 0.3,
+      jobs: 2,
+      pace: 'short' as const,
+    };
     const [first, second] = [await runAtScale(options), await runAtScale(options)];
     expect(second.hash).toBe(first.hash);
     expect(second.messages).toBe(first.messages);

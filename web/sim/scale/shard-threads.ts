@@ -1,5 +1,11 @@
-// Runs shards as threads. Each has a port to every other, and counts its exchanges in shared memory.
-import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
+// Runs shards as threads. Each has a port to every other, and counts its exchanges in shared
+// memory.
+import {
+  MessageChannel,
+  receiveMessageOnPort,
+  Worker,
+  type MessagePort,
+} from 'node:worker_threads';
 import type { SimShards } from './shards.ts';
 
 /** Garbage collection may pause a shard for seconds. One that is silent for this long has hung. */
@@ -22,13 +28,18 @@ export interface ShardThreadOptions {
   readonly data: unknown;
 }
 
-/** Starts a thread per shard with `{ seat, data }`, and forwards the first thread's messages. If one fails, terminates the others and rejects. */
+/**
+ * Starts a thread per shard with `{ seat, data }`, and forwards the first thread's messages. If one
+ * fails, terminates the others and rejects.
+ */
 export function runInThreads(
   { program, count, heapMiB, youngMiB, data }: ShardThreadOptions,
   onMessage: (what: unknown) => void,
 ): Promise<void> {
   const exchanges = new Int32Array(new SharedArrayBuffer(4 * count));
-  const ports: (MessagePort | undefined)[][] = Array.from({ length: count }, () => Array.from({ length: count }, () => undefined));
+  const ports: (MessagePort | undefined)[][] = Array.from({ length: count }, () =>
+    Array.from({ length: count }, () => undefined),
+  );
   for (let a = 0; a < count; a++) {
     for (let b = a + 1; b < count; b++) {
       const { port1, port2 } = new MessageChannel();
@@ -49,7 +60,9 @@ export function runInThreads(
     (thread) =>
       new Promise<void>((resolve, reject) => {
         thread.on('error', reject);
-        thread.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a shard ended with ${code}`))));
+        thread.on('exit', (code) =>
+          code === 0 ? resolve() : reject(new Error(`a shard ended with ${code}`)),
+        );
       }),
   );
   return Promise.all(ends).then(
@@ -64,11 +77,19 @@ export function runInThreads(
 export function threadShards({ index, ports, exchanges }: ShardThreadData): SimShards {
   let round = 0;
   const receiveFrom = (from: number): Uint8Array => {
-    for (let seen = Atomics.load(exchanges, from); seen < round; seen = Atomics.load(exchanges, from)) {
-      if (Atomics.wait(exchanges, from, seen, silenceMsMax) === 'timed-out') throw new Error(`shard ${from} timed out`);
+    for (
+      let seen = Atomics.load(exchanges, from);
+      seen < round;
+      seen = Atomics.load(exchanges, from)
+    ) {
+      if (Atomics.wait(exchanges, from, seen, silenceMsMax) === 'timed-out')
+        throw new Error(`shard ${from} timed out`);
     }
-    const received = receiveMessageOnPort(ports[from]!) as { readonly message: Uint8Array } | undefined;
-    if (received === undefined) throw new Error(`shard ${from} signalled an exchange but sent no message`);
+    const received = receiveMessageOnPort(ports[from]!) as
+      | { readonly message: Uint8Array }
+      | undefined;
+    if (received === undefined)
+      throw new Error(`shard ${from} signalled an exchange but sent no message`);
     return received.message;
   };
   return {

@@ -1,10 +1,15 @@
-// Splits the tabs of a large-scale run into shards, one per thread (unrelated to the shards of a job). All run the same steps on their own tabs and exchange data at barriers. There is no coordinator, and a seed and a shard count determine the run.
+// Splits the tabs of a large-scale run into shards, one per thread (unrelated to the shards of a
+// job). All run the same steps on their own tabs and exchange data at barriers. There is no
+// coordinator, and a seed and a shard count determine the run.
 import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 
 export interface SimShards {
   readonly index: number;
   readonly count: number;
-  /** Waits for a message from every shard, and returns them in shard order. @throws Error if a shard is gone. */
+  /**
+   * Waits for a message from every shard, and returns them in shard order.
+   * @throws Error if a shard is gone.
+   */
   exchange(mine: Uint8Array<ArrayBuffer>): readonly Uint8Array[];
 }
 
@@ -21,10 +26,19 @@ export function allGather<T>(shards: SimShards, what: string, mine: T): readonly
   });
 }
 
-/** Assigns each tab a shard. The directory fills groups in start order, so keeping consecutive tabs together minimises cross-shard traffic. */
-export function shardsOfTabs(startMs: readonly number[], groupPeersMax: number, count: number): number[] {
+/**
+ * Assigns each tab a shard. The directory fills groups in start order, so keeping consecutive tabs
+ * together minimises cross-shard traffic.
+ */
+export function shardsOfTabs(
+  startMs: readonly number[],
+  groupPeersMax: number,
+  count: number,
+): number[] {
   const shards: number[] = [];
-  inOrderOfStart(startMs).forEach((tab, rank) => (shards[tab] = Math.floor(rank / groupPeersMax) % count));
+  inOrderOfStart(startMs).forEach(
+    (tab, rank) => (shards[tab] = Math.floor(rank / groupPeersMax) % count),
+  );
   return shards;
 }
 

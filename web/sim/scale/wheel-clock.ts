@@ -1,4 +1,6 @@
-// A virtual clock on a timing wheel with millisecond slots, so a timer's cost does not depend on their number. It advances only on request, and drains microtasks between timers. Each process has its own clock on top, whose timers end with it.
+// A virtual clock on a timing wheel with millisecond slots, so a timer's cost does not depend on
+// their number. It advances only on request, and drains microtasks between timers. Each process has
+// its own clock on top, whose timers end with it.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 
 /** The length of one rotation. */
@@ -15,7 +17,10 @@ interface Timer {
   readonly at: number;
   /** The creation order. */
   readonly number: number;
-  /** For a later rotation: its list and index there. Most timers are cancelled, and are removed early to free their memory. */
+  /**
+   * For a later rotation: its list and index there. Most timers are cancelled, and are removed
+   * early to free their memory.
+   */
   list: Timer[] | undefined;
   index: number;
 }
@@ -90,16 +95,23 @@ export class WheelClock implements Clock {
       if (this.#now >= until) return;
       this.#now++;
       if (this.#now % rotationMs === 0) this.#rotate();
-      if (this.#barrier !== undefined && this.#now % this.#barrier.everyMs === 0) this.#barrier.run();
+      if (this.#barrier !== undefined && this.#now % this.#barrier.everyMs === 0)
+        this.#barrier.run();
     }
   }
 
   /** Advances until `condition` holds. @throws Error after `withinMs` of virtual time. */
-  async until(condition: () => boolean | Promise<boolean>, withinMs: number, what = 'the condition', stepMs = 1): Promise<void> {
+  async until(
+    condition: () => boolean | Promise<boolean>,
+    withinMs: number,
+    what = 'the condition',
+    stepMs = 1,
+  ): Promise<void> {
     const end = this.#now + withinMs;
     await drainMicrotasks();
     while (!(await condition())) {
-      if (this.#now >= end) throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
+      if (this.#now >= end)
+        throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
       await this.advance(stepMs);
     }
   }
@@ -122,7 +134,8 @@ export class WheelClock implements Clock {
       this.#slots[timer.at % rotationMs]!.push(timer);
     }
     // Pending timers must not keep a dead process in memory.
-    for (const list of this.#later.values()) for (let i = list.length - 1; i >= 0; i--) if (list[i]!.of?.alive === false) cancel(list[i]!);
+    for (const list of this.#later.values())
+      for (let i = list.length - 1; i >= 0; i--) if (list[i]!.of?.alive === false) cancel(list[i]!);
   }
 }
 
@@ -138,7 +151,10 @@ function cancel(timer: Timer): void {
   last.index = index;
 }
 
-/** One process's clock, with its own origin and wall-clock offset. Its timers stop when the process dies. */
+/**
+ * One process's clock, with its own origin and wall-clock offset. Its timers stop when the process
+ * dies.
+ */
 export class ProcessClock implements Clock {
   alive = true;
 

@@ -1,4 +1,5 @@
-// The workload of a large-scale run: tabs submit jobs, and at the end another member of each job's group reads all results.
+// The workload of a large-scale run: tabs submit jobs, and at the end another member of each job's
+// group reads all results.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { GroupId, JobId, ObjectId, PeerId } from '../../kernel/lib/ids.ts';
 import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
@@ -30,7 +31,9 @@ export interface ScaleSubmission {
 
 const valueOf = (job: number, index: number) => `${job}:${index * index}`;
 
-export function scaleScript(jobs: readonly ScaleJob[]): (offset: number, index: number) => Scripted {
+export function scaleScript(
+  jobs: readonly ScaleJob[],
+): (offset: number, index: number) => Scripted {
   return (offset, index) => {
     const number = Math.round(offset / itemsPerJob) - 1;
     const ms = (jobs[number]?.itemMs ?? 1) * (0.5 + ((index * 7) % 11) / 10);
@@ -38,21 +41,30 @@ export function scaleScript(jobs: readonly ScaleJob[]): (offset: number, index: 
   };
 }
 
-/** Tries the planned submitter and then the following tabs until one succeeds. Does nothing if the submitter is on another shard. */
+/**
+ * Tries the planned submitter and then the following tabs until one succeeds. Does nothing if the
+ * submitter is on another shard.
+ */
 export async function submitScaleJob(world: ScaleWorld, job: ScaleSubmission): Promise<void> {
   const first = world.tabs.findIndex(({ number }) => number === job.plan.submitter);
   if (first < 0) return;
   for (let n = first; job.id === undefined; n++) {
     const { process } = world.tabs[n % world.tabs.length]!;
     if (process !== undefined && isPlaced(world, process)) await submitFrom(world, process, job);
-    if (job.id === undefined) await new Promise<void>((resolve) => void world.clock.after(retryMs, resolve));
+    if (job.id === undefined)
+      await new Promise<void>((resolve) => void world.clock.after(retryMs, resolve));
   }
 }
 
 /** Until it is placed, a tab is a group of its own, and its job would have to move. */
-const isPlaced = ({ directory }: ScaleWorld, { kernel: { self } }: ScaleProcess) => directory.groupOf(self.peer) === self.group();
+const isPlaced = ({ directory }: ScaleWorld, { kernel: { self } }: ScaleProcess) =>
+  directory.groupOf(self.peer) === self.group();
 
-async function submitFrom(world: ScaleWorld, { kernel, clock }: ScaleProcess, job: ScaleSubmission): Promise<void> {
+async function submitFrom(
+  world: ScaleWorld,
+  { kernel, clock }: ScaleProcess,
+  job: ScaleSubmission,
+): Promise<void> {
   const { bus, self } = kernel;
   const { number, items } = job.plan;
   const code = encodeValue(`code of job ${number}`);
@@ -81,7 +93,11 @@ async function submitFrom(world: ScaleWorld, { kernel, clock }: ScaleProcess, jo
         failuresMax: items,
         itemMs: 60_000,
       };
-      const created = await unlessDead(world, clock, bus.ask(ledgerContract, 'jobs', 'create', { manifest }));
+      const created = await unlessDead(
+        world,
+        clock,
+        bus.ask(ledgerContract, 'jobs', 'create', { manifest }),
+      );
       if (created?.ok === true && created.value.body.acknowledged > 0) {
         const { job: id } = created.value.body;
         const submitted = await unlessDead(
@@ -117,7 +133,11 @@ async function putCode(bus: Bus, code: Uint8Array, expires: number): Promise<Obj
 }
 
 /** Resolves with undefined if the process dies, because its requests then never settle. */
-function unlessDead<T>(world: ScaleWorld, life: { readonly alive: boolean }, work: Promise<T>): Promise<T | undefined> {
+function unlessDead<T>(
+  world: ScaleWorld,
+  life: { readonly alive: boolean },
+  work: Promise<T>,
+): Promise<T | undefined> {
   return new Promise((resolve) => {
     let over = false;
     const poll = () => {
@@ -133,21 +153,33 @@ function unlessDead<T>(world: ScaleWorld, life: { readonly alive: boolean }, wor
 }
 
 export async function fetchScaleSpans(bus: Bus, job: JobId): Promise<readonly DecidedSpan[]> {
-  const reply = await bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: spansMax });
+  const reply = await bus.ask(ledgerContract, 'decisions', 'query', {
+    job,
+    from: 0,
+    max: spansMax,
+  });
   return reply.ok ? reply.value.body.spans : [];
 }
 
 /** Reads every result, and describes those that differ from the expected value. */
-export async function wrongResults(bus: Bus, { number }: ScaleJob, spans: readonly DecidedSpan[]): Promise<string[]> {
+export async function wrongResults(
+  bus: Bus,
+  { number }: ScaleJob,
+  spans: readonly DecidedSpan[],
+): Promise<string[]> {
   const found = await Promise.all(
     spans.map(async ({ result, range }): Promise<string[]> => {
       const blob = await readBlob(bus, result);
-      if (blob === undefined) return [`the result of items ${range[0]} to ${range[1]} cannot be read`];
+      if (blob === undefined)
+        return [`the result of items ${range[0]} to ${range[1]} cannot be read`];
       const wrong: string[] = [];
       for (let index = range[0]; index < range[1]; index++) {
         const { bytes, ends } = blob.values;
         const at = index - blob.first;
-        const value = at < 0 || at >= ends.length ? undefined : decodeValue(bytes.subarray(at === 0 ? 0 : ends[at - 1], ends[at]));
+        const value =
+          at < 0 || at >= ends.length
+            ? undefined
+            : decodeValue(bytes.subarray(at === 0 ? 0 : ends[at - 1], ends[at]));
         if (value !== valueOf(number, index)) wrong.push(`item ${index} is ${String(value)}`);
       }
       return wrong;
@@ -158,8 +190,15 @@ export async function wrongResults(bus: Bus, { number }: ScaleJob, spans: readon
 
 async function readBlob(bus: Bus, object: ObjectId): Promise<ResultBlob | undefined> {
   for (let tries = 0; tries < 3; tries++) {
-    const reply = await bus.ask(blocksContract, 'segments', 'get', { object, segment: 0 }, { timeoutMs: readTimeoutMs });
-    if (reply.ok) return decodeResultBlob(reply.value.buffers[reply.value.body.data] ?? new Uint8Array(0));
+    const reply = await bus.ask(
+      blocksContract,
+      'segments',
+      'get',
+      { object, segment: 0 },
+      { timeoutMs: readTimeoutMs },
+    );
+    if (reply.ok)
+      return decodeResultBlob(reply.value.buffers[reply.value.body.data] ?? new Uint8Array(0));
   }
   return undefined;
 }

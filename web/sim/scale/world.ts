@@ -1,4 +1,5 @@
-// Very many tabs in one process, each a full kernel on lightweight ports. A tab is a user with a store, and may or may not have a running process.
+// Very many tabs in one process, each a full kernel on lightweight ports. A tab is a user with a
+// store, and may or may not have a running process.
 import { startKernel, type Kernel } from '../../kernel/kernel.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
@@ -22,7 +23,10 @@ import { TrafficMeter } from './network/traffic-meter.ts';
 import { ProcessClock, WheelClock } from './wheel-clock.ts';
 
 /** The normal boot document, with the object binding instead of MessagePack. */
-export const scaleBootDocument = bootDocumentOfTabs.replace('<binding name="msgpack"/>', '<binding name="objects"/>');
+export const scaleBootDocument = bootDocumentOfTabs.replace(
+  '<binding name="msgpack"/>',
+  '<binding name="objects"/>',
+);
 export const networkName = 'sim';
 /** The minimum delay of a message. */
 const networkDelayMs = 5;
@@ -79,17 +83,22 @@ export class ScaleWorld {
     this.traffic = new TrafficMeter(peers < fewPeers ? 1 : peers < manyPeers ? 32 : 256);
     this.violations = new Violations(this.log, () => this.clock.now());
     this.#binding = new ObjectBinding(this.traffic, options.freezes ?? false);
-    this.network = new ScaleNetwork(this.clock, seededRandom(`${seed} network ${index}`), this.traffic, {
-      delayMs: networkDelayMs,
-      crossingMs,
-      jitterMs: 10,
-      lossShare: options.lossShare ?? 0.05,
-      retransmitMs: 200,
-      noticeMs: 3_000,
-      frames: this.#binding,
-      shard: index,
-      shards: count,
-    });
+    this.network = new ScaleNetwork(
+      this.clock,
+      seededRandom(`${seed} network ${index}`),
+      this.traffic,
+      {
+        delayMs: networkDelayMs,
+        crossingMs,
+        jitterMs: 10,
+        lossShare: options.lossShare ?? 0.05,
+        retransmitMs: 200,
+        noticeMs: 3_000,
+        frames: this.#binding,
+        shard: index,
+        shards: count,
+      },
+    );
     this.directory = new ScaleDirectory(
       this.clock,
       seededRandom(`${seed} directory ${index}`),
@@ -101,7 +110,15 @@ export class ScaleWorld {
       .flatMap((number, rank): ScaleTab[] => {
         if (shardOf[number] !== index) return [];
         return [
-          { number, rank, lives: 0, user: number, store: this.#newStore(`${seed} store ${number}`), process: undefined, starting: false },
+          {
+            number,
+            rank,
+            lives: 0,
+            user: number,
+            store: this.#newStore(`${seed} store ${number}`),
+            process: undefined,
+            starting: false,
+          },
         ];
       })
       .toSorted((a, b) => a.number - b.number);
@@ -115,7 +132,9 @@ export class ScaleWorld {
     return this.#byNumber.get(number);
   }
 
-  /** Collects one value from every shard, in order. All must be at the same barrier, named `what`. */
+  /**
+   * Collects one value from every shard, in order. All must be at the same barrier, named `what`.
+   */
   gather<T>(what: string, mine: T): readonly T[] {
     return allGather(this.shards, what, mine);
   }
@@ -135,7 +154,11 @@ export class ScaleWorld {
     tab.starting = true;
     const life = `${this.options.seed} ${tab.number} life ${tab.lives++}`;
     const draw = new SeededRng(life);
-    const clock = new ProcessClock(this.clock, draw.int(0, 1_000_000), draw.chance(0.1) ? draw.int(-60_000, 60_000) : 0);
+    const clock = new ProcessClock(
+      this.clock,
+      draw.int(0, 1_000_000),
+      draw.chance(0.1) ? draw.int(-60_000, 60_000) : 0,
+    );
     const platform: Platform = {
       clock,
       random: seededRandom(life),
@@ -153,7 +176,11 @@ export class ScaleWorld {
         this.violations.add('S12', `tab ${tab.number}: ${message}: ${text}`);
       },
     };
-    const started = await startKernel(platform, { bootDocument: scaleBootDocument, network: networkName, bindings: [this.#binding] });
+    const started = await startKernel(platform, {
+      bootDocument: scaleBootDocument,
+      network: networkName,
+      bindings: [this.#binding],
+    });
     tab.starting = false;
     if (!started.ok) {
       clock.alive = false;
@@ -163,7 +190,11 @@ export class ScaleWorld {
     const kernel = started.value;
     tab.process = { tab, kernel, clock };
     this.#byPeer.set(kernel.self.peer, tab.process);
-    await kernel.bus.ask(resourcesContract, 'limits', 'update', { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' });
+    await kernel.bus.ask(resourcesContract, 'limits', 'update', {
+      cores: 1,
+      idleAfterSeconds: 0,
+      whenBusy: 'ignore',
+    });
     await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: true });
   }
 
@@ -183,7 +214,10 @@ export class ScaleWorld {
   async leave(tab: ScaleTab): Promise<void> {
     const { process } = tab;
     if (process === undefined) return;
-    await Promise.race([process.kernel.stop(), new Promise<void>((resolve) => void this.clock.after(1_000, resolve))]);
+    await Promise.race([
+      process.kernel.stop(),
+      new Promise<void>((resolve) => void this.clock.after(1_000, resolve)),
+    ]);
     if (tab.process === process) this.crash(tab);
   }
 
@@ -195,14 +229,16 @@ export class ScaleWorld {
 
   #exchange(): void {
     const { index, count } = this.shards;
-    const crossings = Array.from({ length: count }, (_, shard) => (shard === index ? [] : this.network.takeCrossings(shard)));
-    const all = this.gather<{ readonly crossings: readonly (readonly CrossShardEvent[])[]; readonly changes: readonly DirectoryChange[] }>(
-      'a pause',
-      {
-        crossings,
-        changes: this.directory.takeChanges(),
-      },
+    const crossings = Array.from({ length: count }, (_, shard) =>
+      shard === index ? [] : this.network.takeCrossings(shard),
     );
+    const all = this.gather<{
+      readonly crossings: readonly (readonly CrossShardEvent[])[];
+      readonly changes: readonly DirectoryChange[];
+    }>('a pause', {
+      crossings,
+      changes: this.directory.takeChanges(),
+    });
     all.forEach((received, shard) => {
       this.directory.receiveChanges(received.changes);
       if (shard !== index) this.network.receiveCrossings(shard, received.crossings[index] ?? []);

@@ -1,4 +1,5 @@
-// Runs one job on full kernels in virtual time, through the public API. Only items and the network take time.
+// Runs one job on full kernels in virtual time, through the public API. Only items and the network
+// take time.
 import { startKernel } from '../../kernel/kernel.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
@@ -44,14 +45,19 @@ class Cluster {
   readonly #senders: { readonly uplink: SharedUplink; readonly control: TrafficMeter }[] = [];
 
   constructor(private readonly scenario: ScalingScenario) {
-    this.#network = new ScaleNetwork(this.clock, seededRandom(`${scenario.seed} network`), new TrafficMeter(), {
-      delayMs: 0.45 * roundTripMs,
-      jitterMs: 0.1 * roundTripMs,
-      lossShare: 0,
-      retransmitMs: 200,
-      noticeMs: 3_000,
-      frames: this.#frames,
-    });
+    this.#network = new ScaleNetwork(
+      this.clock,
+      seededRandom(`${scenario.seed} network`),
+      new TrafficMeter(),
+      {
+        delayMs: 0.45 * roundTripMs,
+        jitterMs: 0.1 * roundTripMs,
+        lossShare: 0,
+        retransmitMs: 200,
+        noticeMs: 3_000,
+        frames: this.#frames,
+      },
+    );
     this.#directory = new ScaleDirectory(this.clock, seededRandom(`${scenario.seed} directory`), {
       groupPeersMax: scenario.groupSize,
       delayMs: roundTripMs / 2,
@@ -59,9 +65,14 @@ class Cluster {
     });
   }
 
-  /** The uplink delays only data channels. This includes control messages, to show that they would fit too. */
+  /**
+   * The uplink delays only data channels. This includes control messages, to show that they would
+   * fit too.
+   */
   get bytesSentMax(): number {
-    return Math.max(...this.#senders.map(({ uplink, control }) => uplink.sentBytes + control.bytes));
+    return Math.max(
+      ...this.#senders.map(({ uplink, control }) => uplink.sentBytes + control.bytes),
+    );
   }
 
   async open(donating: boolean) {
@@ -86,7 +97,8 @@ class Cluster {
         return { ms: 1_000 * this.scenario.itemSeconds, value: 3 * index };
       }),
       machine: { cores: 2, memoryMiB: 16_384, visible: () => true, watch: () => () => undefined },
-      report: (level, message, detail) => void (level === 'bug' && this.bugs.push(`${message}: ${String(detail)}`)),
+      report: (level, message, detail) =>
+        void (level === 'bug' && this.bugs.push(`${message}: ${String(detail)}`)),
     };
     const binding: Binding = {
       name: this.#frames.name,
@@ -96,8 +108,20 @@ class Cluster {
       },
       decode: (bytes) => this.#frames.decode(bytes),
     };
-    const kernel = unwrap(await startKernel(platform, { bootDocument: scaleBootDocument, network: networkName, bindings: [binding] }));
-    unwrap(await kernel.bus.ask(resourcesContract, 'limits', 'update', { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }));
+    const kernel = unwrap(
+      await startKernel(platform, {
+        bootDocument: scaleBootDocument,
+        network: networkName,
+        bindings: [binding],
+      }),
+    );
+    unwrap(
+      await kernel.bus.ask(resourcesContract, 'limits', 'update', {
+        cores: 1,
+        idleAfterSeconds: 0,
+        whenBusy: 'ignore',
+      }),
+    );
     unwrap(await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
     const crash = () => {
       clock.alive = false;
@@ -119,7 +143,11 @@ export async function simulateScaling(
   const submitter = await clock.finish(cluster.open(false));
   const lull = lullOf(cluster, submitter);
   const tabs: (typeof submitter)[] = [];
-  for (let n = 1; n <= donors; n++) clock.after((n * joinWithinMs) / donors, () => void cluster.open(true).then((tab) => tabs.push(tab)));
+  for (let n = 1; n <= donors; n++)
+    clock.after(
+      (n * joinWithinMs) / donors,
+      () => void cluster.open(true).then((tab) => tabs.push(tab)),
+    );
   await clock.advance(settleMs);
 
   const draw = new SeededRng(`${seed} churn`);
@@ -134,21 +162,37 @@ export async function simulateScaling(
   const elapsed = () => (clock.now() - submittedAt) / 1_000;
   const limits = { itemMs: Math.max(60_000, 2_000 * itemSeconds) };
   const job = await clock.finish(
-    lull.submit({ name: 'triple', code: 'export default (n) => 3 * n', inputs: { range: [0, items] }, limits }),
+    lull.submit({
+      name: 'triple',
+      code: 'export default (n) => 3 * n',
+      inputs: { range: [0, items] },
+      limits,
+    }),
   );
   clock.setBarrier(progressEveryMs, () =>
-    log(`${elapsed().toFixed(0)} s: ${job.progress.committed} of ${items} items, ${cluster.runs} runs, ${cluster.startsMs.length} donors`),
+    log(
+      `${elapsed().toFixed(0)} s: ${job.progress.committed} of ${items} items, ${cluster.runs} runs, ${cluster.startsMs.length} donors`,
+    ),
   );
   const state = await clock.finish(job.done, deadlineMsOf(scenario));
   if (state !== 'done') throw new Error(`The job ended as ${state}: ${job.reason}`);
   const seconds = elapsed();
   const runsPerItem = cluster.runs / items;
-  const { events } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0]!;
-  log(`Done after ${seconds} s. The busiest tab sent ${((8e-6 * cluster.bytesSentMax) / seconds).toFixed(2)} Mbit/s on average.`);
+  const { events } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}))
+    .body.jobs[0]!;
+  log(
+    `Done after ${seconds} s. The busiest tab sent ${((8e-6 * cluster.bytesSentMax) / seconds).toFixed(2)} Mbit/s on average.`,
+  );
 
   const values = await clock.finish(job.values(), deadlineMsOf(scenario));
-  if (values.length !== items || values.some((value, index) => value !== 3 * index)) throw new Error('The job returned wrong results.');
+  if (values.length !== items || values.some((value, index) => value !== 3 * index))
+    throw new Error('The job returned wrong results.');
   if (cluster.bugs.length > 0) throw new Error(`A kernel reported a bug: ${cluster.bugs[0]}`);
   log(`All ${items} results are correct. Reading them took ${(elapsed() - seconds).toFixed(1)} s.`);
-  return { seconds, runsPerItem, rampUpSeconds: rampUpSecondsOf(scenario, cluster.startsMs, submittedAt), rootEvents: events };
+  return {
+    seconds,
+    runsPerItem,
+    rampUpSeconds: rampUpSecondsOf(scenario, cluster.startsMs, submittedAt),
+    rootEvents: events,
+  };
 }

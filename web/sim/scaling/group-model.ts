@@ -1,15 +1,36 @@
-// A model of groups, for networks that are too large to simulate. A group is a pool of workers that talks to the coordinator as
-// services/shards/job-session.ts does. There are no faults, and neither links nor the coordinator's processor are limited.
+// A model of groups, for networks that are too large to simulate. A group is a pool of workers that
+// talks to the coordinator as services/shards/job-session.ts does. There are no faults, and neither
+// links nor the coordinator's processor are limited.
 import type { EventId } from '../../kernel/lib/ids.ts';
-import { countItems, intersect, subtract, takeFirst, union, type RangeList } from '../../kernel/lib/collections/range-list.ts';
+import {
+  countItems,
+  intersect,
+  subtract,
+  takeFirst,
+  union,
+  type RangeList,
+} from '../../kernel/lib/collections/range-list.ts';
 import { observeMs } from '../../kernel/services/shards/job-demand.ts';
 import { needsShard } from '../../kernel/services/shards/planner.ts';
 import { busyTickMs } from '../../kernel/services/shards/service.ts';
-import { censusEveryMs, flushAfterMs, heartbeatMsMin, heartbeatMsPerGroup, stallMs } from '../../kernel/services/shards/job-session.ts';
+import {
+  censusEveryMs,
+  flushAfterMs,
+  heartbeatMsMin,
+  heartbeatMsPerGroup,
+  stallMs,
+} from '../../kernel/services/shards/job-session.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { WheelClock } from '../scale/wheel-clock.ts';
 import { ModelCoordinator, type GroupState } from './model-coordinator.ts';
-import { deadlineMsOf, itemsOf, rampUpSecondsOf, roundTripMs, type ScalingMeasurement, type ScalingScenario } from './scenario.ts';
+import {
+  deadlineMsOf,
+  itemsOf,
+  rampUpSecondsOf,
+  roundTripMs,
+  type ScalingMeasurement,
+  type ScalingScenario,
+} from './scenario.ts';
 
 // Estimated from runs with full kernels.
 const discoveryMs = [1_500, 3_500] as const;
@@ -61,14 +82,24 @@ class ModelGroup {
     for (const shard of shards) this.#deliverIfDue(shard);
     const pending = shards.reduce((sum, shard) => sum + countItems(shard.pending), 0);
     const wantsMore = needsShard(pending, this.workers, this.#knownItemMs);
-    if (now >= this.#heartbeatAt || (wantsMore && !this.#wantedMore && this.#heartbeatAt !== Infinity)) void this.#heartbeat(wantsMore);
+    if (
+      now >= this.#heartbeatAt ||
+      (wantsMore && !this.#wantedMore && this.#heartbeatAt !== Infinity)
+    )
+      void this.#heartbeat(wantsMore);
     this.clock.after(busyTickMs, () => this.tick());
   }
 
   #startParts(): void {
     for (const shard of this.#shards.values())
-      while (this.#busy < this.workers && shard.unstarted.length > 0 && this.clock.now() >= shard.readyAt) {
-        const items = Math.ceil(Math.min(partMs / this.itemMs, countItems(shard.pending) / this.workers));
+      while (
+        this.#busy < this.workers &&
+        shard.unstarted.length > 0 &&
+        this.clock.now() >= shard.readyAt
+      ) {
+        const items = Math.ceil(
+          Math.min(partMs / this.itemMs, countItems(shard.pending) / this.workers),
+        );
         this.#run(shard, takeFirst(shard.unstarted, items));
       }
   }
@@ -116,17 +147,23 @@ class ModelGroup {
     }
     for (const [lease, shard] of this.#shards) {
       const granted = grant.shards.get(lease) ?? [];
-      shard.open = intersect(shard.open, union([...granted, ...subtract(shard.open, shard.pending)]));
+      shard.open = intersect(
+        shard.open,
+        union([...granted, ...subtract(shard.open, shard.pending)]),
+      );
       shard.pending = intersect(shard.pending, granted);
       shard.unstarted = intersect(shard.unstarted, granted);
       if (shard.open.length === 0 && granted.length === 0) this.#shards.delete(lease);
     }
     this.#knownItemMs = grant.itemMs;
-    this.#heartbeatAt = this.clock.now() + Math.max(heartbeatMsMin, grant.activeGroups * heartbeatMsPerGroup);
+    this.#heartbeatAt =
+      this.clock.now() + Math.max(heartbeatMsMin, grant.activeGroups * heartbeatMsPerGroup);
   }
 
   #deliverIfDue(shard: Shard): void {
-    const isRipe = this.clock.now() - shard.firstResultAt >= (this.#knownItemMs === null ? stallMs / 4 : flushAfterMs);
+    const isRipe =
+      this.clock.now() - shard.firstResultAt >=
+      (this.#knownItemMs === null ? stallMs / 4 : flushAfterMs);
     if (shard.isDelivering || (shard.pending.length > 0 && !isRipe)) return;
     const decided = subtract(shard.open, shard.pending);
     if (decided.length === 0) return;
@@ -134,7 +171,8 @@ class ModelGroup {
     this.clock.after(deliveryMs, () => {
       this.home.record(this.#account, decided, this.itemMs);
       shard.open = subtract(shard.open, decided);
-      shard.firstResultAt = countItems(shard.open) > countItems(shard.pending) ? this.clock.now() : Infinity;
+      shard.firstResultAt =
+        countItems(shard.open) > countItems(shard.pending) ? this.clock.now() : Infinity;
       shard.isDelivering = false;
     });
   }
@@ -155,11 +193,21 @@ export async function modelScaling(scenario: ScalingScenario): Promise<ScalingMe
   const groups: ModelGroup[] = [];
   // The submitter takes a place in the first group, which needs no tracker to find the job.
   for (let first = -1; first < donors; first += groupSize) {
-    const group = new ModelGroup(clock, home, Math.min(donors, first + groupSize) - Math.max(0, first), 1_000 * itemSeconds);
+    const group = new ModelGroup(
+      clock,
+      home,
+      Math.min(donors, first + groupSize) - Math.max(0, first),
+      1_000 * itemSeconds,
+    );
     groups.push(group);
     clock.after(first < 0 ? 0 : observeMs + draw.int(...discoveryMs), () => group.tick());
   }
-  await clock.until(() => home.undecided.length === 0, deadlineMsOf(scenario), 'the end of the job', 100);
+  await clock.until(
+    () => home.undecided.length === 0,
+    deadlineMsOf(scenario),
+    'the end of the job',
+    100,
+  );
   const startsMs = groups.flatMap((group) => group.startsMs).toSorted((a, b) => a - b);
   return {
     seconds: (clock.now() - submittedAt) / 1_000,

@@ -23,7 +23,10 @@ const plotFile = new URL('../../../docs/images/scaling.svg', import.meta.url);
 const print = (line: string) => void process.stdout.write(`${line}\n`);
 const keyOf = ({ method, donors, itemSeconds, idealSeconds, churn }: ScalingFigure) =>
   [method, donors, itemSeconds, idealSeconds, churn].join();
-const readFigures = () => (readFileSync(figuresFile, 'utf8').match(/.+/g) ?? []).map((line) => JSON.parse(line) as ScalingFigure);
+const readFigures = () =>
+  (readFileSync(figuresFile, 'utf8').match(/.+/g) ?? []).map(
+    (line) => JSON.parse(line) as ScalingFigure,
+  );
 
 function parseOptions() {
   const flag = { type: 'boolean', default: false } as const;
@@ -42,9 +45,11 @@ function parseOptions() {
       },
     });
     for (const name of ['donors', 'item', 'ideal'] as const)
-      if (!(Number(values[name]) > 0 && Number.isFinite(Number(values[name])))) throw new Error(`--${name} must be a positive number.`);
+      if (!(Number(values[name]) > 0 && Number.isFinite(Number(values[name]))))
+        throw new Error(`--${name} must be a positive number.`);
     if (!Number.isInteger(Number(values.donors))) throw new Error('--donors must be an integer.');
-    if (values.model && values.churn) throw new Error('The model has no faults. Use --churn without --model.');
+    if (values.model && values.churn)
+      throw new Error('The model has no faults. Use --churn without --model.');
     return values;
   } catch (error) {
     process.stderr.write(`${(error as Error).message}\n\n${usage}\n`);
@@ -56,11 +61,22 @@ const options = parseOptions();
 if (options.help) print(usage);
 else if (!options.plot) {
   const { churn, seed } = options;
-  const [donors, itemSeconds, idealSeconds] = [Number(options.donors), Number(options.item), Number(options.ideal)];
+  const [donors, itemSeconds, idealSeconds] = [
+    Number(options.donors),
+    Number(options.item),
+    Number(options.ideal),
+  ];
   const scenario = { donors, itemSeconds, idealSeconds, churn, groupSize: groupPeersMax, seed };
-  const measured = await (options.model ? modelScaling(scenario) : simulateScaling(scenario, print));
-  const figure: ScalingFigure = { method: options.model ? 'modelled' : 'simulated', ...scenario, ...measured };
-  const rampUp = figure.rampUpSeconds === null ? 'never' : `after ${figure.rampUpSeconds.toFixed(1)} s`;
+  const measured = await (options.model
+    ? modelScaling(scenario)
+    : simulateScaling(scenario, print));
+  const figure: ScalingFigure = {
+    method: options.model ? 'modelled' : 'simulated',
+    ...scenario,
+    ...measured,
+  };
+  const rampUp =
+    figure.rampUpSeconds === null ? 'never' : `after ${figure.rampUpSeconds.toFixed(1)} s`;
   print(
     `${donors} donors${churn ? ', a third replaced' : ''}, items of ${itemSeconds} s, ${figure.method}: ${figure.seconds.toFixed(1)} s, ` +
       `speed-up ${speedUpOf(figure).toFixed(1)}, efficiency ${efficiencyOf(figure).toFixed(3)}, ${figure.runsPerItem.toFixed(3)} runs per item, ` +

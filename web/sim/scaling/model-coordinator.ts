@@ -1,6 +1,11 @@
 // The coordinator in the model of groups. It feeds the real planner with the data from heartbeats.
 import { eventId, type EventId } from '../../kernel/lib/ids.ts';
-import { countItems, intersect, subtract, type RangeList } from '../../kernel/lib/collections/range-list.ts';
+import {
+  countItems,
+  intersect,
+  subtract,
+  type RangeList,
+} from '../../kernel/lib/collections/range-list.ts';
 import { eventsPerIdentityMax } from '../../kernel/limits.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { ShardReport } from '../../kernel/protocol/contracts/shards.ts';
@@ -73,7 +78,8 @@ export class ModelCoordinator {
   }
 
   heartbeat(account: GroupState, reports: readonly ShardReport[], wantsMore: boolean) {
-    for (const report of reports) account.leases.find(({ lease }) => lease === report.lease)?.update(report);
+    for (const report of reports)
+      account.leases.find(({ lease }) => lease === report.lease)?.update(report);
     const others = this.#accounts.filter((other) => other !== account && other.leases.length > 0);
     if (wantsMore && account.leases.length < shardsPerGroupMax) this.#lease(account, others);
     return {
@@ -89,7 +95,10 @@ export class ModelCoordinator {
     this.#deliveredAt = this.clock.now();
     account.deliveredItems += countItems(ranges);
     this.undecided = subtract(this.undecided, ranges);
-    this.#close(ranges, ({ open }) => open[0]![0] < ranges.at(-1)![1] && ranges[0]![0] < open.at(-1)![1]);
+    this.#close(
+      ranges,
+      ({ open }) => open[0]![0] < ranges.at(-1)![1] && ranges[0]![0] < open.at(-1)![1],
+    );
   }
 
   #lease(account: GroupState, others: readonly GroupState[]): void {
@@ -106,7 +115,9 @@ export class ModelCoordinator {
     };
     const plan = planShard(job, account);
     if (plan === undefined) return;
-    account.leases.push(new Lease(this.clock, eventId(String(this.events++).padStart(64, '0')), plan.ranges));
+    account.leases.push(
+      new Lease(this.clock, eventId(String(this.events++).padStart(64, '0')), plan.ranges),
+    );
     this.#free = subtract(this.#free, plan.ranges);
     if (plan.stolenFrom === undefined) return;
     this.events++;

@@ -3,18 +3,28 @@ import { simulateScaling } from './full-simulation.ts';
 import { modelScaling } from './group-model.ts';
 import { efficiencyOf, type ScalingScenario } from './scenario.ts';
 
-const base: ScalingScenario = { donors: 10_000, itemSeconds: 30, idealSeconds: 600, churn: false, groupSize: 24, seed: 'test' };
+const base: ScalingScenario = {
+  donors: 10_000,
+  itemSeconds: 30,
+  idealSeconds: 600,
+  churn: false,
+  groupSize: 24,
+  seed: 'test',
+};
 
 test.each([
   { donors: 10_000, itemSeconds: 30 },
   { donors: 1_000, itemSeconds: 1 },
-])('the planner keeps $donors modelled donors busy with items of $itemSeconds s', async (changes) => {
-  const scenario = { ...base, ...changes };
-  const measured = await modelScaling(scenario);
-  expect(efficiencyOf({ ...scenario, ...measured })).toBeGreaterThan(0.9);
-  expect(measured.runsPerItem).toBeLessThan(1.03);
-  expect(measured.rootEvents).toBeLessThan(3 * scenario.donors);
-});
+])(
+  'the planner keeps $donors modelled donors busy with items of $itemSeconds s',
+  async (changes) => {
+    const scenario = { ...base, ...changes };
+    const measured = await modelScaling(scenario);
+    expect(efficiencyOf({ ...scenario, ...measured })).toBeGreaterThan(0.9);
+    expect(measured.runsPerItem).toBeLessThan(1.03);
+    expect(measured.rootEvents).toBeLessThan(3 * scenario.donors);
+  },
+);
 
 test('the model is no faster than whole kernels, within 2 %, and at most 10 % slower', async () => {
   const scenario = { ...base, donors: 15, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };

@@ -1,4 +1,5 @@
-// The inputs and measurements of the scaling benchmark, for both full kernels and the model of groups.
+// The inputs and measurements of the scaling benchmark, for both full kernels and the model of
+// groups.
 export const roundTripMs = 80;
 export const uplinkBytesPerMs = 1_250;
 
@@ -27,15 +28,23 @@ export interface ScalingFigure extends ScalingScenario, ScalingMeasurement {
   readonly method: 'simulated' | 'modelled';
 }
 
-export const itemsOf = ({ donors, idealSeconds, itemSeconds }: ScalingScenario): number => Math.ceil((donors * idealSeconds) / itemSeconds);
-export const speedUpOf = (figure: ScalingScenario & ScalingMeasurement): number => (itemsOf(figure) * figure.itemSeconds) / figure.seconds;
-export const efficiencyOf = (figure: ScalingScenario & ScalingMeasurement): number => speedUpOf(figure) / figure.donors;
+export const itemsOf = ({ donors, idealSeconds, itemSeconds }: ScalingScenario): number =>
+  Math.ceil((donors * idealSeconds) / itemSeconds);
+export const speedUpOf = (figure: ScalingScenario & ScalingMeasurement): number =>
+  (itemsOf(figure) * figure.itemSeconds) / figure.seconds;
+export const efficiencyOf = (figure: ScalingScenario & ScalingMeasurement): number =>
+  speedUpOf(figure) / figure.donors;
 
 /** A job that takes longer than this counts as hung. */
-export const deadlineMsOf = ({ idealSeconds, itemSeconds }: ScalingScenario): number => 5_000 * (idealSeconds + itemSeconds) + 120_000;
+export const deadlineMsOf = ({ idealSeconds, itemSeconds }: ScalingScenario): number =>
+  5_000 * (idealSeconds + itemSeconds) + 120_000;
 
 /** `startsMs`: when each donor started its first item, in ascending order. */
-export function rampUpSecondsOf({ donors }: ScalingScenario, startsMs: readonly number[], submittedAt: number): number | null {
+export function rampUpSecondsOf(
+  { donors }: ScalingScenario,
+  startsMs: readonly number[],
+  submittedAt: number,
+): number | null {
   const at = startsMs[Math.ceil(0.9 * donors) - 1];
   return at === undefined ? null : (at - submittedAt) / 1_000;
 }

@@ -33,7 +33,9 @@ export class FaultInjector {
       }
       case 'twin':
         void world.openSecondTab(tab!);
-        world.later(fault.ms, () => (fault.takesOver && !this.#ended ? void world.takeOver(tab!) : world.closeSecondTab(tab!)));
+        world.later(fault.ms, () =>
+          fault.takesOver && !this.#ended ? void world.takeOver(tab!) : world.closeSecondTab(tab!),
+        );
         return;
       case 'lost':
         world.crash(tab!);
@@ -44,8 +46,15 @@ export class FaultInjector {
         world.later(fault.ms, () => this.#thaw(tab!));
         return;
       case 'nap': {
-        const owners = world.live.filter(({ process }) => process!.owns() > 0 && !process!.clock.frozen);
-        if (owners.length > 0) this.inject({ kind: 'freeze', tab: owners[fault.which % owners.length]!.number, ms: fault.ms });
+        const owners = world.live.filter(
+          ({ process }) => process!.owns() > 0 && !process!.clock.frozen,
+        );
+        if (owners.length > 0)
+          this.inject({
+            kind: 'freeze',
+            tab: owners[fault.which % owners.length]!.number,
+            ms: fault.ms,
+          });
         return;
       }
       case 'forget': {
@@ -115,13 +124,20 @@ export class FaultInjector {
       case 'slow': {
         const untilMs = world.clock.now() + fault.ms;
         for (const number of fault.tabs)
-          this.#stall(world.tabs[number]!, untilMs, fault.stallMsMax, new SeededRng(`${world.seed} stalls ${number}`));
-        for (const { tab: number, atMs, openMs } of fault.reloads) world.later(atMs, () => this.#reload(world.tabs[number]!, openMs));
+          this.#stall(
+            world.tabs[number]!,
+            untilMs,
+            fault.stallMsMax,
+            new SeededRng(`${world.seed} stalls ${number}`),
+          );
+        for (const { tab: number, atMs, openMs } of fault.reloads)
+          world.later(atMs, () => this.#reload(world.tabs[number]!, openMs));
         return;
       }
       case 'pause': {
         const job = this.jobs[fault.job]!;
-        const set = (paused: boolean) => void updateJobSettings(this.#submitterOf(job), job, { paused });
+        const set = (paused: boolean) =>
+          void updateJobSettings(this.#submitterOf(job), job, { paused });
         set(true);
         world.later(fault.ms, () => set(false));
         return;
@@ -163,7 +179,8 @@ export class FaultInjector {
       }
     }
     await Promise.all(world.tabs.map((tab) => world.openLate(tab)));
-    // A tab may still be shutting down, or may have failed to start because its store refused writes.
+    // A tab may still be shutting down, or may have failed to start because its store refused
+    // writes.
     for (const tab of world.tabs) {
       while (!tab.lost && (tab.process === undefined || tab.process.leaving)) {
         await world.start(tab);
@@ -173,7 +190,13 @@ export class FaultInjector {
     await Promise.all(world.tabs.map((tab) => world.consent(tab, tab.plan.donates)));
     // Resume paused jobs, and repeat cancels that a crashing tab may have lost.
     await Promise.all(
-      jobs.map((job) => updateJobSettings(this.#submitterOf(job), job, job.cancelAsked ? { cancelled: true } : { paused: false })),
+      jobs.map((job) =>
+        updateJobSettings(
+          this.#submitterOf(job),
+          job,
+          job.cancelAsked ? { cancelled: true } : { paused: false },
+        ),
+      ),
     );
   }
 
@@ -226,7 +249,8 @@ export class FaultInjector {
     world.network.partition(leftPeers, rightPeers);
     world.later(ms / flaps, () => {
       for (const a of leftPeers) for (const b of rightPeers) world.network.heal(a, b);
-      if (flaps > 1) world.later(ms / flaps, () => this.#partition(left, (ms / flaps) * (flaps - 1), flaps - 1));
+      if (flaps > 1)
+        world.later(ms / flaps, () => this.#partition(left, (ms / flaps) * (flaps - 1), flaps - 1));
     });
   }
 }

@@ -1,4 +1,5 @@
-// Scripts the inputs, durations and results of simulated items, independent of where and when they run.
+// Scripts the inputs, durations and results of simulated items, independent of where and when they
+// run.
 import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import type { SandboxSpan } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { chainResultOf, type Chain, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
@@ -13,19 +14,28 @@ export const expectedValueOf = (job: Pick<SimJob, 'number' | 'plan'>, index: num
 const chainOf = ({ number, plan }: Pick<SimJob, 'number' | 'plan'>, index: number): Chain => {
   const steps = 20;
   const longMs = plan.stoppable ? stoppableItemMs : longItemMs;
-  return { steps, stepMs: (index === 0 ? longMs : plan.itemMs) / steps, seed: number * 10_000 + index };
+  return {
+    steps,
+    stepMs: (index === 0 ? longMs : plan.itemMs) / steps,
+    seed: number * 10_000 + index,
+  };
 };
 const messageOf = (index: number) => `item ${index} throws`;
 
 /** The number of items at submission, before any append. */
-export const initialItemsOf = ({ items, appends }: JobPlan) => items - appends.reduce((sum, more) => sum + more, 0);
+export const initialItemsOf = ({ items, appends }: JobPlan) =>
+  items - appends.reduce((sum, more) => sum + more, 0);
 
-/** The job's input object. Each item holds the job number, its own index in two bytes, and random bytes. */
+/**
+ * The job's input object. Each item holds the job number, its own index in two bytes, and random
+ * bytes.
+ */
 export function sourceBytes(seed: string, job: number, plan: JobPlan): Uint8Array {
   const itemBytes = plan.source?.itemBytes ?? sourceItemBytesMin;
   const items = initialItemsOf(plan);
   const bytes = seededRandom(`${seed} source ${job}`).bytes(items * itemBytes);
-  for (let index = 0; index < items; index++) bytes.set([job, index >> 8, index & 255], index * itemBytes);
+  for (let index = 0; index < items; index++)
+    bytes.set([job, index >> 8, index & 255], index * itemBytes);
   return bytes;
 }
 
@@ -42,7 +52,13 @@ export function itemScriptOf(
     if (job === undefined) return { ms: 1, value: null };
     const { plan, source } = job;
     const itemBytes = plan.source?.itemBytes ?? 0;
-    if (bytes !== undefined && !equalBytes(bytes, source?.subarray(index * itemBytes, (index + 1) * itemBytes) ?? new Uint8Array(0)))
+    if (
+      bytes !== undefined &&
+      !equalBytes(
+        bytes,
+        source?.subarray(index * itemBytes, (index + 1) * itemBytes) ?? new Uint8Array(0),
+      )
+    )
       return { ms: 1, value: 'not its own bytes' };
     if (plan.hangs.has(index)) return 'hang';
     const ms = plan.itemMs * (0.5 + ((index * 7) % 11) / 10);
@@ -50,7 +66,10 @@ export function itemScriptOf(
     // An adaptive job lets some lies through by design.
     const redundancy = plan.shardable?.redundancy ?? 1;
     const lies = tab === liar && redundancy !== 1 && redundancy !== 'adaptive';
-    if (lies || (plan.flaky && (plan.flaky.unsteady.has(index) || random.fraction() < plan.flaky.share))) {
+    if (
+      lies ||
+      (plan.flaky && (plan.flaky.unsteady.has(index) || random.fraction() < plan.flaky.share))
+    ) {
       onWrong?.(job, index, tab);
       return { ms, value: lies ? 'a lie' : random.fraction() };
     }

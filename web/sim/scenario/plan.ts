@@ -1,13 +1,25 @@
-// Generates the plan of a run from its seed: tabs, jobs, and every fault with its time. Each kind of fault is enabled per seed, so some runs have a single kind and others many at once.
+// Generates the plan of a run from its seed: tabs, jobs, and every fault with its time. Each kind
+// of fault is enabled per seed, so some runs have a single kind and others many at once.
 import { SeededRng } from '../seeded-rng.ts';
 
 export type SimFault =
-  /** `backMs` null: restarts only after the faults end, or never if `lost`. `polite`: a graceful shutdown. */
-  | { readonly kind: 'crash'; readonly tab: number; readonly polite: boolean; readonly backMs: number | null }
+  /**
+   * `backMs` null: restarts only after the faults end, or never if `lost`. `polite`: a graceful
+   * shutdown.
+   */
+  | {
+      readonly kind: 'crash';
+      readonly tab: number;
+      readonly polite: boolean;
+      readonly backMs: number | null;
+    }
   | { readonly kind: 'lost'; readonly tab: number }
   | { readonly kind: 'freeze'; readonly tab: number; readonly ms: number }
   | { readonly kind: 'throttle'; readonly tab: number; readonly ms: number }
-  /** A current owner of a part freezes until its lease may have expired, then continues as if it still owned it. */
+  /**
+   * A current owner of a part freezes until its lease may have expired, then continues as if it
+   * still owned it.
+   */
   | { readonly kind: 'nap'; readonly which: number; readonly ms: number }
   /** A majority of one record's holders crash, and restart without their records. */
   | { readonly kind: 'forget'; readonly which: number; readonly ms: number }
@@ -15,8 +27,19 @@ export type SimFault =
   | { readonly kind: 'flip'; readonly tab: number; readonly which: number }
   /** The wall clock jumps. */
   | { readonly kind: 'jump'; readonly tab: number; readonly ms: number }
-  | { readonly kind: 'cut'; readonly tab: number; readonly other: number; readonly oneWay: boolean; readonly ms: number }
-  | { readonly kind: 'partition'; readonly left: readonly number[]; readonly flaps: number; readonly ms: number }
+  | {
+      readonly kind: 'cut';
+      readonly tab: number;
+      readonly other: number;
+      readonly oneWay: boolean;
+      readonly ms: number;
+    }
+  | {
+      readonly kind: 'partition';
+      readonly left: readonly number[];
+      readonly flaps: number;
+      readonly ms: number;
+    }
   | { readonly kind: 'mute'; readonly tab: number; readonly other: number; readonly ms: number }
   | { readonly kind: 'directory'; readonly forget: boolean; readonly ms: number }
   | { readonly kind: 'refuse'; readonly tab: number; readonly share: number; readonly ms: number }
@@ -26,18 +49,36 @@ export type SimFault =
   | { readonly kind: 'sandbox'; readonly tab: number }
   /** Some of the tab's messages have a flipped bit. */
   | { readonly kind: 'junk'; readonly tab: number; readonly ms: number }
-  /** The tab takes leases that it does not use, and releases and ends other tabs' parts with fake tokens. */
+  /**
+   * The tab takes leases that it does not use, and releases and ends other tabs' parts with fake
+   * tokens.
+   */
   | { readonly kind: 'hoard'; readonly tab: number; readonly ms: number }
-  /** An overloaded machine: these tabs stall repeatedly and independently, then run all overdue timers. Some reload meanwhile, and their databases open late. */
+  /**
+   * An overloaded machine: these tabs stall repeatedly and independently, then run all overdue
+   * timers. Some reload meanwhile, and their databases open late.
+   */
   | {
       readonly kind: 'slow';
       readonly tabs: readonly number[];
       readonly ms: number;
       readonly stallMsMax: number;
-      readonly reloads: readonly { readonly tab: number; readonly atMs: number; readonly openMs: number }[];
+      readonly reloads: readonly {
+        readonly tab: number;
+        readonly atMs: number;
+        readonly openMs: number;
+      }[];
     }
-  /** A second tab opens in the same browser. Later it either closes, or takes over when the first one closes. */
-  | { readonly kind: 'twin'; readonly tab: number; readonly ms: number; readonly takesOver: boolean }
+  /**
+   * A second tab opens in the same browser. Later it either closes, or takes over when the first
+   * one closes.
+   */
+  | {
+      readonly kind: 'twin';
+      readonly tab: number;
+      readonly ms: number;
+      readonly takesOver: boolean;
+    }
   | { readonly kind: 'pause'; readonly job: number; readonly ms: number }
   | { readonly kind: 'cancel'; readonly job: number };
 export type SimFaultKind = SimFault['kind'];
@@ -47,7 +88,10 @@ export interface JobPlan {
   readonly submitter: number;
   /** The total, including appends. */
   readonly items: number;
-  /** The sizes of the appends made while the job runs, after which it is closed. Empty for a job that is not open. */
+  /**
+   * The sizes of the appends made while the job runs, after which it is closed. Empty for a job
+   * that is not open.
+   */
   readonly appends: readonly number[];
   readonly itemMs: number;
   readonly priority: number;
@@ -159,7 +203,14 @@ const occurrencesMax: Record<DrawnKind, number> = {
   pause: 1,
   cancel: 1,
 };
-const enabledShare: Partial<Record<DrawnKind, number>> = { cancel: 0.15, lost: 0.3, crash: 0.6, forget: 0.1, junk: 0.15, hoard: 0.1 };
+const enabledShare: Partial<Record<DrawnKind, number>> = {
+  cancel: 0.15,
+  lost: 0.3,
+  crash: 0.6,
+  forget: 0.1,
+  junk: 0.15,
+  hoard: 0.1,
+};
 const slowShare = 0.12;
 const twinShare = 0.2;
 const sourceShare = 0.3;
@@ -174,8 +225,12 @@ const donorsMin = 4;
 
 export function simPlanOf(seed: string, peers: number): SimPlan {
   const draw = new SeededRng(`plan ${seed}`);
-  const submitters = draw.shuffled(Array.from({ length: peers }, (_, i) => i)).slice(0, draw.int(1, 3));
-  const watchers = draw.chance(0.5) ? draw.int(0, Math.max(0, Math.min(peers - donorsMin, peers >> 1))) : 0;
+  const submitters = draw
+    .shuffled(Array.from({ length: peers }, (_, i) => i))
+    .slice(0, draw.int(1, 3));
+  const watchers = draw.chance(0.5)
+    ? draw.int(0, Math.max(0, Math.min(peers - donorsMin, peers >> 1)))
+    : 0;
   const tabs = Array.from({ length: peers }, (_, i): TabPlan => ({
     startMs: draw.int(0, faultsStartMs - 1_200),
     donates: i >= watchers,
@@ -188,10 +243,16 @@ export function simPlanOf(seed: string, peers: number): SimPlan {
   const faultyMs = draw.int(2_500, 5_000);
   const calmMs = faultsStartMs + faultyMs;
   const jobs = Array.from({ length: draw.pick([1, 1, 2, 3]) }, (_, number): JobPlan => {
-    const appends = draw.chance(0.2) ? Array.from({ length: draw.int(1, 3) }, () => draw.int(1, 8)) : [];
+    const appends = draw.chance(0.2)
+      ? Array.from({ length: draw.int(1, 3) }, () => draw.int(1, 8))
+      : [];
     const items = appends.reduce((sum, more) => sum + more, draw.int(4, 28));
     const some = (share: number, countMax: number) =>
-      new Set(draw.chance(share) ? Array.from({ length: draw.int(1, countMax) }, () => draw.int(0, items - 1)) : []);
+      new Set(
+        draw.chance(share)
+          ? Array.from({ length: draw.int(1, countMax) }, () => draw.int(0, items - 1))
+          : [],
+      );
     const hangs = some(0.15, 1);
     return {
       atMs: draw.int(1_000, faultsStartMs + (faultyMs >> 2)),
@@ -218,14 +279,25 @@ export function simPlanOf(seed: string, peers: number): SimPlan {
     .flatMap((kind) =>
       Array.from(
         { length: draw.int(1, occurrencesMax[kind]) },
-        () => [draw.int(faultsStartMs, calmMs - 500), drawFault(kind, draw, peers, jobs.length, submitters)] as const,
+        () =>
+          [
+            draw.int(faultsStartMs, calmMs - 500),
+            drawFault(kind, draw, peers, jobs.length, submitters),
+          ] as const,
       ),
     )
-    .concat(overloadOf(seed, peers, calmMs), uploaderCrashesOf(seed, jobs, calmMs), secondTabsOf(seed, peers, submitters, calmMs))
+    .concat(
+      overloadOf(seed, peers, calmMs),
+      uploaderCrashesOf(seed, jobs, calmMs),
+      secondTabsOf(seed, peers, submitters, calmMs),
+    )
     .concat(interruptionsOf(seed, peers, calmMs, extensionMs))
     .toSorted(([a], [b]) => a - b);
   const kindsDrawn = new Set(faults.map(([, { kind }]) => kind));
-  const forger = draw.chance(0.3) && !kindsDrawn.has('lost') && !kindsDrawn.has('junk') ? draw.int(0, peers - 1) : null;
+  const forger =
+    draw.chance(0.3) && !kindsDrawn.has('lost') && !kindsDrawn.has('junk')
+      ? draw.int(0, peers - 1)
+      : null;
   return {
     forger: forger !== null && submitters.includes(forger) ? null : forger,
     tabs,
@@ -240,8 +312,16 @@ export function simPlanOf(seed: string, peers: number): SimPlan {
   };
 }
 
-/** While long items run, a donor stops or closes its tab every few seconds. Uses its own random stream. */
-function interruptionsOf(seed: string, peers: number, fromMs: number, ms: number): (readonly [number, SimFault])[] {
+/**
+ * While long items run, a donor stops or closes its tab every few seconds. Uses its own random
+ * stream.
+ */
+function interruptionsOf(
+  seed: string,
+  peers: number,
+  fromMs: number,
+  ms: number,
+): (readonly [number, SimFault])[] {
   const draw = new SeededRng(`interrupting ${seed}`);
   return Array.from({ length: Math.floor(ms / 3_000) }, (_, n) => {
     const tab = draw.int(0, peers - 1);
@@ -256,11 +336,23 @@ function interruptionsOf(seed: string, peers: number, fromMs: number, ms: number
 function sourceOf(seed: string, job: number, peers: number): SourcePlan | null {
   const draw = new SeededRng(`source ${seed} ${job}`);
   if (!draw.chance(sourceShare)) return null;
-  return { tab: draw.int(0, peers - 1), itemBytes: draw.pick([sourceItemBytesMin, 100, 1_500]), segments: draw.int(1, 3) };
+  return {
+    tab: draw.int(0, peers - 1),
+    itemBytes: draw.pick([sourceItemBytesMin, 100, 1_500]),
+    segments: draw.int(1, 3),
+  };
 }
 
-/** Usually the second tab is a submitter's, which collects results in both. Uses its own random stream. */
-function secondTabsOf(seed: string, peers: number, submitters: readonly number[], calmMs: number): (readonly [number, SimFault])[] {
+/**
+ * Usually the second tab is a submitter's, which collects results in both. Uses its own random
+ * stream.
+ */
+function secondTabsOf(
+  seed: string,
+  peers: number,
+  submitters: readonly number[],
+  calmMs: number,
+): (readonly [number, SimFault])[] {
   const draw = new SeededRng(`twin ${seed}`);
   if (!draw.chance(twinShare)) return [];
   return Array.from({ length: draw.int(1, 2) }, () => [
@@ -275,11 +367,20 @@ function secondTabsOf(seed: string, peers: number, submitters: readonly number[]
 }
 
 /** Some uploaders of an input object leave soon after the job is submitted. */
-function uploaderCrashesOf(seed: string, jobs: readonly JobPlan[], calmMs: number): (readonly [number, SimFault])[] {
+function uploaderCrashesOf(
+  seed: string,
+  jobs: readonly JobPlan[],
+  calmMs: number,
+): (readonly [number, SimFault])[] {
   const draw = new SeededRng(`leaving ${seed}`);
   return jobs.flatMap(({ source, atMs }): (readonly [number, SimFault])[] =>
     source !== null && draw.chance(0.5)
-      ? [[Math.min(calmMs - 500, atMs + draw.int(50, 2_000)), { kind: 'crash', tab: source.tab, polite: draw.chance(0.25), backMs: null }]]
+      ? [
+          [
+            Math.min(calmMs - 500, atMs + draw.int(50, 2_000)),
+            { kind: 'crash', tab: source.tab, polite: draw.chance(0.25), backMs: null },
+          ],
+        ]
       : [],
   );
 }
@@ -296,10 +397,18 @@ function overloadOf(seed: string, peers: number, calmMs: number): (readonly [num
     .shuffled([...tabs])
     .slice(0, draw.int(0, 3))
     .map((tab) => ({ tab, atMs: draw.int(0, ms), openMs: draw.int(0, 8_000) }));
-  return [[atMs, { kind: 'slow', tabs, ms, stallMsMax: draw.pick([1_000, 3_000, 10_000]), reloads }]];
+  return [
+    [atMs, { kind: 'slow', tabs, ms, stallMsMax: draw.pick([1_000, 3_000, 10_000]), reloads }],
+  ];
 }
 
-function drawFault(kind: DrawnKind, draw: SeededRng, peers: number, jobs: number, submitters: readonly number[]): SimFault {
+function drawFault(
+  kind: DrawnKind,
+  draw: SeededRng,
+  peers: number,
+  jobs: number,
+  submitters: readonly number[],
+): SimFault {
   const tab = draw.int(0, peers - 1);
   const other = (tab + draw.int(1, peers - 1)) % peers;
   const ms = draw.int(200, draw.chance(0.3) ? 12_000 : 3_000);
@@ -307,13 +416,20 @@ function drawFault(kind: DrawnKind, draw: SeededRng, peers: number, jobs: number
     case 'crash':
       return { kind, tab, polite: draw.chance(0.25), backMs: draw.chance(0.6) ? ms : null };
     case 'lost':
-      return { kind, tab: draw.pick(Array.from({ length: peers }, (_, i) => i).filter((i) => !submitters.includes(i))) };
+      return {
+        kind,
+        tab: draw.pick(
+          Array.from({ length: peers }, (_, i) => i).filter((i) => !submitters.includes(i)),
+        ),
+      };
     case 'cut':
       return { kind, tab, other, oneWay: draw.chance(0.5), ms };
     case 'partition':
       return {
         kind,
-        left: draw.shuffled(Array.from({ length: peers }, (_, i) => i)).slice(0, draw.int(1, peers >> 1)),
+        left: draw
+          .shuffled(Array.from({ length: peers }, (_, i) => i))
+          .slice(0, draw.int(1, peers >> 1)),
         flaps: draw.chance(0.4) ? draw.int(2, 5) : 1,
         ms,
       };
@@ -349,4 +465,6 @@ function drawFault(kind: DrawnKind, draw: SeededRng, peers: number, jobs: number
   }
 }
 
-export const faultKindsOf = (plan: SimPlan): SimFaultKind[] => [...new Set(plan.faults.map(([, { kind }]) => kind))];
+export const faultKindsOf = (plan: SimPlan): SimFaultKind[] => [
+  ...new Set(plan.faults.map(([, { kind }]) => kind)),
+];

@@ -1,11 +1,16 @@
-// A Byzantine member that follows the protocol, but flips a bit in every slice of an object or part that it serves.
+// A Byzantine member that follows the protocol, but flips a bit in every slice of an object or part
+// that it serves.
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import { WithBuffers, type Call, type Service } from '../../kernel/service.ts';
 import type { ForgeryChecker } from '../checkers/forgery-checker.ts';
 
 type UntypedHandlers = Record<string, Record<string, (request: never, call: Call) => unknown>>;
 
-export function withForgedSlices(name: string, factory: AnyServiceFactory, checker: ForgeryChecker): AnyServiceFactory {
+export function withForgedSlices(
+  name: string,
+  factory: AnyServiceFactory,
+  checker: ForgeryChecker,
+): AnyServiceFactory {
   if (name !== 'queue' && name !== 'blocks') return factory;
   return (context) => {
     const service = factory(context) as Service;
@@ -16,7 +21,10 @@ export function withForgedSlices(name: string, factory: AnyServiceFactory, check
             locks: {
               ...handlers['locks'],
               create: async (request: never, call: Call) => {
-                const response = (await handlers['locks']!['create']!(request, call)) as { granted: boolean; slice?: Uint8Array };
+                const response = (await handlers['locks']!['create']!(request, call)) as {
+                  granted: boolean;
+                  slice?: Uint8Array;
+                };
                 if (!response.granted || call.local) return response;
                 return { ...response, slice: flipBit(response.slice!) };
               },
@@ -26,7 +34,10 @@ export function withForgedSlices(name: string, factory: AnyServiceFactory, check
             slices: {
               ...handlers['slices'],
               get: async (request: never, call: Call) => {
-                const response = (await handlers['slices']!['get']!(request, call)) as WithBuffers<unknown>;
+                const response = (await handlers['slices']!['get']!(
+                  request,
+                  call,
+                )) as WithBuffers<unknown>;
                 const [bytes, ...others] = response.buffers;
                 if (call.local || bytes === undefined || bytes.length === 0) return response;
                 checker.served(call.from, (request as { hash: string }).hash);

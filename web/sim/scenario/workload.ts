@@ -1,4 +1,5 @@
-// What simulated users do: upload objects, submit jobs, collect results and change settings. Everything goes over the bus, as in the SDK. Failed requests are retried while the tab lives.
+// What simulated users do: upload objects, submit jobs, collect results and change settings.
+// Everything goes over the bus, as in the SDK. Failed requests are retried while the tab lives.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { EventId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
 import { decodeResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
@@ -19,7 +20,10 @@ const lifeMs = 3_600_000;
 const retryMs = 700;
 const collectEveryMs = 1_500;
 const appendEveryMs = 600;
-/** A hanging item is killed after this long, twice by each of three donors. No normal item takes that long. */
+/**
+ * A hanging item is killed after this long, twice by each of three donors. No normal item takes
+ * that long.
+ */
 const itemMs = 2_000;
 const spansMax = 10_000;
 const readTimeoutMs = 10_000;
@@ -45,10 +49,16 @@ export interface SimObject {
   readonly durable: boolean;
 }
 
-const sleep = (process: SimProcess, ms: number) => new Promise<void>((resolve) => process.clock.after(ms, resolve));
+const sleep = (process: SimProcess, ms: number) =>
+  new Promise<void>((resolve) => process.clock.after(ms, resolve));
 
 /** `source` is the job's input object, if any. */
-export async function submitSimJob(world: SimWorld, tab: SimTab, job: SimJob, source: SimObject | undefined): Promise<void> {
+export async function submitSimJob(
+  world: SimWorld,
+  tab: SimTab,
+  job: SimJob,
+  source: SimObject | undefined,
+): Promise<void> {
   const { process } = tab;
   if (process === undefined) return;
   const { bus, self } = process.kernel;
@@ -70,7 +80,14 @@ export async function submitSimJob(world: SimWorld, tab: SimTab, job: SimJob, so
           : job.plan.stoppable
             ? {
                 v: 2 as const,
-                shared: [{ role: 'stoppable' as const, path: 'program.wasm', object: put.value.body.id, bytes: code.length }],
+                shared: [
+                  {
+                    role: 'stoppable' as const,
+                    path: 'program.wasm',
+                    object: put.value.body.id,
+                    bytes: code.length,
+                  },
+                ],
               }
             : { v: 2 as const, checkpoints: true as const }),
         network: self.network,
@@ -87,7 +104,12 @@ export async function submitSimJob(world: SimWorld, tab: SimTab, job: SimJob, so
         input:
           source === undefined || job.plan.source === null
             ? rangeOf(job, initialItemsOf(job.plan))
-            : { kind: 'chunks' as const, object: source.id, items: initialItemsOf(job.plan), bytes: job.plan.source.itemBytes },
+            : {
+                kind: 'chunks' as const,
+                object: source.id,
+                items: initialItemsOf(job.plan),
+                bytes: job.plan.source.itemBytes,
+              },
         ...(job.plan.appends.length > 0 ? { open: true as const } : {}),
         runtime: 'js' as const,
         redundancy: 1 as const,
@@ -100,11 +122,22 @@ export async function submitSimJob(world: SimWorld, tab: SimTab, job: SimJob, so
         manifest:
           shardable === undefined
             ? manifest
-            : { ...manifest, ...shardable, ...(shardable.v === 4 && { votes: 2 as const }), itemMs: 2 * stoppableItemMs },
+            : {
+                ...manifest,
+                ...shardable,
+                ...(shardable.v === 4 && { votes: 2 as const }),
+                itemMs: 2 * stoppableItemMs,
+              },
       });
       if (created.ok && created.value.body.acknowledged > 0) {
         const id = created.value.body.job;
-        const submitted = await bus.ask(schedulerContract, 'jobs', 'submit', { job: id }, { timeoutMs: 30_000 });
+        const submitted = await bus.ask(
+          schedulerContract,
+          'jobs',
+          'submit',
+          { job: id },
+          { timeoutMs: 30_000 },
+        );
         if (submitted.ok) {
           job.id = id;
           world.note(`job ${job.number} is ${id}`);
@@ -116,10 +149,21 @@ export async function submitSimJob(world: SimWorld, tab: SimTab, job: SimJob, so
   }
 }
 
-const rangeOf = (job: SimJob, items: number) => ({ kind: 'range' as const, items, offset: jobOffsetOf(job.number) });
+const rangeOf = (job: SimJob, items: number) => ({
+  kind: 'range' as const,
+  items,
+  offset: jobOffsetOf(job.number),
+});
 
-/** Makes the remaining appends of an open job in order, then closes it. Runs again after each restart of the tab. */
-export async function appendRest(process: SimProcess, job: SimJob, everyMs = appendEveryMs): Promise<void> {
+/**
+ * Makes the remaining appends of an open job in order, then closes it. Runs again after each
+ * restart of the tab.
+ */
+export async function appendRest(
+  process: SimProcess,
+  job: SimJob,
+  everyMs = appendEveryMs,
+): Promise<void> {
   const { bus } = process.kernel;
   const { appends } = job.plan;
   while (!job.cancelAsked) {
@@ -133,8 +177,14 @@ export async function appendRest(process: SimProcess, job: SimJob, everyMs = app
     let at = 0;
     while (end < first && at < appends.length) end += appends[at++]!;
     const more = appends[at];
-    const change = more === undefined ? { close: { after: tail } } : { append: { after: tail, first, input: rangeOf(job, more) } };
-    await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body: { kind: 'setting', version: 1, ...change } });
+    const change =
+      more === undefined
+        ? { close: { after: tail } }
+        : { append: { after: tail, first, input: rangeOf(job, more) } };
+    await bus.ask(ledgerContract, 'events', 'create', {
+      job: job.id,
+      body: { kind: 'setting', version: 1, ...change },
+    });
   }
 }
 
@@ -143,18 +193,32 @@ async function copiesOf(bus: Bus, id: ObjectId): Promise<number> {
   return found.ok ? found.value.body.copies : 0;
 }
 
-export async function putObject(world: SimWorld, tab: SimTab, plan: PutPlan, done: (object: SimObject) => void): Promise<void> {
+export async function putObject(
+  world: SimWorld,
+  tab: SimTab,
+  plan: PutPlan,
+  done: (object: SimObject) => void,
+): Promise<void> {
   const bytes = seededRandom(`${world.seed} object ${plan.atMs} ${plan.tab}`).bytes(plan.bytes);
   const object = tab.process === undefined ? undefined : await putOnce(world, tab.process, [bytes]);
   if (object !== undefined) done(object);
 }
 
-async function putOnce(world: SimWorld, process: SimProcess, segments: readonly Uint8Array[]): Promise<SimObject | undefined> {
+async function putOnce(
+  world: SimWorld,
+  process: SimProcess,
+  segments: readonly Uint8Array[],
+): Promise<SimObject | undefined> {
   const put = await process.kernel.bus.ask(
     blocksContract,
     'objects',
     'insert',
-    { name: 'object', type: '', expires: world.clock.wall() + lifeMs, segments: segments.map((_, i) => i) },
+    {
+      name: 'object',
+      type: '',
+      expires: world.clock.wall() + lifeMs,
+      segments: segments.map((_, i) => i),
+    },
     { buffers: segments, timeoutMs: readTimeoutMs },
   );
   if (!put.ok) return undefined;
@@ -163,34 +227,63 @@ async function putOnce(world: SimWorld, process: SimProcess, segments: readonly 
   return { segments, id, copies, durable: process.memory === undefined };
 }
 
-/** Uploads a job's input until a store that will survive has it, even if only the uploader's, because a job whose input is lost stalls. Returns undefined if the tab is closed. */
-export async function putSource(world: SimWorld, { plan, source: bytes }: SimJob): Promise<SimObject | undefined> {
+/**
+ * Uploads a job's input until a store that will survive has it, even if only the uploader's,
+ * because a job whose input is lost stalls. Returns undefined if the tab is closed.
+ */
+export async function putSource(
+  world: SimWorld,
+  { plan, source: bytes }: SimJob,
+): Promise<SimObject | undefined> {
   const { source } = plan;
   const process = source === null ? undefined : world.tabs[source.tab]!.process;
   if (source === null || bytes === undefined || process === undefined) return undefined;
   const segmentBytes = Math.ceil(bytes.length / source.segments);
-  const segments = Array.from({ length: source.segments }, (_, i) => bytes.slice(i * segmentBytes, (i + 1) * segmentBytes));
-  const willBeLost = world.plan.faults.some(([, fault]) => fault.kind === 'lost' && fault.tab === source.tab);
+  const segments = Array.from({ length: source.segments }, (_, i) =>
+    bytes.slice(i * segmentBytes, (i + 1) * segmentBytes),
+  );
+  const willBeLost = world.plan.faults.some(
+    ([, fault]) => fault.kind === 'lost' && fault.tab === source.tab,
+  );
   for (;;) {
     const object = await putOnce(world, process, segments);
-    if (object !== undefined && (object.copies > 0 || (object.durable && !willBeLost))) return object;
+    if (object !== undefined && (object.copies > 0 || (object.durable && !willBeLost)))
+      return object;
     await sleep(process, retryMs);
   }
 }
 
-export async function updateJobSettings(tab: SimTab, job: SimJob, setting: { paused?: boolean; cancelled?: true }): Promise<void> {
+export async function updateJobSettings(
+  tab: SimTab,
+  job: SimJob,
+  setting: { paused?: boolean; cancelled?: true },
+): Promise<void> {
   if (job.id === undefined || tab.process === undefined) return;
   if (setting.cancelled) job.cancelAsked = true;
-  await tab.process.kernel.bus.ask(ledgerContract, 'events', 'create', { job: job.id, body: { kind: 'setting', version: 1, ...setting } });
+  await tab.process.kernel.bus.ask(ledgerContract, 'events', 'create', {
+    job: job.id,
+    body: { kind: 'setting', version: 1, ...setting },
+  });
 }
 
-export async function fetchDecidedSpans(bus: Bus, job: JobId): Promise<readonly DecidedSpan[] | undefined> {
-  const reply = await bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: spansMax });
+export async function fetchDecidedSpans(
+  bus: Bus,
+  job: JobId,
+): Promise<readonly DecidedSpan[] | undefined> {
+  const reply = await bus.ask(ledgerContract, 'decisions', 'query', {
+    job,
+    from: 0,
+    max: spansMax,
+  });
   return reply.ok ? reply.value.body.spans : undefined;
 }
 
 /** Accepts newly decided results, as the job's page does, while the process lives. */
-export async function collectResults(world: SimWorld, process: SimProcess, job: SimJob): Promise<void> {
+export async function collectResults(
+  world: SimWorld,
+  process: SimProcess,
+  job: SimJob,
+): Promise<void> {
   const { bus } = process.kernel;
   for (;;) {
     await sleep(process, collectEveryMs);
@@ -200,13 +293,18 @@ export async function collectResults(world: SimWorld, process: SimProcess, job: 
     for (const span of spans ?? []) {
       checkResultUnchanged(world, job, span);
       if (span.accepted || taken.length >= acceptedSpansMax) continue;
-      if (await checkValues(world, bus, job, span)) taken.push({ range: [span.range[0], span.range[1]], event: span.event });
+      if (await checkValues(world, bus, job, span))
+        taken.push({ range: [span.range[0], span.range[1]], event: span.event });
     }
     if (taken.length === 0) continue;
-    const accepted = await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body: { kind: 'accepted', spans: taken } });
+    const accepted = await bus.ask(ledgerContract, 'events', 'create', {
+      job: job.id,
+      body: { kind: 'accepted', spans: taken },
+    });
     if (!accepted.ok) continue;
     for (const { range, event } of taken)
-      for (let index = range[0]; index < range[1]; index++) job.shown.set(index, job.shown.get(index) ?? event);
+      for (let index = range[0]; index < range[1]; index++)
+        job.shown.set(index, job.shown.get(index) ?? event);
   }
 }
 
@@ -222,12 +320,27 @@ export function checkResultUnchanged(world: SimWorld, job: SimJob, span: Decided
   }
 }
 
-/** Reads a span's result and compares each item with its script. Returns false if it is currently unreadable. */
-export async function checkValues(world: SimWorld, bus: Bus, job: SimJob, span: DecidedSpan): Promise<boolean> {
-  const reply = await bus.ask(blocksContract, 'segments', 'get', { object: span.result, segment: 0 }, { timeoutMs: readTimeoutMs });
+/**
+ * Reads a span's result and compares each item with its script. Returns false if it is currently
+ * unreadable.
+ */
+export async function checkValues(
+  world: SimWorld,
+  bus: Bus,
+  job: SimJob,
+  span: DecidedSpan,
+): Promise<boolean> {
+  const reply = await bus.ask(
+    blocksContract,
+    'segments',
+    'get',
+    { object: span.result, segment: 0 },
+    { timeoutMs: readTimeoutMs },
+  );
   if (!reply.ok) return false;
   const blob = decodeResultBlob(reply.value.buffers[reply.value.body.data] ?? new Uint8Array(0));
-  const wrong = (index: number, what: string) => world.violations.add('S1', `item ${index} of job ${job.number} ${what}`);
+  const wrong = (index: number, what: string) =>
+    world.violations.add('S1', `item ${index} of job ${job.number} ${what}`);
   for (let index = span.range[0]; index < span.range[1]; index++) {
     const at = blob === undefined ? -1 : index - blob.first;
     if (blob === undefined || at < 0 || at >= blob.values.ends.length) {
@@ -239,8 +352,11 @@ export async function checkValues(world: SimWorld, bus: Bus, job: SimJob, span: 
     if (shouldFail !== (span.outcome === 'failed') || shouldFail !== (error !== undefined))
       wrong(index, `ended as ${span.outcome} (${error?.message ?? 'a value'})`);
     else if (!shouldFail) {
-      const value = decodeValue(blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1], blob.values.ends[at]));
-      if (value !== expectedValueOf(job, index)) wrong(index, `is ${String(value)} and should be ${expectedValueOf(job, index)}`);
+      const value = decodeValue(
+        blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1], blob.values.ends[at]),
+      );
+      if (value !== expectedValueOf(job, index))
+        wrong(index, `is ${String(value)} and should be ${expectedValueOf(job, index)}`);
     }
   }
   return true;

@@ -1,4 +1,5 @@
-// A few seeds that cover the kinds of checked jobs and of outages. `npm run soak -- checked` runs many more.
+// A few seeds that cover the kinds of checked jobs and of outages. `npm run soak -- checked` runs
+// many more.
 import { expect, test } from 'vitest';
 import { checkedPlanOf } from './checked-plan.ts';
 import { runSharded } from './run.ts';

@@ -1,4 +1,5 @@
-// The invariants of sharded jobs. Results are read through the public API, which resolves bundles and has lost results recomputed.
+// The invariants of sharded jobs. Results are read through the public API, which resolves bundles
+// and has lost results recomputed.
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import type { Result } from '../../sdk/types.ts';
@@ -13,14 +14,22 @@ const retryMs = 3_000;
 const readMsMax = 240_000;
 const cleanUpMsMax = 120_000;
 
-function checkResult({ violations }: SimWorld, disputes: DisputeChecker, job: SimJob, result: Result): void {
+function checkResult(
+  { violations }: SimWorld,
+  disputes: DisputeChecker,
+  job: SimJob,
+  result: Result,
+): void {
   const { index, by } = result;
   const item = `item ${index} of job ${job.number}`;
   const { shardable } = job.plan;
   if (shardable?.v === 4 && result.checked === 'disputed' && disputes.mayFail(job, index)) return;
   const actual = 'error' in result ? result.error.message : result.value;
-  const expected = job.plan.throws.has(index) ? `item ${index} throws` : expectedValueOf(job, index);
-  if (actual !== expected) violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
+  const expected = job.plan.throws.has(index)
+    ? `item ${index} throws`
+    : expectedValueOf(job, index);
+  if (actual !== expected)
+    violations.add('S1', `${item} is "${String(actual)}" instead of "${expected}"`);
   // Not the kernel's own `quorumOf`, or a bug there would hide itself.
   const quorum = typeof shardable!.redundancy === 'number' ? shardable!.redundancy : 1;
   if (new Set(by).size < quorum) violations.add('S2', `${item} was decided by too few identities`);
@@ -48,7 +57,10 @@ export class CheckingReader {
         let next = 0;
         for await (const result of await lull.find(job.id!)) {
           if (result.index !== next && !job.cancelAsked)
-            world.violations.add('S1', `job ${job.number} yields item ${result.index} in place of ${next}`);
+            world.violations.add(
+              'S1',
+              `job ${job.number} yields item ${result.index} in place of ${next}`,
+            );
           checkResult(world, this.disputes, job, result);
           this.obstacle = `waiting for item ${++next}`;
         }
@@ -65,36 +77,70 @@ export class CheckingReader {
 }
 
 /** S3: an accepted delivery or part stays the one that decides its items. */
-export async function checkAccepted(world: SimWorld, { kernel, memory }: SimProcess, job: SimJob): Promise<void> {
+export async function checkAccepted(
+  world: SimWorld,
+  { kernel, memory }: SimProcess,
+  job: SimJob,
+): Promise<void> {
   // A tab without its database does not know what it has accepted before.
   if (job.cancelAsked || memory !== undefined) return;
-  const reply = await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job: job.id!, from: 0, max: 10_000, view: 'root' });
+  const reply = await kernel.bus.ask(ledgerContract, 'decisions', 'query', {
+    job: job.id!,
+    from: 0,
+    max: 10_000,
+    view: 'root',
+  });
   for (const span of reply.ok ? reply.value.body.spans : []) {
     checkResultUnchanged(world, job, span);
-    if (span.accepted) for (let index = span.range[0]; index < span.range[1]; index++) job.shown.set(index, span.event);
+    if (span.accepted)
+      for (let index = span.range[0]; index < span.range[1]; index++)
+        job.shown.set(index, span.event);
   }
 }
 
 /** S1, S2 and S6: each job's submitter reads all results, and then a member of every group does. */
-export async function checkReadable(world: SimWorld, disputes: DisputeChecker, jobs: readonly SimJob[]): Promise<boolean> {
+export async function checkReadable(
+  world: SimWorld,
+  disputes: DisputeChecker,
+  jobs: readonly SimJob[],
+): Promise<boolean> {
   const uncancelled = jobs.filter(({ cancelAsked }) => !cancelAsked);
   const read = (readers: readonly CheckingReader[]) => {
     const missing = async () => {
       const late = readers.find(({ obstacle }) => obstacle !== undefined);
-      return late && `tab ${late.process.number} has not read job ${late.job.number}: ${late.obstacle}`;
+      return (
+        late && `tab ${late.process.number} has not read job ${late.job.number}: ${late.obstacle}`
+      );
     };
     return expectEventually(world, readMsMax, 'all results are read', missing, 'S6');
   };
-  if (!(await read(uncancelled.map((job) => new CheckingReader(world, disputes, world.tabs[job.plan.submitter]!.process!, job)))))
+  if (
+    !(await read(
+      uncancelled.map(
+        (job) => new CheckingReader(world, disputes, world.tabs[job.plan.submitter]!.process!, job),
+      ),
+    ))
+  )
     return false;
-  const onePerGroup = new Map(world.live.map(({ process }) => [process!.kernel.self.group(), process!]));
-  return read([...onePerGroup.values()].flatMap((process) => uncancelled.map((job) => new CheckingReader(world, disputes, process, job))));
+  const onePerGroup = new Map(
+    world.live.map(({ process }) => [process!.kernel.self.group(), process!]),
+  );
+  return read(
+    [...onePerGroup.values()].flatMap((process) =>
+      uncancelled.map((job) => new CheckingReader(world, disputes, process, job)),
+    ),
+  );
 }
 
 /** S14: only the liar is caught. */
-export async function checkAccusations(world: SimWorld, jobs: readonly SimJob[], liar: number): Promise<void> {
+export async function checkAccusations(
+  world: SimWorld,
+  jobs: readonly SimJob[],
+  liar: number,
+): Promise<void> {
   for (const job of jobs.filter(({ plan }) => plan.shardable?.v === 4)) {
-    const caught = (await fetchJobSummary(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
+    const caught =
+      (await fetchJobSummary(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
     for (const { number, process } of world.live)
       if (number !== liar && caught.includes(process!.kernel.self.identity))
         world.violations.add('S14', `honest tab ${number} is caught in job ${job.number}`);
@@ -102,7 +148,9 @@ export async function checkAccusations(world: SimWorld, jobs: readonly SimJob[],
 }
 
 const hasEndedCorrectly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
-  isNondeterministic(plan) ? state === 'failed' && reason.includes('nondeterministic') : state === 'done';
+  isNondeterministic(plan)
+    ? state === 'failed' && reason.includes('nondeterministic')
+    : state === 'done';
 
 /** L: no home continues a job that has ended. S11: no shard, record or lock of the job remains. */
 export async function checkCleanUp(world: SimWorld, jobs: readonly SimJob[]): Promise<void> {
@@ -111,7 +159,8 @@ export async function checkCleanUp(world: SimWorld, jobs: readonly SimJob[]): Pr
       for (const job of jobs) {
         const summary = await fetchJobSummary(process!, job.id!);
         if (summary === undefined || summary.away || hasEndedCorrectly(job, summary)) continue;
-        if (!(job.cancelAsked && summary.state === 'cancelled')) return `job ${job.number} is ${summary.state} in tab ${number}`;
+        if (!(job.cancelAsked && summary.state === 'cancelled'))
+          return `job ${job.number} is ${summary.state} in tab ${number}`;
       }
     return undefined;
   });

@@ -1,4 +1,5 @@
-// Decides whether an item of a checked job may fail as disputed (rule 14), based on what the tabs actually computed.
+// Decides whether an item of a checked job may fail as disputed (rule 14), based on what the tabs
+// actually computed.
 import type { IdentityId, JobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
@@ -44,7 +45,9 @@ export class DisputeChecker {
   async #observe(bus: Bus, { job, body }: { job: JobId; body: EventBody }): Promise<void> {
     if (body.kind !== 'tied' || body.range[1] - body.range[0] > 1) return;
     const { members } = unwrap(await bus.ask(membershipContract, 'members', 'query', {})).body;
-    const donors = members.filter(({ status, offer }) => status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0);
+    const donors = members.filter(
+      ({ status, offer }) => status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0,
+    );
     const count = new Set<IdentityId>(donors.map(({ identity }) => identity)).size;
     const key = `${this.jobs.find(({ id }) => id === job)?.number} ${body.range[0]}`;
     this.#donorsAtTie.set(key, Math.min(count, this.#donorsAtTie.get(key) ?? Infinity));
@@ -56,6 +59,8 @@ export class DisputeChecker {
     const wrong = this.#wrong.get(key)?.size ?? 0;
     const { redundancy } = plan.shardable!;
     const quorum = typeof redundancy === 'number' ? redundancy : 2;
-    return wrong > 0 && Math.min(resultsMax, this.#donorsAtTie.get(key) ?? Infinity) - wrong < quorum;
+    return (
+      wrong > 0 && Math.min(resultsMax, this.#donorsAtTie.get(key) ?? Infinity) - wrong < quorum
+    );
   }
 }

@@ -1,4 +1,5 @@
-// Generates a plan with several groups: the faults of a single-group run spread over a longer time, plus faults that hit entire groups.
+// Generates a plan with several groups: the faults of a single-group run spread over a longer time,
+// plus faults that hit entire groups.
 import { SeededRng } from '../seeded-rng.ts';
 import { simPlanOf, type JobPlan, type SimPlan } from '../scenario/plan.ts';
 
@@ -23,9 +24,18 @@ const groupLossFromMs = 45_000;
 const calmMs = 100_000;
 
 export const kindOf = ({ saves, appends, shardable }: JobPlan): (typeof kinds)[number] =>
-  saves ? 'checkpoints' : appends.length > 0 ? 'open' : shardable?.redundancy === 2 ? 'checked' : 'plain';
+  saves
+    ? 'checkpoints'
+    : appends.length > 0
+      ? 'open'
+      : shardable?.redundancy === 2
+        ? 'checked'
+        : 'plain';
 
-export function shardedPlanOf(seed: string, shape?: readonly [groups: number, groupSize: number]): ShardedPlan {
+export function shardedPlanOf(
+  seed: string,
+  shape?: readonly [groups: number, groupSize: number],
+): ShardedPlan {
   const draw = new SeededRng(`sharded ${seed}`);
   const [groups, groupSize] =
     shape ??
@@ -40,7 +50,9 @@ export function shardedPlanOf(seed: string, shape?: readonly [groups: number, gr
     const kind = draw.pick(kinds);
     const redundancy = kind === 'checked' ? 2 : 1;
     const itemMs = draw.pick(kind === 'checkpoints' ? [15_000, 25_000] : [1_000, 5_000, 10_000]);
-    const items = Math.ceil((peers * draw.int(50_000, 90_000)) / (itemMs * redundancy * base.jobs.length));
+    const items = Math.ceil(
+      (peers * draw.int(50_000, 90_000)) / (itemMs * redundancy * base.jobs.length),
+    );
     return {
       ...job,
       atMs: submitAtMs,
@@ -57,14 +69,31 @@ export function shardedPlanOf(seed: string, shape?: readonly [groups: number, gr
   const groupFaults: [number, GroupFault][] = [];
   const losesGroup = draw.chance(0.5);
   if (losesGroup)
-    groupFaults.push([draw.int(groupLossFromMs, 80_000), { kind: 'group lost', tab: draw.chance(0.5) ? jobs[0]!.submitter : anyTab() }]);
+    groupFaults.push([
+      draw.int(groupLossFromMs, 80_000),
+      { kind: 'group lost', tab: draw.chance(0.5) ? jobs[0]!.submitter : anyTab() },
+    ]);
   // Data is safe from a group's loss only if it could be copied to another group before.
   const cutFromMs = groupFaults[0]?.[0] ?? faultsFromMs;
   if (draw.chance(0.6))
-    groupFaults.push([cutFromMs + draw.int(1, 19_000), { kind: 'groups cut', tabs: [anyTab(), anyTab()], ms: draw.int(10_000, 80_000) }]);
+    groupFaults.push([
+      cutFromMs + draw.int(1, 19_000),
+      { kind: 'groups cut', tabs: [anyTab(), anyTab()], ms: draw.int(10_000, 80_000) },
+    ]);
   const faults = base.faults
     .filter(([, { kind }]) => !(losesGroup && kind === 'lost'))
     .map(([, fault]) => [draw.int(faultsFromMs, calmMs - 15_000), fault] as const);
   const tabs = base.tabs.map((tab, number) => ({ ...tab, donates: tab.donates || number > 0 }));
-  return { ...base, tabs, groupSize, forger: null, puts: [], jobs, faults, groupFaults, liar: anyTab(), calmMs };
+  return {
+    ...base,
+    tabs,
+    groupSize,
+    forger: null,
+    puts: [],
+    jobs,
+    faults,
+    groupFaults,
+    liar: anyTab(),
+    calmMs,
+  };
 }

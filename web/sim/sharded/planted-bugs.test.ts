@@ -18,11 +18,21 @@ afterEach(() => void vi.restoreAllMocks());
 /** Two groups, one job, and no faults. */
 function smallPlan(groupSize: number, job: Partial<JobPlan> = {}): ShardedPlan {
   const base = shardedPlanOf('plants');
-  const plain = { submitter: 0, items: 24, itemMs: 4_000, appends: [], throws: new Set<number>(), source: null, saves: false };
+  const plain = {
+    submitter: 0,
+    items: 24,
+    itemMs: 4_000,
+    appends: [],
+    throws: new Set<number>(),
+    source: null,
+    saves: false,
+  };
   return {
     ...base,
     groupSize,
-    tabs: base.tabs.slice(0, 2 * groupSize).map((tab, number) => ({ ...tab, startMs: 200 * number, cores: 1, donates: true })),
+    tabs: base.tabs
+      .slice(0, 2 * groupSize)
+      .map((tab, number) => ({ ...tab, startMs: 200 * number, cores: 1, donates: true })),
     jobs: [{ ...base.jobs[0]!, ...plain, shardable: { v: 3, redundancy: 1 }, ...job }],
     faults: [],
     groupFaults: [],
@@ -34,24 +44,35 @@ function smallPlan(groupSize: number, job: Partial<JobPlan> = {}): ShardedPlan {
 const plans = {
   plain: smallPlan(2),
   checked: smallPlan(3, { shardable: { v: 3, redundancy: 2 } }),
-  // Items with checkpoints are never repeated speculatively, so only the expiry of their lease frees them.
-  groupLost: { ...smallPlan(2, { saves: true, items: 6, itemMs: 25_000 }), groupFaults: [[20_000, { kind: 'group lost', tab: 2 }]] },
+  // Items with checkpoints are never repeated speculatively, so only the expiry of their lease
+  // frees them.
+  groupLost: {
+    ...smallPlan(2, { saves: true, items: 6, itemMs: 25_000 }),
+    groupFaults: [[20_000, { kind: 'group lost', tab: 2 }]],
+  },
 } satisfies Record<string, ShardedPlan>;
 
 async function violated(plan: ShardedPlan, plant: PlantedBug = {}): Promise<string[]> {
   return (await runSharded('plants', { plant }, plan)).violations.map(({ invariant }) => invariant);
 }
 
-test.each(Object.entries(plans))('without a bug, the plan %s violates nothing', async (_name, plan) => {
-  expect((await runSharded('plants', {}, plan)).violations).toEqual([]);
-});
+test.each(Object.entries(plans))(
+  'without a bug, the plan %s violates nothing',
+  async (_name, plan) => {
+    expect((await runSharded('plants', {}, plan)).violations).toEqual([]);
+  },
+);
 
 test("all parts of a delivery resolve to its first part's result", async () => {
   const plant = patchHandler('ledger', 'decisions', 'query', (before) => async (request, call) => {
     const reply: { spans: DecidedSpan[] } = await before(request, call);
     const firstOf = (span: DecidedSpan) =>
-      reply.spans.find(({ shard }) => shard !== undefined && shard.event === span.shard?.event) ?? span;
-    return { ...reply, spans: reply.spans.map((span) => ({ ...span, result: firstOf(span).result })) };
+      reply.spans.find(({ shard }) => shard !== undefined && shard.event === span.shard?.event) ??
+      span;
+    return {
+      ...reply,
+      spans: reply.spans.map((span) => ({ ...span, result: firstOf(span).result })),
+    };
   });
   expect(await violated(plans.plain, plant)).toContain('S1');
 });
@@ -74,7 +95,8 @@ test('a delivery is recorded under the wrong lease', async () => {
     'shards',
     'deliveries',
     'insert',
-    (before) => (request, call) => before({ ...request, delivery: { ...request.delivery, lease } }, call),
+    (before) => (request, call) =>
+      before({ ...request, delivery: { ...request.delivery, lease } }, call),
   );
   expect(await violated(plans.plain, plant)).toContain('S6');
 });
@@ -91,7 +113,8 @@ test('shards are never closed', async () => {
     'ledger',
     'shards',
     'update',
-    (before) => (request, call) => before({ ...request, shards: request.shards.filter(isOpen) }, call),
+    (before) => (request, call) =>
+      before({ ...request, shards: request.shards.filter(isOpen) }, call),
   );
   expect(await violated(plans.plain, plant)).toContain('S11');
 });

@@ -1,4 +1,5 @@
-// A few seeds that cover every kind of job and of group fault. `npm run soak -- sharded` runs many more.
+// A few seeds that cover every kind of job and of group fault. `npm run soak -- sharded` runs many
+// more.
 import { expect, test } from 'vitest';
 import { runSharded } from './run.ts';
 

@@ -1,4 +1,5 @@
-// Counts the seeds needed to catch a planted bug: to find a violation in a seed that passes without it.
+// Counts the seeds needed to catch a planted bug: to find a violation in a seed that passes without
+// it.
 import { runSimulation } from '../run-simulation.ts';
 import type { PlantedBug } from '../world/world.ts';
 
@@ -17,19 +18,32 @@ const baselines = new Map<string, Promise<boolean>>();
 
 function passesWithoutBug(seed: string, peers: number): Promise<boolean> {
   const key = `${seed} ${peers}`;
-  const cached = baselines.get(key) ?? runSimulation(seed, { peers }).then(({ violations }) => violations.length === 0);
+  const cached =
+    baselines.get(key) ??
+    runSimulation(seed, { peers }).then(({ violations }) => violations.length === 0);
   baselines.set(key, cached);
   return cached;
 }
 
 /** Returns undefined if `seedsMax` seeds did not expose the bug. */
-export async function findPlantedBug(plant: PlantedBug, peers: number, seedsMax: number): Promise<BugDetection | undefined> {
-  const order = [bestSeed, ...Array.from({ length: seedsMax }, (_, i) => i).filter((i) => i !== bestSeed)].slice(0, seedsMax);
+export async function findPlantedBug(
+  plant: PlantedBug,
+  peers: number,
+  seedsMax: number,
+): Promise<BugDetection | undefined> {
+  const order = [
+    bestSeed,
+    ...Array.from({ length: seedsMax }, (_, i) => i).filter((i) => i !== bestSeed),
+  ].slice(0, seedsMax);
   for (const [i, number] of order.entries()) {
     const seed = `plant ${number}`;
     const { violations } = await runSimulation(seed, { peers, plant });
     if (violations.length === 0 || !(await passesWithoutBug(seed, peers))) continue;
-    return { seeds: i + 1, seed, invariants: [...new Set(violations.map(({ invariant }) => invariant))] };
+    return {
+      seeds: i + 1,
+      seed,
+      invariants: [...new Set(violations.map(({ invariant }) => invariant))],
+    };
   }
   return undefined;
 }

@@ -1,4 +1,5 @@
-// Bugs injected from outside the kernel, to prove that the checkers catch them. Each changes one service or port of every tab, as a programming mistake would.
+// Bugs injected from outside the kernel, to prove that the checkers catch them. Each changes one
+// service or port of every tab, as a programming mistake would.
 import { success } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
@@ -11,7 +12,9 @@ type UntypedHandlers = Record<string, Record<string, Handler>>;
 // oxlint-disable-next-line typescript/no-explicit-any -- stands for the requests and responses of every contract
 type Any = any;
 
-/** Replaces the handler for `resource` and `verb` in the service `name`. `before` is the original. */
+/**
+ * Replaces the handler for `resource` and `verb` in the service `name`. `before` is the original.
+ */
 export function patchHandler(
   name: string,
   resource: string,
@@ -43,18 +46,31 @@ export function patchHandler(
 /** Intercepts the outgoing requests of the service `name`. */
 export function patchRequests(
   name: string,
-  change: (ask: (...args: Any[]) => Promise<Any>, context: ServiceContext<Any>) => (...args: Any[]) => Promise<Any>,
+  change: (
+    ask: (...args: Any[]) => Promise<Any>,
+    context: ServiceContext<Any>,
+  ) => (...args: Any[]) => Promise<Any>,
 ): PlantedBug {
   return {
     service: (service, factory): AnyServiceFactory =>
       service !== name
         ? factory
-        : (context) => factory({ ...context, ask: change(context.ask as (...args: Any[]) => Promise<Any>, context) as typeof context.ask }),
+        : (context) =>
+            factory({
+              ...context,
+              ask: change(
+                context.ask as (...args: Any[]) => Promise<Any>,
+                context,
+              ) as typeof context.ask,
+            }),
   };
 }
 
 /** Drops the publications of the service `name` that `passes` rejects. */
-function filterPublications(name: string, passes: (publication: string, body: Any) => boolean): PlantedBug {
+function filterPublications(
+  name: string,
+  passes: (publication: string, body: Any) => boolean,
+): PlantedBug {
   return {
     service: (service, factory): AnyServiceFactory =>
       service !== name
@@ -63,7 +79,8 @@ function filterPublications(name: string, passes: (publication: string, body: An
             factory({
               ...context,
               publish: (publication: string, body: Any) => {
-                if (passes(publication, body)) (context.publish as (...args: Any[]) => void)(publication, body);
+                if (passes(publication, body))
+                  (context.publish as (...args: Any[]) => void)(publication, body);
               },
             } as typeof context),
   };
@@ -99,10 +116,17 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
     return Promise.resolve(success(undefined));
   }),
   'a lock is not kept': patchWrites(
-    (write) => (ops) => (ops.every((op) => op.table === 'locks' && !('delete' in op)) ? Promise.resolve(success(undefined)) : write(ops)),
+    (write) => (ops) =>
+      ops.every((op) => op.table === 'locks' && !('delete' in op))
+        ? Promise.resolve(success(undefined))
+        : write(ops),
   ),
-  'a holder forgets to delete locks': patchWrites((write) => (ops) => write(ops.filter((op) => op.table !== 'locks' || !('delete' in op)))),
-  'events are acknowledged and not kept': patchWrites((write) => (ops) => write(ops.filter((op) => op.table !== 'events'))),
+  'a holder forgets to delete locks': patchWrites(
+    (write) => (ops) => write(ops.filter((op) => op.table !== 'locks' || !('delete' in op))),
+  ),
+  'events are acknowledged and not kept': patchWrites(
+    (write) => (ops) => write(ops.filter((op) => op.table !== 'events')),
+  ),
   'a majority less one is enough': patchRequests('queue', (ask, { self }) => {
     const own = new Map<string, number>();
     return async (contract, resource, verb, request, options) => {
@@ -112,7 +136,10 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       if (reply.value.body.granted) own.set(id, 1);
       else if (own.delete(id) && reply.value.body.owner !== self.peer) {
         // Treat one refusal as a grant.
-        return success({ body: { granted: true, fence: 1, leaseMs: 10_000, slice: new Uint8Array(0) }, buffers: [] });
+        return success({
+          body: { granted: true, fence: 1, leaseMs: 10_000, slice: new Uint8Array(0) },
+          buffers: [],
+        });
       }
       return reply;
     };
@@ -129,46 +156,86 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       return { granted: true, fence: fence + 1, leaseMs: 10_000, slice: new Uint8Array(0) };
     };
   }),
-  'a fencing number is given twice': patchHandler('queue', 'locks', 'create', (before) => async (request, call) => {
-    const response = await before(request, call);
-    return response.granted && response.fence > 1 ? { ...response, fence: response.fence - 1 } : response;
-  }),
-  'a superseded owner may renew': patchHandler('queue', 'locks', 'update', (before) => async (request, call) => {
-    await before(request, call);
-    return { renewed: request.locks.map(({ record }: { record: string }) => record) };
-  }),
-  'a superseded owner may release': patchHandler('queue', 'locks', 'delete', (before, { storage }) => async (request, call) => {
-    for (const { record } of request.locks) {
-      const lock = await storage.get('locks', record);
-      const stored = lock.ok ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined) : undefined;
-      if (stored !== undefined && stored.owner !== null)
-        await before({ locks: [{ record, fence: stored.fence }] }, { ...call, from: stored.owner });
-    }
-    return {};
-  }),
-  'a superseded owner may end': patchHandler('queue', 'records', 'delete', (before, { storage }) => async (request, call) => {
-    const lock = await storage.get('locks', request.record);
-    const stored = lock.ok ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined) : undefined;
-    return stored === undefined || stored.owner === null
-      ? before(request, call)
-      : before({ record: request.record, fence: stored.fence }, { ...call, from: stored.owner });
-  }),
-  'stewards append nothing again': patchRequests('scheduler', (ask) => async (contract, resource, verb, request, options) => {
-    if (contract.name !== 'queue' || `${resource} ${verb}` !== 'records create') return ask(contract, resource, verb, request, options);
-    const items = request.ranges.map(([first]: [number, number]) => `${request.job} ${first}`);
-    if (items.some((item: string) => everAppended.has(item)))
-      return success({ body: { lineage: 'none', acknowledged: 0, holders: [] }, buffers: [] });
-    const reply = await ask(contract, resource, verb, request, options);
-    if (reply.ok) for (const item of items) everAppended.add(item);
-    return reply;
-  }),
+  'a fencing number is given twice': patchHandler(
+    'queue',
+    'locks',
+    'create',
+    (before) => async (request, call) => {
+      const response = await before(request, call);
+      return response.granted && response.fence > 1
+        ? { ...response, fence: response.fence - 1 }
+        : response;
+    },
+  ),
+  'a superseded owner may renew': patchHandler(
+    'queue',
+    'locks',
+    'update',
+    (before) => async (request, call) => {
+      await before(request, call);
+      return { renewed: request.locks.map(({ record }: { record: string }) => record) };
+    },
+  ),
+  'a superseded owner may release': patchHandler(
+    'queue',
+    'locks',
+    'delete',
+    (before, { storage }) =>
+      async (request, call) => {
+        for (const { record } of request.locks) {
+          const lock = await storage.get('locks', record);
+          const stored = lock.ok
+            ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined)
+            : undefined;
+          if (stored !== undefined && stored.owner !== null)
+            await before(
+              { locks: [{ record, fence: stored.fence }] },
+              { ...call, from: stored.owner },
+            );
+        }
+        return {};
+      },
+  ),
+  'a superseded owner may end': patchHandler(
+    'queue',
+    'records',
+    'delete',
+    (before, { storage }) =>
+      async (request, call) => {
+        const lock = await storage.get('locks', request.record);
+        const stored = lock.ok
+          ? (lock.value as { fence: number; owner: Call['from'] | null } | undefined)
+          : undefined;
+        return stored === undefined || stored.owner === null
+          ? before(request, call)
+          : before(
+              { record: request.record, fence: stored.fence },
+              { ...call, from: stored.owner },
+            );
+      },
+  ),
+  'stewards append nothing again': patchRequests(
+    'scheduler',
+    (ask) => async (contract, resource, verb, request, options) => {
+      if (contract.name !== 'queue' || `${resource} ${verb}` !== 'records create')
+        return ask(contract, resource, verb, request, options);
+      const items = request.ranges.map(([first]: [number, number]) => `${request.job} ${first}`);
+      if (items.some((item: string) => everAppended.has(item)))
+        return success({ body: { lineage: 'none', acknowledged: 0, holders: [] }, buffers: [] });
+      const reply = await ask(contract, resource, verb, request, options);
+      if (reply.ok) for (const item of items) everAppended.add(item);
+      return reply;
+    },
+  ),
   'an append is acknowledged before it is kept': patchHandler(
     'queue',
     'records',
     'insert',
     (before, { draw }) =>
       (request, call) =>
-        draw.chance(0.5) ? { kept: request.functions.length, refused: 0, why: '' } : before(request, call),
+        draw.chance(0.5)
+          ? { kept: request.functions.length, refused: 0, why: '' }
+          : before(request, call),
   ),
   'what is decided first here wins': patchHandler('ledger', 'decisions', 'query', (before) => {
     const first = new Map<string, unknown>();
@@ -177,34 +244,53 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       return {
         spans: response.spans.map(
           (span: { range: [number, number] }) =>
-            first.get(`${request.job} ${span.range.join()}`) ?? (first.set(`${request.job} ${span.range.join()}`, span), span),
+            first.get(`${request.job} ${span.range.join()}`) ??
+            (first.set(`${request.job} ${span.range.join()}`, span), span),
         ),
       };
     };
   }),
-  'acceptances are not passed on': patchHandler('ledger', 'events', 'insert', (before) => (request, call) => {
-    const events = request.events.filter(
-      ({ bytes }: { bytes: Uint8Array }) => !new TextDecoder('latin1').decode(bytes).includes('accepted'),
-    );
-    return before({ ...request, events }, call);
-  }),
-  'a slice is not compared with its hash': patchHandler('blocks', 'segments', 'get', (before, { draw }) => async (request, call) => {
-    const response = await before(request, call);
-    const [bytes] = response.buffers as Uint8Array[];
-    if (bytes === undefined || bytes.length < 30 || !draw.chance(0.05)) return response;
-    bytes[bytes.length - 1]! ^= 1;
-    return response;
-  }),
+  'acceptances are not passed on': patchHandler(
+    'ledger',
+    'events',
+    'insert',
+    (before) => (request, call) => {
+      const events = request.events.filter(
+        ({ bytes }: { bytes: Uint8Array }) =>
+          !new TextDecoder('latin1').decode(bytes).includes('accepted'),
+      );
+      return before({ ...request, events }, call);
+    },
+  ),
+  'a slice is not compared with its hash': patchHandler(
+    'blocks',
+    'segments',
+    'get',
+    (before, { draw }) =>
+      async (request, call) => {
+        const response = await before(request, call);
+        const [bytes] = response.buffers as Uint8Array[];
+        if (bytes === undefined || bytes.length < 30 || !draw.chance(0.05)) return response;
+        bytes[bytes.length - 1]! ^= 1;
+        return response;
+      },
+  ),
   'another segment is given for the one asked for': patchHandler(
     'blocks',
     'segments',
     'get',
-    (before) => (request, call) => before({ ...request, segment: Math.max(0, request.segment - 1) }, call),
+    (before) => (request, call) =>
+      before({ ...request, segment: Math.max(0, request.segment - 1) }, call),
   ),
-  'a handler throws on what it does not expect': patchHandler('queue', 'hints', 'update', (before) => (request, call) => {
-    if (request.released.length > 0) throw new TypeError('released is not a function');
-    return before(request, call);
-  }),
+  'a handler throws on what it does not expect': patchHandler(
+    'queue',
+    'hints',
+    'update',
+    (before) => (request, call) => {
+      if (request.released.length > 0) throw new TypeError('released is not a function');
+      return before(request, call);
+    },
+  ),
   'a slice of an object is acknowledged before it is kept': patchHandler(
     'blocks',
     'slices',
@@ -213,39 +299,78 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
       (request, call) =>
         draw.chance(0.7) ? {} : before(request, call),
   ),
-  'a checkpoint is acknowledged before it is kept': patchHandler('queue', 'checkpoints', 'insert', () => () => ({})),
-  'an item goes on from what another one saved': patchHandler('queue', 'checkpoints', 'lookup', (before) => async (request, call) => {
-    const { checkpoints, ends } = await before(request, call);
-    return {
-      ends,
-      checkpoints: checkpoints.map((one: { object: string }) => {
-        everSaved.add(one.object);
-        return { ...one, object: [...everSaved].find((object) => object !== one.object) ?? one.object };
-      }),
-    };
-  }),
-  'of what has changed only the latest is named': patchRequests('scheduler', (ask) => (contract, resource, verb, request, options) => {
-    const { before: _, ...alone } = request;
-    return ask(contract, resource, verb, `${resource} ${verb}` === 'checkpoints create' ? alone : request, options);
-  }),
-  'a giver counts more time for itself than others do': patchRequests('usage', (ask, { self }) => async (contract, resource, ...rest) => {
-    const reply = await ask(contract, resource, ...rest);
-    if (resource === 'events' && reply.ok) for (const part of reply.value.body.parts) if (part.by === self.identity) part.tookMs += 5;
-    return reply;
-  }),
-  'a receipt is counted twice': patchRequests('usage', (ask) => async (contract, resource, ...rest) => {
-    const reply = await ask(contract, resource, ...rest);
-    if (resource === 'decisions' && reply.ok) reply.value.body.spans.push(...reply.value.body.spans.slice(-1));
-    return reply;
-  }),
-  'who forges a slice of a part is not named': filterPublications('queue', (publication) => publication !== 'forgeries'),
+  'a checkpoint is acknowledged before it is kept': patchHandler(
+    'queue',
+    'checkpoints',
+    'insert',
+    () => () => ({}),
+  ),
+  'an item goes on from what another one saved': patchHandler(
+    'queue',
+    'checkpoints',
+    'lookup',
+    (before) => async (request, call) => {
+      const { checkpoints, ends } = await before(request, call);
+      return {
+        ends,
+        checkpoints: checkpoints.map((one: { object: string }) => {
+          everSaved.add(one.object);
+          return {
+            ...one,
+            object: [...everSaved].find((object) => object !== one.object) ?? one.object,
+          };
+        }),
+      };
+    },
+  ),
+  'of what has changed only the latest is named': patchRequests(
+    'scheduler',
+    (ask) => (contract, resource, verb, request, options) => {
+      const { before: _, ...alone } = request;
+      return ask(
+        contract,
+        resource,
+        verb,
+        `${resource} ${verb}` === 'checkpoints create' ? alone : request,
+        options,
+      );
+    },
+  ),
+  'a giver counts more time for itself than others do': patchRequests(
+    'usage',
+    (ask, { self }) =>
+      async (contract, resource, ...rest) => {
+        const reply = await ask(contract, resource, ...rest);
+        if (resource === 'events' && reply.ok)
+          for (const part of reply.value.body.parts)
+            if (part.by === self.identity) part.tookMs += 5;
+        return reply;
+      },
+  ),
+  'a receipt is counted twice': patchRequests(
+    'usage',
+    (ask) =>
+      async (contract, resource, ...rest) => {
+        const reply = await ask(contract, resource, ...rest);
+        if (resource === 'decisions' && reply.ok)
+          reply.value.body.spans.push(...reply.value.body.spans.slice(-1));
+        return reply;
+      },
+  ),
+  'who forges a slice of a part is not named': filterPublications(
+    'queue',
+    (publication) => publication !== 'forgeries',
+  ),
   'who forges a slice of an object is not named': filterPublications(
     'blocks',
     (publication, body) => publication !== 'usage' || body.forgers.length === 0,
   ),
 };
 
-/** Bugs that fewer than one seed in five exposes. `npm run sim -- --plants` covers them; the tests do not. */
+/**
+ * Bugs that fewer than one seed in five exposes. `npm run sim -- --plants` covers them; the tests
+ * do not.
+ */
 export const rarePlantedBugs: ReadonlySet<string> = new Set([
   'acceptances are not passed on',
   'who forges a slice of a part is not named',

@@ -1,4 +1,5 @@
-// One tab's clock on top of the world clock, with its own origin and drift. Timers are deferred while the tab is frozen, late while it is hidden, and never fire once it is dead.
+// One tab's clock on top of the world clock, with its own origin and drift. Timers are deferred
+// while the tab is frozen, late while it is hidden, and never fire once it is dead.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 
 export interface TabClockOptions {
@@ -46,7 +47,9 @@ export class TabClock implements Clock {
   after(ms: number, run: () => void): Cancel {
     let cancelled = false;
     const late = this.#throttled && ms > 0 ? Math.ceil(ms / throttledStepMs) * throttledStepMs : ms;
-    const cancel = this.world.after(late > 0 ? late / this.options.rate + epsilonMs : 0, () => this.#fire(() => void (cancelled || run())));
+    const cancel = this.world.after(late > 0 ? late / this.options.rate + epsilonMs : 0, () =>
+      this.#fire(() => void (cancelled || run())),
+    );
     return () => {
       cancelled = true;
       cancel();

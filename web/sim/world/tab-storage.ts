@@ -1,4 +1,5 @@
-// One process's handle on a store that outlives it. Writes take time, apply in order, and fail as configured. On a crash a prefix of the pending writes is applied, and none is acknowledged.
+// One process's handle on a store that outlives it. Writes take time, apply in order, and fail as
+// configured. On a crash a prefix of the pending writes is applied, and none is acknowledged.
 import { failure, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Clock, Storage, Table, WriteOp } from '../../kernel/platform.ts';
 import type { SeededRng } from '../seeded-rng.ts';
@@ -69,7 +70,10 @@ export class TabStorage implements Storage {
       const refused = (grows && this.faults.full) || this.draw.chance(this.faults.refuse);
       const pending: PendingWrite = { ops, settle: resolve, refused };
       this.#pending.push(pending);
-      this.#lastAt = Math.max(this.#lastAt, this.clock.now() + writeMsMin + this.draw.fraction() * this.faults.writeMsMax);
+      this.#lastAt = Math.max(
+        this.#lastAt,
+        this.clock.now() + writeMsMin + this.draw.fraction() * this.faults.writeMsMax,
+      );
       this.clock.after(this.#lastAt - this.clock.now(), () => this.#apply());
     });
   }

@@ -1,4 +1,5 @@
-// One tab's transport on the in-memory network. Logs every message, and can corrupt messages or mute a link (half-open).
+// One tab's transport on the in-memory network. Logs every message, and can corrupt messages or
+// mute a link (half-open).
 import { success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Channel, Link, Transport } from '../../kernel/platform.ts';
@@ -30,7 +31,10 @@ export class TabTransport implements Transport {
     return this.inner.introduces();
   }
 
-  async dialThrough(peer: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>> {
+  async dialThrough(
+    peer: PeerId,
+    carry: (offer: string) => Promise<Outcome<string>>,
+  ): Promise<Outcome<Link>> {
     const dialled = await this.inner.dialThrough(peer, carry);
     return dialled.ok ? success(this.#wrap(dialled.value)) : dialled;
   }
@@ -43,7 +47,9 @@ export class TabTransport implements Transport {
     this.inner.stop();
   }
 
-  /** Silently stops this end of the links to `peer` from sending and receiving. Returns those links. */
+  /**
+   * Silently stops this end of the links to `peer` from sending and receiving. Returns those links.
+   */
   mute(peer: PeerId): TabLink[] {
     const links = [...this.#links].filter(({ remote }) => remote === peer);
     for (const link of links) link.mute();

@@ -1,4 +1,5 @@
-// The simulated world: one clock, network and directory, and the tabs, each a full kernel on its own ports. A tab is a profile (store and identity) that may or may not have a running process.
+// The simulated world: one clock, network and directory, and the tabs, each a full kernel on its
+// own ports. A tab is a profile (store and identity) that may or may not have a running process.
 import { startKernel, type Kernel } from '../../kernel/kernel.ts';
 import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import type { PeerId, StoreId } from '../../kernel/lib/ids.ts';
@@ -120,7 +121,11 @@ export class SimWorld {
     this.network = new MemoryNetwork(
       this.clock,
       { bytes: (length) => bytes.bytes(length), fraction },
-      { delayMs: plan.delayMs, jitterMs: plan.heavy ? 100 : plan.jitterMs, noticeMs: plan.noticeMs },
+      {
+        delayMs: plan.delayMs,
+        jitterMs: plan.heavy ? 100 : plan.jitterMs,
+        noticeMs: plan.noticeMs,
+      },
     );
     this.directory = new MemoryDirectory(this.clock, seededRandom(`${seed} directory`), {
       groupPeersMax: plan.groupSize ?? Math.max(groupPeersMax, plan.tabs.length),
@@ -128,8 +133,14 @@ export class SimWorld {
     this.queueChecker = new QueueChecker(this.violations, this.#stores);
     this.ledgerChecker = new LedgerDurabilityChecker(this.violations);
     const identityOf = (tab: number) => testSigner(`${seed} ${tab}`).identity;
-    const garbled = plan.faults.flatMap(([, fault]) => (fault.kind === 'junk' ? [identityOf(fault.tab)] : []));
-    this.forgeryChecker = new ForgeryChecker(this.violations, plan.forger === null ? undefined : identityOf(plan.forger), new Set(garbled));
+    const garbled = plan.faults.flatMap(([, fault]) =>
+      fault.kind === 'junk' ? [identityOf(fault.tab)] : [],
+    );
+    this.forgeryChecker = new ForgeryChecker(
+      this.violations,
+      plan.forger === null ? undefined : identityOf(plan.forger),
+      new Set(garbled),
+    );
     this.tabs = plan.tabs.map((tab, number) => ({
       number,
       plan: tab,
@@ -154,7 +165,10 @@ export class SimWorld {
     this.clock.after(ms, run);
   }
 
-  /** Opens the tab, unless it is open. If its database takes too long (`databaseMs`), it starts without it and restarts once it opens. */
+  /**
+   * Opens the tab, unless it is open. If its database takes too long (`databaseMs`), it starts
+   * without it and restarts once it opens.
+   */
   async start(tab: SimTab, databaseMs = 0): Promise<void> {
     if (tab.process !== undefined || tab.starting || tab.lost) return;
     tab.starting = true;
@@ -169,26 +183,48 @@ export class SimWorld {
     if (tab.process === undefined) return;
     const { kernel } = tab.process;
     this.note(`tab ${tab.number} is ${kernel.self.peer}`);
-    await kernel.bus.ask(resourcesContract, 'limits', 'update', { cores: tab.plan.cores, idleAfterSeconds: 1, whenBusy: 'ignore' });
+    await kernel.bus.ask(resourcesContract, 'limits', 'update', {
+      cores: tab.plan.cores,
+      idleAfterSeconds: 1,
+      whenBusy: 'ignore',
+    });
     await this.consent(tab, tab.plan.donates);
   }
 
   /** Returns undefined if the kernel cannot start. The user would see why, and retry later. */
-  async #open(tab: SimTab, life: string, memory: Storage | undefined, profileRole: 'speaker' | 'second'): Promise<SimProcess | undefined> {
+  async #open(
+    tab: SimTab,
+    life: string,
+    memory: Storage | undefined,
+    profileRole: 'speaker' | 'second',
+  ): Promise<SimProcess | undefined> {
     const own = memory ?? tab.store;
     const draw = new SeededRng(`${life} ports`);
     const random = seededRandom(life);
-    const clock = new TabClock(this.clock, { originMs: draw.int(0, 1_000_000), wallOffMs: tab.plan.wallOffMs, rate: tab.plan.rate });
-    const storage = new TabStorage(own, clock, draw, memory === undefined ? tab.faults : noStorageFaults, {
-      writing: (ops) => this.queueChecker.deleting(own.store, ops),
-      written: (ops) => this.#written(tab, own.store, ops),
+    const clock = new TabClock(this.clock, {
+      originMs: draw.int(0, 1_000_000),
+      wallOffMs: tab.plan.wallOffMs,
+      rate: tab.plan.rate,
     });
+    const storage = new TabStorage(
+      own,
+      clock,
+      draw,
+      memory === undefined ? tab.faults : noStorageFaults,
+      {
+        writing: (ops) => this.queueChecker.deleting(own.store, ops),
+        written: (ops) => this.#written(tab, own.store, ops),
+      },
+    );
     const planted = this.options.plant?.storage?.(storage, draw) ?? storage;
     const transport = new TabTransport(
       this.network.transport(),
-      (to, message) => this.log.message(this.clock.now(), tab.number, this.#tabOf.get(to) ?? -1, message),
+      (to, message) =>
+        this.log.message(this.clock.now(), tab.number, this.#tabOf.get(to) ?? -1, message),
       (message) =>
-        tab.process?.transport === transport && tab.process.junk && draw.chance(junkShare) ? withFlippedBit(message, draw) : message,
+        tab.process?.transport === transport && tab.process.junk && draw.chance(junkShare)
+          ? withFlippedBit(message, draw)
+          : message,
     );
     let listener: Parameters<Machine['watch']>[0] | undefined;
     const living = { alive: true };
@@ -235,8 +271,11 @@ export class SimWorld {
       storeOf: (peer) => this.#storeOf.get(peer),
       forgery: this.forgeryChecker,
       plant: (name, factory) => {
-        const made = this.options.plant?.service?.(name, factory, { storage: planted, draw }) ?? factory;
-        return this.plan.forger === tab.number ? withForgedSlices(name, made, this.forgeryChecker) : made;
+        const made =
+          this.options.plant?.service?.(name, factory, { storage: planted, draw }) ?? factory;
+        return this.plan.forger === tab.number
+          ? withForgedSlices(name, made, this.forgeryChecker)
+          : made;
       },
     });
     const started = await startKernel(platform, { bootDocument, network: 'sim', catalogue });
@@ -266,14 +305,21 @@ export class SimWorld {
 
   /** Does nothing without a first tab, or if there is a second one already. */
   async openSecondTab(tab: SimTab): Promise<void> {
-    if (tab.process === undefined || tab.twin !== undefined || tab.lost || this.#openingSecondTabs.has(tab)) return;
+    if (
+      tab.process === undefined ||
+      tab.twin !== undefined ||
+      tab.lost ||
+      this.#openingSecondTabs.has(tab)
+    )
+      return;
     this.#openingSecondTabs.add(tab);
     const life = `${this.seed} tab ${tab.number} life ${this.#processes++}`;
     const twin = await this.#open(tab, life, this.#memory(life), 'second');
     // The tab or its browser was closed meanwhile.
     if (!this.#openingSecondTabs.delete(tab) && twin !== undefined) this.#end(twin);
     else tab.twin = twin;
-    if (tab.twin !== undefined) this.note(`a second tab of ${tab.number} is ${tab.twin.kernel.self.peer}`);
+    if (tab.twin !== undefined)
+      this.note(`a second tab of ${tab.number} is ${tab.twin.kernel.self.peer}`);
   }
 
   closeSecondTab(tab: SimTab): void {
@@ -289,7 +335,8 @@ export class SimWorld {
   async takeOver(tab: SimTab): Promise<void> {
     const { twin } = tab;
     const memory = twin?.memory;
-    if (twin === undefined || memory === undefined || tab.starting || tab.lost) return this.closeSecondTab(tab);
+    if (twin === undefined || memory === undefined || tab.starting || tab.lost)
+      return this.closeSecondTab(tab);
     tab.twin = undefined;
     this.crash(tab);
     this.note(`the second tab of ${tab.number} takes over`);
@@ -308,7 +355,10 @@ export class SimWorld {
     return memory;
   }
 
-  /** The database has opened for a tab that started without it (on `memory`, if given). The tab restarts, carrying over its in-memory data. */
+  /**
+   * The database has opened for a tab that started without it (on `memory`, if given). The tab
+   * restarts, carrying over its in-memory data.
+   */
   async openLate(tab: SimTab, memory = tab.process?.memory): Promise<void> {
     if (memory === undefined || tab.process?.memory !== memory || tab.process.leaving) return;
     this.note(`the database of tab ${tab.number} has opened`);
@@ -332,7 +382,8 @@ export class SimWorld {
   }
 
   #written(tab: SimTab, store: StoreId, ops: readonly WriteOp[]): void {
-    for (const op of ops) this.note(`tab ${tab.number} ${'delete' in op ? 'drops' : 'keeps'} ${op.table} ${op.key}`);
+    for (const op of ops)
+      this.note(`tab ${tab.number} ${'delete' in op ? 'drops' : 'keeps'} ${op.table} ${op.key}`);
     this.queueChecker.written(store, ops);
     this.ledgerChecker.written(store, ops);
   }
@@ -364,7 +415,11 @@ export class SimWorld {
   async wipeRecords({ number, store }: SimTab): Promise<void> {
     for (const table of ['records', 'locks'] as const) {
       const stored = await store.keys(table, '');
-      const ops = (stored.ok ? stored.value : []).map((key) => ({ table, key, delete: true as const }));
+      const ops = (stored.ok ? stored.value : []).map((key) => ({
+        table,
+        key,
+        delete: true as const,
+      }));
       this.queueChecker.deleting(store.store, ops);
       await store.write(ops);
       this.queueChecker.written(store.store, ops);
@@ -372,29 +427,45 @@ export class SimWorld {
     this.note(`tab ${number} forgets its records`);
   }
 
-  /** Flips one bit of a stored slice. Spares the last copy of a segment, whose loss no protocol could repair. */
+  /**
+   * Flips one bit of a stored slice. Spares the last copy of a segment, whose loss no protocol
+   * could repair.
+   */
   async flipStoredBit({ number, store }: SimTab, which: number): Promise<void> {
     const stored = await store.entries('slices', '');
     if (!stored.ok || stored.value.length === 0) return;
     const [key, value] = stored.value[which % stored.value.length]!;
-    if (!(value instanceof Uint8Array) || value.length === 0 || (await this.#isLastCopy(store, key, value))) return;
+    if (
+      !(value instanceof Uint8Array) ||
+      value.length === 0 ||
+      (await this.#isLastCopy(store, key, value))
+    )
+      return;
     const damaged = value.slice();
     damaged[which % damaged.length]! ^= 1 << (which % 8);
     await store.write([{ table: 'slices', key, value: damaged }]);
     this.note(`tab ${number} has a wrong bit in ${key}`);
   }
 
-  /** Whether the bytes are a complete segment that no other surviving store has. A coded slice may be lost, because the others replace it. */
+  /**
+   * Whether the bytes are a complete segment that no other surviving store has. A coded slice may
+   * be lost, because the others replace it.
+   */
   async #isLastCopy(store: Storage, key: string, bytes: Uint8Array): Promise<boolean> {
     const objects = await store.entries('objects', '');
     const hash = key.split('/')[0]!;
     const isSegment = ([, document]: readonly [string, unknown]) =>
-      document instanceof Uint8Array && (decodeWire(document) as ObjectManifest).segments.some((segment) => segment.hash === hash);
+      document instanceof Uint8Array &&
+      (decodeWire(document) as ObjectManifest).segments.some((segment) => segment.hash === hash);
     if (!objects.ok || !objects.value.some(isSegment)) return false;
-    const willBeLost = new Set(this.plan.faults.flatMap(([, fault]) => (fault.kind === 'lost' ? [fault.tab] : [])));
+    const willBeLost = new Set(
+      this.plan.faults.flatMap(([, fault]) => (fault.kind === 'lost' ? [fault.tab] : [])),
+    );
     const others = this.tabs.filter((tab) => tab.store !== store && !willBeLost.has(tab.number));
     const found = await Promise.all(others.map((tab) => tab.store.get('slices', key)));
-    return !found.some((copy) => copy.ok && copy.value instanceof Uint8Array && equalBytes(copy.value, bytes));
+    return !found.some(
+      (copy) => copy.ok && copy.value instanceof Uint8Array && equalBytes(copy.value, bytes),
+    );
   }
 
   /** Shuts down gracefully. */
@@ -408,7 +479,10 @@ export class SimWorld {
   }
 
   #shutDown({ kernel }: SimProcess): Promise<void> {
-    return Promise.race([kernel.stop(), new Promise<void>((resolve) => this.later(1_000, resolve))]);
+    return Promise.race([
+      kernel.stop(),
+      new Promise<void>((resolve) => this.later(1_000, resolve)),
+    ]);
   }
 
   /** The leader tab of the store. A tab that started without its database does not count. */

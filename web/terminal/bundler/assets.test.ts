@@ -11,7 +11,8 @@ import { bundleModule } from './bundle-module.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
-const wasmThatGives = (value: number) => assemble(`(module (func (export "get") (result i32) (i32.const ${value})))`);
+const wasmThatGives = (value: number) =>
+  assemble(`(module (func (export "get") (result i32) (i32.const ${value})))`);
 
 /** Like Emscripten's loaders, this resolves paths against the page rather than its own module. */
 const loader = `module.exports = async (locate = (name) => new URL('.', self.location.href) + name) =>
@@ -34,14 +35,22 @@ async function bundle(job: string, files: Files, shared: Files = {}) {
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), content);
   }
-  const { code, assets } = await bundleModule(join(folder, 'src/job.mjs'), job, Object.keys(shared));
+  const { code, assets } = await bundleModule(
+    join(folder, 'src/job.mjs'),
+    job,
+    Object.keys(shared),
+  );
   const contents = Object.entries(shared).map(([path, content]) => [path, Buffer.from(content)]);
   for (const [path, file] of Object.entries(assets)) contents.push([path, await readFile(file)]);
   async function run(isOldDonor = false): Promise<unknown> {
     const url = `data:text/javascript,${encodeURIComponent(code)}`;
     const worker = new Worker(inSandbox, {
       eval: true,
-      workerData: { kept: allowedGlobals, url, shared: !isOldDonor && Object.fromEntries(contents) },
+      workerData: {
+        kept: allowedGlobals,
+        url,
+        shared: !isOldDonor && Object.fromEntries(contents),
+      },
     });
     onTestFinished(async () => void (await worker.terminate()));
     return (await once(worker, 'message'))[0];
@@ -49,7 +58,10 @@ async function bundle(job: string, files: Files, shared: Files = {}) {
   return { code, paths: Object.keys(assets).toSorted(), run };
 }
 
-const onePackage = { 'node_modules/one/index.js': loader, 'node_modules/one/core.wasm': wasmThatGives(1) };
+const onePackage = {
+  'node_modules/one/index.js': loader,
+  'node_modules/one/core.wasm': wasmThatGives(1),
+};
 
 test('a package finds its WebAssembly while the job loads, even at a CDN URL; an outdated donor reports that it is too old', async () => {
   const job = `import one from 'one';
@@ -61,12 +73,21 @@ test('a package finds its WebAssembly while the job loads, even at a CDN URL; an
 });
 
 test('files with the same name do not collide, and a computed name finds none of them', async () => {
-  const files = { ...onePackage, 'node_modules/two/index.js': loader, 'node_modules/two/core.wasm': wasmThatGives(2) };
+  const files = {
+    ...onePackage,
+    'node_modules/two/index.js': loader,
+    'node_modules/two/core.wasm': wasmThatGives(2),
+  };
   const job = `import one from 'one'; import two from 'two';
     const text = async (path) => (await fetch(path)).text();
     export default async () => [await one(), await two(), await text('core.wasm'), await text('other/core' + location.hash + '.wasm').catch(String)];`;
   const { run } = await bundle(job, files, { 'core.wasm': 'shared' });
-  expect(await run()).toEqual([1, 2, 'shared', expect.stringContaining('The job has no file "other/core.wasm"')]);
+  expect(await run()).toEqual([
+    1,
+    2,
+    'shared',
+    expect.stringContaining('The job has no file "other/core.wasm"'),
+  ]);
 });
 
 test("the user's own files are found by their paths", async () => {
@@ -88,14 +109,26 @@ test("the user's own files are found by their paths", async () => {
 
 test('a job that reads its own files is sent unchanged', async () => {
   const job = "// Reads from a file.\nexport default (n, task) => task.read('core.wasm');";
-  expect(await bundle(job, { 'src/core.wasm': '' }, { 'core.wasm': '' })).toMatchObject({ code: job, paths: [] });
+  expect(await bundle(job, { 'src/core.wasm': '' }, { 'core.wasm': '' })).toMatchObject({
+    code: job,
+    paths: [],
+  });
 });
 
 test.each([
   ['Vite', `import wasm from 'db/core.wasm?url'; import script from 'db/db.worker.js?url';`],
-  ['webpack', `import wasm from 'db/core.wasm'; const script = new URL('db/db.worker.js', import.meta.url);`],
-  ['Vite, and names its own WebAssembly', `import script from 'db/db.worker.js?url'; const wasm = null;`],
-  ['a plain page', `const wasm = '../node_modules/db/core.wasm', script = '../node_modules/db/db.worker.js';`],
+  [
+    'webpack',
+    `import wasm from 'db/core.wasm'; const script = new URL('db/db.worker.js', import.meta.url);`,
+  ],
+  [
+    'Vite, and names its own WebAssembly',
+    `import script from 'db/db.worker.js?url'; const wasm = null;`,
+  ],
+  [
+    'a plain page',
+    `const wasm = '../node_modules/db/core.wasm', script = '../node_modules/db/db.worker.js';`,
+  ],
 ])("a package's Worker runs in the job's thread, if it is named as for %s", async (_, imports) => {
   const script = `if (typeof require === 'function') require('fs');
     globalThis.onmessage = async ({ data }) => {
@@ -112,15 +145,24 @@ test.each([
       worker.addEventListener('message', ({ data }) => resolve([data, 'seen' in message, 'onmessage' in globalThis]));
       worker.postMessage(message);
     });`;
-  const { run } = await bundle(job, { 'node_modules/db/db.worker.js': script, 'node_modules/db/core.wasm': wasmThatGives(7) });
+  const { run } = await bundle(job, {
+    'node_modules/db/db.worker.js': script,
+    'node_modules/db/core.wasm': wasmThatGives(7),
+  });
   expect(await run()).toEqual([7, false, false]);
 });
 
 test.each([
-  ["fetch('https://example.invalid/data.csv')", 'Jobs have no network: https://example.invalid/data.csv'],
+  [
+    "fetch('https://example.invalid/data.csv')",
+    'Jobs have no network: https://example.invalid/data.csv',
+  ],
   ["fetch('core.wasm', { method: 'PUT' })", 'PUT requests are not possible'],
   ["new XMLHttpRequest().open('GET', 'a.csv', false)", 'Jobs cannot read a.csv synchronously'],
 ])('%s fails with a clear message', async (call, message) => {
-  const { run } = await bundle(`import one from 'one'; export default async () => [await one(), await ${call}];`, onePackage);
+  const { run } = await bundle(
+    `import one from 'one'; export default async () => [await one(), await ${call}];`,
+    onePackage,
+  );
   expect(await run()).toContain(message);
 });

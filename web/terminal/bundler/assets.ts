@@ -1,7 +1,10 @@
 /// <reference types="vite/client" />
-// Finds the files that bundled code loads at run time: WebAssembly, its data, models, and Worker scripts. They are sent as shared files, and the code reads them through shims for `fetch` and similar APIs (shims/).
+// Finds the files that bundled code loads at run time: WebAssembly, its data, models, and Worker
+// scripts. They are sent as shared files, and the code reads them through shims for `fetch` and
+// similar APIs (shims/).
 //
-// The user's own files are looked up by path, and those of packages by name alone. If two files have the same path or name, the strings that refer to them are rewritten.
+// The user's own files are looked up by path, and those of packages by name alone. If two files
+// have the same path or name, the strings that refer to them are rewritten.
 import { readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
 import { compileFunction } from 'node:vm';
@@ -32,7 +35,10 @@ interface Asset {
   readonly script: string | undefined;
 }
 
-/** Bundle once with `plugin` to find the files. If `finalize` returns true, bundle again from `entryWithShims`. */
+/**
+ * Bundle once with `plugin` to find the files. If `finalize` returns true, bundle again from
+ * `entryWithShims`.
+ */
 export class AssetCollector {
   /** Keyed by file and requested path. */
   readonly #assets = new Map<string, Asset>();
@@ -49,7 +55,9 @@ export class AssetCollector {
   /** The files to share, by their paths in the job. */
   get files(): Record<string, string> {
     return Object.fromEntries(
-      [...this.#assets.values()].filter(({ script }) => script === undefined).map(({ path, file }) => [path, file]),
+      [...this.#assets.values()]
+        .filter(({ script }) => script === undefined)
+        .map(({ path, file }) => [path, file]),
     );
   }
 
@@ -57,11 +65,14 @@ export class AssetCollector {
   finalize(bundle: string): boolean {
     const code = [bundle, ...[...this.#assets.values()].map(({ script }) => script)].join('\n');
     // Tree shaking may have removed the code that named it.
-    for (const [key, { path }] of this.#assets) if (!code.includes(posix.basename(path))) this.#assets.delete(key);
+    for (const [key, { path }] of this.#assets)
+      if (!code.includes(posix.basename(path))) this.#assets.delete(key);
     const paths = Object.keys(this.files);
     const isFetched = (paths.length > 0 || this.#namesSharedFile) && /\bfetch\b/.test(code);
-    if (!this.#isExplicit && !isFetched && !paths.some((path) => path.startsWith(packageFolder))) return false;
-    // All colliding files are renamed, so that a computed name finds no file rather than the wrong one.
+    if (!this.#isExplicit && !isFetched && !paths.some((path) => path.startsWith(packageFolder)))
+      return false;
+    // All colliding files are renamed, so that a computed name finds no file rather than the wrong
+    // one.
     const all = [...this.#assets.values()].toSorted((a, b) => (a.file < b.file ? -1 : 1));
     for (const [at, asset] of all.filter((one) => this.#collides(one, all)).entries())
       asset.path = asset.path.replace(/(?=\.[^.]+$)/, `.lull${at + 1}`);
@@ -89,24 +100,38 @@ export class AssetCollector {
   }
 
   #collides({ file, path }: Asset, all: readonly Asset[]): boolean {
-    const others = [...this.shared, ...all.filter((other) => other.file !== file).map((other) => other.path)];
-    if (path.startsWith(packageFolder)) return others.some((other) => posix.basename(other) === posix.basename(path));
+    const others = [
+      ...this.shared,
+      ...all.filter((other) => other.file !== file).map((other) => other.path),
+    ];
+    if (path.startsWith(packageFolder))
+      return others.some((other) => posix.basename(other) === posix.basename(path));
     const isAtThatPath = file === join(dirname(this.entry), path);
     return this.shared.includes(path) || (others.includes(path) && !isAtThatPath);
   }
 
   /** As in Vite and webpack, importing such a file gives its URL. */
-  async #resolveImport(context: PluginContext, source: string, importer: string | undefined): Promise<string | undefined> {
+  async #resolveImport(
+    context: PluginContext,
+    source: string,
+    importer: string | undefined,
+  ): Promise<string | undefined> {
     const isUrl = source.endsWith('?url');
     if (importer === undefined || !(isUrl || isBinary(source))) return undefined;
     const found = await context.resolve(source.replace(/\?url$/, ''), importer, { skipSelf: true });
-    return found !== null && !found.id.startsWith('\0') && (isUrl || isBinary(found.id)) ? urlPrefix + found.id : found?.id;
+    return found !== null && !found.id.startsWith('\0') && (isUrl || isBinary(found.id))
+      ? urlPrefix + found.id
+      : found?.id;
   }
 
   async #load(context: PluginContext, id: string) {
     if (id === entryWithShims) {
-      const scripts = [...this.#assets.values()].filter(({ script }) => script !== undefined).map(({ file }) => scriptPrefix + file);
-      const imports = [`${shimPrefix}fetch`, ...scripts].map((one) => `import ${JSON.stringify(one)};\n`).join('');
+      const scripts = [...this.#assets.values()]
+        .filter(({ script }) => script !== undefined)
+        .map(({ file }) => scriptPrefix + file);
+      const imports = [`${shimPrefix}fetch`, ...scripts]
+        .map((one) => `import ${JSON.stringify(one)};\n`)
+        .join('');
       return `${imports}export * from ${JSON.stringify(this.entry)};\nexport { default } from ${JSON.stringify(this.entry)};`;
     }
     if (id.startsWith(shimPrefix)) {
@@ -117,7 +142,10 @@ export class AssetCollector {
       this.#isExplicit = true;
       const file = id.slice(urlPrefix.length);
       const { path } = await this.#add(context, file, packageFolder + basename(file));
-      return { code: `export default ${JSON.stringify(new URL(encodeURIComponent(posix.basename(path)), moduleUrl))};`, moduleType: 'js' };
+      return {
+        code: `export default ${JSON.stringify(new URL(encodeURIComponent(posix.basename(path)), moduleUrl))};`,
+        moduleType: 'js',
+      };
     }
     if (!id.startsWith(scriptPrefix)) return undefined;
     const file = id.slice(scriptPrefix.length);
@@ -125,14 +153,21 @@ export class AssetCollector {
     return { code: workerModule(posix.basename(path), script!), moduleType: 'js' };
   }
 
-  /** Records the files that the module's string literals refer to, and rewrites those literals to the files' names in the job. */
+  /**
+   * Records the files that the module's string literals refer to, and rewrites those literals to
+   * the files' names in the job.
+   */
   async #rewrite(context: PluginContext, code: string, module: string): Promise<string> {
     let rewritten = '';
     let done = 0;
     for (const { groups, index, 0: match } of code.matchAll(fileNames)) {
       const { lead = '', path = '' } = groups!;
       // Emscripten's data files come with WebAssembly. Others are too likely to be private.
-      if (/^(?:from|import|require)/.test(lead) || (path.endsWith('.data') && !code.includes('.wasm'))) continue;
+      if (
+        /^(?:from|import|require)/.test(lead) ||
+        (path.endsWith('.data') && !code.includes('.wasm'))
+      )
+        continue;
       const asset = await this.#resolveAsset(context, path, module, lead !== '');
       if (asset === undefined) continue;
       const end = index + match.length - 1;
@@ -142,19 +177,43 @@ export class AssetCollector {
     return rewritten + code.slice(done);
   }
 
-  /** `isUrl`: the path is in `new URL(path, import.meta.url)`, where bundlers also accept a package name. */
-  async #resolveAsset(context: PluginContext, path: string, module: string, isUrl: boolean): Promise<Asset | undefined> {
+  /**
+   * `isUrl`: the path is in `new URL(path, import.meta.url)`, where bundlers also accept a package
+   * name.
+   */
+  async #resolveAsset(
+    context: PluginContext,
+    path: string,
+    module: string,
+    isUrl: boolean,
+  ): Promise<Asset | undefined> {
     const ownPath = posix.normalize(`/${path}`).slice(1);
     const beside = join(dirname(module), path);
     const isOwn = !isInNodeModules(module);
-    if (isOwn && this.shared.includes(ownPath) && (!isUrl || beside === join(dirname(this.entry), ownPath))) {
+    if (
+      isOwn &&
+      this.shared.includes(ownPath) &&
+      (!isUrl || beside === join(dirname(this.entry), ownPath))
+    ) {
       this.#namesSharedFile = true;
       return undefined;
     }
-    const file = isUrl && !(await isFile(beside)) ? (await context.resolve(path, module))?.id.replace(urlPrefix, '') : beside;
-    if (file === undefined || !(await isFile(file)) || !(isBinary(file) || (await classicScriptIn(file)) !== undefined)) return undefined;
+    const file =
+      isUrl && !(await isFile(beside))
+        ? (await context.resolve(path, module))?.id.replace(urlPrefix, '')
+        : beside;
+    if (
+      file === undefined ||
+      !(await isFile(file)) ||
+      !(isBinary(file) || (await classicScriptIn(file)) !== undefined)
+    )
+      return undefined;
     this.#isExplicit ||= isOwn && isUrl && !isBinary(file);
-    return this.#add(context, file, isOwn && isBinary(file) && !isInNodeModules(file) ? ownPath : packageFolder + basename(file));
+    return this.#add(
+      context,
+      file,
+      isOwn && isBinary(file) && !isInNodeModules(file) ? ownPath : packageFolder + basename(file),
+    );
   }
 
   async #add(context: PluginContext, file: string, path: string): Promise<Asset> {
@@ -169,8 +228,14 @@ export class AssetCollector {
   }
 }
 
-/** Parameters shadow the globals that differ from the job's, and Node's globals, which the bundler would resolve. */
-const workerModule = (name: string, script: string) => `import { registerScript } from ${JSON.stringify(`${shimPrefix}worker`)};
+/**
+ * Parameters shadow the globals that differ from the job's, and Node's globals, which the bundler
+ * would resolve.
+ */
+const workerModule = (
+  name: string,
+  script: string,
+) => `import { registerScript } from ${JSON.stringify(`${shimPrefix}worker`)};
 registerScript(${JSON.stringify(name)}, (scope) => (function (self, globalThis, postMessage, addEventListener, close, onmessage, require, module, exports) {
 ${script}
 ;return onmessage;

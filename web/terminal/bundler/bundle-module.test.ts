@@ -10,7 +10,8 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lull-bundle-'));
   const packages: Readonly<Record<string, string>> = {
     // Like many packages, this uses a Node built-in if available, and works without it.
-    careful: 'let hash; try { hash = require("crypto"); } catch {} module.exports = (n) => (hash ? NaN : n + 1);',
+    careful:
+      'let hash; try { hash = require("crypto"); } catch {} module.exports = (n) => (hash ? NaN : n + 1);',
     pageful: 'const { drawn } = require("drawing"); exports.draw = drawn;',
     drawing: '\n\nexports.drawn = document.createElement("canvas");',
     fileful: 'const { readFileSync } = require("fs"); exports.read = readFileSync;',
@@ -41,7 +42,9 @@ async function sent(name: string, text: string) {
 
 /** Runs the bundle as the sandbox would. */
 async function defaultOf(code: string) {
-  const module = (await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(code)}`)) as {
+  const module = (await import(
+    /* @vite-ignore */ `data:text/javascript,${encodeURIComponent(code)}`
+  )) as {
     default: (item: unknown) => unknown;
   };
   return module.default;
@@ -87,9 +90,18 @@ test.each([
     'job.mjs imports "pageful", which uses "document" while loading, but jobs run in a Web Worker with no DOM, file system or network.',
   ],
   [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", which does not exist.'],
-  [`import lodash from 'lodahs';`, 'job.mjs imports "lodahs", which is not installed: run "npm install lodahs".'],
-  [`import x from 'https://esm.sh/x';`, 'job.mjs imports "https://esm.sh/x", but jobs have no network access: install it with npm.'],
-  [`import { quarter } from './lib/half.js';`, 'job.mjs:1:10: "quarter" is not exported by "lib/half.ts".'],
+  [
+    `import lodash from 'lodahs';`,
+    'job.mjs imports "lodahs", which is not installed: run "npm install lodahs".',
+  ],
+  [
+    `import x from 'https://esm.sh/x';`,
+    'job.mjs imports "https://esm.sh/x", but jobs have no network access: install it with npm.',
+  ],
+  [
+    `import { quarter } from './lib/half.js';`,
+    'job.mjs:1:10: "quarter" is not exported by "lib/half.ts".',
+  ],
 ])('%s is rejected with an error that names it', async (line, message) => {
   await expect(sent('job.mjs', `${line}\nexport default (n) => n;\n`)).rejects.toThrow(message);
 });

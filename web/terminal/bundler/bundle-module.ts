@@ -1,4 +1,5 @@
-// Bundles a job's module with all its imports, because the sandbox has no file system or network to load them from.
+// Bundles a job's module with all its imports, because the sandbox has no file system or network to
+// load them from.
 import { realpath } from 'node:fs/promises';
 import { SourceMap } from 'node:module';
 import { basename, dirname, extname, join, relative } from 'node:path';
@@ -12,7 +13,9 @@ import { ImportTracker } from './import-tracker.ts';
 
 export interface BundledModule {
   readonly code: string;
-  /** Files that the code loads at run time: their paths on disk, keyed by their paths in the job. */
+  /**
+   * Files that the code loads at run time: their paths on disk, keyed by their paths in the job.
+   */
   readonly assets: Readonly<Record<string, string>>;
   /** Maps a stack trace from the sandbox to the user's source files. */
   mapStack(stack: string): string;
@@ -25,11 +28,20 @@ const codeLocation = /\bcode:(\d+):(\d+)/g;
 const isTypeScript = (file: string) => /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
 
 /**
- * `text` is the content of `file`, and is sent unchanged if it imports nothing. `shared`: the paths of the job's shared files; absent for code that cannot read any.
+ * `text` is the content of `file`, and is sent unchanged if it imports nothing. `shared`: the paths
+ * of the job's shared files; absent for code that cannot read any.
  * @throws UsageError for an import that cannot be resolved, or cannot work in the sandbox
  */
-export async function bundleModule(file: string, text: string, shared?: readonly string[]): Promise<BundledModule> {
-  const plain = { code: text, assets: {}, mapStack: (stack: string) => stack.replaceAll(codeLocation, `${basename(file)}:$1:$2`) };
+export async function bundleModule(
+  file: string,
+  text: string,
+  shared?: readonly string[],
+): Promise<BundledModule> {
+  const plain = {
+    code: text,
+    assets: {},
+    mapStack: (stack: string) => stack.replaceAll(codeLocation, `${basename(file)}:$1:$2`),
+  };
   if (!isTypeScript(file) && !/\b(import|from|require|fetch|Worker)\b/.test(text)) return plain;
   const entry = await realpath(file);
   const folder = dirname(entry);
@@ -47,19 +59,28 @@ export async function bundleModule(file: string, text: string, shared?: readonly
   const sourceLocationOf = (line: number, column: number) => {
     const found = origins.findEntry(line - 1, column - 1);
     if (!('originalSource' in found)) return undefined;
-    return { file: join(folder, found.originalSource), line: found.originalLine + 1, column: found.originalColumn + 1 };
+    return {
+      file: join(folder, found.originalSource),
+      line: found.originalLine + 1,
+      column: found.originalColumn + 1,
+    };
   };
   if (Buffer.byteLength(code) > codeBytesMax)
     throw new UsageError(
       `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB.`,
     );
   const thrown = await trialLoad(code);
-  if (thrown !== undefined && imports.isRefusal(thrown.message)) throw new UsageError(thrown.message);
+  if (thrown !== undefined && imports.isRefusal(thrown.message))
+    throw new UsageError(thrown.message);
   // Other errors are ignored: the sandbox may behave differently from Node.
   const [, name] = /^(\w+) is not defined$/.exec(thrown?.message ?? '') ?? [];
   if (name !== undefined && !allowedGlobals.has(name)) {
-    const user = imports.describeImporter(sourceLocationOf(thrown!.line, thrown!.column)?.file ?? entry);
-    throw new UsageError(`${user} uses "${name}" while loading, but jobs run in a Web Worker with no DOM, file system or network.`);
+    const user = imports.describeImporter(
+      sourceLocationOf(thrown!.line, thrown!.column)?.file ?? entry,
+    );
+    throw new UsageError(
+      `${user} uses "${name}" while loading, but jobs run in a Web Worker with no DOM, file system or network.`,
+    );
   }
   return {
     code,
@@ -67,12 +88,19 @@ export async function bundleModule(file: string, text: string, shared?: readonly
     mapStack: (stack) =>
       stack.replaceAll(codeLocation, (before, line: string, column: string) => {
         const location = sourceLocationOf(Number(line), Number(column));
-        return location === undefined ? before : `${relative(folder, location.file)}:${location.line}:${location.column}`;
+        return location === undefined
+          ? before
+          : `${relative(folder, location.file)}:${location.line}:${location.column}`;
       }),
   };
 }
 
-async function runBundler(input: string, entry: string, text: string, plugins: readonly Plugin[]): Promise<OutputChunk> {
+async function runBundler(
+  input: string,
+  entry: string,
+  text: string,
+  plugins: readonly Plugin[],
+): Promise<OutputChunk> {
   // Loaded lazily, because most modules import nothing.
   const { rolldown } = await import('rolldown');
   try {
@@ -88,18 +116,32 @@ async function runBundler(input: string, entry: string, text: string, plugins: r
           ...(input === entryWithShims && { 'import.meta.url': JSON.stringify(moduleUrl) }),
         },
       },
-      plugins: [{ name: 'lull:entry', load: (id) => (id === entry ? text : undefined) }, ...plugins],
+      plugins: [
+        { name: 'lull:entry', load: (id) => (id === entry ? text : undefined) },
+        ...plugins,
+      ],
       onLog: () => undefined,
     });
-    const { output } = await bundle.generate({ dir: dirname(entry), format: 'es', sourcemap: 'hidden', codeSplitting: false });
+    const { output } = await bundle.generate({
+      dir: dirname(entry),
+      format: 'es',
+      sourcemap: 'hidden',
+      codeSplitting: false,
+    });
     await bundle.close();
     return output[0];
   } catch (error) {
     const [first = error] = (error as { errors?: readonly unknown[] }).errors ?? [];
-    const { message, id = entry, loc } = first as { message: string; id?: string; loc?: { line: number; column: number } };
+    const {
+      message,
+      id = entry,
+      loc,
+    } = first as { message: string; id?: string; loc?: { line: number; column: number } };
     const [firstLine] = stripVTControlCharacters(message)
       .replace(/^\[\w+\] /, '')
       .split('\n');
-    throw new UsageError(`${relative('', id)}${loc === undefined ? '' : `:${loc.line}:${loc.column + 1}`}: ${firstLine}`);
+    throw new UsageError(
+      `${relative('', id)}${loc === undefined ? '' : `:${loc.line}:${loc.column + 1}`}: ${firstLine}`,
+    );
   }
 }

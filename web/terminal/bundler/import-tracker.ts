@@ -13,7 +13,10 @@ export class ImportTracker {
 
   constructor(private readonly folder: string) {}
 
-  /** An unavailable import throws only when loaded, because many packages try Node's built-ins and work without them. */
+  /**
+   * An unavailable import throws only when loaded, because many packages try Node's built-ins and
+   * work without them.
+   */
   get plugin(): Plugin {
     const importers = this.#importers;
     const refuse = (source: string, importer: string) => stub + this.#refuse(source, importer);
@@ -22,13 +25,16 @@ export class ImportTracker {
       async resolveId(source, importer, options) {
         if (importer === undefined) return undefined;
         const found = await this.resolve(source, importer, { ...options, skipSelf: true });
-        if (found === null || found.external !== false || found.id.endsWith('.node')) return refuse(source, importer);
+        if (found === null || found.external !== false || found.id.endsWith('.node'))
+          return refuse(source, importer);
         if (!importers.has(found.id)) importers.set(found.id, { importer, source });
         return found;
       },
       // A CommonJS stub, so that any name can be imported from it.
       load: (id) =>
-        id.startsWith(stub) ? `exports.default = null; throw new Error(${JSON.stringify(id.slice(stub.length))});` : undefined,
+        id.startsWith(stub)
+          ? `exports.default = null; throw new Error(${JSON.stringify(id.slice(stub.length))});`
+          : undefined,
     };
   }
 
@@ -41,7 +47,10 @@ export class ImportTracker {
     return this.#refusals.has(message);
   }
 
-  /** The subject of an error message: the user's own file, and the package through which it imports `file`. */
+  /**
+   * The subject of an error message: the user's own file, and the package through which it imports
+   * `file`.
+   */
   describeImporter(file: string): string {
     const name = (own: string) => relative(this.folder, own);
     let by = isInNodeModules(file) ? this.#importers.get(file) : undefined;

@@ -1,4 +1,5 @@
-// Loads a module with only the sandbox's globals, so that a package that needs the DOM fails here rather than on a donor.
+// Loads a module with only the sandbox's globals, so that a package that needs the DOM fails here
+// rather than on a donor.
 import { Worker } from 'node:worker_threads';
 import { allowedGlobals } from '../../../worker/sandbox/scrub-globals.ts';
 

@@ -1,10 +1,21 @@
 // Defines `lull host`, `lull call` and `lull apps`.
-import { appSettings, restartOptions, type AppSettings, type RestartOptions } from '../../api/app-spec.ts';
+import {
+  appSettings,
+  restartOptions,
+  type AppSettings,
+  type RestartOptions,
+} from '../../api/app-spec.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
 import { credentialIn } from '../../text/app-link.ts';
-import { flagHelpOf, parseOptionFlags, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
+import {
+  flagHelpOf,
+  parseOptionFlags,
+  UsageError,
+  type CommandDefinition,
+  type Invocation,
+} from './definition.ts';
 import { siteFlags, parseSiteFlags, siteUrlOf, type SiteFlagValues } from './site-flags.ts';
 import { programFlag, sharedFlag } from './submit.ts';
 
@@ -50,14 +61,21 @@ export interface AppsCommand extends SiteFlagValues {
 export type AppCommand = HostCommand | CallCommand | AppsCommand;
 
 /** A link also selects the site, unless --url is given. */
-function parseAppReference(app: string, invocation: Invocation): SiteFlagValues & { readonly id: string } {
+function parseAppReference(
+  app: string,
+  invocation: Invocation,
+): SiteFlagValues & { readonly id: string } {
   const site = parseSiteFlags(invocation);
   const [, origin, id] = /^(?:(https?:\/\/[^/]+)\/apps\/)?([0-9a-f]{64})(?:#.*)?$/.exec(app) ?? [];
-  if (id === undefined) throw new UsageError('Missing or invalid app: expected an id of 64 hex digits, or the link to its page.');
+  if (id === undefined)
+    throw new UsageError(
+      'Missing or invalid app: expected an id of 64 hex digits, or the link to its page.',
+    );
   const namesSite =
     origin !== undefined &&
     !invocation.flags.has('url') &&
-    (origin !== new URL(site.url ?? defaultSiteUrl).origin || parseInvite(new URL(app).hash) !== undefined);
+    (origin !== new URL(site.url ?? defaultSiteUrl).origin ||
+      parseInvite(new URL(app).hash) !== undefined);
   return { ...site, id, url: namesSite ? siteUrlOf(app.replace(/#credential=.*/, '')) : site.url };
 }
 
@@ -65,8 +83,13 @@ const host: CommandDefinition<HostCommand> = {
   name: 'host',
   usage: '<module or command>',
   summary: "Host an app in donors' tabs and print its id",
-  details: 'A module must export onCall(call, state). A command runs a compiled program that responds to each line of its input.',
-  examples: ['lull host poll.mjs --replicas 5', "lull host 'sqlite3 notes.db'", 'lull host poll.mjs --upgrade $APP'],
+  details:
+    'A module must export onCall(call, state). A command runs a compiled program that responds to each line of its input.',
+  examples: [
+    'lull host poll.mjs --replicas 5',
+    "lull host 'sqlite3 notes.db'",
+    'lull host poll.mjs --upgrade $APP',
+  ],
   flags: {
     App: {
       ...flagHelpOf(appSettings),
@@ -81,12 +104,27 @@ const host: CommandDefinition<HostCommand> = {
     const { words, flags } = invocation;
     const [code, more] = words;
     if (code === undefined || more !== undefined)
-      throw new UsageError("Expected one module, or one command in quotes: lull host app.mjs, lull host 'sqlite3 notes.db'");
+      throw new UsageError(
+        "Expected one module, or one command in quotes: lull host app.mjs, lull host 'sqlite3 notes.db'",
+      );
     const [upgraded, args] = [flags.last('upgrade'), flags.json('args')];
     const { id: upgrades, ...site } =
-      upgraded === undefined ? { ...parseSiteFlags(invocation), id: undefined } : parseAppReference(upgraded, invocation);
-    const settings = { ...parseOptionFlags(appSettings, flags), ...(args !== undefined && { args: parseJson(args) }) };
-    return { kind: 'host', ...site, code, shared: flags.all('shared'), programs: flags.all('program'), settings, upgrades };
+      upgraded === undefined
+        ? { ...parseSiteFlags(invocation), id: undefined }
+        : parseAppReference(upgraded, invocation);
+    const settings = {
+      ...parseOptionFlags(appSettings, flags),
+      ...(args !== undefined && { args: parseJson(args) }),
+    };
+    return {
+      kind: 'host',
+      ...site,
+      code,
+      shared: flags.all('shared'),
+      programs: flags.all('program'),
+      settings,
+      upgrades,
+    };
   },
 };
 
@@ -108,7 +146,9 @@ const call: CommandDefinition<CallCommand> = {
     const { words, flags, env } = invocation;
     const [app, line, more] = words;
     if (app === undefined || more !== undefined)
-      throw new UsageError("Expected an app and at most one call, in quotes: lull call <app> 'select 1'");
+      throw new UsageError(
+        "Expected an app and at most one call, in quotes: lull call <app> 'select 1'",
+      );
     const credential = credentialIn(app) ?? (env['LULL_CREDENTIAL'] || undefined);
     return {
       kind: 'call',
@@ -138,7 +178,9 @@ const apps: CommandDefinition<AppsCommand> = {
     const [app = '', name = ''] = rest;
     const action = first as OwnerAction['action'];
     if (rest.length - 1 !== actions[action])
-      throw new UsageError('Invalid action for "lull apps". Expected end <app>, restart <app>, grant <app> <name> or revoke <app> <name>.');
+      throw new UsageError(
+        'Invalid action for "lull apps". Expected end <app>, restart <app>, grant <app> <name> or revoke <app> <name>.',
+      );
     const { id, ...site } = parseAppReference(app, invocation);
     return { kind: 'apps', ...site, change: { action, id, name, restart } };
   },

@@ -35,7 +35,10 @@ export interface CommandDefinition<Command> {
 
 export const flagName = (usage: string): string => usage.slice(2).split(' ')[0]!;
 
-/** The flags that were given, by name. Each has all its values in order; a flag without a value has ''. */
+/**
+ * The flags that were given, by name. Each has all its values in order; a flag without a value has
+ * ''.
+ */
 export class Flags {
   constructor(private readonly values: ReadonlyMap<string, readonly string[]>) {}
 
@@ -64,14 +67,23 @@ export class Flags {
 }
 
 /** @throws UsageError */
-export function parseIntegerArgument(label: string, text: string, min: number, max = Infinity): number {
+export function parseIntegerArgument(
+  label: string,
+  text: string,
+  min: number,
+  max = Infinity,
+): number {
   const value = Number(text);
-  if (Number.isSafeInteger(value) && value >= min && value <= max && text.trim() !== '') return value;
-  throw new UsageError(`${label} must be an integer ${max < Infinity ? `from ${min} to ${max}` : `of at least ${min}`}, not "${text}".`);
+  if (Number.isSafeInteger(value) && value >= min && value <= max && text.trim() !== '')
+    return value;
+  throw new UsageError(
+    `${label} must be an integer ${max < Infinity ? `from ${min} to ${max}` : `of at least ${min}`}, not "${text}".`,
+  );
 }
 
 /** A plain boolean can also be turned off. */
-const negationOf = ({ flag, schema }: Option) => (schema.type === 'boolean' ? `no-${flagName(flag!.usage)}` : undefined);
+const negationOf = ({ flag, schema }: Option) =>
+  schema.type === 'boolean' ? `no-${flagName(flag!.usage)}` : undefined;
 
 /** The flag help for an option table of web/api. */
 export function flagHelpOf(options: Options): FlagHelp {
@@ -81,7 +93,14 @@ export function flagHelpOf(options: Options): FlagHelp {
     const negation = negationOf(option);
     return [
       [option.flag.usage, option.flag.help ?? option.description],
-      ...(negation ? [[`--${negation}`, `The opposite of --${flagName(option.flag.usage)}.`] as [string, string]] : []),
+      ...(negation
+        ? [
+            [`--${negation}`, `The opposite of --${flagName(option.flag.usage)}.`] as [
+              string,
+              string,
+            ],
+          ]
+        : []),
     ];
   });
   return Object.fromEntries(entries);
@@ -90,8 +109,10 @@ export function flagHelpOf(options: Options): FlagHelp {
 /** The values that `flags` set in an option table of web/api. @throws UsageError */
 export function parseOptionFlags(options: Options, flags: Flags): Record<string, unknown> {
   const entries = Object.entries(options).flatMap(([name, option]) => {
-    const value = 'fields' in option ? parseOptionFlags(option.fields, flags) : parseOptionFlag(option, flags);
-    const isAbsent = value === undefined || ('fields' in option && Object.keys(value as object).length === 0);
+    const value =
+      'fields' in option ? parseOptionFlags(option.fields, flags) : parseOptionFlag(option, flags);
+    const isAbsent =
+      value === undefined || ('fields' in option && Object.keys(value as object).length === 0);
     return isAbsent ? [] : [[name, value] as const];
   });
   return Object.fromEntries(entries);
@@ -104,7 +125,8 @@ function parseOptionFlag(option: Option, flags: Flags): unknown {
   if (flags.has(negationOf(option) ?? '')) return false;
   const text = flags.last(name);
   if (text === undefined) return undefined;
-  const { parse = flag.usage.includes(' ') ? String : () => true, expected = option.expected } = flag;
+  const { parse = flag.usage.includes(' ') ? String : () => true, expected = option.expected } =
+    flag;
   try {
     const value = parse(text);
     if (valueProblem(name, option, value) === undefined) return value;

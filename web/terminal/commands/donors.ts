@@ -2,7 +2,13 @@
 import { donorLimits } from '../../api/donor-limits.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
 import type { Limits } from '../../sdk/types.ts';
-import { flagHelpOf, parseIntegerArgument, parseOptionFlags, UsageError, type CommandDefinition } from './definition.ts';
+import {
+  flagHelpOf,
+  parseIntegerArgument,
+  parseOptionFlags,
+  UsageError,
+  type CommandDefinition,
+} from './definition.ts';
 import { parseSiteFlags, urlFlag } from './site-flags.ts';
 
 export interface DonorsCommand {
@@ -21,16 +27,24 @@ export const donors: CommandDefinition<DonorsCommand> = {
   name: 'donors',
   usage: '[count]',
   summary: 'Run donors on this machine in headless browsers',
-  details: 'Runs until Ctrl-C. The default count is 3. Each donor has its own identity and limits, and one core by default.',
-  examples: ['lull donors 1 --cores 8 --memory 4096', 'lull donors 1 --url https://lull.example --share-of-time 50'],
+  details:
+    'Runs until Ctrl-C. The default count is 3. Each donor has its own identity and limits, and one core by default.',
+  examples: [
+    'lull donors 1 --cores 8 --memory 4096',
+    'lull donors 1 --url https://lull.example --share-of-time 50',
+  ],
   flags: {
     'Limits per donor': flagHelpOf(donorLimits),
     Site: urlFlag,
-    Data: { '--directory <folder>': 'Where donors store their identities and data between runs. Default: lull/donors in the data folder.' },
+    Data: {
+      '--directory <folder>':
+        'Where donors store their identities and data between runs. Default: lull/donors in the data folder.',
+    },
   },
   parse(invocation) {
     const [count = '3', more] = invocation.words;
-    if (more !== undefined) throw new UsageError(`Unexpected argument "${more}": lull donors takes only a count.`);
+    if (more !== undefined)
+      throw new UsageError(`Unexpected argument "${more}": lull donors takes only a count.`);
     return {
       kind: 'donors',
       url: parseSiteFlags(invocation).url ?? defaultSiteUrl,

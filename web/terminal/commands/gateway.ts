@@ -1,6 +1,12 @@
 // Defines `lull gateway`.
 import { parseIntegerArgument, UsageError, type CommandDefinition } from './definition.ts';
-import { identityFlag, localFlag, parseSiteFlags, urlFlag, type SiteFlagValues } from './site-flags.ts';
+import {
+  identityFlag,
+  localFlag,
+  parseSiteFlags,
+  urlFlag,
+  type SiteFlagValues,
+} from './site-flags.ts';
 
 export interface GatewayCommand extends SiteFlagValues {
   readonly kind: 'gateway';
@@ -16,7 +22,8 @@ export const gateway: CommandDefinition<GatewayCommand> = {
   name: 'gateway',
   usage: '',
   summary: 'Start a local HTTP API for programs in any language',
-  details: 'The gateway writes its address and token to lull/gateway in the settings folder, and describes its routes at /openapi.json.',
+  details:
+    'The gateway writes its address and token to lull/gateway in the settings folder, and describes its routes at /openapi.json.',
   examples: ['lull gateway --port 8800'],
   flags: {
     Gateway: {
@@ -28,7 +35,8 @@ export const gateway: CommandDefinition<GatewayCommand> = {
   },
   parse(invocation) {
     const { words, flags } = invocation;
-    if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}": lull gateway takes only options.`);
+    if (words.length > 0)
+      throw new UsageError(`Unexpected argument "${words[0]}": lull gateway takes only options.`);
     return {
       kind: 'gateway',
       ...parseSiteFlags(invocation),

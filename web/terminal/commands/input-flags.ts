@@ -1,13 +1,22 @@
 // Parses the flags that select the items of `lull map` and `lull run`.
 import { separatorNames, separators } from '../../text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../text/table/options.ts';
-import { flagName, parseIntegerArgument, UsageError, type Flags, type Invocation } from './definition.ts';
+import {
+  flagName,
+  parseIntegerArgument,
+  UsageError,
+  type Flags,
+  type Invocation,
+} from './definition.ts';
 
 /** A list of arguments for a command: inline, or one per line of a file. */
 export type ArgumentList = { readonly words: readonly string[] } | { readonly file: string };
 
 export type InputSpec =
-  /** '-': standard input. With 'arguments', a line that names a file is that file, and any other is a string. */
+  /**
+   * '-': standard input. With 'arguments', a line that names a file is that file, and any other is
+   * a string.
+   */
   | { readonly lines: string; readonly are: 'json' | 'texts' | 'arguments' }
   | { readonly range: readonly [first: number, end: number] }
   /** '-': standard input. */
@@ -28,7 +37,8 @@ export const tableFlags = {
   '--encoding <name>': 'Text encoding, such as windows-1252.',
   '--sheet <name>': 'Worksheet to read from an .xlsx file.',
   '--header <row>': 'Number of the header row, or "none".',
-  '--skip <rows>': 'Rows to skip below the header, such as 2,3. With "none", even empty rows are kept.',
+  '--skip <rows>':
+    'Rows to skip below the header, such as 2,3. With "none", even empty rows are kept.',
   '--type <column=type>': 'Read a column as text, number or boolean. Repeatable.',
 };
 
@@ -36,12 +46,15 @@ export function parseMapInput(given: readonly string[], invocation: Invocation):
   const { flags, ignore } = invocation;
   const [file, more] = given;
   if (flags.has('files')) {
-    if (file === undefined) throw new UsageError('--files needs at least one file: lull map job.mjs --files data/*.txt');
+    if (file === undefined)
+      throw new UsageError('--files needs at least one file: lull map job.mjs --files data/*.txt');
     ignore(['lines', 'range', 'table', ...Object.keys(tableFlags).map(flagName)], 'with --files');
     return { files: given };
   }
   if (more !== undefined)
-    throw new UsageError(`Unexpected argument "${more}": give one input file, or add --files to make each file an item.`);
+    throw new UsageError(
+      `Unexpected argument "${more}": give one input file, or add --files to make each file an item.`,
+    );
   const other = rangeOrTable(file, invocation);
   if (other !== undefined) ignore(['lines'], 'with --range or --table');
   return other ?? { lines: file ?? '-', are: flags.has('lines') ? 'texts' : 'json' };
@@ -64,10 +77,16 @@ export function parseRunInput(invocation: Invocation): InputSpec {
 }
 
 /** `otherInput`: the positional input, if there is one. */
-function rangeOrTable(otherInput: string | undefined, { flags, ignore }: Invocation): InputSpec | undefined {
+function rangeOrTable(
+  otherInput: string | undefined,
+  { flags, ignore }: Invocation,
+): InputSpec | undefined {
   const [range, table] = [flags.last('range'), flags.last('table')];
-  const [first, second] = [otherInput, range && '--range', table && '--table'].filter((source) => source !== undefined);
-  if (second !== undefined) throw new UsageError(`Cannot read items from both ${first} and ${second}. Use only one.`);
+  const [first, second] = [otherInput, range && '--range', table && '--table'].filter(
+    (source) => source !== undefined,
+  );
+  if (second !== undefined)
+    throw new UsageError(`Cannot read items from both ${first} and ${second}. Use only one.`);
   if (table !== undefined) return { table, options: tableOptions(flags) };
   ignore(Object.keys(tableFlags).map(flagName), 'without --table');
   return range === undefined ? undefined : { range: rangeOf(range) };
@@ -75,21 +94,31 @@ function rangeOrTable(otherInput: string | undefined, { flags, ignore }: Invocat
 
 function rangeOf(text: string): [number, number] {
   const [, first, end] = /^(-?\d+)\.\.(-?\d+)$/.exec(text) ?? [];
-  if (first === undefined || end === undefined) throw new UsageError(`--range must look like 0..100, not "${text}".`);
+  if (first === undefined || end === undefined)
+    throw new UsageError(`--range must look like 0..100, not "${text}".`);
   return [Number(first), Number(end)];
 }
 
 function tableOptions(flags: Flags): TableOptions {
-  const [given, sheet, encoding, decimal, header, skip] = ['separator', 'sheet', 'encoding', 'decimal', 'header', 'skip'].map((name) =>
-    flags.last(name),
-  );
+  const [given, sheet, encoding, decimal, header, skip] = [
+    'separator',
+    'sheet',
+    'encoding',
+    'decimal',
+    'header',
+    'skip',
+  ].map((name) => flags.last(name));
   const separator = separators.find((each) => each === given || separatorNames[each] === given);
   if (given !== undefined && separator === undefined)
     throw new UsageError(`--separator must be "," ";" "|" tab, space or none, not "${given}".`);
-  if (decimal !== undefined && decimal !== '.' && decimal !== ',') throw new UsageError(`--decimal must be "." or ",", not "${decimal}".`);
+  if (decimal !== undefined && decimal !== '.' && decimal !== ',')
+    throw new UsageError(`--decimal must be "." or ",", not "${decimal}".`);
   const types = flags.all('type').map((text) => {
     const [, name, kind] = /^(.+)=(number|text|boolean)$/.exec(text) ?? [];
-    if (name === undefined) throw new UsageError(`--type must look like zip=text, size=number or done=boolean, not "${text}".`);
+    if (name === undefined)
+      throw new UsageError(
+        `--type must look like zip=text, size=number or done=boolean, not "${text}".`,
+      );
     return [name, kind as ColumnType] as const;
   });
   return {
@@ -97,8 +126,15 @@ function tableOptions(flags: Flags): TableOptions {
     ...(sheet !== undefined && { sheet }),
     ...(encoding !== undefined && { encoding }),
     ...(decimal !== undefined && { decimal }),
-    ...(header !== undefined && { header: header === 'none' ? 0 : parseIntegerArgument('--header', header, 0) }),
-    ...(skip !== undefined && { skip: skip === 'none' ? skip : skip.split(',').map((row) => parseIntegerArgument('--skip', row, 1)) }),
+    ...(header !== undefined && {
+      header: header === 'none' ? 0 : parseIntegerArgument('--header', header, 0),
+    }),
+    ...(skip !== undefined && {
+      skip:
+        skip === 'none'
+          ? skip
+          : skip.split(',').map((row) => parseIntegerArgument('--skip', row, 1)),
+    }),
     ...(types.length > 0 && { types: Object.fromEntries(types) }),
   };
 }

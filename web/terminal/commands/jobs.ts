@@ -1,6 +1,11 @@
 // Defines the commands that list, inspect and control existing jobs.
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { parseIntegerArgument, UsageError, type CommandDefinition, type FlagHelp } from './definition.ts';
+import {
+  parseIntegerArgument,
+  UsageError,
+  type CommandDefinition,
+  type FlagHelp,
+} from './definition.ts';
 import { outputFlags, parseOutputFlags, type OutputOptions } from './output-flags.ts';
 import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
@@ -38,7 +43,8 @@ const defineJobCommand = (
     const [id = '', ...items] = words;
     if (!isHex64(id) || (items.length > 0 && kind !== 'retry'))
       throw new UsageError(`lull ${kind} needs exactly one job id (64 hex digits).`);
-    if (items.length > 0 && flags.has('unreadable')) throw new UsageError('--unreadable cannot be used with a list of items.');
+    if (items.length > 0 && flags.has('unreadable'))
+      throw new UsageError('--unreadable cannot be used with a list of items.');
     return {
       kind,
       id,
@@ -47,7 +53,10 @@ const defineJobCommand = (
       reduced: flags.has('reduced'),
       partial: flags.has('partial'),
       unreadable: flags.has('unreadable'),
-      items: items.length === 0 ? undefined : items.map((item) => parseIntegerArgument('An item index', item, 0)),
+      items:
+        items.length === 0
+          ? undefined
+          : items.map((item) => parseIntegerArgument('An item index', item, 0)),
     };
   },
 });
@@ -57,10 +66,14 @@ const list: CommandDefinition<ListCommand> = {
   usage: '',
   summary: 'List your jobs, newest first',
   examples: ['lull jobs', 'lull jobs --json | jq -r .id'],
-  flags: { Output: { '--json': 'Print one line of JSON per job, as lull status does.' }, Site: siteFlags },
+  flags: {
+    Output: { '--json': 'Print one line of JSON per job, as lull status does.' },
+    Site: siteFlags,
+  },
   parse(invocation) {
     const [word] = invocation.words;
-    if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
+    if (word !== undefined)
+      throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
     return { kind: 'jobs', ...parseSiteFlags(invocation), json: invocation.flags.has('json') };
   },
 };
@@ -84,7 +97,15 @@ export const jobCommands = [
   defineJobCommand('pause', 'Pause a job'),
   defineJobCommand('resume', 'Resume a paused job'),
   defineJobCommand('cancel', 'Cancel a job and discard its results'),
-  defineJobCommand('retry', "Retry a job's failed items, or the listed ones", ['lull retry $JOB', 'lull retry $JOB 0 17'], {
-    Items: { '--unreadable': 'Retry the finished items whose results no online peer has, instead of the failed ones.' },
-  }),
+  defineJobCommand(
+    'retry',
+    "Retry a job's failed items, or the listed ones",
+    ['lull retry $JOB', 'lull retry $JOB 0 17'],
+    {
+      Items: {
+        '--unreadable':
+          'Retry the finished items whose results no online peer has, instead of the failed ones.',
+      },
+    },
+  ),
 ];

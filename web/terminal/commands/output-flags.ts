@@ -16,9 +16,11 @@ export const outputFlags = {
   '--json': 'Print one JSON value per line.',
   '--full': 'Print one result per line: { index, value | error, by, tookMs, logs }.',
   '--csv': "Print a table when the job ends: the items' columns, then the values' columns.",
-  '--no-formula-guard': 'Do not put an apostrophe before text that a spreadsheet would evaluate, such as =A1.',
+  '--no-formula-guard':
+    'Do not put an apostrophe before text that a spreadsheet would evaluate, such as =A1.',
   '--stdout': 'Print the raw output of compiled programs.',
-  '--out <folder>': 'Save the files that programs write to their "out" folder, in one subfolder per item.',
+  '--out <folder>':
+    'Save the files that programs write to their "out" folder, in one subfolder per item.',
 };
 
 /** @throws UsageError */

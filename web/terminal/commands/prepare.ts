@@ -16,7 +16,9 @@ export const prepare: CommandDefinition<PrepareCommand> = {
   flags: {},
   parse({ words: [from, to, more] }) {
     if (from === undefined || to === undefined || more !== undefined)
-      throw new UsageError('Expected a program and an output file: lull prepare tool.wasm prepared/tool.wasm');
+      throw new UsageError(
+        'Expected a program and an output file: lull prepare tool.wasm prepared/tool.wasm',
+      );
     return { kind: 'prepare', from, to };
   },
 };

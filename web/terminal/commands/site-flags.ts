@@ -10,19 +10,29 @@ export interface SiteFlagValues {
 }
 
 export const urlFlag = {
-  '--url <site>': 'Site URL, or the invite link of a private network. Default: LULL_URL, or http://localhost:8787.',
+  '--url <site>':
+    'Site URL, or the invite link of a private network. Default: LULL_URL, or http://localhost:8787.',
 };
 export const identityFlag = {
-  '--identity <file>': 'Identity key file; created if missing. Default: LULL_IDENTITY, or lull/identity in the settings folder.',
+  '--identity <file>':
+    'Identity key file; created if missing. Default: LULL_IDENTITY, or lull/identity in the settings folder.',
 };
-export const siteFlags = { ...urlFlag, ...identityFlag, '--quiet': 'Do not print progress or the job id on standard error.' };
-export const localFlag = { '--local': "Also compute on this machine's cores. They run only your own jobs." };
+export const siteFlags = {
+  ...urlFlag,
+  ...identityFlag,
+  '--quiet': 'Do not print progress or the job id on standard error.',
+};
+export const localFlag = {
+  '--local': "Also compute on this machine's cores. They run only your own jobs.",
+};
 
 /** @throws UsageError */
 export function siteUrlOf(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
-    throw new UsageError(`"${text}" is not a valid site URL. It must start with http:// or https://.`);
+    throw new UsageError(
+      `"${text}" is not a valid site URL. It must start with http:// or https://.`,
+    );
   // An invite link names the private network in its fragment.
   return url.origin + (url.hash === '' ? '' : `/${url.hash}`);
 }

@@ -20,12 +20,18 @@ GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
   flags: {
     Site: {
       '--port <n>': 'Port to listen on. Default: PORT, or 8787.',
-      '--lan': 'Serve the local network over HTTPS with a self-signed certificate, and print the address as a QR code.',
+      '--lan':
+        'Serve the local network over HTTPS with a self-signed certificate, and print the address as a QR code.',
     },
-    Store: { '--store': "Also store the public network's jobs, files and results on disk, as lull store does.", ...storeFlags },
+    Store: {
+      '--store':
+        "Also store the public network's jobs, files and results on disk, as lull store does.",
+      ...storeFlags,
+    },
   },
   parse({ words, flags, ignore }) {
-    if (words.length > 0) throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
+    if (words.length > 0)
+      throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
     if (!flags.has('store')) ignore(['directory', 'quota'], 'without --store');
     const store = flags.has('store') ? storeSettingsOf(flags) : undefined;
     return { kind: 'start', port: flags.last('port'), lan: flags.has('lan'), store };
@@ -37,7 +43,8 @@ export const operator: CommandDefinition<never> = {
   name: 'operator',
   usage: '[command]',
   summary: "Manage a site's deny list and reports",
-  details: 'Without [command], lists the operator commands. OPERATOR_DIRECTORY sets the folder with the keys and lists.',
+  details:
+    'Without [command], lists the operator commands. OPERATOR_DIRECTORY sets the folder with the keys and lists.',
   examples: ['lull operator'],
   flags: {},
   parse() {

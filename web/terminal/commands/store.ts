@@ -1,6 +1,11 @@
 // Defines `lull store`, and the flags that it shares with `lull start --store`.
 import { defaultSiteUrl } from '../../node/site.ts';
-import { parseIntegerArgument, UsageError, type CommandDefinition, type Flags } from './definition.ts';
+import {
+  parseIntegerArgument,
+  UsageError,
+  type CommandDefinition,
+  type Flags,
+} from './definition.ts';
 import { parseSiteFlags, urlFlag } from './site-flags.ts';
 
 export interface StoreSettings {
@@ -17,7 +22,8 @@ export interface StoreCommand extends StoreSettings {
 const quotaMiBDefault = 10_240;
 
 export const storeFlags = {
-  '--directory <folder>': 'Where the data is stored; created if missing. Default: a folder under lull/stores in the data folder.',
+  '--directory <folder>':
+    'Where the data is stored; created if missing. Default: a folder under lull/stores in the data folder.',
   '--quota <MiB>': `Maximum disk space for files, inputs and results. Default: ${quotaMiBDefault}.`,
 };
 
@@ -25,7 +31,10 @@ export const storeFlags = {
 export function storeSettingsOf(flags: Flags): StoreSettings {
   const directory = flags.last('directory');
   if (directory === '') throw new UsageError('--directory must name a folder.');
-  return { directory, quotaMiB: parseIntegerArgument('--quota', flags.last('quota') ?? String(quotaMiBDefault), 1) };
+  return {
+    directory,
+    quotaMiB: parseIntegerArgument('--quota', flags.last('quota') ?? String(quotaMiBDefault), 1),
+  };
 }
 
 export const store: CommandDefinition<StoreCommand> = {
@@ -34,11 +43,19 @@ export const store: CommandDefinition<StoreCommand> = {
   summary: "Store a network's jobs, files and results on disk",
   details:
     'Runs until Ctrl-C. A store keeps the data available while no tab is open. It computes nothing, and waits for the site if the site is down.',
-  examples: ['lull store', 'lull store --url https://lull.example --directory /srv/lull --quota 50000'],
+  examples: [
+    'lull store',
+    'lull store --url https://lull.example --directory /srv/lull --quota 50000',
+  ],
   flags: { Store: storeFlags, Site: urlFlag },
   parse(invocation) {
     const [word] = invocation.words;
-    if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": lull store takes only options.`);
-    return { kind: 'store', url: parseSiteFlags(invocation).url ?? defaultSiteUrl, ...storeSettingsOf(invocation.flags) };
+    if (word !== undefined)
+      throw new UsageError(`Unexpected argument "${word}": lull store takes only options.`);
+    return {
+      kind: 'store',
+      url: parseSiteFlags(invocation).url ?? defaultSiteUrl,
+      ...storeSettingsOf(invocation.flags),
+    };
   },
 };

@@ -1,8 +1,25 @@
 // Defines `lull map` and `lull run`.
 import { jobOptions, type JobSpec } from '../../api/job-spec.ts';
-import { flagHelpOf, parseOptionFlags, UsageError, type CommandDefinition, type Invocation } from './definition.ts';
-import { inputFlags, parseMapInput, parseRunInput, tableFlags, type InputSpec } from './input-flags.ts';
-import { outputFlags, parseOutputFlags, type OutputFormat, type OutputOptions } from './output-flags.ts';
+import {
+  flagHelpOf,
+  parseOptionFlags,
+  UsageError,
+  type CommandDefinition,
+  type Invocation,
+} from './definition.ts';
+import {
+  inputFlags,
+  parseMapInput,
+  parseRunInput,
+  tableFlags,
+  type InputSpec,
+} from './input-flags.ts';
+import {
+  outputFlags,
+  parseOutputFlags,
+  type OutputFormat,
+  type OutputOptions,
+} from './output-flags.ts';
 import { localFlag, siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
 export interface SubmitCommand extends SiteFlagValues, OutputOptions {
@@ -28,10 +45,12 @@ export interface SubmitCommand extends SiteFlagValues, OutputOptions {
 }
 
 export const sharedFlag = {
-  '--shared <path>': 'Share a file or folder with the code, under the same path; <path>=<name> renames it. Repeatable.',
+  '--shared <path>':
+    'Share a file or folder with the code, under the same path; <path>=<name> renames it. Repeatable.',
 };
 export const programFlag = {
-  '--program <name=file>': 'Path of a compiled program. Default: <name>.wasm in the working folder or on the PATH. Repeatable.',
+  '--program <name=file>':
+    'Path of a compiled program. Default: <name>.wasm in the working folder or on the PATH. Repeatable.',
 };
 
 const commonFlags = {
@@ -39,14 +58,19 @@ const commonFlags = {
   Job: {
     ...sharedFlag,
     '--package <wheel>': 'Install a Python wheel for the job. Repeatable.',
-    '--cross-check <n>': 'Recompute n items of a Python job with your local Python, and fail if a result differs.',
+    '--cross-check <n>':
+      'Recompute n items of a Python job with your local Python, and fail if a result differs.',
     ...programFlag,
     '--args <json>': 'Pass this value to every item as task.args.',
-    '--reduce <module>': "Combine all values with the module's default function, and print only its result.",
+    '--reduce <module>':
+      "Combine all values with the module's default function, and print only its result.",
     ...flagHelpOf(jobOptions),
     '--compare <module>': "Use the module's default function to decide whether two results agree.",
   },
-  Output: { ...outputFlags, '--detach': 'Print the job id as soon as donors store the job, and exit.' },
+  Output: {
+    ...outputFlags,
+    '--detach': 'Print the job id as soon as donors store the job, and exit.',
+  },
   Site: { ...siteFlags, ...localFlag },
 };
 
@@ -55,14 +79,18 @@ is reported on standard error. If no site is specified or running, the job runs 
 
 Ctrl-C prints the finished results and cancels the job. SIGTERM prints them and pauses it.`;
 
-function parseCommonFlags(invocation: Invocation, form: OutputFormat): Omit<SubmitCommand, 'kind' | 'code' | 'input'> {
+function parseCommonFlags(
+  invocation: Invocation,
+  form: OutputFormat,
+): Omit<SubmitCommand, 'kind' | 'code' | 'input'> {
   const { flags, ignore } = invocation;
   const detach = flags.has('detach');
   if (detach) ignore(['local', 'out'], 'with --detach');
   const crossCheck = flags.last('cross-check');
   if (crossCheck !== undefined && !/^[1-9]\d{0,5}$/.test(crossCheck))
     throw new UsageError('--cross-check must be a number of items, such as 3.');
-  if (crossCheck !== undefined && detach) throw new UsageError('--cross-check needs the results, so it cannot be used with --detach.');
+  if (crossCheck !== undefined && detach)
+    throw new UsageError('--cross-check needs the results, so it cannot be used with --detach.');
   return {
     ...parseSiteFlags(invocation),
     ...parseOutputFlags(flags, form),
@@ -105,7 +133,12 @@ ${behaviour}`,
     const [code, ...inputs] = invocation.words;
     if (code === undefined) throw new UsageError('Missing module: lull map job.mjs inputs.ndjson');
     const input = parseMapInput(inputs, invocation);
-    return { kind: 'map', code, input, ...parseCommonFlags(invocation, invocation.flags.has('table') ? 'csv' : 'json') };
+    return {
+      kind: 'map',
+      code,
+      input,
+      ...parseCommonFlags(invocation, invocation.flags.has('table') ? 'csv' : 'json'),
+    };
   },
 };
 
@@ -125,8 +158,17 @@ ${behaviour}`,
   flags: { Input: inputFlags, ...commonFlags },
   parse(invocation) {
     const [code, more] = invocation.words;
-    if (code === undefined) throw new UsageError("Missing command: lull run 'fasttree -nt {}' ::: alignments/*.fa");
-    if (more !== undefined) throw new UsageError(`Unexpected argument "${more}": put the command in quotes, and its inputs after :::.`);
-    return { kind: 'run', code, input: parseRunInput(invocation), ...parseCommonFlags(invocation, 'stdout') };
+    if (code === undefined)
+      throw new UsageError("Missing command: lull run 'fasttree -nt {}' ::: alignments/*.fa");
+    if (more !== undefined)
+      throw new UsageError(
+        `Unexpected argument "${more}": put the command in quotes, and its inputs after :::.`,
+      );
+    return {
+      kind: 'run',
+      code,
+      input: parseRunInput(invocation),
+      ...parseCommonFlags(invocation, 'stdout'),
+    };
   },
 };

@@ -18,7 +18,8 @@ export const usage: CommandDefinition<UsageCommand> = {
   examples: ['lull usage --by month', 'lull usage $JOB --csv'],
   flags: {
     Statement: {
-      '--by <rows>': 'Group by job, giver (donor), team or month. Default: job, or giver with an id.',
+      '--by <rows>':
+        'Group by job, giver (donor), team or month. Default: job, or giver with an id.',
       '--month <month>': 'Show only this month, such as 2026-03.',
       '--team <link>': 'Include this team with --by team. Repeatable.',
       '--files': 'With a job id, also show reads and writes per file.',
@@ -40,6 +41,11 @@ export const usage: CommandDefinition<UsageCommand> = {
       teams: flags.has('team') ? flags.all('team') : undefined,
       files: flags.has('files') || undefined,
     };
-    return { kind: 'usage', ...parseSiteFlags(invocation), options, form: form === 'csv' || form === 'json' ? form : 'table' };
+    return {
+      kind: 'usage',
+      ...parseSiteFlags(invocation),
+      options,
+      form: form === 'csv' || form === 'json' ? form : 'table',
+    };
   },
 };

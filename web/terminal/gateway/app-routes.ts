@@ -9,13 +9,19 @@ import { parseBody } from './parse-job-request.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
 import { anything, list, object, schemaOf, text, integer } from './schemas.ts';
 
-const appOf = ({ net, id, query }: RequestContext): App => net.app(id, { credential: query['credential'] });
+const appOf = ({ net, id, query }: RequestContext): App =>
+  net.app(id, { credential: query['credential'] });
 const readBody = async ({ body }: RequestContext) => parseBody(await body().text());
 
 async function readCodeAndOptions(exchange: RequestContext): Promise<[string, HostOptions]> {
-  const { code, expiresAt, ...options } = ((await readBody(exchange)) ?? {}) as { code?: string; expiresAt?: string | Date };
+  const { code, expiresAt, ...options } = ((await readBody(exchange)) ?? {}) as {
+    code?: string;
+    expiresAt?: string | Date;
+  };
   if (code === undefined)
-    throw badInput('The request body must be an object with "code": { "code": "export function onCall(call, state) { ... }" }.');
+    throw badInput(
+      'The request body must be an object with "code": { "code": "export function onCall(call, state) { ... }" }.',
+    );
   return [code, { ...options, ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt) }) }];
 }
 
@@ -23,7 +29,10 @@ async function readCodeAndOptions(exchange: RequestContext): Promise<[string, Ho
 const route = ({ handle, ...described }: GatewayRoute): GatewayRoute => ({
   ...described,
   async handle(exchange) {
-    const line = await toJsonLine(await handle(exchange), exchange.query['form'] === 'typed' ? typedJsonReplacer : undefined);
+    const line = await toJsonLine(
+      await handle(exchange),
+      exchange.query['form'] === 'typed' ? typedJsonReplacer : undefined,
+    );
     exchange.write('application/json', line, described.status);
   },
 });
@@ -36,7 +45,8 @@ export const appRoutes: readonly GatewayRoute[] = [
     body: json('NewApp'),
     status: 201,
     responses: json('App'),
-    handle: async (exchange) => (await exchange.net.host(...(await readCodeAndOptions(exchange)))).find(),
+    handle: async (exchange) =>
+      (await exchange.net.host(...(await readCodeAndOptions(exchange)))).find(),
   }),
   route({
     method: 'get',
@@ -58,7 +68,11 @@ export const appRoutes: readonly GatewayRoute[] = [
     summary: 'Calls an app; status 403 if the app throws, or the caller is not invited',
     query: {
       credential: text("A credential from the app's owner."),
-      form: { enum: ['json', 'typed'], default: 'json', description: 'See GET /jobs/{id}/results.' },
+      form: {
+        enum: ['json', 'typed'],
+        default: 'json',
+        description: 'See GET /jobs/{id}/results.',
+      },
     },
     body: json(anything('Any value; a string for a compiled program.')),
     responses: json(anything("The app's response.")),
@@ -69,8 +83,15 @@ export const appRoutes: readonly GatewayRoute[] = [
     path: '/apps/{id}/upgrade',
     summary: "Replaces a running app's code",
     body: json('AppVersion'),
-    responses: json(object({ version: integer(), from: { enum: ['state', 'files'] } }, ['version', 'from'])),
+    responses: json(
+      object({ version: integer(), from: { enum: ['state', 'files'] } }, ['version', 'from']),
+    ),
     handle: async (exchange) => appOf(exchange).upgrade(...(await readCodeAndOptions(exchange))),
   }),
-  ...methodRoutes(appMethods, { path: '/apps/{id}', find: appOf, statusSchema: 'App', statusOf: (app) => app.find() }),
+  ...methodRoutes(appMethods, {
+    path: '/apps/{id}',
+    find: appOf,
+    statusSchema: 'App',
+    statusOf: (app) => app.find(),
+  }),
 ];

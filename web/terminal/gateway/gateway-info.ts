@@ -9,7 +9,19 @@ export interface GatewayInfo {
   readonly attached: boolean;
 }
 
-export function gatewayInfoOf({ url, attached }: { readonly url: string | undefined; readonly attached: boolean }): GatewayInfo {
+export function gatewayInfoOf({
+  url,
+  attached,
+}: {
+  readonly url: string | undefined;
+  readonly attached: boolean;
+}): GatewayInfo {
   const invite = url === undefined ? undefined : parseInvite(new URL(url).hash);
-  return { network: typeof invite === 'object' ? createHash('sha256').update(`gateway ${invite.key}`).digest('hex') : null, attached };
+  return {
+    network:
+      typeof invite === 'object'
+        ? createHash('sha256').update(`gateway ${invite.key}`).digest('hex')
+        : null,
+    attached,
+  };
 }

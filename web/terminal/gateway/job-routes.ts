@@ -6,7 +6,11 @@ import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Job } from '../../sdk/types.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
-import { toJsonLine, FormattedResultStream, type ResultChunk } from '../output/formatted-result-stream.ts';
+import {
+  toJsonLine,
+  FormattedResultStream,
+  type ResultChunk,
+} from '../output/formatted-result-stream.ts';
 import { jobStatusReportOf } from '../output/job-status.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
@@ -41,7 +45,11 @@ const resultsQuery = {
       'completed: as the items finish; use the form full, typed or encoded to get the index of each item. csv is always in input order.',
   },
 };
-const results = { 'application/x-ndjson': schemaOf('Result'), 'text/csv': text(), 'application/octet-stream': text() };
+const results = {
+  'application/x-ndjson': schemaOf('Result'),
+  'text/csv': text(),
+  'application/octet-stream': text(),
+};
 
 /** Adds the headers that name a job and where its logs are. */
 export function setJobHeaders({ header }: RequestContext, job: string): void {
@@ -51,7 +59,10 @@ export function setJobHeaders({ header }: RequestContext, job: string): void {
 
 /** Header values must be ASCII. */
 const asciiJson = (value: unknown) =>
-  JSON.stringify(value).replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  JSON.stringify(value).replaceAll(
+    /[^ -~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 
 async function* chunksOf(
   resultStream: FormattedResultStream,
@@ -65,10 +76,17 @@ async function* chunksOf(
   }
 }
 
-function streamResults(job: Job, exchange: RequestContext, onRead?: (items: number) => void): Promise<void> {
+function streamResults(
+  job: Job,
+  exchange: RequestContext,
+  onRead?: (items: number) => void,
+): Promise<void> {
   const { query, signal } = exchange;
   const form = (query['form'] ?? 'full') as keyof typeof forms;
-  const options = { asCompleted: query['order'] === 'completed', formulaGuard: query['formulaGuard'] !== 'off' };
+  const options = {
+    asCompleted: query['order'] === 'completed',
+    formulaGuard: query['formulaGuard'] !== 'off',
+  };
   async function* pieces(): AsyncGenerator<ResultChunk> {
     yield* chunksOf(new FormattedResultStream(job, form, options), signal, onRead);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
@@ -77,7 +95,9 @@ function streamResults(job: Job, exchange: RequestContext, onRead?: (items: numb
   return exchange.stream(forms[form], pieces());
 }
 
-/** Cancels the job on disconnect, so that donors do not keep computing for a client that was killed. */
+/**
+ * Cancels the job on disconnect, so that donors do not keep computing for a client that was killed.
+ */
 async function streamAttached(job: Job, exchange: RequestContext): Promise<void> {
   // Not `progress.committed`, which may lag behind the results.
   let delivered = 0;
@@ -109,9 +129,13 @@ export const jobRoutes: readonly GatewayRoute[] = [
     responses: { ...json('Status'), ...results },
     async handle(exchange) {
       const { net, query } = exchange;
-      const job = await net.submit(await parseJobRequest(exchange.body(), net.encodedValues === true));
+      const job = await net.submit(
+        await parseJobRequest(exchange.body(), net.encodedValues === true),
+      );
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
-      return query['form'] === undefined && query['order'] === undefined ? jobStatusReportOf(job, net) : streamResults(job, exchange);
+      return query['form'] === undefined && query['order'] === undefined
+        ? jobStatusReportOf(job, net)
+        : streamResults(job, exchange);
     },
   },
   {
@@ -137,7 +161,8 @@ export const jobRoutes: readonly GatewayRoute[] = [
       attached: {
         enum: ['on', 'off'],
         default: 'off',
-        description: 'on: if this client disconnects, the job is cancelled, or closed if it is open and all results were sent.',
+        description:
+          'on: if this client disconnects, the job is cancelled, or closed if it is open and all results were sent.',
       },
     },
     responses: results,
@@ -153,24 +178,40 @@ export const jobRoutes: readonly GatewayRoute[] = [
     method: 'get',
     path: '/jobs/{id}/logs',
     summary: 'Returns the warnings, standard error and log lines of the finished items',
-    responses: { [forms.full]: object({ index: integer(), logs: list(text()) }, ['index', 'logs']) },
+    responses: {
+      [forms.full]: object({ index: integer(), logs: list(text()) }, ['index', 'logs']),
+    },
     handle: async ({ job, stream, signal }) =>
-      stream(forms.full, chunksOf(new FormattedResultStream(await job(), 'logs', { stopWaiting: AbortSignal.abort() }), signal)),
+      stream(
+        forms.full,
+        chunksOf(
+          new FormattedResultStream(await job(), 'logs', { stopWaiting: AbortSignal.abort() }),
+          signal,
+        ),
+      ),
   },
   {
     method: 'get',
     path: '/jobs/{id}/reduced',
     summary: "Returns the result of a job's reduce step, once the job is done",
     responses: json(anything('Any value.')),
-    handle: async ({ job, write }) => write('application/json', (await toJsonLine(await (await job()).reduced())).trimEnd()),
+    handle: async ({ job, write }) =>
+      write('application/json', (await toJsonLine(await (await job()).reduced())).trimEnd()),
   },
   {
     method: 'get',
     path: '/jobs/{id}/inputs',
     summary: "Returns a job's items, one per line, in the form `typed`",
-    query: { form: { enum: ['typed', 'encoded'], default: 'typed', description: 'See GET /jobs/{id}/results.' } },
+    query: {
+      form: {
+        enum: ['typed', 'encoded'],
+        default: 'typed',
+        description: 'See GET /jobs/{id}/results.',
+      },
+    },
     responses: { [forms.typed]: anything('An item.') },
-    handle: async ({ job, query, stream }) => stream(forms.typed, inputLines(await job(), query['form'] === 'encoded')),
+    handle: async ({ job, query, stream }) =>
+      stream(forms.typed, inputLines(await job(), query['form'] === 'encoded')),
   },
   {
     method: 'post',
@@ -182,7 +223,9 @@ export const jobRoutes: readonly GatewayRoute[] = [
       const body = await exchange.body().text();
       const inputs = inputsOf(parseBody(body));
       const job = await exchange.job();
-      const isPython = exchange.net.encodedValues === true && descriptorOf((await job.source()).runtime).values === 'python';
+      const isPython =
+        exchange.net.encodedValues === true &&
+        descriptorOf((await job.source()).runtime).values === 'python';
       return job.append((isPython ? parsePythonItems(body) : undefined) ?? inputs);
     },
   },

@@ -6,11 +6,22 @@ import { schemaOf, schemas, type Schema } from './schemas.ts';
 const contentOf = (types: Readonly<Record<string, Schema>>) =>
   Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
 
-const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, status = 200, responses }: GatewayRoute) => ({
+const operationOf = ({
+  method,
+  path,
+  summary,
+  query = {},
+  body,
+  bodyIsOptional,
+  status = 200,
+  responses,
+}: GatewayRoute) => ({
   operationId: `${method}${path.replaceAll(/[^a-z]+(\w?)/gi, (_, letter: string) => letter.toUpperCase())}`,
   summary,
   parameters: [
-    ...(path.includes('{id}') ? [{ name: 'id', in: 'path', required: true, schema: { type: 'string' } }] : []),
+    ...(path.includes('{id}')
+      ? [{ name: 'id', in: 'path', required: true, schema: { type: 'string' } }]
+      : []),
     ...Object.entries(query).map(([name, { description, ...schema }]) => ({
       name,
       in: 'query',
@@ -21,7 +32,10 @@ const operationOf = ({ method, path, summary, query = {}, body, bodyIsOptional, 
   ...(body && { requestBody: { required: bodyIsOptional !== true, content: contentOf(body) } }),
   responses: {
     [status]: { description: 'Success.', content: contentOf(responses) },
-    default: { description: 'Error.', content: contentOf({ 'application/json': schemaOf('Fault') }) },
+    default: {
+      description: 'Error.',
+      content: contentOf({ 'application/json': schemaOf('Fault') }),
+    },
   },
 });
 
@@ -37,7 +51,11 @@ export const openApi = (url: string) => ({
   paths: Object.fromEntries(
     [...new Set(routes.map(({ path }) => path))].map((path) => [
       path,
-      Object.fromEntries(routes.filter((route) => route.path === path).map((route) => [route.method, operationOf(route)])),
+      Object.fromEntries(
+        routes
+          .filter((route) => route.path === path)
+          .map((route) => [route.method, operationOf(route)]),
+      ),
     ]),
   ),
   components: {

@@ -1,4 +1,5 @@
-// Parses a job from a request body: JSON as the SDK's `submit` takes it, or a multipart form as `curl -F` sends it.
+// Parses a job from a request body: JSON as the SDK's `submit` takes it, or a multipart form as
+// `curl -F` sends it.
 import { descriptorOf, runtimeOfFile, runtimeRegistry, type Runtime } from '../../api/runtimes.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
 import { badInput } from '../../sdk/errors.ts';
@@ -8,7 +9,10 @@ import { linesIn, textIn } from '../../text/lines.ts';
 import { parseJsonForPython } from '../../text/json/python-json.ts';
 import { parseTypedJson } from '../../text/json/typed-json.ts';
 
-/** `encodedValues`: the site supports exact Python values. The SDK validates the options. @throws LullError 'bad-input' for a malformed body */
+/**
+ * `encodedValues`: the site supports exact Python values. The SDK validates the options.
+ * @throws LullError 'bad-input' for a malformed body
+ */
 export async function parseJobRequest(request: Response, encodedValues = true): Promise<JobSpec> {
   const isForm = request.headers.get('content-type')?.startsWith('multipart/form-data') === true;
   const body = isForm ? await request.formData().catch(unreadableForm) : await request.text();
@@ -17,26 +21,41 @@ export async function parseJobRequest(request: Response, encodedValues = true): 
     throw badInput('The request body must be a job object: { "code": ..., "inputs": [...] }.');
   const { inputs, expiresAt, ...spec } = raw as Partial<Record<keyof JobSpec, unknown>>;
   if (inputs === undefined)
-    throw badInput('Missing "inputs": expected a list, or an object such as { "range": [0, 10] } or { "table": ... }.');
+    throw badInput(
+      'Missing "inputs": expected a list, or an object such as { "range": [0, 10] } or { "table": ... }.',
+    );
   const { code, runtime } = spec;
   // The SDK refuses a runtime that does not exist.
-  const { extensions, values } = descriptorOf(Object.hasOwn(runtimeRegistry, String(runtime)) ? (runtime as Runtime) : undefined);
+  const { extensions, values } = descriptorOf(
+    Object.hasOwn(runtimeRegistry, String(runtime)) ? (runtime as Runtime) : undefined,
+  );
   return {
-    name: typeof code === 'string' && extensions.length === 0 ? code.slice(0, jobNameCharsMax) : 'map',
+    name:
+      typeof code === 'string' && extensions.length === 0 ? code.slice(0, jobNameCharsMax) : 'map',
     ...spec,
     inputs: inputsOf(inputs),
     ...(values === 'python' && encodedValues && (await pythonValuesIn(body))),
-    ...(expiresAt !== undefined && { expiresAt: typeof expiresAt === 'string' ? new Date(expiresAt) : expiresAt }),
+    ...(expiresAt !== undefined && {
+      expiresAt: typeof expiresAt === 'string' ? new Date(expiresAt) : expiresAt,
+    }),
   } as JobSpec;
 }
 
 /** JSON with type tags, such as the Python client sends, already specifies its types. */
-const forPython = (json: string): unknown => (json.includes('"$') ? parseTypedJson(json) : parseJsonForPython(json));
+const forPython = (json: string): unknown =>
+  json.includes('"$') ? parseTypedJson(json) : parseJsonForPython(json);
 
-/** The items in `inputs` as Python's json.loads reads them; undefined if it is not a list of values. */
+/**
+ * The items in `inputs` as Python's json.loads reads them; undefined if it is not a list of values.
+ */
 export function parsePythonItems(inputs: string): Inputs | undefined {
-  const list = inputs.trimStart().startsWith('{') && jsonMembers(inputs).length === 2 ? jsonField(inputs, 'items') : inputs;
-  return list?.trimStart().startsWith('[') ? { items: jsonMembers(list).map(forPython) } : undefined;
+  const list =
+    inputs.trimStart().startsWith('{') && jsonMembers(inputs).length === 2
+      ? jsonField(inputs, 'items')
+      : inputs;
+  return list?.trimStart().startsWith('[')
+    ? { items: jsonMembers(list).map(forPython) }
+    : undefined;
 }
 
 async function pythonValuesIn(body: string | FormData): Promise<Partial<JobSpec>> {
@@ -45,36 +64,68 @@ async function pythonValuesIn(body: string | FormData): Promise<Partial<JobSpec>
     return typeof value === 'object' ? textIn(new Uint8Array(await value.arrayBuffer())) : value;
   };
   const [items, args] = [await field('inputs'), await field('args')];
-  const inputs = items && parsePythonItems(typeof body === 'string' ? items : `[${items.replaceAll('\n', ',')}]`);
+  const inputs =
+    items &&
+    parsePythonItems(typeof body === 'string' ? items : `[${items.replaceAll('\n', ',')}]`);
   return { ...(inputs && { inputs }), ...(args !== undefined && { args: forPython(args) }) };
 }
 
-export const inputsOf = (raw: unknown): Inputs => (Array.isArray(raw) ? { items: raw as readonly unknown[] } : (raw as Inputs));
+export const inputsOf = (raw: unknown): Inputs =>
+  Array.isArray(raw) ? { items: raw as readonly unknown[] } : (raw as Inputs);
 
 /** @throws LullError 'bad-input' */
-export const parseBody = (text: string): unknown => valueOf(text, 'The request body is not valid JSON');
+export const parseBody = (text: string): unknown =>
+  valueOf(text, 'The request body is not valid JSON');
 
-const unreadableForm = () => Promise.reject(badInput('The request body is not a valid multipart form.'));
+const unreadableForm = () =>
+  Promise.reject(badInput('The request body is not a valid multipart form.'));
 
 function valueOf(text: string, errorPrefix: string): unknown {
   try {
     return parseTypedJson(text);
   } catch (error) {
-    throw badInput(`${errorPrefix}: ${error instanceof Error ? error.message : String(error)}.`.replace(/\.\.$/, '.'));
+    throw badInput(
+      `${errorPrefix}: ${error instanceof Error ? error.message : String(error)}.`.replace(
+        /\.\.$/,
+        '.',
+      ),
+    );
   }
 }
 
 /** Fields that are taken literally. All others are parsed as JSON. */
-const literalFields = new Set(['name', 'runtime', 'seed', 'sheet', 'separator', 'encoding', 'decimal']);
+const literalFields = new Set([
+  'name',
+  'runtime',
+  'seed',
+  'sheet',
+  'separator',
+  'encoding',
+  'decimal',
+]);
 const keywordOrNumberFields = new Set(['skip', 'redundancy']);
-const tableOptions = new Set(['sheet', 'separator', 'encoding', 'decimal', 'header', 'skip', 'types']);
+const tableOptions = new Set([
+  'sheet',
+  'separator',
+  'encoding',
+  'decimal',
+  'header',
+  'skip',
+  'types',
+]);
 
 async function specOf(form: FormData): Promise<Record<string, unknown>> {
   const spec: Record<string, unknown> = {};
   const inputs: Record<string, unknown> = {};
-  const all = { shared: {} as Record<string, File>, programs: {} as Record<string, File>, packages: [] as File[], files: [] as File[] };
+  const all = {
+    shared: {} as Record<string, File>,
+    programs: {} as Record<string, File>,
+    packages: [] as File[],
+    files: [] as File[],
+  };
   for (const [name, value] of form) {
-    const asText = async () => (typeof value === 'string' ? value : textIn(new Uint8Array(await value.arrayBuffer())));
+    const asText = async () =>
+      typeof value === 'string' ? value : textIn(new Uint8Array(await value.arrayBuffer()));
     switch (name) {
       case 'code':
         spec['code'] = await asText();
@@ -89,17 +140,28 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
       case 'inputs':
         inputs['items'] = (await asText())
           .split(/\r?\n/)
-          .flatMap((line, at) => (line.trim() === '' ? [] : [valueOf(line, `Line ${at + 1} of the inputs is not valid JSON`)]));
+          .flatMap((line, at) =>
+            line.trim() === ''
+              ? []
+              : [valueOf(line, `Line ${at + 1} of the inputs is not valid JSON`)],
+          );
         break;
       case 'lines':
-        inputs['items'] = typeof value === 'string' ? value.split('\n') : linesIn(new Uint8Array(await value.arrayBuffer()));
+        inputs['items'] =
+          typeof value === 'string'
+            ? value.split('\n')
+            : linesIn(new Uint8Array(await value.arrayBuffer()));
         break;
       case 'table':
         inputs['table'] = value;
         break;
       case 'shared':
       case 'programs':
-        all[name][name === 'programs' ? fileIn(name, value).name.replace(/\.wasm$/, '') : fileIn(name, value).name] = fileIn(name, value);
+        all[name][
+          name === 'programs'
+            ? fileIn(name, value).name.replace(/\.wasm$/, '')
+            : fileIn(name, value).name
+        ] = fileIn(name, value);
         break;
       case 'packages':
       case 'files':
@@ -107,7 +169,8 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
         break;
       default: {
         const read =
-          literalFields.has(name) || (typeof value === 'string' && keywordOrNumberFields.has(name) && /^[a-z]+$/.test(value))
+          literalFields.has(name) ||
+          (typeof value === 'string' && keywordOrNumberFields.has(name) && /^[a-z]+$/.test(value))
             ? value
             : valueOf(await asText(), `The field "${name.slice(0, 40)}" is not valid JSON`);
         (name === 'range' || tableOptions.has(name) ? inputs : spec)[name] = read;
@@ -115,7 +178,8 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
     }
   }
   const { files, ...others } = all;
-  for (const [name, raw] of Object.entries(others)) if (Object.keys(raw).length > 0) spec[name] = raw;
+  for (const [name, raw] of Object.entries(others))
+    if (Object.keys(raw).length > 0) spec[name] = raw;
   if (files.length > 0) inputs['files'] = files;
   return { ...spec, inputs };
 }

@@ -62,7 +62,10 @@ export interface Resource<Target> {
 }
 
 /** A route for each method that has an HTTP binding. */
-export function methodRoutes<Target>(methods: Readonly<Record<string, MethodDescriptor>>, resource: Resource<Target>): GatewayRoute[] {
+export function methodRoutes<Target>(
+  methods: Readonly<Record<string, MethodDescriptor>>,
+  resource: Resource<Target>,
+): GatewayRoute[] {
   return Object.entries(methods).flatMap(([name, { http }]): GatewayRoute | [] => {
     if (http === undefined) return [];
     const { verb = 'post', path = name, summary, body, bodyIsOptional = false, returns } = http;
@@ -76,8 +79,15 @@ export function methodRoutes<Target>(methods: Readonly<Record<string, MethodDesc
         const text = body === undefined ? '' : await exchange.body().text();
         const args = text === '' ? [] : [parseBody(text)];
         const target = await resource.find(exchange);
-        const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[name]!(...args);
-        exchange.write('application/json', await toJsonLine(returns === undefined ? await resource.statusOf(target, exchange) : value));
+        const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[
+          name
+        ]!(...args);
+        exchange.write(
+          'application/json',
+          await toJsonLine(
+            returns === undefined ? await resource.statusOf(target, exchange) : value,
+          ),
+        );
       },
     };
   });

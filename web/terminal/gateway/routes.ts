@@ -40,7 +40,10 @@ export const routes: readonly GatewayRoute[] = [
     status: 201,
     responses: json('ObjectRef'),
     handle: async ({ net, query: { name }, upload, type }) =>
-      net.put(await upload(), { ...(name !== undefined && { name }), ...(type !== undefined && { type }) }),
+      net.put(await upload(), {
+        ...(name !== undefined && { name }),
+        ...(type !== undefined && { type }),
+      }),
   },
   {
     method: 'get',
@@ -50,7 +53,10 @@ export const routes: readonly GatewayRoute[] = [
     async handle({ net, id, header, stream, signal }) {
       const data = await net.get(id, { signal });
       header('Content-Length', String(data.size));
-      await stream(data.type || 'application/octet-stream', data.stream() as unknown as AsyncIterable<Uint8Array>);
+      await stream(
+        data.type || 'application/octet-stream',
+        data.stream() as unknown as AsyncIterable<Uint8Array>,
+      );
     },
   },
   {
@@ -75,7 +81,9 @@ export const routes: readonly GatewayRoute[] = [
     body: { [soapType]: text() },
     responses: { [soapType]: text() },
     async handle(exchange) {
-      const response = await handleSoapRequest(await exchange.body().text(), (spec) => exchange.net.submit(spec));
+      const response = await handleSoapRequest(await exchange.body().text(), (spec) =>
+        exchange.net.submit(spec),
+      );
       if (response.job !== undefined) setJobHeaders(exchange, response.job);
       exchange.write(response.type ?? soapType, response.text, response.status);
     },

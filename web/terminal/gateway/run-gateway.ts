@@ -15,13 +15,20 @@ import { gatewayInfoOf } from './gateway-info.ts';
 import { gatewayServer } from './server.ts';
 
 /** @throws LullError if the site cannot be reached; UsageError if the port is not available */
-export async function runGateway(command: GatewayCommand, context: CommandContext, stdin: Readable): Promise<void> {
+export async function runGateway(
+  command: GatewayCommand,
+  context: CommandContext,
+  stdin: Readable,
+): Promise<void> {
   const { host, port, local } = command;
   const { signal } = context;
   const token = randomBytes(24).toString('base64url');
-  // An embedded site is chosen only at startup: work must not silently move from a site to this machine.
+  // An embedded site is chosen only at startup: work must not silently move from a site to this
+  // machine.
   const first = await connectFor(command, context, { embed: true, local });
-  const connection = new ReconnectingNet(first, () => connectFor(command, context, { embed: first.embedded, local }));
+  const connection = new ReconnectingNet(first, () =>
+    connectFor(command, context, { embed: first.embedded, local }),
+  );
   const shutdown = new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => resolve(), { once: true });
     if (signal.aborted) resolve();
@@ -32,10 +39,18 @@ export async function runGateway(command: GatewayCommand, context: CommandContex
   let url = '';
   const unfinished = new Set<Promise<unknown>>();
   const delayExit = (work: Promise<unknown>) => {
-    const settled: Promise<unknown> = Promise.allSettled([work]).then(() => unfinished.delete(settled));
+    const settled: Promise<unknown> = Promise.allSettled([work]).then(() =>
+      unfinished.delete(settled),
+    );
     unfinished.add(settled);
   };
-  const app = gatewayServer({ net: connection.current, about: gatewayInfoOf(command), delayExit, token, url: () => url });
+  const app = gatewayServer({
+    net: connection.current,
+    about: gatewayInfoOf(command),
+    delayExit,
+    token,
+    url: () => url,
+  });
   // A large upload may take longer than Node's default of five minutes.
   const server = createServer({ requestTimeout: 0 }, app);
   try {
@@ -48,23 +63,32 @@ export async function runGateway(command: GatewayCommand, context: CommandContex
     url = `http://${host.includes(':') ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`;
     line = `LULL_GATEWAY=${url.replace('//', `//lull:${token}@`)}\n`;
     await mkdir(dirname(file), { recursive: true });
-    // Only the owner may read the file. An existing file would keep its mode, so it is removed first.
+    // Only the owner may read the file. An existing file would keep its mode, so it is removed
+    // first.
     await rm(file, { force: true });
     await writeFile(file, line, { mode: 0o600 });
-    console.log(`The gateway is at ${url}; its address and token are in ${file}. Press Ctrl-C to stop.`);
+    console.log(
+      `The gateway is at ${url}; its address and token are in ${file}. Press Ctrl-C to stop.`,
+    );
     await shutdown;
   } finally {
     // Another gateway may have written it since.
     if ((await readFile(file, 'utf8').catch(() => '')) === line) await rm(file, { force: true });
-    // Older copies of lull.py share an attached gateway, so other scripts may still be reading their results.
-    const drained = new Promise((resolve) => server.close(resolve)).then(() => Promise.all(unfinished));
+    // Older copies of lull.py share an attached gateway, so other scripts may still be reading
+    // their results.
+    const drained = new Promise((resolve) => server.close(resolve)).then(() =>
+      Promise.all(unfinished),
+    );
     await Promise.race([drained, signal.aborted || once(signal, 'abort')]);
     server.closeAllConnections();
     await connection.close();
   }
 }
 
-/** Reconnects on the next request after the connection has ended, for example when the fallback's browser dies. */
+/**
+ * Reconnects on the next request after the connection has ended, for example when the fallback's
+ * browser dies.
+ */
 class ReconnectingNet {
   #opening: Promise<NodeNet> | undefined;
 

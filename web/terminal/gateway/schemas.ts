@@ -1,4 +1,6 @@
-// JSON Schemas of the gateway's requests and responses, for /openapi.json. Request schemas are generated from the tables of web/api. Response schemas are checked against the SDK's types, so no property can be missing.
+// JSON Schemas of the gateway's requests and responses, for /openapi.json. Request schemas are
+// generated from the tables of web/api. Response schemas are checked against the SDK's types, so no
+// property can be missing.
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { appSettings, hostOptions, restartOptions, upgradeOptions } from '../../api/app-spec.ts';
@@ -28,7 +30,11 @@ export interface Schema {
 /** An object with exactly the properties of `T`. */
 type PropertiesOf<T> = Readonly<Record<T extends unknown ? keyof T : never, Schema>>;
 
-export const object = (properties: Readonly<Record<string, Schema>>, required: readonly string[], description?: string): Schema => ({
+export const object = (
+  properties: Readonly<Record<string, Schema>>,
+  required: readonly string[],
+  description?: string,
+): Schema => ({
   type: 'object',
   ...(description !== undefined && { description }),
   properties,
@@ -37,15 +43,25 @@ export const object = (properties: Readonly<Record<string, Schema>>, required: r
 });
 export type SchemaName = keyof typeof schemas;
 export const schemaOf = (name: SchemaName): Schema => ({ $ref: `#/components/schemas/${name}` });
-export const text = (description?: string): Schema => ({ type: 'string', ...(description !== undefined && { description }) });
-export const integer = (description?: string): Schema => ({ type: 'integer', ...(description !== undefined && { description }) });
+export const text = (description?: string): Schema => ({
+  type: 'string',
+  ...(description !== undefined && { description }),
+});
+export const integer = (description?: string): Schema => ({
+  type: 'integer',
+  ...(description !== undefined && { description }),
+});
 const flag = (description: string): Schema => ({ type: 'boolean', description });
 export const list = (items: Schema, description?: string): Schema => ({
   type: 'array',
   items,
   ...(description !== undefined && { description }),
 });
-const id = (description: string): Schema => ({ type: 'string', pattern: '^[0-9a-f]{64}$', description });
+const id = (description: string): Schema => ({
+  type: 'string',
+  pattern: '^[0-9a-f]{64}$',
+  description,
+});
 export const anything = (description: string): Schema => ({ description });
 
 const progress: PropertiesOf<Progress> = {
@@ -60,12 +76,25 @@ const progress: PropertiesOf<Progress> = {
 const status: PropertiesOf<JobStatusReport> = {
   id: id('The job id.'),
   name: text(),
-  state: { enum: ['uploading', 'queued', 'running', 'paused', 'done', 'failed', 'cancelled'] satisfies JobStatusReport['state'][] },
+  state: {
+    enum: [
+      'uploading',
+      'queued',
+      'running',
+      'paused',
+      'done',
+      'failed',
+      'cancelled',
+    ] satisfies JobStatusReport['state'][],
+  },
   reason: text('Why the job is in this state; may be empty.'),
   closable: flag('Other peers store the job, so it continues without the gateway.'),
   progress: object(progress, Object.keys(progress)),
   others: integer('Members of the network besides the gateway.'),
-  notes: list(text(), 'Notes on what was skipped in the input table or left as text. Absent if there are none.'),
+  notes: list(
+    text(),
+    'Notes on what was skipped in the input table or left as text. Absent if there are none.',
+  ),
 };
 
 const objectRef: PropertiesOf<ObjectRef & { readonly copies: number }> = {
@@ -94,8 +123,13 @@ const jsonRepresentations = new Map<unknown, Schema>([
 ]);
 
 function converted(schema: v.GenericSchema): Schema {
-  const overrideSchema = ({ valibotSchema }: { valibotSchema: unknown }) => jsonRepresentations.get(valibotSchema) as never;
-  const { $schema: _, ...plain } = toJsonSchema(schema, { target: 'draft-2020-12', errorMode: 'ignore', overrideSchema });
+  const overrideSchema = ({ valibotSchema }: { valibotSchema: unknown }) =>
+    jsonRepresentations.get(valibotSchema) as never;
+  const { $schema: _, ...plain } = toJsonSchema(schema, {
+    target: 'draft-2020-12',
+    errorMode: 'ignore',
+    overrideSchema,
+  });
   return plain;
 }
 
@@ -109,7 +143,10 @@ function propertiesOf(options: Options): Record<string, Schema> {
   return Object.fromEntries(entries);
 }
 
-const tableOptions = converted(v.object(tableOptionsEntries))['properties'] as Record<string, Schema>;
+const tableOptions = converted(v.object(tableOptionsEntries))['properties'] as Record<
+  string,
+  Schema
+>;
 
 const inputs: Schema = {
   description: 'The items: the code runs once for each.',
@@ -121,18 +158,29 @@ const inputs: Schema = {
       ['range'],
       'The integers from the first up to, but not including, the second.',
     ),
-    object({ lines: { $ref: '#/components/schemas/ObjectRef' } }, ['lines'], 'One item per line of a text.'),
+    object(
+      { lines: { $ref: '#/components/schemas/ObjectRef' } },
+      ['lines'],
+      'One item per line of a text.',
+    ),
     object(
       { chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: integer() },
       ['chunks', 'bytes'],
       'One item per chunk of `bytes` bytes.',
     ),
-    object({ table: data, ...tableOptions }, ['table'], 'One item per row of a CSV, TSV or .xlsx file, as an object keyed by column.'),
+    object(
+      { table: data, ...tableOptions },
+      ['table'],
+      'One item per row of a CSV, TSV or .xlsx file, as an object keyed by column.',
+    ),
     object({ files: list(data) }, ['files'], 'One item per file.'),
   ],
 };
 
-const error = object({ message: text(), name: text(), stack: text(), input: anything('The item.') }, ['message', 'name', 'stack', 'input']);
+const error = object(
+  { message: text(), name: text(), stack: text(), input: anything('The item.') },
+  ['message', 'name', 'stack', 'input'],
+);
 const result: PropertiesOf<Result> = {
   index: integer("The item's zero-based index."),
   value: anything('The value that the code returned.'),
@@ -146,7 +194,8 @@ const result: PropertiesOf<Result> = {
 const file: Schema = { type: 'string', format: 'binary' };
 const form: Schema = {
   type: 'object',
-  description: 'A job as a multipart form, for curl -F. Other fields are those of Job, written as JSON.',
+  description:
+    'A job as a multipart form, for curl -F. Other fields are those of Job, written as JSON.',
   properties: {
     code: { ...file, description: 'A file that ends in .py is Python.' },
     table: file,
@@ -184,8 +233,15 @@ const standing: PropertiesOf<Standing> = {
 };
 
 const network: PropertiesOf<GatewayNetworkInfo> = {
-  embedded: { type: 'boolean', description: 'No site was named or running, so the gateway computes on this machine alone.' },
-  network: { type: ['string', 'null'], description: 'SHA-256 of "gateway " and the key of its private network; null for the public one.' },
+  embedded: {
+    type: 'boolean',
+    description: 'No site was named or running, so the gateway computes on this machine alone.',
+  },
+  network: {
+    type: ['string', 'null'],
+    description:
+      'SHA-256 of "gateway " and the key of its private network; null for the public one.',
+  },
   attached: { type: 'boolean', description: 'The gateway exits with the program that started it.' },
   encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
   attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
@@ -196,7 +252,10 @@ const network: PropertiesOf<GatewayNetworkInfo> = {
 };
 
 const settings = propertiesOf(appSettings) as PropertiesOf<typeof appSettings>;
-const appCode = { ...converted(api.code.schema), description: 'A module that exports onCall; with programs, a command line.' };
+const appCode = {
+  ...converted(api.code.schema),
+  description: 'A module that exports onCall; with programs, a command line.',
+};
 const app: PropertiesOf<AppInfo> = {
   id: id('The app id.'),
   ...settings,
@@ -243,5 +302,8 @@ export const schemas = {
     Object.keys(standing).filter((name) => name !== 'journeys' && name !== 'homeGroup'),
   ),
   Network: object(network, Object.keys(network)),
-  Fault: object({ code: text('A machine-readable error code.'), message: text('A human-readable message.') }, ['code', 'message']),
+  Fault: object(
+    { code: text('A machine-readable error code.'), message: text('A human-readable message.') },
+    ['code', 'message'],
+  ),
 } satisfies Record<string, Schema>;

@@ -1,4 +1,5 @@
-// Tests the gateway over real HTTP with a fake connection: authentication, and conformance to /openapi.json.
+// Tests the gateway over real HTTP with a fake connection: authentication, and conformance to
+// /openapi.json.
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
@@ -14,7 +15,13 @@ import { serviceNamespace } from './wsdl.ts';
 const token = 'secret';
 const complete: readonly Result[] = [
   { index: 0, value: 1, by: [id], tookMs: 1.5 },
-  { index: 1, error: { name: 'E', message: 'no', stack: '', input: 2 }, by: [], tookMs: 0, logs: ['a'] },
+  {
+    index: 1,
+    error: { name: 'E', message: 'no', stack: '', input: 2 },
+    by: [],
+    tookMs: 0,
+    logs: ['a'],
+  },
 ];
 
 let results = complete;
@@ -54,7 +61,9 @@ const hosted = {
   grant: async () => 'secret',
   copies: async () => [],
   findings: async () => [],
-  ...Object.fromEntries(['configure', 'revoke', 'restart', 'end'].map((method) => [method, nothing])),
+  ...Object.fromEntries(
+    ['configure', 'revoke', 'restart', 'end'].map((method) => [method, nothing]),
+  ),
 } as unknown as App;
 
 const { net, calls } = fakeNet(
@@ -83,7 +92,10 @@ const { net, calls } = fakeNet(
     source: async () => ({ runtime: 'js', code: '', reduce: null }),
     inputs: async () => [1, new Uint8Array(0)],
     peek: async () => [...complete],
-    overview: async () => ({ spans: [{ range: [0, 2], state: 'committed', by: '' }], contributors: [] }),
+    overview: async () => ({
+      spans: [{ range: [0, 2], state: 'committed', by: '' }],
+      contributors: [],
+    }),
     findings: async () => [],
     reduced: async () => ({ sum: 3 }),
     values: async () => [1],
@@ -105,7 +117,13 @@ const { net, calls } = fakeNet(
 
 beforeAll(async () => {
   server = createServer(
-    gatewayServer({ about: { network: null, attached: false }, net: async () => net, delayExit: () => undefined, token, url: () => url }),
+    gatewayServer({
+      about: { network: null, attached: false },
+      net: async () => net,
+      delayExit: () => undefined,
+      token,
+      url: () => url,
+    }),
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -115,16 +133,28 @@ afterAll(() => {
   server.close();
 });
 
-const soapCall = (header = '') => envelope(header, `<map xmlns="${serviceNamespace}"><code>c</code><item>1</item></map>`);
-const ask = (path: string, options: Omit<RequestInit, 'headers'> & { readonly headers?: Record<string, string> } = {}) =>
-  fetch(url + path, { ...options, headers: { Authorization: `Bearer ${token}`, ...options.headers } });
+const soapCall = (header = '') =>
+  envelope(header, `<map xmlns="${serviceNamespace}"><code>c</code><item>1</item></map>`);
+const ask = (
+  path: string,
+  options: Omit<RequestInit, 'headers'> & { readonly headers?: Record<string, string> } = {},
+) =>
+  fetch(url + path, {
+    ...options,
+    headers: { Authorization: `Bearer ${token}`, ...options.headers },
+  });
 const post = (path: string, body?: string, headers: Record<string, string> = {}) =>
   ask(path, { method: 'POST', headers, ...(body !== undefined && { body }) });
 
 describe('/openapi.json', () => {
   /** A schema-valid body for each route that takes one. */
   const bodies: Readonly<Record<string, unknown>> = {
-    '/jobs': { code: 'export default (n) => n', inputs: { range: [0, 2] }, limits: { itemMs: 1 }, shared: { 'a.txt': 'a' } },
+    '/jobs': {
+      code: 'export default (n) => n',
+      inputs: { range: [0, 2] },
+      limits: { itemMs: 1 },
+      shared: { 'a.txt': 'a' },
+    },
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
     '/jobs/{id}/retry': [0],
     '/jobs/{id}/priority': 5,
@@ -140,31 +170,49 @@ describe('/openapi.json', () => {
   };
 
   test('every listed route exists, and matches its request and response schemas', async () => {
-    const description = (await (await fetch(`${url}/openapi.json`)).json()) as ReturnType<typeof openApi>;
-    const ajv = new Ajv({ strictSchema: true, allowUnionTypes: true, strictTypes: false, formats: { binary: true, 'date-time': true } });
+    const description = (await (await fetch(`${url}/openapi.json`)).json()) as ReturnType<
+      typeof openApi
+    >;
+    const ajv = new Ajv({
+      strictSchema: true,
+      allowUnionTypes: true,
+      strictTypes: false,
+      formats: { binary: true, 'date-time': true },
+    });
     ajv.addKeyword('components').addSchema({ $id: 'all', components: description.components });
     const fits = (schema: object, value: unknown) => {
       const found = JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"all#/')) as object;
-      expect({ value, errors: ajv.validate(found, value) || ajv.errors }).toEqual({ value, errors: true });
+      expect({ value, errors: ajv.validate(found, value) || ajv.errors }).toEqual({
+        value,
+        errors: true,
+      });
     };
     let tried = 0;
     for (const [path, operations] of Object.entries(description.paths))
       for (const [method, { requestBody, responses }] of Object.entries(operations)) {
         const given = bodies[path];
-        const inJson = (requestBody?.content as Record<string, { schema: object }> | undefined)?.['application/json'];
+        const inJson = (requestBody?.content as Record<string, { schema: object }> | undefined)?.[
+          'application/json'
+        ];
         if (inJson !== undefined) fits(inJson.schema, given);
         const response = await ask(path.replace('{id}', id), {
           method: method.toUpperCase(),
-          ...(requestBody !== undefined && { body: path === '/soap' ? soapCall() : JSON.stringify(given ?? 'any') }),
+          ...(requestBody !== undefined && {
+            body: path === '/soap' ? soapCall() : JSON.stringify(given ?? 'any'),
+          }),
         });
-        const content = (responses as unknown as Record<string, { content: Record<string, { schema: object }> } | undefined>)[
-          response.status
-        ]?.content;
+        const content = (
+          responses as unknown as Record<
+            string,
+            { content: Record<string, { schema: object }> } | undefined
+          >
+        )[response.status]?.content;
         const type = response.headers.get('content-type')!.split(';')[0]!;
         const said = content?.[type] ?? content?.['application/octet-stream'];
         expect(said, `${method} ${path}: ${response.status} ${type}`).toBeDefined();
         const text = await response.text();
-        if (type === 'application/x-ndjson') for (const one of text.trim().split('\n')) fits(said!.schema, JSON.parse(one));
+        if (type === 'application/x-ndjson')
+          for (const one of text.trim().split('\n')) fits(said!.schema, JSON.parse(one));
         if (type === 'application/json') fits(said!.schema, JSON.parse(text));
         tried++;
       }
@@ -174,9 +222,15 @@ describe('/openapi.json', () => {
 
 describe('authentication', () => {
   test('accepts the token by Basic or Bearer authentication', async () => {
-    expect((await fetch(`${url}/jobs`, { headers: { Authorization: `Basic ${btoa(`lull:${token}`)}` } })).status).toBe(200);
+    expect(
+      (await fetch(`${url}/jobs`, { headers: { Authorization: `Basic ${btoa(`lull:${token}`)}` } }))
+        .status,
+    ).toBe(200);
     const without = await fetch(`${url}/jobs`);
-    expect([without.status, await without.json()]).toEqual([401, { code: 'unauthorised', message: expect.stringContaining('token') }]);
+    expect([without.status, await without.json()]).toEqual([
+      401,
+      { code: 'unauthorised', message: expect.stringContaining('token') },
+    ]);
     expect(without.headers.get('www-authenticate')).toBe('Basic realm="lull", Bearer realm="lull"');
     expect((await ask('/jobs', { headers: { Authorization: 'Bearer secrets' } })).status).toBe(401);
   });
@@ -190,7 +244,10 @@ describe('authentication', () => {
     for (const headers of from) {
       // A page may send this anywhere without a CORS preflight.
       const response = await post('/jobs', '{}', { ...headers, 'Content-Type': 'text/plain' });
-      expect([response.status, await response.json()]).toEqual([403, { code: 'refused', message: expect.stringContaining('/sdk.js') }]);
+      expect([response.status, await response.json()]).toEqual([
+        403,
+        { code: 'refused', message: expect.stringContaining('/sdk.js') },
+      ]);
     }
   });
 });
@@ -205,11 +262,26 @@ describe('requests', () => {
   });
 
   test.each([
-    ['/jobs?form=xml', 400, 'bad-input', 'form must be one of full, json, typed, encoded, csv, stdout.'],
-    ['/jobs?from=1', 400, 'bad-input', 'Unknown query parameter "from": this route takes only form, formulaGuard and order.'],
+    [
+      '/jobs?form=xml',
+      400,
+      'bad-input',
+      'form must be one of full, json, typed, encoded, csv, stdout.',
+    ],
+    [
+      '/jobs?from=1',
+      400,
+      'bad-input',
+      'Unknown query parameter "from": this route takes only form, formulaGuard and order.',
+    ],
     ['/job', 404, 'not-found', 'No route for POST /job: see /openapi.json.'],
     [`/jobs/${id}`, 404, 'not-found', `No route for POST /jobs/${id}: use GET.`],
-    [`/jobs/${id}/priority`, 400, 'bad-input', expect.stringContaining('The request body is not valid JSON')],
+    [
+      `/jobs/${id}/priority`,
+      400,
+      'bad-input',
+      expect.stringContaining('The request body is not valid JSON'),
+    ],
   ])('%s is rejected with a message and a code', async (path, wanted, code, message) => {
     const response = await post(path, 'high');
     expect([response.status, await response.json()]).toEqual([wanted, { code, message }]);
@@ -223,14 +295,20 @@ describe('SOAP', () => {
   ];
 
   test('a mandatory header block is refused, unless it is meant for another role', async () => {
-    const block = (more: string) => soapCall(`<t:Transaction xmlns:t="urn:t" env:mustUnderstand="true" ${more}/>`);
+    const block = (more: string) =>
+      soapCall(`<t:Transaction xmlns:t="urn:t" env:mustUnderstand="true" ${more}/>`);
     expect(await faultOf(await post('/soap', block('')))).toEqual([500, 'env:MustUnderstand']);
     expect((await post('/soap', block('env:role="urn:proxy"'))).status).toBe(200);
   });
 
   test('another version of the envelope is a version mismatch, in SOAP 1.1 for its clients', async () => {
-    expect(await faultOf(await post('/soap', '<Envelope xmlns="urn:other"><Body/></Envelope>'))).toEqual([500, 'env:VersionMismatch']);
-    const old = await post('/soap', '<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/"><Body/></Envelope>');
+    expect(
+      await faultOf(await post('/soap', '<Envelope xmlns="urn:other"><Body/></Envelope>')),
+    ).toEqual([500, 'env:VersionMismatch']);
+    const old = await post(
+      '/soap',
+      '<Envelope xmlns="http://schemas.xmlsoap.org/soap/envelope/"><Body/></Envelope>',
+    );
     expect([old.headers.get('content-type'), await old.text()]).toEqual([
       'text/xml; charset=utf-8',
       expect.stringContaining('<faultcode>s:VersionMismatch</faultcode>'),

@@ -1,4 +1,5 @@
-// The gateway's HTTP server: authentication, query validation, error responses and streaming. The routes are in routes.ts.
+// The gateway's HTTP server: authentication, query validation, error responses and streaming. The
+// routes are in routes.ts.
 import { timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import express, { type Express, type Request, type Response } from 'express';
@@ -33,7 +34,10 @@ const statuses: Readonly<Record<string, number>> = {
   storage: 507,
 };
 
-/** Headers are held back this long, so that an early failure can set the status without keeping a client waiting. */
+/**
+ * Headers are held back this long, so that an early failure can set the status without keeping a
+ * client waiting.
+ */
 const headersMsMax = 10_000;
 
 interface GatewayServerDeps {
@@ -55,10 +59,14 @@ export function gatewayServer({ token, url, ...context }: GatewayServerDeps): Ex
   for (const route of routes)
     app[route.method](route.path.replace('{id}', ':id'), (request, response) => {
       const address = url().replace('//', `//lull:${token}@`);
-      handleRequest(route, request, response, context, address).catch((error: unknown) => fail(response, error));
+      handleRequest(route, request, response, context, address).catch((error: unknown) =>
+        fail(response, error),
+      );
     });
   app.use((request, response) => {
-    const others = routes.filter(({ path }) => new RegExp(`^${path.replace('{id}', '[^/]+')}$`).test(request.path));
+    const others = routes.filter(({ path }) =>
+      new RegExp(`^${path.replace('{id}', '[^/]+')}$`).test(request.path),
+    );
     const allowedMethods = others.map(({ method }) => method.toUpperCase()).join(' and ');
     sendError(
       response,
@@ -71,11 +79,17 @@ export function gatewayServer({ token, url, ...context }: GatewayServerDeps): Ex
   return app;
 }
 
-/** Rejects browser requests, even with the token. Pages must use the SDK, which needs the user's consent; here any site could act as a local program. */
+/**
+ * Rejects browser requests, even with the token. Pages must use the SDK, which needs the user's
+ * consent; here any site could act as a local program.
+ */
 function authenticate({ headers }: Request, token: string): Fault | undefined {
   const from = headers['sec-fetch-site'];
   if (headers.origin !== undefined || (from !== undefined && from !== 'none'))
-    return new LullError('refused', "Web pages cannot use the gateway. Import the site's /sdk.js instead.");
+    return new LullError(
+      'refused',
+      "Web pages cannot use the gateway. Import the site's /sdk.js instead.",
+    );
   const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? [];
   const presented =
     scheme.toLowerCase() === 'basic'
@@ -87,7 +101,8 @@ function authenticate({ headers }: Request, token: string): Fault | undefined {
   if (expected.length === actual.length && timingSafeEqual(expected, actual)) return undefined;
   return {
     code: 'unauthorised',
-    message: 'The token is missing or invalid. It is in the file whose path the gateway printed at startup.',
+    message:
+      'The token is missing or invalid. It is in the file whose path the gateway printed at startup.',
   };
 }
 
@@ -114,7 +129,9 @@ async function handleRequest(
       job: async () => net.job(id) ?? net.find(id),
       query,
       body: () =>
-        new globalThis.Response(Readable.toWeb(request) as ReadableStream, { headers: type === undefined ? {} : { 'Content-Type': type } }),
+        new globalThis.Response(Readable.toWeb(request) as ReadableStream, {
+          headers: type === undefined ? {} : { 'Content-Type': type },
+        }),
       upload: () => files.spool(request),
       type,
       address,
@@ -129,7 +146,10 @@ async function handleRequest(
   }
 }
 
-function checkedQuery({ query: parameters = {} }: GatewayRoute, given: Request['query']): Readonly<Record<string, string>> {
+function checkedQuery(
+  { query: parameters = {} }: GatewayRoute,
+  given: Request['query'],
+): Readonly<Record<string, string>> {
   for (const [name, value] of Object.entries(given)) {
     const schema = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
     const names = Object.keys(parameters);
@@ -139,7 +159,9 @@ function checkedQuery({ query: parameters = {} }: GatewayRoute, given: Request['
       );
     const values = schema['enum'] as readonly string[] | undefined;
     if (typeof value !== 'string' || values?.includes(value) === false)
-      throw badInput(`${name} must be ${values === undefined ? 'a single string' : `one of ${values.join(', ')}`}.`);
+      throw badInput(
+        `${name} must be ${values === undefined ? 'a single string' : `one of ${values.join(', ')}`}.`,
+      );
   }
   return given as Readonly<Record<string, string>>;
 }
@@ -156,7 +178,8 @@ async function streamResponse(
   try {
     for await (const chunk of chunks) {
       if (disconnected.aborted) return;
-      if (!response.write(chunk)) await once(response, 'drain', { signal: disconnected }).catch(() => undefined);
+      if (!response.write(chunk))
+        await once(response, 'drain', { signal: disconnected }).catch(() => undefined);
     }
     response.end();
   } finally {
@@ -165,16 +188,24 @@ async function streamResponse(
 }
 
 function fail(response: Response, error: unknown): void {
-  const fault = error instanceof LullError ? error : { code: 'internal', message: error instanceof Error ? error.message : String(error) };
+  const fault =
+    error instanceof LullError
+      ? error
+      : { code: 'internal', message: error instanceof Error ? error.message : String(error) };
   if (!response.headersSent) return sendError(response, fault);
-  // Some results are already sent. A last line gives the reason, and the aborted response signals failure to any HTTP client.
-  const lastLine = response.getHeader('content-type') === 'application/x-ndjson' ? `${JSON.stringify(errorBodyOf(fault))}\n` : '';
+  // Some results are already sent. A last line gives the reason, and the aborted response signals
+  // failure to any HTTP client.
+  const lastLine =
+    response.getHeader('content-type') === 'application/x-ndjson'
+      ? `${JSON.stringify(errorBodyOf(fault))}\n`
+      : '';
   // Destroying the response immediately would discard the results that are still buffered.
   response.write(lastLine, () => response.destroy());
 }
 
 function sendError(response: Response, fault: Fault): void {
-  if (fault.code === 'unauthorised') response.setHeader('WWW-Authenticate', ['Basic realm="lull"', 'Bearer realm="lull"']);
+  if (fault.code === 'unauthorised')
+    response.setHeader('WWW-Authenticate', ['Basic realm="lull"', 'Bearer realm="lull"']);
   response.removeHeader('Content-Length');
   response
     .status(statuses[fault.code] ?? 500)

@@ -1,4 +1,5 @@
-// The gateway's SOAP 1.2 endpoint: one operation, `map`, described in wsdl.ts. Files are passed by reference.
+// The gateway's SOAP 1.2 endpoint: one operation, `map`, described in wsdl.ts. Files are passed by
+// reference.
 import {
   child,
   envelope,
@@ -32,7 +33,10 @@ const roles = ['', `${soapNamespace}/role/next`, `${soapNamespace}/role/ultimate
 const receiverFaults = new Set(['unreachable', 'too-late', 'overloaded', 'storage', 'internal']);
 
 /** Handles a request envelope and returns the response envelope. */
-export async function handleSoapRequest(text: string, submit: (spec: JobSpec) => Promise<Job>): Promise<SoapResponse> {
+export async function handleSoapRequest(
+  text: string,
+  submit: (spec: JobSpec) => Promise<Job>,
+): Promise<SoapResponse> {
   try {
     const { header, body } = readEnvelope(text);
     const mandatory = header.filter(isMandatory);
@@ -40,12 +44,25 @@ export async function handleSoapRequest(text: string, submit: (spec: JobSpec) =>
     const job = await submit(jobOf(body));
     const values = await Promise.all((await job.values()).map((value) => toJsonLine(value)));
     const elements = values.map((value) => `<value>${escapeXml(value.trimEnd())}</value>`).join('');
-    return { status: 200, job: job.id, text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`) };
+    return {
+      status: 200,
+      job: job.id,
+      text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`),
+    };
   } catch (error) {
     if (error instanceof VersionMismatchError) return versionMismatch(error);
-    const { code = 'bad-input', message, errors: [first] = [] } = error as { code?: string; message: string; errors?: readonly Error[] };
+    const {
+      code = 'bad-input',
+      message,
+      errors: [first] = [],
+    } = error as { code?: string; message: string; errors?: readonly Error[] };
     const isReceiverFault = receiverFaults.has(code);
-    const fault = soapFault(isReceiverFault, serviceNamespace, first === undefined ? code : 'item-failed', first?.message ?? message);
+    const fault = soapFault(
+      isReceiverFault,
+      serviceNamespace,
+      first === undefined ? code : 'item-failed',
+      first?.message ?? message,
+    );
     return { status: isReceiverFault ? 500 : 400, text: envelope('', fault) };
   }
 }
@@ -63,13 +80,20 @@ function notUnderstood(blocks: readonly XmlElement[]): SoapResponse {
       ? `<env:NotUnderstood qname="${escapeXml(name)}"/>`
       : `<env:NotUnderstood qname="h:${escapeXml(name)}" xmlns:h="${escapeXml(namespace)}"/>`,
   );
-  return { status: 500, text: envelope(header.join(''), processingFault('MustUnderstand', 'A mandatory header block is not understood.')) };
+  return {
+    status: 500,
+    text: envelope(
+      header.join(''),
+      processingFault('MustUnderstand', 'A mandatory header block is not understood.'),
+    ),
+  };
 }
 
 /** A SOAP 1.1 client gets the fault in its own version (appendix A). */
 function versionMismatch({ namespace, message }: VersionMismatchError): SoapResponse {
   const upgrade = `<env:Upgrade xmlns:env="${soapNamespace}"><env:SupportedEnvelope qname="env:Envelope"/></env:Upgrade>`;
-  if (namespace !== soap11Namespace) return { status: 500, text: envelope(upgrade, processingFault('VersionMismatch', message)) };
+  if (namespace !== soap11Namespace)
+    return { status: 500, text: envelope(upgrade, processingFault('VersionMismatch', message)) };
   const fault = `<s:Fault><faultcode>s:VersionMismatch</faultcode><faultstring>${escapeXml(message)}</faultstring></s:Fault>`;
   const text = `<?xml version="1.0"?><s:Envelope xmlns:s="${soap11Namespace}"><s:Header>${upgrade}</s:Header><s:Body>${fault}</s:Body></s:Envelope>`;
   return { status: 500, type: 'text/xml', text };
@@ -77,7 +101,9 @@ function versionMismatch({ namespace, message }: VersionMismatchError): SoapResp
 
 function jobOf([call]: readonly XmlElement[]): JobSpec {
   if (call?.name !== 'map' || call.namespace !== serviceNamespace)
-    throw new Error(`Unknown operation "${call?.name ?? ''}": the only operation is map in ${serviceNamespace}.`);
+    throw new Error(
+      `Unknown operation "${call?.name ?? ''}": the only operation is map in ${serviceNamespace}.`,
+    );
   const textOf = (name: string) => child(call, name)?.text;
   const runtime = textOf('runtime');
   const seed = textOf('seed');
@@ -88,6 +114,8 @@ function jobOf([call]: readonly XmlElement[]): JobSpec {
     ...(runtime !== undefined && { runtime: runtime as 'js' }),
     ...(seed !== undefined && { seed }),
     inputs: { items: all('item').map((item) => parseTypedJson(item.text)) },
-    shared: Object.fromEntries(all('shared').map(({ attributes: { path = '', object } }) => [path, { object } as never])),
+    shared: Object.fromEntries(
+      all('shared').map(({ attributes: { path = '', object } }) => [path, { object } as never]),
+    ),
   };
 }

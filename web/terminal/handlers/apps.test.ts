@@ -20,7 +20,11 @@ async function lull(words: string[], input = '') {
     return value;
   };
   const net = {
-    app: () => ({ info: { runtime: 'js' }, call, restart: async (options: object) => JSON.stringify(options) }),
+    app: () => ({
+      info: { runtime: 'js' },
+      call,
+      restart: async (options: object) => JSON.stringify(options),
+    }),
     close: () => undefined,
   };
   const said = { out: '', err: '' };
@@ -40,8 +44,14 @@ async function lull(words: string[], input = '') {
 
 test('a link sets the site, app and credential, and keeps a private network of the same site', () => {
   const link = `https://lull.example/apps/${id}#credential=secret`;
-  expect(parseArguments(['call', link], {})).toMatchObject({ url: 'https://lull.example', id, credential: 'secret' });
-  expect(parseArguments(['call', link], { LULL_URL: 'https://lull.example/#invite' })).toMatchObject({
+  expect(parseArguments(['call', link], {})).toMatchObject({
+    url: 'https://lull.example',
+    id,
+    credential: 'secret',
+  });
+  expect(
+    parseArguments(['call', link], { LULL_URL: 'https://lull.example/#invite' }),
+  ).toMatchObject({
     url: 'https://lull.example/#invite',
   });
 });
@@ -59,9 +69,16 @@ test.each([
 });
 
 test('a stream of calls continues after a rejected call, and stops when the app is unreachable', async () => {
-  expect(await lull(['call', id], '[1, 2]\nrefused\ntea\n')).toEqual({ code: 1, out: '[1,2]\ntea\n', err: 'lull: line 2: No.\n' });
+  expect(await lull(['call', id], '[1, 2]\nrefused\ntea\n')).toEqual({
+    code: 1,
+    out: '[1,2]\ntea\n',
+    err: 'lull: line 2: No.\n',
+  });
   expect((await lull(['call', id, '--json', '--lines'], '1\nrefused\n')).out).toBe('"1"\nnull\n');
-  await expect(lull(['call', id], '1\nunreachable\n')).rejects.toMatchObject({ code: 'unreachable', message: 'line 2: No.' });
+  await expect(lull(['call', id], '1\nunreachable\n')).rejects.toMatchObject({
+    code: 'unreachable',
+    message: 'line 2: No.',
+  });
 });
 
 test('control characters in a response do not reach the terminal', async () => {
@@ -69,5 +86,7 @@ test('control characters in a response do not reach the terminal', async () => {
 });
 
 test('restart forwards its options', async () => {
-  expect((await lull(['apps', 'restart', id, '--from-snapshot', '--history', '2'])).out).toBe('{"fromSnapshot":true,"history":2}\n');
+  expect((await lull(['apps', 'restart', id, '--from-snapshot', '--history', '2'])).out).toBe(
+    '{"fromSnapshot":true,"history":2}\n',
+  );
 });

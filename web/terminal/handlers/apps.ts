@@ -19,7 +19,8 @@ const concurrentCallsMax = 256;
 export function runAppCommand(command: AppCommand, context: CommandContext): Promise<number> {
   if (command.kind === 'host') return host(command, context);
   return withNet(command, context, async (net) => {
-    if (command.kind === 'call') return call(net.app(command.id, { credential: command.credential }), command, context);
+    if (command.kind === 'call')
+      return call(net.app(command.id, { credential: command.credential }), command, context);
     await context.stdout.write(await listOrChange(net, command));
     return exitCodes.success;
   });
@@ -27,18 +28,26 @@ export function runAppCommand(command: AppCommand, context: CommandContext): Pro
 
 /** Returns the text to print. */
 async function listOrChange(net: Apps, { change }: AppsCommand): Promise<string> {
-  if (change === undefined) return (await Promise.all((await discoverApps(net)).map((info) => toJsonLine(info)))).join('');
+  if (change === undefined)
+    return (await Promise.all((await discoverApps(net)).map((info) => toJsonLine(info)))).join('');
   const app = net.app(change.id);
-  const credential = await (change.action === 'restart' ? app.restart(change.restart) : app[change.action](change.name));
+  const credential = await (change.action === 'restart'
+    ? app.restart(change.restart)
+    : app[change.action](change.name));
   return typeof credential === 'string' ? `${credential}\n` : '';
 }
 
 async function host(command: HostCommand, context: CommandContext): Promise<number> {
   const { upgrades } = command;
   // "qjs app.js" is a command line, unless a file has exactly that name.
-  const runtime = !command.code.includes(' ') || (await pathExists(command.code)) ? runtimeOfFile(command.code) : undefined;
+  const runtime =
+    !command.code.includes(' ') || (await pathExists(command.code))
+      ? runtimeOfFile(command.code)
+      : undefined;
   if (runtime !== undefined && runtime !== 'js')
-    throw new UsageError(`An app must be JavaScript or a compiled program; ${descriptorOf(runtime).label} cannot be hosted.`);
+    throw new UsageError(
+      `An app must be JavaScript or a compiled program; ${descriptorOf(runtime).label} cannot be hosted.`,
+    );
   const isModule = runtime !== undefined;
   const report = command.quiet ? () => undefined : stderrReporter(context);
   const files = new InputFiles();
@@ -58,7 +67,8 @@ async function host(command: HostCommand, context: CommandContext): Promise<numb
     return await withNet(command, context, async (net) => {
       if (!isModule) report('preparing the program; a large one takes a minute or more.');
       const id = upgrades ?? (await net.host(code, options)).id;
-      const { version } = upgrades === undefined ? { version: 1 } : await net.app(id).upgrade(code, options);
+      const { version } =
+        upgrades === undefined ? { version: 1 } : await net.app(id).upgrade(code, options);
       await context.stdout.write(`${id}\n`);
       report(`version ${version} is running at ${net.site}/apps/${id}`);
       return exitCodes.success;
@@ -69,13 +79,23 @@ async function host(command: HostCommand, context: CommandContext): Promise<numb
 }
 
 /** Continues after a call that the app rejects, and stops when the app is unreachable. */
-async function call(app: App, { line, sendsText, printsJson }: CallCommand, { stdin, stdout, stderr }: CommandContext): Promise<number> {
+async function call(
+  app: App,
+  { line, sendsText, printsJson }: CallCommand,
+  { stdin, stdout, stderr }: CommandContext,
+): Promise<number> {
   const isStream = line === undefined;
-  if (isStream && stdin.isTTY === true) stderr.write('lull: enter one call per line; press Ctrl-D to finish.\n');
+  if (isStream && stdin.isTTY === true)
+    stderr.write('lull: enter one call per line; press Ctrl-D to finish.\n');
   const callWith = async (text: string): Promise<{ text: string; fault?: LullError }> => {
     try {
       const response = await app.call(sendsText ? text : parseAppCall(text, app.info!.runtime));
-      return { text: typeof response !== 'string' || printsJson ? await toJsonLine(response) : response && `${response}\n` };
+      return {
+        text:
+          typeof response !== 'string' || printsJson
+            ? await toJsonLine(response)
+            : response && `${response}\n`,
+      };
     } catch (error) {
       if (!(error instanceof LullError)) throw error;
       return { text: printsJson ? 'null\n' : '', fault: error };
@@ -105,8 +125,11 @@ const stripControlChars = (text: string) => text.replaceAll(/[^\P{Cc}\n\t]/gu, '
 async function* batchesOf(stdin: CommandContext['stdin']): AsyncGenerator<readonly string[]> {
   const batcher = new LineBatcher(stdin, true);
   for (;;) {
-    const { lines, last } = await batcher.take(Promise.resolve()).catch((error: unknown) => throwReadError(error));
-    for (let at = 0; at < lines.length; at += concurrentCallsMax) yield lines.slice(at, at + concurrentCallsMax);
+    const { lines, last } = await batcher
+      .take(Promise.resolve())
+      .catch((error: unknown) => throwReadError(error));
+    for (let at = 0; at < lines.length; at += concurrentCallsMax)
+      yield lines.slice(at, at + concurrentCallsMax);
     if (last) return;
   }
 }

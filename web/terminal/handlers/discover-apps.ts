@@ -1,7 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AppInfo, Apps } from '../../sdk/app-types.ts';
 
-/** A peer learns of its group's apps shortly after joining, and there is no signal that the list is complete. */
+/**
+ * A peer learns of its group's apps shortly after joining, and there is no signal that the list is
+ * complete.
+ */
 const settleMs = 2_000;
 const settled = new WeakMap<Apps, Promise<void>>();
 

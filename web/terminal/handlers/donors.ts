@@ -8,10 +8,16 @@ import type { DonorsCommand } from '../commands/donors.ts';
 import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
 
 /** @throws LullError if a donor cannot be started */
-export async function runDonors({ count, limits, url, directory }: DonorsCommand, context: CommandContext): Promise<void> {
+export async function runDonors(
+  { count, limits, url, directory }: DonorsCommand,
+  context: CommandContext,
+): Promise<void> {
   const { env, signal } = context;
   const { address } = await openSite(parseSiteUrl(url), env, signal);
-  const parent = directory === undefined ? networkFolder('donors', address, env) : resolve(directory, networkName(address));
+  const parent =
+    directory === undefined
+      ? networkFolder('donors', address, env)
+      : resolve(directory, networkName(address));
   const locked = await import('../../node/chromium/donor-folders.ts')
     .then(({ lockDonorFolders }) => lockDonorFolders(parent, count))
     .catch((error: Error) => {
@@ -29,9 +35,13 @@ export async function runDonors({ count, limits, url, directory }: DonorsCommand
     }
     if (!signal.aborted) console.log('All are donating. Press Ctrl-C to stop.');
     await untilInterrupted(signal);
-    if (locked !== undefined) stderrReporter(context)(`The donors' data stays in ${parent}, and is served again at their next start.`);
+    if (locked !== undefined)
+      stderrReporter(context)(
+        `The donors' data stays in ${parent}, and is served again at their next start.`,
+      );
   } finally {
-    const onWait = () => console.log('Handing over unfinished work. Press Ctrl-C again to exit immediately.');
+    const onWait = () =>
+      console.log('Handing over unfinished work. Press Ctrl-C again to exit immediately.');
     await Promise.allSettled(donors.map((donor) => donor.handOver(onWait)));
     await Promise.allSettled(donors.map((donor) => donor.close()));
     locked?.unlock();

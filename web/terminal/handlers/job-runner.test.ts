@@ -1,4 +1,5 @@
-// Tests what the command line submits, and what happens to a job when its results cannot be written.
+// Tests what the command line submits, and what happens to a job when its results cannot be
+// written.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,7 +50,12 @@ async function* trickle(): AsyncGenerator<Result> {
 }
 
 /** Runs `lull map` with an output that accepts `takes` writes and then fails. */
-async function mapped(takes: number, failure: OutputError, more: readonly string[] = [], fake = fakeNet(trickle, { state: 'running' })) {
+async function mapped(
+  takes: number,
+  failure: OutputError,
+  more: readonly string[] = [],
+  fake = fakeNet(trickle, { state: 'running' }),
+) {
   let written = 0;
   return ran(['map', join(folder, 'job.mjs'), '--range', '0..10', ...more], fake, () => {
     if (written++ >= takes) throw failure;
@@ -57,24 +63,44 @@ async function mapped(takes: number, failure: OutputError, more: readonly string
 }
 
 test.each([
-  ['--name x --priority=-3 --failures-max 2 --seed 007', { name: 'x', priority: -3, failuresMax: 2, seed: '007' }],
-  ['--item-seconds 5 --memory 64 --total-seconds 0.5', { limits: { itemMs: 5_000, memoryMiB: 64, totalMs: 500 } }],
+  [
+    '--name x --priority=-3 --failures-max 2 --seed 007',
+    { name: 'x', priority: -3, failuresMax: 2, seed: '007' },
+  ],
+  [
+    '--item-seconds 5 --memory 64 --total-seconds 0.5',
+    { limits: { itemMs: 5_000, memoryMiB: 64, totalMs: 500 } },
+  ],
   ['--redundancy 3 --close 1e-9', { redundancy: 3, compare: { close: 1e-9 } }],
-  ['--redundancy adaptive --same-engine', { redundancy: 'adaptive', compare: { sameEngine: true } }],
+  [
+    '--redundancy adaptive --same-engine',
+    { redundancy: 'adaptive', compare: { sameEngine: true } },
+  ],
   ['--args {"by":2} --no-checkpoints', { args: { by: 2 }, checkpoints: false }],
-  ['--purpose Trees --purpose-link https://example.org', { purpose: { text: 'Trees', link: 'https://example.org' } }],
+  [
+    '--purpose Trees --purpose-link https://example.org',
+    { purpose: { text: 'Trees', link: 'https://example.org' } },
+  ],
   ['--expires 2030-01-31 --checkpoints', { expiresAt: new Date('2030-01-31'), checkpoints: true }],
 ])('lull map %s submits these options', async (flags, options) => {
   const fake = fakeNet(trickle);
   await ran(['map', join(folder, 'job.mjs'), '--range', '0..3', ...flags.split(' ')], fake);
   expect(fake.submitted).toEqual([
-    { name: 'job.mjs', runtime: 'js', code: 'export default (n) => n;\n', inputs: { range: [0, 3] }, ...options },
+    {
+      name: 'job.mjs',
+      runtime: 'js',
+      code: 'export default (n) => n;\n',
+      inputs: { range: [0, 3] },
+      ...options,
+    },
   ]);
 });
 
 test('conflicting options are rejected before the site is contacted', async () => {
   const fake = fakeNet(trickle);
-  await expect(ran(['map', join(folder, 'job.mjs'), '--range', '0..3', '--close', '1e-9'], fake)).rejects.toThrow('only if several donors');
+  await expect(
+    ran(['map', join(folder, 'job.mjs'), '--range', '0..3', '--close', '1e-9'], fake),
+  ).rejects.toThrow('only if several donors');
   expect(fake.submitted).toEqual([]);
 });
 
@@ -92,7 +118,12 @@ test('Ctrl-C warns if the cancellation reached no donor', async () => {
   const interrupt = new AbortController();
   const fake = fakeNet(trickle, { state: 'running' });
   const argv = ['map', join(folder, 'job.mjs'), '--range', '0..3'];
-  const { exitCode, calls, complaints } = await ran(argv, fake, () => interrupt.abort(exitCodes.interrupted), interrupt.signal);
+  const { exitCode, calls, complaints } = await ran(
+    argv,
+    fake,
+    () => interrupt.abort(exitCodes.interrupted),
+    interrupt.signal,
+  );
   expect([exitCode, calls]).toEqual([exitCodes.interrupted, ['pause', 'cancel']]);
   expect(complaints).toContain(`Try again later with "lull cancel ${id}".`);
 });
@@ -112,7 +143,9 @@ test('on a full disk, waits until other peers store the job, and prints the comm
   Object.defineProperty(fake.net.job(id), 'closable', { get: () => isStored });
   const { exitCode, calls, complaints } = await mapped(1, full, [], fake);
   expect(exitCode).toBe(exitCodes.outputFailed);
-  expect(complaints).toBe(`lull: ${full.message} The job is kept: "lull results ${id}" prints its results.\n`);
+  expect(complaints).toBe(
+    `lull: ${full.message} The job is kept: "lull results ${id}" prints its results.\n`,
+  );
   expect(isStored).toBe(true);
   expect(calls).not.toContain('cancel');
 });
@@ -142,7 +175,10 @@ test('a Python reduce step is refused before any result is awaited, unless the j
   await expect(
     ran(
       ['results', id, '--reduced'],
-      fakeNet(trickle, { hasReduce: true, source: async () => ({ runtime: 'python', code: '', reduce: '' }) }),
+      fakeNet(trickle, {
+        hasReduce: true,
+        source: async () => ({ runtime: 'python', code: '', reduce: '' }),
+      }),
     ),
   ).rejects.toThrow('Leave out --reduced');
   expect((await ran([...argv, '--detach'], fakeNet(trickle))).exitCode).toBe(exitCodes.success);
@@ -153,25 +189,47 @@ describe('program output', () => {
     valueAt(index, {
       stdout,
       exitCode: 0,
-      files: Object.fromEntries(Object.entries(files).map(([path, text]) => [path, new File([text], path)])),
+      files: Object.fromEntries(
+        Object.entries(files).map(([path, text]) => [path, new File([text], path)]),
+      ),
     });
   const wrote = (first: string, second = 'other') =>
     fakeNet(() => [
       printed(0, '(a,b);\n', { [first]: first }),
       printed(1, new Uint8Array([0xff, 0]), { [second]: second }),
-      { index: 2, error: { name: 'Error', message: 'no\u001B[2J tree', stack: '', input: 2 }, by: [], tookMs: 1 },
+      {
+        index: 2,
+        error: { name: 'Error', message: 'no\u001B[2J tree', stack: '', input: 2 },
+        by: [],
+        tookMs: 1,
+      },
     ]);
-  const argv = () => ['run', 'tree {}', '--out', join(folder, 'trees'), ':::', 'data/a.fa', 'other/a.fa', 'c.fa'];
+  const argv = () => [
+    'run',
+    'tree {}',
+    '--out',
+    join(folder, 'trees'),
+    ':::',
+    'data/a.fa',
+    'other/a.fa',
+    'c.fa',
+  ];
   beforeAll(() => writeFile(join(folder, 'tree.wasm'), emptyProgram));
 
   test('goes to standard output byte for byte, and into a folder for each item', async () => {
     const out: Buffer[] = [];
-    const { exitCode, complaints } = await ran(argv(), wrote('tree.nwk', 'more/tree.nwk'), (text) => out.push(Buffer.from(text)));
+    const { exitCode, complaints } = await ran(argv(), wrote('tree.nwk', 'more/tree.nwk'), (text) =>
+      out.push(Buffer.from(text)),
+    );
     expect(Buffer.concat(out)).toEqual(Buffer.from('(a,b);\n\xff\0', 'latin1'));
     expect(exitCode).toBe(exitCodes.failed);
-    expect(complaints).toContain(`Item 1, other/a.fa: its files are in ${join(folder, 'trees', '1')}`);
+    expect(complaints).toContain(
+      `Item 1, other/a.fa: its files are in ${join(folder, 'trees', '1')}`,
+    );
     // A terminal would execute escape sequences from untrusted donors.
-    expect(complaints).toContain('lull: Item 2, c.fa: Error: no\uFFFD[2J tree\nlull: 1 item failed.\n');
+    expect(complaints).toContain(
+      'lull: Item 2, c.fa: Error: no\uFFFD[2J tree\nlull: 1 item failed.\n',
+    );
     expect((await readdir(join(folder, 'trees'), { recursive: true })).toSorted()).toEqual([
       '1',
       '1/more',
@@ -184,13 +242,19 @@ describe('program output', () => {
   test('files of earlier runs are kept and reported, unless they are identical', async () => {
     const out = join(folder, 'again');
     const runWith = async (content: string) => {
-      const fake = fakeNet(() => [printed(0, '', { tree: content }), printed(1, '', {}), printed(2, '', {})]);
+      const fake = fakeNet(() => [
+        printed(0, '', { tree: content }),
+        printed(1, '', {}),
+        printed(2, '', {}),
+      ]);
       return (await ran(['run', 'tree {}', '--out', out, ':::', `${content}/x`], fake)).complaints;
     };
     expect([await runWith('A'), await runWith('A')]).toEqual(['', '']);
     expect(await runWith('B')).toContain(`kept as ${join(out, 'x', 'tree.~1~')}`);
     await runWith('C');
-    const contents = ['tree.~1~', 'tree.~2~', 'tree'].map((name) => readFile(join(out, 'x', name), 'utf8'));
+    const contents = ['tree.~1~', 'tree.~2~', 'tree'].map((name) =>
+      readFile(join(out, 'x', name), 'utf8'),
+    );
     expect(await Promise.all(contents)).toEqual(['A', 'B', 'C']);
   });
 

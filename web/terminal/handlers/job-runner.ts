@@ -1,4 +1,5 @@
-// Implements the commands that act on one job: submits it, streams its input and results, and handles interruption.
+// Implements the commands that act on one job: submits it, streams its input and results, and
+// handles interruption.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
@@ -18,7 +19,12 @@ import { OutputError } from '../output/stdout-writer.ts';
 import type { JobProgram } from '../submission/load-program.ts';
 import { ProgressBar } from '../output/progress-bar.ts';
 import { localWheels, crossCheckSample } from '../submission/python-job.ts';
-import { toJsonLine, FormattedResultStream, type FailedItem, type ResultChunk } from '../output/formatted-result-stream.ts';
+import {
+  toJsonLine,
+  FormattedResultStream,
+  type FailedItem,
+  type ResultChunk,
+} from '../output/formatted-result-stream.ts';
 import { retryUnreadable } from './retry-unreadable.ts';
 import { StallDetector } from '../output/stall-detector.ts';
 import { countOtherPeers, statusLine, jobStatusReportOf } from '../output/job-status.ts';
@@ -30,28 +36,46 @@ import {
   type JsonParser,
   type PreparedSubmission,
 } from '../submission/prepare-submission.ts';
-import { untilInterrupted, connectFor, exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
+import {
+  untilInterrupted,
+  connectFor,
+  exitCodes,
+  stderrReporter,
+  type CommandContext,
+} from '../command-context.ts';
 import { OutputFileWriter, type ItemNames } from '../output/output-file-writer.ts';
 
 const drawEveryMs = 500;
 /** How long cancelling or pausing a job may take before the process exits anyway. */
 const finalCallMsMax = 5_000;
-/** After a signal: how long donors get to commit their finished items, and how long writing the results may take. */
+/**
+ * After a signal: how long donors get to commit their finished items, and how long writing the
+ * results may take.
+ */
 const commitMsMax = 2_000;
 const commitPollMs = 100;
 const drainMsMax = 20_000;
 
 /** Returns the exit code. @throws UsageError, LullError, OutputError */
-export async function runJobCommand(command: SubmitCommand | JobCommand, context: CommandContext): Promise<number> {
+export async function runJobCommand(
+  command: SubmitCommand | JobCommand,
+  context: CommandContext,
+): Promise<number> {
   const files = new InputFiles();
   try {
-    if (!('input' in command)) return await withRunner(command, context, {}, (runner) => runner.control(command));
-    const submission = await Promise.race([prepareSubmission(command, context, files), untilInterrupted(context.signal)]);
+    if (!('input' in command))
+      return await withRunner(command, context, {}, (runner) => runner.control(command));
+    const submission = await Promise.race([
+      prepareSubmission(command, context, files),
+      untilInterrupted(context.signal),
+    ]);
     if (typeof submission === 'number') return submission;
     if (submission.first.isEmpty) return exitCodes.success;
     // A detached job must outlive this process, which an embedded site does not.
     const options = { embed: !command.detach, local: command.local };
-    return await withRunner(command, context, options, (runner) => runner.submit(command, submission));
+    return await withRunner(command, context, options, (runner) =>
+      runner.submit(command, submission),
+    );
   } finally {
     await files.close();
   }
@@ -72,10 +96,16 @@ async function withRunner(
 }
 
 /** Maps the stack traces in full results to the user's source files. */
-const withSourceLocations = (chunk: ResultChunk, failures: readonly FailedItem[], { places }: JobProgram): ResultChunk =>
+const withSourceLocations = (
+  chunk: ResultChunk,
+  failures: readonly FailedItem[],
+  { places }: JobProgram,
+): ResultChunk =>
   failures.reduce(
     (text, { stack }) =>
-      typeof text === 'string' ? text.replace(JSON.stringify(stack), () => JSON.stringify(places.mapStack(stack))) : text,
+      typeof text === 'string'
+        ? text.replace(JSON.stringify(stack), () => JSON.stringify(places.mapStack(stack)))
+        : text,
     chunk,
   );
 
@@ -142,7 +172,13 @@ class JobRunner {
       // Programs of long items are rewritten first, which takes a while.
       await this.#withProgress(job, () => job.ready);
       this.context.signal.throwIfAborted();
-      if (command.kind === 'run' && !command.quiet && job.reason !== '' && job.reason !== outdatedDonorsReason) this.#report(job.reason);
+      if (
+        command.kind === 'run' &&
+        !command.quiet &&
+        job.reason !== '' &&
+        job.reason !== outdatedDonorsReason
+      )
+        this.#report(job.reason);
       if (!command.detach && !command.quiet && !this.net.embedded) this.#report(`job ${job.id}`);
       const feeding = first.last ? Promise.resolve() : this.#feed(job, submission, parse);
       try {
@@ -152,9 +188,12 @@ class JobRunner {
           return exitCodes.success;
         }
         const [exitCode] = await Promise.all([this.#collect(job, submission), feeding]);
-        return job.state !== 'done' || (await this.#crossCheck(job, command, submission)) ? exitCode : exitCodes.failed;
+        return job.state !== 'done' || (await this.#crossCheck(job, command, submission))
+          ? exitCode
+          : exitCodes.failed;
       } catch (error) {
-        if (!(error instanceof OutputError) || this.context.signal.aborted || this.net.embedded) throw error;
+        if (!(error instanceof OutputError) || this.context.signal.aborted || this.net.embedded)
+          throw error;
         return this.#handleOutputError(job, error, feeding);
       }
     });
@@ -165,11 +204,20 @@ class JobRunner {
       const job = (this.#job = await this.net.find(command.id));
       switch (command.kind) {
         case 'results':
-          if (command.reduced && job.hasReduce && descriptorOf((await job.source()).runtime).reducesIn !== 'js')
-            throw new UsageError(`${pythonReduceRefusal} Leave out --reduced, or open the job on the site.`);
+          if (
+            command.reduced &&
+            job.hasReduce &&
+            descriptorOf((await job.source()).runtime).reducesIn !== 'js'
+          )
+            throw new UsageError(
+              `${pythonReduceRefusal} Leave out --reduced, or open the job on the site.`,
+            );
           if (command.partial) this.#stopWaiting.abort();
           else if (job.state === 'paused')
-            this.#report(job.reason || `The job is paused: "lull resume ${job.id}" resumes it, and --partial prints the finished results.`);
+            this.#report(
+              job.reason ||
+                `The job is paused: "lull resume ${job.id}" resumes it, and --partial prints the finished results.`,
+            );
           return this.#collect(job);
         case 'logs':
           await this.#printLogs(job);
@@ -182,7 +230,8 @@ class JobRunner {
           await job[command.kind]();
           break;
         case 'retry':
-          if (command.unreadable) this.#report(`Items queued for retry: ${await retryUnreadable(job)}.`);
+          if (command.unreadable)
+            this.#report(`Items queued for retry: ${await retryUnreadable(job)}.`);
           else await job.retry(command.items);
           break;
         case 'status':
@@ -200,31 +249,44 @@ class JobRunner {
   ) {
     if (crossCheck === undefined || this.context.signal.aborted) return true;
     const cases = await crossCheckSample(job, crossCheck);
-    const problems = await python!.crossCheck(file, program.code, argsJson, cases).catch((error: unknown) => {
-      if (error instanceof LocalPythonError) return [`The cross-check could not run: ${error.message}`];
-      throw error;
-    });
+    const problems = await python!
+      .crossCheck(file, program.code, argsJson, cases)
+      .catch((error: unknown) => {
+        if (error instanceof LocalPythonError)
+          return [`The cross-check could not run: ${error.message}`];
+        throw error;
+      });
     for (const problem of problems) this.#report(problem);
     if (problems.length === 0 && !quiet)
-      this.#report(`The cross-check found no difference in ${cases.length} of ${job.progress.items} items.`);
+      this.#report(
+        `The cross-check found no difference in ${cases.length} of ${job.progress.items} items.`,
+      );
     return problems.length === 0;
   }
 
   /** Waits until the job can continue without this process. */
   async #waitUntilDetached(job: Job, feeding: Promise<void>): Promise<void> {
     await feeding;
-    await this.#withProgress(job, () => Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]));
+    await this.#withProgress(job, () =>
+      Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]),
+    );
   }
 
   /** Keeps the job's results available after writing the output has failed. */
-  async #handleOutputError(job: Job, { message, isBrokenPipe }: OutputError, feeding: Promise<void>): Promise<number> {
+  async #handleOutputError(
+    job: Job,
+    { message, isBrokenPipe }: OutputError,
+    feeding: Promise<void>,
+  ): Promise<number> {
     if (isBrokenPipe && this.#hasWritten) {
       // `| head` has all it needs, so donors should not compute the rest.
       if (this.#isFeeding) await succeedsWithin(finalCallMsMax, job.close());
       await this.#pause(job);
       return exitCodes.brokenPipe;
     }
-    this.#report(`${message} The job is kept: "lull results ${job.id}${this.#reduces ? ' --reduced' : ''}" prints its results.`);
+    this.#report(
+      `${message} The job is kept: "lull results ${job.id}${this.#reduces ? ' --reduced' : ''}" prints its results.`,
+    );
     await this.#waitUntilDetached(job, feeding);
     return exitCodes.outputFailed;
   }
@@ -265,14 +327,20 @@ class JobRunner {
     const { form, out, formulaGuard } = this.command;
     const nameOf = (index: number) => submission?.source.nameOf(index);
     const countsOnly = form === 'full' && !this.#reduces;
-    const report = new ItemReport({ say: (message) => this.#report(message), nameOf, program: submission?.program, countsOnly });
+    const report = new ItemReport({
+      say: (message) => this.#report(message),
+      nameOf,
+      program: submission?.program,
+      countsOnly,
+    });
     let numericNames: Promise<Set<string>> | undefined;
     const names: ItemNames = {
       nameOf,
       renamed: (index, folder) => report.renamed(index, folder),
       backedUp: (index, backup) => report.backedUp(index, backup),
       ...(submission === undefined && {
-        isNameOfAnother: async (index) => (await (numericNames ??= numericNamesOf(job))).has(String(index)),
+        isNameOfAnother: async (index) =>
+          (await (numericNames ??= numericNamesOf(job))).has(String(index)),
       }),
     };
     const written = out === undefined ? undefined : new OutputFileWriter(out, names);
@@ -289,16 +357,27 @@ class JobRunner {
       // After SIGHUP there is no terminal to write to, but --out still gets its files.
       if (!this.#reduces && this.context.signal.reason !== exitCodes.hungUp)
         for (const chunk of pieces)
-          await this.#write(form === 'full' && submission ? withSourceLocations(chunk, failures, submission.program) : chunk);
+          await this.#write(
+            form === 'full' && submission
+              ? withSourceLocations(chunk, failures, submission.program)
+              : chunk,
+          );
       for (const file of files) await written?.write(file);
       report.add(output);
     }
-    return { isComplete: report.finish(this.net.embedded ? undefined : job.id, job.progress.items), failures: report.failures };
+    return {
+      isComplete: report.finish(this.net.embedded ? undefined : job.id, job.progress.items),
+      failures: report.failures,
+    };
   }
 
   async #printLogs(job: Job): Promise<void> {
-    for await (const { logs } of new FormattedResultStream(job, 'logs', { stopWaiting: AbortSignal.abort() }))
-      await this.#write(logs.flatMap((item) => logLinesOf(item).map((line) => `${item.index}\t${line}\n`)).join(''));
+    for await (const { logs } of new FormattedResultStream(job, 'logs', {
+      stopWaiting: AbortSignal.abort(),
+    }))
+      await this.#write(
+        logs.flatMap((item) => logLinesOf(item).map((line) => `${item.index}\t${line}\n`)).join(''),
+      );
   }
 
   async #unlessInterrupted(work: () => Promise<number>): Promise<number> {
@@ -311,7 +390,9 @@ class JobRunner {
     }
     const exitCode = signal.reason as number;
     // A command that only reads a job leaves it running.
-    await ('input' in this.command && this.#job ? this.#stopJob(this.#job, exitCode === exitCodes.interrupted) : this.#drain());
+    await ('input' in this.command && this.#job
+      ? this.#stopJob(this.#job, exitCode === exitCodes.interrupted)
+      : this.#drain());
     this.#bar.clear();
     return exitCode;
   }
@@ -332,9 +413,13 @@ class JobRunner {
     await this.#drain();
     if (!cancels || this.net.embedded) return;
     const isCancelled = await succeedsWithin(finalCallMsMax, job.cancel());
-    const isAlone = countOtherPeers(this.net) === 0 && !this.net.groups().some(({ self, reachable }) => !self && reachable);
+    const isAlone =
+      countOtherPeers(this.net) === 0 &&
+      !this.net.groups().some(({ self, reachable }) => !self && reachable);
     if (!isCancelled || (isAlone && this.#wasClosable))
-      this.#report(`The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`);
+      this.#report(
+        `The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`,
+      );
   }
 
   /** A job that has ended stays as it is. */
@@ -356,19 +441,25 @@ class JobRunner {
 
   /** After a pause, donors commit the items that they have finished, and release the rest. */
   async #untilCommitted(job: Job): Promise<void> {
-    const hasClaims = async () => (await job.overview()).spans.some(({ state }) => state === 'claimed');
-    for (let waitedMs = 0; waitedMs < commitMsMax && (await hasClaims()); waitedMs += commitPollMs) await sleep(commitPollMs);
+    const hasClaims = async () =>
+      (await job.overview()).spans.some(({ state }) => state === 'claimed');
+    for (let waitedMs = 0; waitedMs < commitMsMax && (await hasClaims()); waitedMs += commitPollMs)
+      await sleep(commitPollMs);
   }
 
   async #drain(): Promise<void> {
     this.#stopWaiting.abort();
-    if (!(await succeedsWithin(drainMsMax, this.#collecting))) this.#report('Not all finished results could be written.');
+    if (!(await succeedsWithin(drainMsMax, this.#collecting)))
+      this.#report('Not all finished results could be written.');
   }
 
   #remedyFor(reason: string, job: Job): string {
-    if (reason === unreadableReason) return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
+    if (reason === unreadableReason)
+      return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
     const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
-    return isUndelivered ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.' : '';
+    return isUndelivered
+      ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.'
+      : '';
   }
 
   /** Shows the job's progress, and why it waits, while `work` runs. */
@@ -383,7 +474,8 @@ class JobRunner {
       }
       this.#bar.show(jobStatusReportOf(job, this.net));
       const stall = this.command.quiet ? undefined : stalls.check(job, performance.now());
-      if (stall !== undefined && stall !== outdatedDonorsReason) this.#report(stall + this.#remedyFor(stall, job));
+      if (stall !== undefined && stall !== outdatedDonorsReason)
+        this.#report(stall + this.#remedyFor(stall, job));
     };
     draw();
     const timer = setInterval(draw, drawEveryMs);
@@ -400,7 +492,11 @@ class JobRunner {
     const { stdout } = this.context;
     // Standard output and the bar may share a terminal.
     if (stdout.isTerminal) this.#bar.clear();
-    await stdout.write(stdout.isTerminal ? sanitizeForTerminal(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString()) : chunk);
+    await stdout.write(
+      stdout.isTerminal
+        ? sanitizeForTerminal(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString())
+        : chunk,
+    );
     this.#hasWritten = true;
   }
 

@@ -12,19 +12,28 @@ import { untilInterrupted, stderrReporter, type CommandContext } from '../comman
 const retryMs = 2_000;
 
 /** @throws LullError if the store cannot be started */
-export async function runStore({ url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>, context: CommandContext): Promise<void> {
+export async function runStore(
+  { url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>,
+  context: CommandContext,
+): Promise<void> {
   const address = parseSiteUrl(url);
   const folder = resolve(directory ?? networkFolder('stores', address, context.env));
   const { StoreNode } = await import('../../node/store/store-node.ts').catch((error: Error) => {
     const [why] = error.message.split('\n');
-    throw new LullError('refused', `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${why}`);
+    throw new LullError(
+      'refused',
+      `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${why}`,
+    );
   });
   const store = new StoreNode(folder, stderrReporter(context));
   try {
     const opened = await waitForSite(address, context);
     if (opened === undefined) return;
     if (opened.site.protocol !== protocolVersion)
-      throw new LullError('refused', `${address.origin} runs another version of Lull. A store must match the site's version.`);
+      throw new LullError(
+        'refused',
+        `${address.origin} runs another version of Lull. A store must match the site's version.`,
+      );
     const name = await store.join(opened, quotaMiB);
     console.log(`The store ${name} keeps up to ${quotaMiB} MiB for ${address.origin} in ${folder}`);
     await untilInterrupted(context.signal);
@@ -34,7 +43,10 @@ export async function runStore({ url, directory, quotaMiB }: Omit<StoreCommand, 
 }
 
 /** Undefined if interrupted first. */
-async function waitForSite(address: SiteAddress, context: CommandContext): Promise<OpenedSite | undefined> {
+async function waitForSite(
+  address: SiteAddress,
+  context: CommandContext,
+): Promise<OpenedSite | undefined> {
   const { env, signal } = context;
   let lastMessage = '';
   while (!signal.aborted) {
@@ -42,7 +54,8 @@ async function waitForSite(address: SiteAddress, context: CommandContext): Promi
       return await openSite(address, env, signal);
     } catch (error) {
       if (!(error instanceof LullError)) throw error;
-      if (error.message !== lastMessage && !signal.aborted) stderrReporter(context)(`${error.message} Waiting for the site.`);
+      if (error.message !== lastMessage && !signal.aborted)
+        stderrReporter(context)(`${error.message} Waiting for the site.`);
       lastMessage = error.message;
     }
     await pause(retryMs, undefined, { signal }).catch(() => undefined);

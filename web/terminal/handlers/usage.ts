@@ -1,4 +1,5 @@
-// Implements `lull usage`: prints the usage statement for the user's jobs and calls, as a table, CSV or JSON.
+// Implements `lull usage`: prints the usage statement for the user's jobs and calls, as a table,
+// CSV or JSON.
 import {
   formatUsageCell,
   usageColumnsOf,
@@ -20,7 +21,9 @@ export function printUsage(command: UsageCommand, context: CommandContext): Prom
     const usage = await net.usage(command.options);
     await context.stdout.write(writers[command.form](usage));
     if (!usage.complete && command.form === 'csv')
-      context.stderr.write('lull: Some usage records could not be fetched, so the figures are incomplete.\n');
+      context.stderr.write(
+        'lull: Some usage records could not be fetched, so the figures are incomplete.\n',
+      );
     return exitCodes.success;
   });
 }
@@ -29,8 +32,16 @@ export function usageText(usage: Usage): string {
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0) return 'No usage has been recorded for this identity.\n';
   const columns = usageColumnsOf(usage);
-  const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [row.name, ...columns.map((column) => formatUsageCell(column, row))]);
-  const byFile = files.map((file) => [file.path, count(file.opened), bytes(file.readBytes), bytes(file.writtenBytes)]);
+  const amounts = [...rows, { ...total, name: 'Total' }].map((row) => [
+    row.name,
+    ...columns.map((column) => formatUsageCell(column, row)),
+  ]);
+  const byFile = files.map((file) => [
+    file.path,
+    count(file.opened),
+    bytes(file.readBytes),
+    bytes(file.writtenBytes),
+  ]);
   const blocks = [
     formatColumns([[usageRowTitles[by], ...columns.map(({ title }) => title)], ...amounts]),
     files.length === 0 ? '' : formatColumns([['File', 'Opened', 'Read', 'Written'], ...byFile]),

@@ -1,6 +1,16 @@
-// Opens a job's input files. They are read from disk during the upload, so they may be larger than memory.
+// Opens a job's input files. They are read from disk during the upload, so they may be larger than
+// memory.
 import { createReadStream, openAsBlob } from 'node:fs';
-import { access, constants, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import {
+  access,
+  constants,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { lookup as mediaTypeOf } from 'mrmime';
@@ -15,13 +25,19 @@ export class InputFiles {
   async add(path: string): Promise<File> {
     const found = await stat(path).catch((error: unknown) => throwReadError(error, path));
     if (found.isDirectory()) throw new UsageError(`${path} cannot be read: it is a folder.`);
-    const content = await (found.isFile() ? blobOf(path) : this.spool(createReadStream(path))).catch((error: unknown) =>
-      throwReadError(error, path),
-    );
-    return new File([content], basename(path), { type: mediaTypeOf(path) ?? '', lastModified: Math.floor(found.mtimeMs) });
+    const content = await (
+      found.isFile() ? blobOf(path) : this.spool(createReadStream(path))
+    ).catch((error: unknown) => throwReadError(error, path));
+    return new File([content], basename(path), {
+      type: mediaTypeOf(path) ?? '',
+      lastModified: Math.floor(found.mtimeMs),
+    });
   }
 
-  /** Copies a one-shot stream, such as a pipe or a request, to a temporary file that lasts until `close`. */
+  /**
+   * Copies a one-shot stream, such as a pipe or a request, to a temporary file that lasts until
+   * `close`.
+   */
   async spool(content: AsyncIterable<Uint8Array>): Promise<Blob> {
     const name = String(this.#spooled++);
     const path = join(await this.folder(), name);
@@ -35,7 +51,8 @@ export class InputFiles {
   }
 
   async close(): Promise<void> {
-    if (this.#spoolFolder !== undefined) await rm(await this.#spoolFolder, { recursive: true, force: true });
+    if (this.#spoolFolder !== undefined)
+      await rm(await this.#spoolFolder, { recursive: true, force: true });
   }
 }
 
@@ -44,7 +61,10 @@ async function blobOf(path: string): Promise<Blob> {
   await access(path, constants.R_OK);
   const [blob, { size }] = await Promise.all([openAsBlob(path), stat(path)]);
   // Some versions of Node count a file's size in 32 bits.
-  if (blob.size !== size) throw new UsageError(`${path} is too large: this version of Node reads only files below 4 GiB.`);
+  if (blob.size !== size)
+    throw new UsageError(
+      `${path} is too large: this version of Node reads only files below 4 GiB.`,
+    );
   return blob;
 }
 
@@ -83,5 +103,11 @@ export function throwReadError(error: unknown, file = 'The input'): never {
   if (error instanceof NotTextError) throw new UsageError(`${file}: ${error.message}`);
   const { code = '', path = file } = error as NodeJS.ErrnoException;
   const why = readErrorReasons[code];
-  throw new UsageError(why !== undefined ? `${path} cannot be read: ${why}.` : error instanceof Error ? error.message : String(error));
+  throw new UsageError(
+    why !== undefined
+      ? `${path} cannot be read: ${why}.`
+      : error instanceof Error
+        ? error.message
+        : String(error),
+  );
 }

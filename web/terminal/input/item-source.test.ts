@@ -24,7 +24,12 @@ async function given(argv: readonly string[], stdin = '') {
   const { input } = parseArguments(['run', 'cat {}', ...argv], {}) as SubmitCommand;
   const files = new InputFiles();
   const said: string[] = [];
-  const source = await openItemSource(input, Readable.from([Buffer.from(stdin)]), files, (sentence) => said.push(sentence));
+  const source = await openItemSource(
+    input,
+    Readable.from([Buffer.from(stdin)]),
+    files,
+    (sentence) => said.push(sentence),
+  );
   const batch = await source.take(never);
   return { batch, source, said };
 }
@@ -33,7 +38,9 @@ test('an argument that names a file is that file, and any other is a string', as
   const [a, tree] = [join(folder, 'ä 漢字.fa'), join(folder, 'tree')];
   const { batch, source } = await given([':::', a, '-nt', '--full', '0.5', tree, a]);
   expect(batch).toEqual({
-    given: { items: [fileNamed('ä 漢字.fa'), '-nt', '--full', '0.5', tree, fileNamed('ä 漢字.fa')] },
+    given: {
+      items: [fileNamed('ä 漢字.fa'), '-nt', '--full', '0.5', tree, fileNamed('ä 漢字.fa')],
+    },
     isEmpty: false,
     last: true,
   });
@@ -57,5 +64,9 @@ test('several lists are combined, the last one changing fastest, and :::: reads 
 test('without a list, the lines of standard input are the arguments', async () => {
   const b = join(folder, 'b.fa');
   const { batch } = await given([], `${b}\nno file\n`);
-  expect(batch).toEqual({ given: { items: [fileNamed('b.fa'), 'no file'] }, isEmpty: false, last: true });
+  expect(batch).toEqual({
+    given: { items: [fileNamed('b.fa'), 'no file'] },
+    isEmpty: false,
+    last: true,
+  });
 });

@@ -12,7 +12,10 @@ import { formatTableSummary, parseTableInput } from './table-input.ts';
 /** A string or a file. */
 type Argument = string | File;
 
-/** Items as they were read. Lines of JSON are parsed later, once it is known which encoding the site supports. */
+/**
+ * Items as they were read. Lines of JSON are parsed later, once it is known which encoding the site
+ * supports.
+ */
 export type RawInputs =
   | { readonly range: readonly [first: number, end: number] }
   | { readonly lines: readonly string[]; readonly are: 'json' | 'texts' }
@@ -27,13 +30,19 @@ export interface ItemBatch {
 }
 
 export interface ItemSource {
-  /** Returns the available items once `settled` resolves, or earlier if the input ends. @throws UsageError */
+  /**
+   * Returns the available items once `settled` resolves, or earlier if the input ends.
+   * @throws UsageError
+   */
   take(settled: Promise<void>): Promise<ItemBatch>;
   /** The user's name for item `index`, if it has one. */
   nameOf(index: number): string | undefined;
 }
 
-/** `stdin` is read for '-'. `report` receives a summary of how a table was parsed, and `warn` what was skipped or left as text. */
+/**
+ * `stdin` is read for '-'. `report` receives a summary of how a table was parsed, and `warn` what
+ * was skipped or left as text.
+ */
 export async function openItemSource(
   input: InputSpec,
   stdin: AsyncIterable<Uint8Array>,
@@ -44,8 +53,8 @@ export async function openItemSource(
   if ('range' in input) return singleBatch({ range: input.range });
   if ('table' in input) {
     const isPiped = input.table === '-';
-    const bytes = await buffer(isPiped ? stdin : createReadStream(input.table)).catch((error: unknown) =>
-      throwReadError(error, input.table),
+    const bytes = await buffer(isPiped ? stdin : createReadStream(input.table)).catch(
+      (error: unknown) => throwReadError(error, input.table),
     );
     const name = isPiped ? 'The table' : input.table;
     const table = await parseTableInput(name, bytes, input.options);
@@ -76,7 +85,9 @@ export async function openItemSource(
   const names: string[] = [];
   return {
     async take(settled) {
-      const { lines: taken, last } = await batcher.take(settled).catch((error: unknown) => throwReadError(error));
+      const { lines: taken, last } = await batcher
+        .take(settled)
+        .catch((error: unknown) => throwReadError(error));
       const isEmpty = taken.length === 0;
       if (are !== 'arguments') return { given: { lines: taken, are }, isEmpty, last };
       names.push(...taken);
@@ -95,12 +106,16 @@ const singleBatch = (given: RawInputs, names: readonly string[] = []): ItemSourc
   nameOf: (index) => names[index],
 });
 
-async function readArgumentList(list: ArgumentList, stdin: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
+async function readArgumentList(
+  list: ArgumentList,
+  stdin: AsyncIterable<Uint8Array>,
+): Promise<readonly string[]> {
   if ('words' in list) return list.words;
   const reader = new LineReader();
   const words: string[] = [];
   try {
-    for await (const chunk of list.file === '-' ? stdin : createReadStream(list.file)) words.push(...reader.push(chunk as Uint8Array));
+    for await (const chunk of list.file === '-' ? stdin : createReadStream(list.file))
+      words.push(...reader.push(chunk as Uint8Array));
   } catch (error) {
     throwReadError(error, list.file);
   }
@@ -109,15 +124,26 @@ async function readArgumentList(list: ArgumentList, stdin: AsyncIterable<Uint8Ar
 
 /** The last list changes fastest, as in GNU parallel. */
 const combinations = (lists: readonly (readonly string[])[]): string[][] =>
-  lists.reduce<string[][]>((before, words) => before.flatMap((row) => words.map((word) => [...row, word])), [[]]);
+  lists.reduce<string[][]>(
+    (before, words) => before.flatMap((row) => words.map((word) => [...row, word])),
+    [[]],
+  );
 
-/** An argument that names a file is that file. If an item has several arguments, they are keyed 1, 2 and so on. */
+/**
+ * An argument that names a file is that file. If an item has several arguments, they are keyed 1, 2
+ * and so on.
+ */
 async function argumentsIn(rows: readonly (readonly string[])[], files: InputFiles) {
   const cache = new Map<string, Argument>();
   const items: (Argument | Record<string, Argument>)[] = [];
   for (const words of rows) {
-    for (const word of words) if (!cache.has(word)) cache.set(word, (await isFile(word)) ? await files.add(word) : word);
-    items.push(words.length === 1 ? cache.get(words[0]!)! : Object.fromEntries(words.map((word, i) => [String(i + 1), cache.get(word)!])));
+    for (const word of words)
+      if (!cache.has(word)) cache.set(word, (await isFile(word)) ? await files.add(word) : word);
+    items.push(
+      words.length === 1
+        ? cache.get(words[0]!)!
+        : Object.fromEntries(words.map((word, i) => [String(i + 1), cache.get(word)!])),
+    );
   }
   return items;
 }

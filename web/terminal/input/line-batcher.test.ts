@@ -5,16 +5,34 @@ import { LineBatcher, batchIntervalMs } from './line-batcher.ts';
 test('collects lines across chunk boundaries into batches of bounded size', async () => {
   const chunks = (...texts: string[]) => Readable.from(texts.map((text) => Buffer.from(text)));
   const never = new Promise<void>(() => undefined);
-  const taken = await new LineBatcher(chunks('{"a"', ':1}\r\n\n[2', ']\n"é', '"'), false).take(never);
+  const taken = await new LineBatcher(chunks('{"a"', ':1}\r\n\n[2', ']\n"é', '"'), false).take(
+    never,
+  );
   expect(taken).toEqual({ lines: ['{"a":1}', '[2]', '"é"'], last: true });
-  expect(await new LineBatcher(chunks('a\n\nb\n'), true).take(never)).toEqual({ lines: ['a', '', 'b'], last: true });
+  expect(await new LineBatcher(chunks('a\n\nb\n'), true).take(never)).toEqual({
+    lines: ['a', '', 'b'],
+    last: true,
+  });
   const saved = (...parts: Buffer[]) => new LineBatcher(Readable.from(parts), true).take(never);
-  expect(await saved(Buffer.from('ant\rbee\r'), Buffer.from('\ncicada\r'))).toEqual({ lines: ['ant', 'bee', 'cicada'], last: true });
-  expect(await saved(Buffer.from('\uFEFFZoë\r\nAnna\r\n', 'utf16le'))).toEqual({ lines: ['Zoë', 'Anna'], last: true });
-  await expect(saved(Buffer.from('Zoe\nAnna\n', 'utf16le'))).rejects.toThrow('UTF-16 without a byte-order mark');
-  await expect(saved(Buffer.from('Anna\nZoë\n', 'latin1'))).rejects.toThrow('Line 2 is not valid UTF-8');
+  expect(await saved(Buffer.from('ant\rbee\r'), Buffer.from('\ncicada\r'))).toEqual({
+    lines: ['ant', 'bee', 'cicada'],
+    last: true,
+  });
+  expect(await saved(Buffer.from('\uFEFFZoë\r\nAnna\r\n', 'utf16le'))).toEqual({
+    lines: ['Zoë', 'Anna'],
+    last: true,
+  });
+  await expect(saved(Buffer.from('Zoe\nAnna\n', 'utf16le'))).rejects.toThrow(
+    'UTF-16 without a byte-order mark',
+  );
+  await expect(saved(Buffer.from('Anna\nZoë\n', 'latin1'))).rejects.toThrow(
+    'Line 2 is not valid UTF-8',
+  );
 
-  const many = new LineBatcher(chunks(...Array.from({ length: 10 }, () => '1\n'.repeat(20_000))), false);
+  const many = new LineBatcher(
+    chunks(...Array.from({ length: 10 }, () => '1\n'.repeat(20_000))),
+    false,
+  );
   const sizes: number[] = [];
   for (let last = false; !last;) {
     const run = await many.take(never);

@@ -21,7 +21,10 @@ export class LineBatcher {
   #onData: () => void = () => undefined;
   #onDrain: () => void = () => undefined;
 
-  /** @param isText Takes each line literally. Otherwise each line must be JSON, and blank lines are skipped. */
+  /**
+   * @param isText Takes each line literally. Otherwise each line must be JSON, and blank lines are
+   * skipped.
+   */
   constructor(
     source: AsyncIterable<Uint8Array>,
     private readonly isText: boolean,
@@ -34,7 +37,8 @@ export class LineBatcher {
   }
 
   /**
-   * Returns the buffered lines once `settled` resolves, or earlier if the input ends or the batch is full. Only the last batch can be empty.
+   * Returns the buffered lines once `settled` resolves, or earlier if the input ends or the batch
+   * is full. Only the last batch can be empty.
    * @throws UsageError for a line that is not valid JSON; any error of the source
    */
   async take(settled: Promise<void>): Promise<LineBatch> {
@@ -77,7 +81,9 @@ export class LineBatcher {
         JSON.parse(line);
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
-        throw new UsageError(`Line ${this.#lineCount} is not valid JSON (${why}). Use --lines for plain text, or --table for a CSV.`);
+        throw new UsageError(
+          `Line ${this.#lineCount} is not valid JSON (${why}). Use --lines for plain text, or --table for a CSV.`,
+        );
       }
     }
     this.#lines.push(line);
@@ -86,6 +92,8 @@ export class LineBatcher {
 }
 
 /**
- * How long to collect lines for the next batch, `elapsedMs` after the first. A job accepts 2 000 appends: at one per second, and later one per 150th of the elapsed time, they outlast a job's maximum lifetime.
+ * How long to collect lines for the next batch, `elapsedMs` after the first. A job accepts 2 000
+ * appends: at one per second, and later one per 150th of the elapsed time, they outlast a job's
+ * maximum lifetime.
  */
 export const batchIntervalMs = (elapsedMs: number): number => Math.max(1_000, elapsedMs / 150);

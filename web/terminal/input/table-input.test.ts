@@ -5,8 +5,15 @@ import type { SubmitCommand } from '../commands/submit.ts';
 import { parseTableInput, formatTableSummary } from './table-input.ts';
 
 const read = (text: string, ...argv: string[]) => {
-  const { input } = parseArguments(['map', 'job.mjs', '--table', 'sweep.csv', ...argv], {}) as SubmitCommand;
-  return parseTableInput('sweep.csv', Buffer.from(text), (input as Extract<typeof input, { table: unknown }>).options);
+  const { input } = parseArguments(
+    ['map', 'job.mjs', '--table', 'sweep.csv', ...argv],
+    {},
+  ) as SubmitCommand;
+  return parseTableInput(
+    'sweep.csv',
+    Buffer.from(text),
+    (input as Extract<typeof input, { table: unknown }>).options,
+  );
 };
 
 test('summarises in one line how a table was parsed', async () => {
@@ -22,7 +29,11 @@ test('an ambiguous table fails with the deciding flag, and parses with that flag
     'sweep.csv: Row 2 has "5,678" in the column "a". Which is the decimal sign? Use --decimal . (A point: "5,678" is 5678), or --decimal , (A comma: "5,678" is 5.678).',
   );
   expect(rowsIn(await read(text, '--decimal', ','))).toEqual([{ a: 5.678, b: 'x' }]);
-  expect(rowsIn(await read('1;2\n3;4\n', '--header', 'none', '--separator', ';', '--type', 'column_1=text'))).toEqual([
+  expect(
+    rowsIn(
+      await read('1;2\n3;4\n', '--header', 'none', '--separator', ';', '--type', 'column_1=text'),
+    ),
+  ).toEqual([
     { column_1: '1', column_2: 2 },
     { column_1: '3', column_2: 4 },
   ]);
@@ -32,5 +43,7 @@ test('the flags that an ambiguity error suggests are accepted', async () => {
   const text = 'ok n\nyes 1\n';
   await expect(read(text)).rejects.toThrow(/--separator none .* --separator space /);
   expect(rowsIn(await read(text, '--separator', 'none'))).toEqual([{ 'ok n': 'yes 1' }]);
-  expect(rowsIn(await read(text, '--separator', 'space', '--type', 'ok=boolean'))).toEqual([{ ok: true, n: 1 }]);
+  expect(rowsIn(await read(text, '--separator', 'space', '--type', 'ok=boolean'))).toEqual([
+    { ok: true, n: 1 },
+  ]);
 });

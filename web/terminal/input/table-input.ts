@@ -1,17 +1,28 @@
-// Parses --table: summarises how the table was read, and turns each ambiguity into an error that names the deciding flag.
+// Parses --table: summarises how the table was read, and turns each ambiguity into an error that
+// names the deciding flag.
 import { separatorNames, type Separator } from '../../text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../text/table/options.ts';
 import { TableError } from '../../text/table/grid.ts';
-import { readUnambiguousTable, type TableQuestion, type Table } from '../../text/table/read-table.ts';
+import {
+  readUnambiguousTable,
+  type TableQuestion,
+  type Table,
+} from '../../text/table/read-table.ts';
 import { UsageError } from '../commands/definition.ts';
 
 /** @throws UsageError */
-export async function parseTableInput(name: string, bytes: Uint8Array, options: TableOptions): Promise<Table> {
+export async function parseTableInput(
+  name: string,
+  bytes: Uint8Array,
+  options: TableOptions,
+): Promise<Table> {
   try {
     return await readUnambiguousTable(bytes, options);
   } catch (error) {
     if (!(error instanceof TableError)) throw error;
-    throw new UsageError(`${name}: ${error.question === undefined ? error.message : formatAmbiguity(error.question)}`);
+    throw new UsageError(
+      `${name}: ${error.question === undefined ? error.message : formatAmbiguity(error.question)}`,
+    );
   }
 }
 
@@ -21,11 +32,14 @@ function formatAmbiguity({ option, sentence, choices }: TableQuestion): string {
     if (typeof value === 'object') return value.join(',') || 'none';
     return value === 0 ? 'none' : shellQuoted(String(value));
   };
-  const flags = choices.map(({ value, words }) => `--${option} ${argument(value)}${words === value ? '' : ` (${words})`}`);
+  const flags = choices.map(
+    ({ value, words }) => `--${option} ${argument(value)}${words === value ? '' : ` (${words})`}`,
+  );
   return `${sentence} Use ${flags.join(', or ')}.`;
 }
 
-const shellQuoted = (word: string) => (/^[\w.,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`);
+const shellQuoted = (word: string) =>
+  /^[\w.,-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
 /** A one-line summary of how a table was parsed. */
 export function formatTableSummary(name: string, { lines: rows, columns, taken }: Table): string {
@@ -35,16 +49,24 @@ export function formatTableSummary(name: string, { lines: rows, columns, taken }
     const shown = names.slice(0, 8).join(', ');
     return names.length === 0
       ? []
-      : [`${type === 'text' ? type : `${type}s`}: ${shown}${names.length > 8 ? ` and ${names.length - 8} more` : ''}`];
+      : [
+          `${type === 'text' ? type : `${type}s`}: ${shown}${names.length > 8 ? ` and ${names.length - 8} more` : ''}`,
+        ];
   };
   return [
     `${name} has ${rows.length.toLocaleString('en')} ${rows.length === 1 ? 'row' : 'rows'}`,
     header === 0 ? 'no header' : `header in row ${header}`,
-    ...(sheet !== undefined ? [`sheet ${sheet}`] : columns.length > 1 ? [`${separatorNames[separator]}-separated`] : []),
+    ...(sheet !== undefined
+      ? [`sheet ${sheet}`]
+      : columns.length > 1
+        ? [`${separatorNames[separator]}-separated`]
+        : []),
     ...(decimal === ',' ? ['decimal commas'] : []),
     ...(encoding === 'utf-8' ? [] : [`encoding ${encoding}`]),
     ...(skip !== 'none' && skip.length > 0
-      ? [`skipped: ${skip.length === 1 ? 'row' : 'rows'} ${skip.slice(0, 8).join(', ')}${skip.length > 8 ? ' …' : ''}`]
+      ? [
+          `skipped: ${skip.length === 1 ? 'row' : 'rows'} ${skip.slice(0, 8).join(', ')}${skip.length > 8 ? ' …' : ''}`,
+        ]
       : []),
     ...named('number'),
     ...named('boolean'),

@@ -34,5 +34,8 @@ test('wildcards are expanded after :::, --files and --shared, but not in the com
     code: pattern,
     input: { lists: [{ words: [...files, 'why?'] }] },
   });
-  expect(onWindows('map', 'job.py', '--files', pattern, '--shared', pattern)).toMatchObject({ input: { files }, shared: files });
+  expect(onWindows('map', 'job.py', '--files', pattern, '--shared', pattern)).toMatchObject({
+    input: { files },
+    shared: files,
+  });
 });

@@ -14,7 +14,12 @@ async function printed(form: ResultFormat, input: unknown, value: unknown, withF
   };
   const reading = new FormattedResultStream(job as unknown as Job, form, { withFiles });
   const notices: string[] = [];
-  const report = new ItemReport({ say: (line) => notices.push(line), nameOf: () => undefined, program: undefined, countsOnly: false });
+  const report = new ItemReport({
+    say: (line) => notices.push(line),
+    nameOf: () => undefined,
+    program: undefined,
+    countsOnly: false,
+  });
   let text = '';
   for await (const output of reading) {
     report.add(output);
@@ -24,7 +29,10 @@ async function printed(form: ResultFormat, input: unknown, value: unknown, withF
 }
 
 test('a CSV whose input is lost comes with one notice', async () => {
-  expect(await printed('csv', { n: 1 }, 5)).toEqual({ text: 'n,result,error\n1,5,\n1,5,\n', notices: [] });
+  expect(await printed('csv', { n: 1 }, 5)).toEqual({
+    text: 'n,result,error\n1,5,\n1,5,\n',
+    notices: [],
+  });
   expect(await printed('csv', unknownInput, 5)).toEqual({
     text: 'result,error\n5,\n5,\n',
     notices: [expect.stringContaining('lacks input columns')],
@@ -33,7 +41,10 @@ test('a CSV whose input is lost comes with one notice', async () => {
 
 test('--out is suggested once, and only if files would be lost', async () => {
   const value = { stdout: 'a', files: { tree: new File(['x'], 'tree') } };
-  expect(await printed('stdout', 0, value)).toEqual({ text: 'aa', notices: [expect.stringContaining('Add --out')] });
+  expect(await printed('stdout', 0, value)).toEqual({
+    text: 'aa',
+    notices: [expect.stringContaining('Add --out')],
+  });
   expect((await printed('stdout', 0, value, true)).notices).toEqual([]);
   expect((await printed('stdout', 0, { ...value, files: {} })).notices).toEqual([]);
 });

@@ -15,7 +15,8 @@ import type { OutputFormat } from '../commands/output-flags.ts';
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
 
-const inputLost = 'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
+const inputLost =
+  'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
 const filesNotSaved = 'The program wrote files. Add --out <folder> to save them.';
 
 export interface FailedItem {
@@ -59,11 +60,17 @@ export interface FormattedResultStreamOptions extends CsvOptions {
   readonly asCompleted?: boolean;
   /** Also collects the files that programs wrote. */
   readonly withFiles?: boolean;
-  /** Once aborted, the stream stops waiting and ends with the results that exist. For input order only. */
+  /**
+   * Once aborted, the stream stops waiting and ends with the results that exist. For input order
+   * only.
+   */
   readonly stopWaiting?: AbortSignal;
 }
 
-/** 'typed': full results, with tags for what JSON cannot express. 'encoded': likewise, with Python values left encoded. 'logs': an `ItemLogs` per line, for the items that have any. */
+/**
+ * 'typed': full results, with tags for what JSON cannot express. 'encoded': likewise, with Python
+ * values left encoded. 'logs': an `ItemLogs` per line, for the items that have any.
+ */
 export type ResultFormat = OutputFormat | 'typed' | 'encoded' | 'logs';
 
 export class FormattedResultStream {
@@ -91,7 +98,9 @@ export class FormattedResultStream {
     });
   }
 
-  /** Yields everything that has arrived since the previous batch. Leaving the loop stops the stream. */
+  /**
+   * Yields everything that has arrived since the previous batch. Leaving the loop stops the stream.
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<ResultBatch, void> {
     try {
       for (let isOver = false; !isOver;) {
@@ -105,7 +114,12 @@ export class FormattedResultStream {
   }
 
   async #take(): Promise<ResultBatch> {
-    while (this.#chunks.length === 0 && this.#ranges.size === 0 && !this.#isDone && this.#error === undefined)
+    while (
+      this.#chunks.length === 0 &&
+      this.#ranges.size === 0 &&
+      !this.#isDone &&
+      this.#error === undefined
+    )
       await new Promise<void>((resolve) => (this.#onData = resolve));
     if (this.#error !== undefined) throw this.#error;
     const output = {
@@ -139,14 +153,21 @@ export class FormattedResultStream {
     const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
     let next = 0;
     const order = asCompleted ? 'completed' : 'input';
-    const source = this.form === 'encoded' ? job.encodedResults(order) : asCompleted ? job.asCompleted() : inInputOrder(job, stopWaiting);
+    const source =
+      this.form === 'encoded'
+        ? job.encodedResults(order)
+        : asCompleted
+          ? job.asCompleted()
+          : inInputOrder(job, stopWaiting);
     for await (const result of source) {
-      // Only its position ties a bare value to its item, so items without a result keep their lines.
+      // Only its position ties a bare value to its item, so items without a result keep their
+      // lines.
       if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));
       next = result.index + 1;
       if ('error' in result) this.#fail(result);
       else if (withFiles) await this.#addFiles(result.index, result.value);
-      else if (this.form === 'stdout' && printedOf(result.value)?.files.length) this.#omissions.add(filesNotSaved);
+      else if (this.form === 'stdout' && printedOf(result.value)?.files.length)
+        this.#omissions.add(filesNotSaved);
       if ('value' in result || this.form === 'logs') this.#addLogs(result);
       // A table's columns are known only after the last result.
       if (this.form === 'csv') results.push(result);
@@ -156,7 +177,8 @@ export class FormattedResultStream {
       if (this.#isStopped) return;
     }
     if (this.form === 'csv') {
-      for (const { value } of results.filter((result) => 'value' in result)) await readFiles(filesIn(value));
+      for (const { value } of results.filter((result) => 'value' in result))
+        await readFiles(filesIn(value));
       const { rows, outcomes } = await pairedRows(results, async (from, max) => {
         const inputs = await inputsWithCells(job, from, max);
         if (inputs.includes(unknownInput)) this.#omissions.add(inputLost);
@@ -174,7 +196,8 @@ export class FormattedResultStream {
 
   async #publish(): Promise<void> {
     this.#onData();
-    while (this.#chars >= charsMax && !this.#isStopped) await new Promise<void>((resolve) => (this.#onDrain = resolve));
+    while (this.#chars >= charsMax && !this.#isStopped)
+      await new Promise<void>((resolve) => (this.#onDrain = resolve));
   }
 
   #fail({ index, error: { name, message, stack } }: Extract<Result, { error: unknown }>): void {
@@ -195,14 +218,20 @@ export class FormattedResultStream {
     const isTyped = this.form === 'typed' || this.form === 'encoded';
     const isFullResult = this.form === 'full' || isTyped;
     this.#push(
-      await toJsonLine(isFullResult ? result : 'error' in result ? null : result.value, isTyped ? typedJsonReplacer : plainJsonReplacer),
+      await toJsonLine(
+        isFullResult ? result : 'error' in result ? null : result.value,
+        isTyped ? typedJsonReplacer : plainJsonReplacer,
+      ),
     );
   }
 
   #addPrinted(index: number, value: unknown): void {
     const stdout = printedOf(value)?.stdout;
     if (stdout === undefined)
-      throw new LullError('refused', `The result of item ${index} is not the output of a compiled program. Read it as JSON instead.`);
+      throw new LullError(
+        'refused',
+        `The result of item ${index} is not the output of a compiled program. Read it as JSON instead.`,
+      );
     this.#push(stdout);
   }
 
@@ -224,7 +253,8 @@ export class FormattedResultStream {
   #push(chunk: ResultChunk): void {
     if (chunk === '') return;
     const last = this.#chunks.at(-1);
-    if (typeof chunk === 'string' && typeof last === 'string') this.#chunks[this.#chunks.length - 1] = last + chunk;
+    if (typeof chunk === 'string' && typeof last === 'string')
+      this.#chunks[this.#chunks.length - 1] = last + chunk;
     else this.#chunks.push(chunk);
     this.#chars += chunk.length;
   }
@@ -232,9 +262,14 @@ export class FormattedResultStream {
 
 /** JavaScript and Python jobs may return `{ stdout, files }` too, without an exit code. */
 const printedOf = (value: unknown) =>
-  typeof value === 'object' && value !== null && 'stdout' in value ? programOutput({ exitCode: 0, ...value }) : null;
+  typeof value === 'object' && value !== null && 'stdout' in value
+    ? programOutput({ exitCode: 0, ...value })
+    : null;
 
-async function* inInputOrder(job: Job, stopWaiting = new AbortController().signal): AsyncGenerator<Result, void> {
+async function* inInputOrder(
+  job: Job,
+  stopWaiting = new AbortController().signal,
+): AsyncGenerator<Result, void> {
   const live = job[Symbol.asyncIterator]();
   let interrupt: (() => void) | undefined;
   stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
@@ -255,10 +290,14 @@ async function* inInputOrder(job: Job, stopWaiting = new AbortController().signa
     // Not awaited: it queues behind a result that may never come.
     live.return?.().catch(() => undefined);
   }
-  for await (const result of finishedResults(job, next)) if (result.checked !== 'pending') yield result;
+  for await (const result of finishedResults(job, next))
+    if (result.checked !== 'pending') yield result;
 }
 
-/** One line of JSON. Types that JSON lacks are written as in the site's downloads, and undefined as null. */
+/**
+ * One line of JSON. Types that JSON lacks are written as in the site's downloads, and undefined as
+ * null.
+ */
 export async function toJsonLine(
   value: unknown,
   replacer: typeof plainJsonReplacer | typeof typedJsonReplacer = plainJsonReplacer,

@@ -4,7 +4,12 @@ import type { ResultBatch } from './formatted-result-stream.ts';
 
 function reported(output: Partial<ResultBatch>, items = 0): string[] {
   const lines: string[] = [];
-  const report = new ItemReport({ say: (line) => lines.push(line), nameOf: () => undefined, program: undefined, countsOnly: false });
+  const report = new ItemReport({
+    say: (line) => lines.push(line),
+    nameOf: () => undefined,
+    program: undefined,
+    countsOnly: false,
+  });
   report.add({ pieces: [], failures: [], files: [], logs: [], ranges: [], over: true, ...output });
   report.finish('ID', items);
   return lines;
@@ -19,14 +24,18 @@ test('a log line can neither control the terminal nor pass for a message of Lull
 });
 
 test('logs are bounded per item and in total, and the last line says where the rest is', () => {
-  const lines = reported({ logs: Array.from({ length: 100 }, (_, index) => ({ index, logs: ['warning\n'.repeat(30)] })) });
+  const lines = reported({
+    logs: Array.from({ length: 100 }, (_, index) => ({ index, logs: ['warning\n'.repeat(30)] })),
+  });
   expect(lines).toHaveLength(51);
   expect(lines[10]).toBe('Item 1: warning');
   expect(lines.at(-1)).toContain('"lull logs ID"');
 });
 
 test("the runtime's notices are shown once", () => {
-  expect(reported({ logs: [0, 1].map((index) => ({ index, logs: ['Lull: a notice'] })) })).toEqual(['Item 0: Lull: a notice']);
+  expect(reported({ logs: [0, 1].map((index) => ({ index, logs: ['Lull: a notice'] })) })).toEqual([
+    'Item 0: Lull: a notice',
+  ]);
 });
 
 test('items without a result are listed', () => {

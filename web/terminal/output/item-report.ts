@@ -1,4 +1,5 @@
-// Reports on individual items on standard error: failures, logs, renamed folders and missing results. Each kind is bounded.
+// Reports on individual items on standard error: failures, logs, renamed folders and missing
+// results. Each kind is bounded.
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import type { FailedItem, ItemLogs, ResultBatch } from './formatted-result-stream.ts';
 import type { JobProgram } from '../submission/load-program.ts';
@@ -13,7 +14,8 @@ const logLineCharsMax = 500;
 const gapsMax = 10;
 
 /** Donors are untrusted, and a terminal executes escape sequences. */
-export const sanitizeForTerminal = (text: string): string => text.replaceAll(/[^\P{Cc}\t\n\r]/gu, '\uFFFD');
+export const sanitizeForTerminal = (text: string): string =>
+  text.replaceAll(/[^\P{Cc}\t\n\r]/gu, '\uFFFD');
 
 /** Split so that every line gets its item's prefix, and none can pass for a message of Lull's. */
 export const logLinesOf = ({ logs }: ItemLogs): string[] =>
@@ -35,7 +37,10 @@ interface ReportOptions {
 export class ItemReport {
   failures = 0;
   readonly #received = new RangeSet();
-  /** The runtime's own notices, such as those about the clock, are the same for every item and are shown once. */
+  /**
+   * The runtime's own notices, such as those about the clock, are the same for every item and are
+   * shown once.
+   */
   readonly #notices = new Set<string>();
   #renames = 0;
   #backups = 0;
@@ -49,27 +54,40 @@ export class ItemReport {
     const { countsOnly } = this.options;
     for (const range of ranges) this.#received.add(...range);
     if (!countsOnly) for (const item of logs) this.#showLogs(item);
-    for (const failure of failures) if (++this.failures <= failuresMax && !countsOnly) this.#showFailure(failure);
+    for (const failure of failures)
+      if (++this.failures <= failuresMax && !countsOnly) this.#showFailure(failure);
   }
 
   renamed(index: number, folder: string): void {
     if (++this.#renames <= renamesMax)
-      this.#reportItem(index, `its files are in ${folder}, because its name is taken or is not a valid folder name.`);
+      this.#reportItem(
+        index,
+        `its files are in ${folder}, because its name is taken or is not a valid folder name.`,
+      );
   }
 
   backedUp(index: number, backup: string): void {
-    if (++this.#backups <= backupsMax) this.#reportItem(index, `it replaces an existing file, which is kept as ${backup}.`);
+    if (++this.#backups <= backupsMax)
+      this.#reportItem(index, `it replaces an existing file, which is kept as ${backup}.`);
   }
 
   /** Reports what was omitted. Returns whether every item had a result. */
   finish(job: string | undefined, items: number): boolean {
     const { say } = this.options;
-    if (this.#backups > backupsMax) say(`In all, ${this.#backups} existing files were replaced and kept as numbered backups.`);
-    if (this.#hasOmittedLogs) say(`Some log output was omitted: ${job === undefined ? '--full' : `"lull logs ${job}"`} prints it all.`);
+    if (this.#backups > backupsMax)
+      say(`In all, ${this.#backups} existing files were replaced and kept as numbered backups.`);
+    if (this.#hasOmittedLogs)
+      say(
+        `Some log output was omitted: ${job === undefined ? '--full' : `"lull logs ${job}"`} prints it all.`,
+      );
     const gaps = [...this.#received.gaps(0, items)];
     if (gaps.length === 0) return true;
-    const listed = gaps.slice(0, gapsMax).map(([first, end]) => (end - first === 1 ? first : `${first}-${end - 1}`));
-    say(`No result for ${items - this.#received.size} of ${items} items: ${listed.join(', ')}${gaps.length > gapsMax ? ' and more' : ''}.`);
+    const listed = gaps
+      .slice(0, gapsMax)
+      .map(([first, end]) => (end - first === 1 ? first : `${first}-${end - 1}`));
+    say(
+      `No result for ${items - this.#received.size} of ${items} items: ${listed.join(', ')}${gaps.length > gapsMax ? ' and more' : ''}.`,
+    );
     return false;
   }
 
@@ -77,7 +95,8 @@ export class ItemReport {
     const lines = logLinesOf(item).filter((line) => !this.#notices.has(line));
     const shown = lines.slice(0, Math.min(logLinesPerItemMax, logLinesMax - this.#logLines));
     this.#logLines += shown.length;
-    this.#hasOmittedLogs ||= shown.length < lines.length || shown.some((line) => line.length > logLineCharsMax);
+    this.#hasOmittedLogs ||=
+      shown.length < lines.length || shown.some((line) => line.length > logLineCharsMax);
     for (const line of shown) {
       if (line.startsWith('Lull: ')) this.#notices.add(line);
       this.#reportItem(item.index, line.slice(0, logLineCharsMax));

@@ -1,7 +1,10 @@
 // A job's status as the command line and the gateway report it.
 import type { Job, Lull } from '../../sdk/types.ts';
 
-export interface JobStatusReport extends Pick<Job, 'name' | 'state' | 'reason' | 'closable' | 'progress'> {
+export interface JobStatusReport extends Pick<
+  Job,
+  'name' | 'state' | 'reason' | 'closable' | 'progress'
+> {
   readonly id: string;
   /** Members of the group besides this process. */
   readonly others: number;
@@ -9,10 +12,23 @@ export interface JobStatusReport extends Pick<Job, 'name' | 'state' | 'reason' |
   readonly notes?: readonly string[];
 }
 
-export const countOtherPeers = (net: Pick<Lull, 'peers'>): number => net.peers().filter(({ self }) => !self).length;
+export const countOtherPeers = (net: Pick<Lull, 'peers'>): number =>
+  net.peers().filter(({ self }) => !self).length;
 
-export function jobStatusReportOf({ id, name, state, reason, closable, progress, notes }: Job, net: Pick<Lull, 'peers'>): JobStatusReport {
-  return { id, name, state, reason, closable, progress, others: countOtherPeers(net), ...(notes.length > 0 && { notes }) };
+export function jobStatusReportOf(
+  { id, name, state, reason, closable, progress, notes }: Job,
+  net: Pick<Lull, 'peers'>,
+): JobStatusReport {
+  return {
+    id,
+    name,
+    state,
+    reason,
+    closable,
+    progress,
+    others: countOtherPeers(net),
+    ...(notes.length > 0 && { notes }),
+  };
 }
 
 /** What `lull status` prints. */

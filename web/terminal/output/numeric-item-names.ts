@@ -1,4 +1,5 @@
-// Finds the items whose names are numbers, as in `::: 1 2 3`. Numbered folders could be mistaken for theirs.
+// Finds the items whose names are numbers, as in `::: 1 2 3`. Numbered folders could be mistaken
+// for theirs.
 import { pageItemsMax } from '../../api/method.ts';
 import type { Job } from '../../sdk/types.ts';
 

@@ -11,16 +11,31 @@ afterAll(() => rm(root, { recursive: true }));
 const newFolder = () => mkdtemp(join(root, 'out-'));
 const note = (index: number, path = 'note') => ({ index, path, bytes: Buffer.from(String(index)) });
 const writerOf = (out: string, names: readonly string[]) =>
-  new OutputFileWriter(out, { nameOf: (index) => names[index], renamed: () => undefined, backedUp: () => undefined });
+  new OutputFileWriter(out, {
+    nameOf: (index) => names[index],
+    renamed: () => undefined,
+    backedUp: () => undefined,
+  });
 
 /** The item that each folder holds. */
-async function written(names: readonly string[], indices = [...names.keys()], folder?: string): Promise<Record<string, number>> {
+async function written(
+  names: readonly string[],
+  indices = [...names.keys()],
+  folder?: string,
+): Promise<Record<string, number>> {
   const out = folder ?? (await newFolder());
   const writer = writerOf(out, names);
   for (const index of indices) await writer.write(note(index));
-  const folders = (await readdir(out, { withFileTypes: true })).filter((entry) => entry.isDirectory());
+  const folders = (await readdir(out, { withFileTypes: true })).filter((entry) =>
+    entry.isDirectory(),
+  );
   return Object.fromEntries(
-    await Promise.all(folders.map(async ({ name }) => [name, Number(await readFile(join(out, name, 'note'), 'utf8'))] as const)),
+    await Promise.all(
+      folders.map(
+        async ({ name }) =>
+          [name, Number(await readFile(join(out, name, 'note'), 'utf8'))] as const,
+      ),
+    ),
   );
 }
 
@@ -38,7 +53,20 @@ test('an unfinished item keeps its name', async () => {
 });
 
 test('every item has its own folder, whatever the names', async () => {
-  const name = fc.constantFrom('0', '1', '2', 'a/1', 'item-1', 'item-2', 'x', 'X', 'b/x', '', '..', 'é'.repeat(200));
+  const name = fc.constantFrom(
+    '0',
+    '1',
+    '2',
+    'a/1',
+    'item-1',
+    'item-2',
+    'x',
+    'X',
+    'b/x',
+    '',
+    '..',
+    'é'.repeat(200),
+  );
   await fc.assert(
     fc.asyncProperty(fc.array(name, { maxLength: 8 }), async (names) => {
       expect(new Set(Object.values(await written(names)))).toEqual(new Set(names.keys()));

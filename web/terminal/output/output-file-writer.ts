@@ -1,4 +1,5 @@
-// Writes the output files of programs for `--out`: one folder per item, named after the item. No two items share a folder.
+// Writes the output files of programs for `--out`: one folder per item, named after the item. No
+// two items share a folder.
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -15,13 +16,19 @@ export interface ItemNames {
   renamed(index: number, folder: string): void;
   /** Reports that an existing file was moved out of the way. */
   backedUp(index: number, backup: string): void;
-  /** For `lull results`, which numbers its folders: whether `lull run` would have used that number as another item's name. */
+  /**
+   * For `lull results`, which numbers its folders: whether `lull run` would have used that number
+   * as another item's name.
+   */
   isNameOfAnother?(index: number): Promise<boolean>;
 }
 
 export class OutputFileWriter {
   readonly #folders = new Map<number, string>();
-  /** The first item of each name. It owns the name even if it writes nothing, so folders do not depend on which items finish. */
+  /**
+   * The first item of each name. It owns the name even if it writes nothing, so folders do not
+   * depend on which items finish.
+   */
   readonly #owners = new Map<string, number>();
   #namesRead = 0;
   /** The paths in use, grouped by their case-folded form. */
@@ -36,7 +43,10 @@ export class OutputFileWriter {
   async write({ index, path, bytes }: ItemOutputFile): Promise<void> {
     // The path comes from an untrusted donor.
     if (!isSharedPath(path))
-      throw new OutputError(`Item ${index} wrote a file whose path is not valid inside ${this.folder}: ${JSON.stringify(path)}.`, false);
+      throw new OutputError(
+        `Item ${index} wrote a file whose path is not valid inside ${this.folder}: ${JSON.stringify(path)}.`,
+        false,
+      );
     const file = join(await this.#folderOf(index), path);
     if (!(await this.#claim(file)))
       throw new OutputError(
@@ -63,7 +73,8 @@ export class OutputFileWriter {
     const cached = this.#folders.get(index);
     if (cached !== undefined) return cached;
     this.#readNames();
-    const isFree = async (name: string) => (this.#owners.get(name) ?? index) === index && this.#claim(join(this.folder, name));
+    const isFree = async (name: string) =>
+      (this.#owners.get(name) ?? index) === index && this.#claim(join(this.folder, name));
     const preferred = basename(this.items.nameOf(index) ?? String(index));
     let name = preferred;
     if (!(isSharedPath(name) && Buffer.byteLength(name) <= nameBytesMax && (await isFree(name)))) {
@@ -84,7 +95,10 @@ export class OutputFileWriter {
     }
   }
 
-  /** False if the path is in use. File systems differ on case, Unicode normalisation and trailing dots, so similar paths are compared on disk. */
+  /**
+   * False if the path is in use. File systems differ on case, Unicode normalisation and trailing
+   * dots, so similar paths are compared on disk.
+   */
   async #claim(path: string): Promise<boolean> {
     const folded = path
       .normalize('NFC')
@@ -92,13 +106,17 @@ export class OutputFileWriter {
       .toUpperCase()
       .replace(/[. ]+$/, '');
     const similar = this.#claimed.get(folded) ?? [];
-    for (const other of similar) if (other === path || (await isSameFile(path, other))) return false;
+    for (const other of similar)
+      if (other === path || (await isSameFile(path, other))) return false;
     this.#claimed.set(folded, [...similar, path]);
     return true;
   }
 }
 
-/** Like `cp --backup=numbered`: a script that runs again finds its new results in the usual place, and the earlier ones survive. */
+/**
+ * Like `cp --backup=numbered`: a script that runs again finds its new results in the usual place,
+ * and the earlier ones survive.
+ */
 async function backUp(file: string): Promise<string> {
   for (let number = 1; ; number++) {
     const backup = `${file}.~${number}~`;

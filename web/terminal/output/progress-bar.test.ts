@@ -2,14 +2,40 @@ import { expect, test } from 'vitest';
 import { progressLine } from './progress-bar.ts';
 
 test('the bar shows the available figures and fits the terminal width', () => {
-  const progress = { items: 2_000, committed: 500, running: 3, failed: 1, ratePerSecond: 12.4, etaSeconds: 121 };
-  const status = { id: '', name: '', reason: '', closable: true, others: 2, state: 'running', progress } as const;
-  expect(progressLine(status, 100)).toBe('######.................. 500 of 2,000  1 failed  12/s  3 min left');
+  const progress = {
+    items: 2_000,
+    committed: 500,
+    running: 3,
+    failed: 1,
+    ratePerSecond: 12.4,
+    etaSeconds: 121,
+  };
+  const status = {
+    id: '',
+    name: '',
+    reason: '',
+    closable: true,
+    others: 2,
+    state: 'running',
+    progress,
+  } as const;
+  expect(progressLine(status, 100)).toBe(
+    '######.................. 500 of 2,000  1 failed  12/s  3 min left',
+  );
   expect(progressLine(status, 20)).toHaveLength(19);
   const nothing = {
     ...status,
     others: 0,
-    progress: { ...progress, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
+    progress: {
+      ...progress,
+      committed: 0,
+      running: 0,
+      failed: 0,
+      ratePerSecond: 0,
+      etaSeconds: null,
+    },
   };
-  expect(progressLine(nothing, 100)).toBe('........................ 0 of 2,000  no other peers yet');
+  expect(progressLine(nothing, 100)).toBe(
+    '........................ 0 of 2,000  no other peers yet',
+  );
 });

@@ -5,14 +5,19 @@ const barWidth = 24;
 const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
 /** A job's progress in at most `columns` characters. */
-export function progressLine({ state, reason, progress, others }: JobStatusReport, columns: number): string {
+export function progressLine(
+  { state, reason, progress, others }: JobStatusReport,
+  columns: number,
+): string {
   if (state === 'uploading' && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
   const { items, committed, failed, ratePerSecond, etaSeconds } = progress;
   const share = items === 0 ? 0 : (committed + failed) / items;
   const parts = [
     `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${integerFormat.format(committed)} of ${integerFormat.format(items)}`,
     ...(failed > 0 ? [`${integerFormat.format(failed)} failed`] : []),
-    ...(ratePerSecond > 0 ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`] : []),
+    ...(ratePerSecond > 0
+      ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`]
+      : []),
     ...(etaSeconds !== null && etaSeconds > 0 ? [`${formatRemaining(etaSeconds)} left`] : []),
     ...(others === 0 && progress.running === 0
       ? ['no other peers yet']

@@ -1,4 +1,5 @@
-// Detects that a job makes no progress, and reports why. There is no progress bar to show that when standard error is a file.
+// Detects that a job makes no progress, and reports why. There is no progress bar to show that when
+// standard error is a file.
 import type { JobStatusReport } from './job-status.ts';
 
 const stallMs = 10_000;
@@ -8,13 +9,21 @@ export class StallDetector {
   #since = 0;
   #reported = '';
 
-  /** The job's reason, if the stall has lasted long enough and the reason differs from the last one reported. */
-  check({ state, reason, progress }: Pick<JobStatusReport, 'state' | 'reason' | 'progress'>, nowMs: number): string | undefined {
+  /**
+   * The job's reason, if the stall has lasted long enough and the reason differs from the last one
+   * reported.
+   */
+  check(
+    { state, reason, progress }: Pick<JobStatusReport, 'state' | 'reason' | 'progress'>,
+    nowMs: number,
+  ): string | undefined {
     const decided = progress.committed + progress.failed;
     // A finished job has a reason while its results cannot be fetched.
-    const isWaiting = state === 'done' || ((state === 'queued' || state === 'running') && decided < progress.items);
+    const isWaiting =
+      state === 'done' || ((state === 'queued' || state === 'running') && decided < progress.items);
     if (!isWaiting || decided !== this.#decided) [this.#decided, this.#since] = [decided, nowMs];
-    if (nowMs - this.#since < stallMs || reason === '' || reason === this.#reported) return undefined;
+    if (nowMs - this.#since < stallMs || reason === '' || reason === this.#reported)
+      return undefined;
     this.#reported = reason;
     return reason;
   }

@@ -13,7 +13,8 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-const fileOutput = (path: string, flags: string) => new StdoutWriter(Object.assign(new Writable(), { fd: openSync(path, flags) }));
+const fileOutput = (path: string, flags: string) =>
+  new StdoutWriter(Object.assign(new Writable(), { fd: openSync(path, flags) }));
 
 test('appends all output to a file in order', async () => {
   const path = join(folder, 'results.ndjson');

@@ -1,4 +1,5 @@
-// Writes to standard output, and turns every incomplete write (full disk, broken pipe) into an OutputError.
+// Writes to standard output, and turns every incomplete write (full disk, broken pipe) into an
+// OutputError.
 import { writeFile } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
@@ -15,7 +16,9 @@ export class OutputError extends Error {
 }
 
 export class StdoutWriter {
-  constructor(private readonly stream: Writable & { readonly fd: number; readonly isTTY?: boolean }) {
+  constructor(
+    private readonly stream: Writable & { readonly fd: number; readonly isTTY?: boolean },
+  ) {
     // `write` reports errors to its caller.
     stream.on('error', () => undefined);
   }
@@ -29,13 +32,18 @@ export class StdoutWriter {
     const { stream } = this;
     try {
       if (stream instanceof Socket)
-        await new Promise<void>((resolve, reject) => stream.write(text, (error) => (error ? reject(error) : resolve())));
+        await new Promise<void>((resolve, reject) =>
+          stream.write(text, (error) => (error ? reject(error) : resolve())),
+        );
       // Node's stream for a file silently drops the rest of a partial write.
       else await promisify(writeFile)(stream.fd, text);
     } catch (error) {
       const { code, errno, message } = error as NodeJS.ErrnoException;
       const [, why = message] = getSystemErrorMap().get(errno ?? 0) ?? [];
-      throw new OutputError(`Standard output cannot be written: ${why}.`, code === 'EPIPE' || code === 'ERR_STREAM_DESTROYED');
+      throw new OutputError(
+        `Standard output cannot be written: ${why}.`,
+        code === 'EPIPE' || code === 'ERR_STREAM_DESTROYED',
+      );
     }
   }
 }

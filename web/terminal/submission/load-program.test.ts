@@ -24,20 +24,37 @@ afterAll(() => rm(folder, { recursive: true }));
 
 async function program(...argv: string[]) {
   const files = new InputFiles();
-  const { shared, programs, code, runtime } = await loadProgram(parseArguments(argv, {}) as SubmitCommand, files, {
-    PATH: `/nowhere:${folder}`,
-  });
-  const named = (refs: typeof shared) => Object.fromEntries(Object.entries(refs).map(([name, file]) => [name, file.name]));
+  const { shared, programs, code, runtime } = await loadProgram(
+    parseArguments(argv, {}) as SubmitCommand,
+    files,
+    {
+      PATH: `/nowhere:${folder}`,
+    },
+  );
+  const named = (refs: typeof shared) =>
+    Object.fromEntries(Object.entries(refs).map(([name, file]) => [name, file.name]));
   return { code, runtime, shared: named(shared), programs: named(programs) };
 }
 
 test('the modules beside a Python file are sent with it if it imports them, and a shared file wins', async () => {
   await mkdir(join(folder, 'lib'));
   await writeFile(join(folder, 'job.py'), 'import numpy, helpers, settings');
-  for (const name of ['settings.py', 'other.py', 'unused.py', 'lib/load.py']) await writeFile(join(folder, name), '');
+  for (const name of ['settings.py', 'other.py', 'unused.py', 'lib/load.py'])
+    await writeFile(join(folder, name), '');
   await writeFile(join(folder, 'helpers.py'), 'from lib.load import rows');
-  const { shared } = await program('map', join(folder, 'job.py'), '--range', '0..1', '--shared', `${join(folder, 'other.py')}=settings.py`);
-  expect(shared).toEqual({ 'helpers.py': 'helpers.py', 'lib/load.py': 'load.py', 'settings.py': 'other.py' });
+  const { shared } = await program(
+    'map',
+    join(folder, 'job.py'),
+    '--range',
+    '0..1',
+    '--shared',
+    `${join(folder, 'other.py')}=settings.py`,
+  );
+  expect(shared).toEqual({
+    'helpers.py': 'helpers.py',
+    'lib/load.py': 'load.py',
+    'settings.py': 'other.py',
+  });
 });
 
 test('a shared folder includes all its files, under a new name if one is given', async () => {
@@ -60,18 +77,36 @@ test('a shared folder includes all its files, under a new name if one is given',
 });
 
 test('the program of a command is found as a shell would find it, or at the path given by --program', async () => {
-  expect(await program('run', 'tree -nt {}')).toMatchObject({ runtime: 'wasi', code: 'tree -nt {}', programs: { tree: 'tree.wasm' } });
-  expect(await program('run', `${folder}/tree -nt {}`)).toMatchObject({ code: 'tree -nt {}', programs: { tree: 'tree.wasm' } });
-  expect(await program('run', 'oak {}', '--program', `oak=${folder}/tree.wasm`)).toMatchObject({ programs: { oak: 'tree.wasm' } });
+  expect(await program('run', 'tree -nt {}')).toMatchObject({
+    runtime: 'wasi',
+    code: 'tree -nt {}',
+    programs: { tree: 'tree.wasm' },
+  });
+  expect(await program('run', `${folder}/tree -nt {}`)).toMatchObject({
+    code: 'tree -nt {}',
+    programs: { tree: 'tree.wasm' },
+  });
+  expect(await program('run', 'oak {}', '--program', `oak=${folder}/tree.wasm`)).toMatchObject({
+    programs: { oak: 'tree.wasm' },
+  });
   await expect(program('run', 'oak {}')).rejects.toThrow(
     'Cannot find oak.wasm in the working folder or on the PATH. Specify the location: --program oak=path/to/it.wasm',
   );
-  expect(await program('run', `tree {} | ${folder}/tree tree | 'oak' > out/{}`, '--program', `oak=${folder}/tree.wasm`)).toMatchObject({
+  expect(
+    await program(
+      'run',
+      `tree {} | ${folder}/tree tree | 'oak' > out/{}`,
+      '--program',
+      `oak=${folder}/tree.wasm`,
+    ),
+  ).toMatchObject({
     code: 'tree {} | tree tree | oak > out/{}',
     programs: { tree: 'tree.wasm', oak: 'tree.wasm' },
   });
   await expect(program('run', 'tree {} | oak | elm')).rejects.toThrow(
     'Cannot find oak.wasm or elm.wasm in the working folder or on the PATH. Specify the location: --program oak=path/to/it.wasm --program elm=path/to/it.wasm',
   );
-  await expect(program('run', `${folder}/linux {}`)).rejects.toThrow('linux is not a WebAssembly module.');
+  await expect(program('run', `${folder}/linux {}`)).rejects.toThrow(
+    'linux is not a WebAssembly module.',
+  );
 });

@@ -1,4 +1,5 @@
-// Loads a job's program (a module with its imports, a Python file, or a command line with its executables) and its shared files.
+// Loads a job's program (a module with its imports, a Python file, or a command line with its
+// executables) and its shared files.
 import { readFile } from 'node:fs/promises';
 import { basename, delimiter, join, relative, resolve, sep } from 'node:path';
 import {
@@ -11,12 +12,22 @@ import {
   type SourceRuntime,
 } from '../../api/runtimes.ts';
 import { commandProblem } from '../../kernel/lib/wasi/command-check.ts';
-import { CommandLineError, parseCommandLine, withProgramNames } from '../../kernel/lib/wasi/command-line.ts';
+import {
+  CommandLineError,
+  parseCommandLine,
+  withProgramNames,
+} from '../../kernel/lib/wasi/command-line.ts';
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { pythonImportsOf } from './python-job.ts';
-import { throwReadError, listFilesUnder, pathExists, readTextFile, type InputFiles } from '../input/input-files.ts';
+import {
+  throwReadError,
+  listFilesUnder,
+  pathExists,
+  readTextFile,
+  type InputFiles,
+} from '../input/input-files.ts';
 
 export interface JobProgram {
   readonly runtime: Runtime;
@@ -48,11 +59,18 @@ export async function loadProgram(
   const shared = await loadSharedFiles(command.shared, files);
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
   if (command.packages.length > 0 && !takesOption(runtime, 'packages'))
-    throw new UsageError('--package works only with Python jobs: lull map job.py --package numpy.whl');
+    throw new UsageError(
+      '--package works only with Python jobs: lull map job.py --package numpy.whl',
+    );
   if (command.programs.length > 0 && !takesOption(runtime, 'programs'))
     throw new UsageError('--program works only with compiled programs, as in "lull run".');
   if (!takesSource(runtime)) {
-    const { line, programs } = await resolvePrograms(command.code, command.programs, env['PATH'] ?? '', files);
+    const { line, programs } = await resolvePrograms(
+      command.code,
+      command.programs,
+      env['PATH'] ?? '',
+      files,
+    );
     return {
       runtime,
       code: line,
@@ -64,13 +82,21 @@ export async function loadProgram(
     };
   }
   const loading = readers[runtime](command.code, isApp ? undefined : Object.keys(shared));
-  const [{ code, places, assets = {} }, reduce] = await Promise.all([loading, loadReduceStep(command.reduce, runtime)]);
+  const [{ code, places, assets = {} }, reduce] = await Promise.all([
+    loading,
+    loadReduceStep(command.reduce, runtime),
+  ]);
   for (const [path, file] of Object.entries(assets)) shared[path] = await files.add(file);
   const packages: File[] = [];
   for (const wheel of command.packages) packages.push(await files.add(wheel));
   const program = { runtime, code, reduce, shared, packages, programs: {}, places };
   if (runtime !== 'python') return program;
-  const { files: modules, libraries } = await pythonImportsOf(command.code, `${code}\n${reduce ?? ''}`, shared, files);
+  const { files: modules, libraries } = await pythonImportsOf(
+    command.code,
+    `${code}\n${reduce ?? ''}`,
+    shared,
+    files,
+  );
   return { ...program, shared: { ...shared, ...modules }, libraries };
 }
 
@@ -87,13 +113,18 @@ const readers: Readonly<Record<SourceRuntime, Reader>> = {
   python: async (file) => ({ code: await readTextFile(file), places: pythonStackMapper(file) }),
 };
 
-async function loadReduceStep(file: string | undefined, runtime: Runtime): Promise<string | undefined> {
+async function loadReduceStep(
+  file: string | undefined,
+  runtime: Runtime,
+): Promise<string | undefined> {
   if (file === undefined) return undefined;
   const { reducesIn } = descriptorOf(runtime);
   const { label, extensions } = descriptorOf(reducesIn);
   // A file of the default runtime may have any name.
   if (reducesIn !== defaultRuntime && runtimeOfFile(file) !== reducesIn)
-    throw new UsageError(`The reduce step of a ${descriptorOf(runtime).label} job must be ${label} too: --reduce sum${extensions[0]}`);
+    throw new UsageError(
+      `The reduce step of a ${descriptorOf(runtime).label} job must be ${label} too: --reduce sum${extensions[0]}`,
+    );
   return (await readers[reducesIn](file)).code;
 }
 
@@ -116,27 +147,46 @@ const pythonStackMapper = (file: string): StackMapper => ({
   },
 });
 
-export const loadModule = async (file: string): Promise<BundledModule> => bundleModule(file, await readTextFile(file));
+export const loadModule = async (file: string): Promise<BundledModule> =>
+  bundleModule(file, await readTextFile(file));
 
-/** Files keep their paths relative to the working folder, so that a program finds them as it does locally. */
-async function loadSharedFiles(given: readonly string[], files: InputFiles): Promise<Record<string, File>> {
+/**
+ * Files keep their paths relative to the working folder, so that a program finds them as it does
+ * locally.
+ */
+async function loadSharedFiles(
+  given: readonly string[],
+  files: InputFiles,
+): Promise<Record<string, File>> {
   const shared: Record<string, File> = {};
   for (const text of given) {
     const [, path = text, as] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
     const own = relative('', path);
-    const name = as ?? (own === '' || own.startsWith('..') || resolve(own) === own ? basename(resolve(path)) : own);
+    const name =
+      as ??
+      (own === '' || own.startsWith('..') || resolve(own) === own ? basename(resolve(path)) : own);
     for (const file of await listFilesUnder(path)) {
       const under = join(name, relative(path, file)).split(sep).join('/');
       if (Object.hasOwn(shared, under))
-        throw new UsageError(`Two shared files are named ${under}. Rename one with --shared ${file}=other.`);
+        throw new UsageError(
+          `Two shared files are named ${under}. Rename one with --shared ${file}=other.`,
+        );
       shared[under] = await files.add(file);
     }
   }
   return shared;
 }
 
-/** Finds the programs of a command line as a shell would, with or without .wasm, unless --program gives their paths. */
-async function resolvePrograms(given: string, programFlags: readonly string[], path: string, files: InputFiles) {
+/**
+ * Finds the programs of a command line as a shell would, with or without .wasm, unless --program
+ * gives their paths.
+ */
+async function resolvePrograms(
+  given: string,
+  programFlags: readonly string[],
+  path: string,
+  files: InputFiles,
+) {
   const places: Record<string, string> = {};
   for (const text of programFlags) {
     const [, name = basename(text, '.wasm'), file = text] = /^([^=/]+)=(.+)$/.exec(text) ?? [];
@@ -147,21 +197,36 @@ async function resolvePrograms(given: string, programFlags: readonly string[], p
     if (Object.hasOwn(places, called)) continue;
     // In the sandbox a program has a name but no folder.
     const name = basename(called);
-    const found = await findProgram(called.includes('/') ? [''] : ['', ...path.split(delimiter)], called);
+    const found = await findProgram(
+      called.includes('/') ? [''] : ['', ...path.split(delimiter)],
+      called,
+    );
     if (found === undefined) missing.push(called);
     else if (Object.hasOwn(places, name) && resolve(places[name]!) !== resolve(found))
-      throw new UsageError(`Two programs are named ${name}. Rename one with --program other=${found}, and use that name in the command.`);
+      throw new UsageError(
+        `Two programs are named ${name}. Rename one with --program other=${found}, and use that name in the command.`,
+      );
     else places[name] = found;
   }
   if (missing.length > 0) {
     const files = missing.map((called) => called.replace(/(\.wasm)?$/, '.wasm')).join(' or ');
-    const options = missing.map((called) => `--program ${basename(called)}=path/to/it.wasm`).join(' ');
-    throw new UsageError(`Cannot find ${files} in the working folder or on the PATH. Specify the location: ${options}`);
+    const options = missing
+      .map((called) => `--program ${basename(called)}=path/to/it.wasm`)
+      .join(' ');
+    throw new UsageError(
+      `Cannot find ${files} in the working folder or on the PATH. Specify the location: ${options}`,
+    );
   }
-  const line = withProgramNames(given, (called) => (Object.hasOwn(places, called) ? called : basename(called)));
+  const line = withProgramNames(given, (called) =>
+    Object.hasOwn(places, called) ? called : basename(called),
+  );
   const bytes = await Promise.all(
     Object.entries(places).map(
-      async ([name, file]) => [name, await readFile(file).catch((error: unknown) => throwReadError(error, file))] as const,
+      async ([name, file]) =>
+        [
+          name,
+          await readFile(file).catch((error: unknown) => throwReadError(error, file)),
+        ] as const,
     ),
   );
   const problem = commandProblem(line, Object.fromEntries(bytes));
@@ -182,7 +247,9 @@ function programsIn(line: string): Set<string> {
 
 async function findProgram(folders: readonly string[], name: string): Promise<string | undefined> {
   for (const folder of folders)
-    for (const file of name.endsWith('.wasm') ? [name] : [`${name}.wasm`, ...(name.includes('/') ? [name] : [])])
+    for (const file of name.endsWith('.wasm')
+      ? [name]
+      : [`${name}.wasm`, ...(name.includes('/') ? [name] : [])])
       if (await pathExists(join(folder, file))) return join(folder, file);
   return undefined;
 }

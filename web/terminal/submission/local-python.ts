@@ -21,26 +21,47 @@ export class LocalPython {
     private readonly context: Pick<CommandContext, 'env' | 'stderr' | 'signal'>,
   ) {}
 
-  /** Uses PYTHON, or the first interpreter on the PATH. Undefined if none has version 3.9 or later. */
-  static async find(files: InputFiles, context: Pick<CommandContext, 'env' | 'stderr' | 'signal'>): Promise<LocalPython | undefined> {
+  /**
+   * Uses PYTHON, or the first interpreter on the PATH. Undefined if none has version 3.9 or later.
+   */
+  static async find(
+    files: InputFiles,
+    context: Pick<CommandContext, 'env' | 'stderr' | 'signal'>,
+  ): Promise<LocalPython | undefined> {
     const { env } = context;
     for (const command of env['PYTHON'] ? [env['PYTHON']] : ['python3', 'python']) {
-      const probe = spawn(command, ['-S', '-c', 'import sys; sys.exit(sys.version_info < (3, 9))'], { env, stdio: 'ignore' });
+      const probe = spawn(
+        command,
+        ['-S', '-c', 'import sys; sys.exit(sys.version_info < (3, 9))'],
+        { env, stdio: 'ignore' },
+      );
       const [code] = await once(probe, 'exit').catch(() => []);
       if (code === 0) return new LocalPython(command, files, context);
     }
     return undefined;
   }
 
-  /** Wheels of the pure-Python packages that provide `modules`, if the site lacks them. `given`: the names of the job's other wheels. */
-  async wheels(modules: readonly string[], given: readonly string[], siteHas: (name: string) => Promise<boolean>): Promise<File[]> {
+  /**
+   * Wheels of the pure-Python packages that provide `modules`, if the site lacks them. `given`: the
+   * names of the job's other wheels.
+   */
+  async wheels(
+    modules: readonly string[],
+    given: readonly string[],
+    siteHas: (name: string) => Promise<boolean>,
+  ): Promise<File[]> {
     const folder = await this.files.folder();
     const names = await this.#request({ command: 'pack', modules, given, folder }, siteHas);
     return Promise.all(names.map((name) => this.files.add(join(folder, name))));
   }
 
   /** Recomputes each case. Returns a message for each result that differs. */
-  crossCheck(file: string, source: string, args: string, cases: readonly (readonly [index: number, item: unknown, value: unknown])[]) {
+  crossCheck(
+    file: string,
+    source: string,
+    args: string,
+    cases: readonly (readonly [index: number, item: unknown, value: unknown])[],
+  ) {
     return this.#request({ command: 'cross-check', file, source, args, cases });
   }
 
@@ -72,7 +93,9 @@ export class LocalPython {
     const child = spawn(this.command, [script], { env, signal });
     // An early exit is reported as a missing response.
     child.stdin.on('error', () => undefined);
-    child.stderr.setEncoding('utf8').on('data', (text: string) => stderr.write(sanitizeForTerminal(text)));
+    child.stderr
+      .setEncoding('utf8')
+      .on('data', (text: string) => stderr.write(sanitizeForTerminal(text)));
     return child;
   }
 }

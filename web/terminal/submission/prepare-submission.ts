@@ -13,7 +13,12 @@ import type { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { LocalPython } from './local-python.ts';
 import { loadModule, loadProgram, type JobProgram } from './load-program.ts';
-import { openItemSource, type ItemBatch, type RawInputs, type ItemSource } from '../input/item-source.ts';
+import {
+  openItemSource,
+  type ItemBatch,
+  type RawInputs,
+  type ItemSource,
+} from '../input/item-source.ts';
 import { stderrReporter, type CommandContext } from '../command-context.ts';
 
 export const pythonReduceRefusal = 'A Python reduce step cannot run in the terminal.';
@@ -30,33 +35,67 @@ export interface PreparedSubmission {
 }
 
 /** @throws UsageError */
-export async function prepareSubmission(command: SubmitCommand, context: CommandContext, files: InputFiles): Promise<PreparedSubmission> {
+export async function prepareSubmission(
+  command: SubmitCommand,
+  context: CommandContext,
+  files: InputFiles,
+): Promise<PreparedSubmission> {
   const { stdin, env } = context;
   if ('lines' in command.input && command.input.lines === '-' && stdin.isTTY === true)
     throw new UsageError(
       `Missing inputs. ${command.kind === 'map' ? 'Pass a file, pipe lines in, or use --range' : 'List them after :::, or pipe lines in'}.`,
     );
   const program = await loadProgram(command, files, env);
-  if (descriptorOf(program.runtime).reducesIn !== 'js' && program.reduce !== undefined && !command.detach)
-    throw new UsageError(`${pythonReduceRefusal} Leave out --reduce, or add --detach and open the job on the site.`);
+  if (
+    descriptorOf(program.runtime).reducesIn !== 'js' &&
+    program.reduce !== undefined &&
+    !command.detach
+  )
+    throw new UsageError(
+      `${pythonReduceRefusal} Leave out --reduce, or add --detach and open the job on the site.`,
+    );
   const spec = await specOf(command, program);
   const problem = jobSpecProblem({ ...spec, inputs: { items: [] } });
   if (problem !== undefined) throw new UsageError(problem);
   const python = await pythonFor(command, program, files, context);
   const warn = stderrReporter(context);
-  const source = await openItemSource(command.input, stdin, files, command.quiet ? () => undefined : warn, warn);
-  return { program, spec, python, source, first: await source.take(sleep(batchIntervalMs(0), undefined, { ref: false })) };
+  const source = await openItemSource(
+    command.input,
+    stdin,
+    files,
+    command.quiet ? () => undefined : warn,
+    warn,
+  );
+  return {
+    program,
+    spec,
+    python,
+    source,
+    first: await source.take(sleep(batchIntervalMs(0), undefined, { ref: false })),
+  };
 }
 
-async function pythonFor({ crossCheck }: SubmitCommand, { libraries }: JobProgram, files: InputFiles, context: CommandContext) {
-  if (crossCheck === undefined) return libraries?.length ? LocalPython.find(files, context) : undefined;
+async function pythonFor(
+  { crossCheck }: SubmitCommand,
+  { libraries }: JobProgram,
+  files: InputFiles,
+  context: CommandContext,
+) {
+  if (crossCheck === undefined)
+    return libraries?.length ? LocalPython.find(files, context) : undefined;
   if (libraries === undefined) throw new UsageError('--cross-check works only with Python jobs.');
   const python = await LocalPython.find(files, context);
-  if (python === undefined) throw new UsageError('--cross-check needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.');
+  if (python === undefined)
+    throw new UsageError(
+      '--cross-check needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.',
+    );
   return python;
 }
 
-async function specOf({ kind, code: given, options, compare }: SubmitCommand, program: JobProgram): Promise<PreparedSubmission['spec']> {
+async function specOf(
+  { kind, code: given, options, compare }: SubmitCommand,
+  program: JobProgram,
+): Promise<PreparedSubmission['spec']> {
   const { runtime, code, reduce, shared, packages, programs } = program;
   return {
     name: (kind === 'run' ? given : basename(given)).slice(0, jobNameCharsMax),
@@ -67,7 +106,9 @@ async function specOf({ kind, code: given, options, compare }: SubmitCommand, pr
     ...(Object.keys(shared).length > 0 && { shared }),
     ...(packages.length > 0 && { packages }),
     ...(Object.keys(programs).length > 0 && { programs }),
-    ...(compare !== undefined && { compare: { ...options.compare, module: (await loadModule(compare)).code } }),
+    ...(compare !== undefined && {
+      compare: { ...options.compare, module: (await loadModule(compare)).code },
+    }),
   };
 }
 
@@ -78,6 +119,7 @@ export const jsonParserFor = ({ runtime }: JobProgram, encodedValues = false): J
   descriptorOf(runtime).values === 'python' && encodedValues ? parseJsonForPython : parseJson;
 
 export function inputsOf(given: RawInputs, parse: JsonParser): Inputs {
-  if ('lines' in given) return { items: given.are === 'json' ? given.lines.map((line) => parse(line)) : given.lines };
+  if ('lines' in given)
+    return { items: given.are === 'json' ? given.lines.map((line) => parse(line)) : given.lines };
   return 'table' in given ? { table: given.table, ...given.options } : given;
 }

@@ -8,7 +8,9 @@ import { pathExists, type InputFiles } from '../input/input-files.ts';
 import { LocalPythonError, type LocalPython } from './local-python.ts';
 
 export interface PythonImports {
-  /** The modules beside the job's file that it imports, directly or not, by their paths in the job. */
+  /**
+   * The modules beside the job's file that it imports, directly or not, by their paths in the job.
+   */
   readonly files: Readonly<Record<string, File>>;
   /** Its other imports, except the standard library. */
   readonly libraries: readonly string[];
@@ -26,11 +28,16 @@ export async function pythonImportsOf(
     has: (path) => Object.hasOwn(shared, path) || pathExists(onDisk(path)),
     text: async (path) => shared[path]?.text() ?? readFile(onDisk(path), 'utf8'),
   });
-  const added = await Promise.all(files.map(async (path) => [path, shared[path] ?? (await given.add(onDisk(path)))] as const));
+  const added = await Promise.all(
+    files.map(async (path) => [path, shared[path] ?? (await given.add(onDisk(path)))] as const),
+  );
   return { files: Object.fromEntries(added), libraries: imports.map(({ module }) => module) };
 }
 
-/** Ignores failures of the local Python: the job may not need these wheels, and is refused with a clear message if it does. */
+/**
+ * Ignores failures of the local Python: the job may not need these wheels, and is refused with a
+ * clear message if it does.
+ */
 export async function localWheels(
   python: LocalPython | undefined,
   libraries: readonly string[],
@@ -46,11 +53,20 @@ export async function localWheels(
   }
 }
 
-/** Up to `count` successful items, evenly spaced from the last to the first: overflow is likeliest at the ends. */
-export async function crossCheckSample(job: Job, count: number): Promise<[index: number, item: unknown, value: unknown][]> {
+/**
+ * Up to `count` successful items, evenly spaced from the last to the first: overflow is likeliest
+ * at the ends.
+ */
+export async function crossCheckSample(
+  job: Job,
+  count: number,
+): Promise<[index: number, item: unknown, value: unknown][]> {
   const last = job.progress.items - 1;
   const size = Math.min(count, last + 1);
-  const pending = Array.from({ length: size }, (_, step) => last - Math.floor((last * step) / Math.max(size - 1, 1)));
+  const pending = Array.from(
+    { length: size },
+    (_, step) => last - Math.floor((last * step) / Math.max(size - 1, 1)),
+  );
   const cases: [number, unknown, unknown][] = [];
   for await (const result of job.encodedResults()) {
     // The next item replaces one that failed.

@@ -4,7 +4,12 @@ import type { Job, JobSpec, Result } from '../../sdk/types.ts';
 
 export const jobId = 'f'.repeat(64);
 
-export const valueAt = (index: number, value: unknown): Result => ({ index, value, by: [], tookMs: 1 });
+export const valueAt = (index: number, value: unknown): Result => ({
+  index,
+  value,
+  by: [],
+  tookMs: 1,
+});
 
 export interface FakeNet {
   readonly net: NodeNet;
@@ -20,10 +25,9 @@ export function fakeNet(
 ): FakeNet {
   const calls: unknown[][] = [];
   const submitted: Partial<JobSpec>[] = [];
-  const recorded = ['pause', 'resume', 'cancel', 'close', 'retry', 'setPriority', 'setLayers'].map((method) => [
-    method,
-    async (...args: unknown[]) => void calls.push([method, ...args]),
-  ]);
+  const recorded = ['pause', 'resume', 'cancel', 'close', 'retry', 'setPriority', 'setLayers'].map(
+    (method) => [method, async (...args: unknown[]) => void calls.push([method, ...args])],
+  );
   const job = {
     id: jobId,
     name: 'Squares',
@@ -49,7 +53,8 @@ export function fakeNet(
     embedded: false,
     encodedValues: true,
     closed: new Promise(() => undefined),
-    map: (code: string, inputs: JobSpec['inputs'], options: object) => submit({ ...options, code, inputs }),
+    map: (code: string, inputs: JobSpec['inputs'], options: object) =>
+      submit({ ...options, code, inputs }),
     submit: async (spec: JobSpec) => submit(spec),
     job: () => job,
     find: async () => job,

@@ -14,10 +14,13 @@ test('pairs unordered results across gaps and pages', async () => {
   expect(rows).toEqual(outcomes.map(({ index }) => ({ n: index })));
 });
 
-test.each([{ item: [1, 2] }, { item: unknownInput }])('keeps positions when no cell identifies the item: $item', async ({ item }) => {
-  const { outcomes } = await pairedRows(
-    [{ index: 1 }],
-    inputs(() => item),
-  );
-  expect(outcomes).toEqual([missingResult(0), { index: 1 }]);
-});
+test.each([{ item: [1, 2] }, { item: unknownInput }])(
+  'keeps positions when no cell identifies the item: $item',
+  async ({ item }) => {
+    const { outcomes } = await pairedRows(
+      [{ index: 1 }],
+      inputs(() => item),
+    );
+    expect(outcomes).toEqual([missingResult(0), { index: 1 }]);
+  },
+);

@@ -1,4 +1,5 @@
-// Pairs results with their inputs by index. A job that is running, or has ended early, has gaps in its results.
+// Pairs results with their inputs by index. A job that is running, or has ended early, has gaps in
+// its results.
 import { missingResult } from './missing-result.ts';
 import { isRow } from './results-table.ts';
 
@@ -11,8 +12,9 @@ const pageItems = 2_000;
 type MissingResult = ReturnType<typeof missingResult>;
 
 /**
- * The lines of a results table in input order: `outcomes[i]` belongs to `rows[i]`. Items without a result are omitted, unless some input
- * cannot be shown in cells. Then they get a placeholder, so that line i is item i.
+ * The lines of a results table in input order: `outcomes[i]` belongs to `rows[i]`. Items without a
+ * result are omitted, unless some input cannot be shown in cells. Then they get a placeholder, so
+ * that line i is item i.
  */
 export async function pairedRows<R extends { readonly index: number }>(
   results: readonly R[],
@@ -23,7 +25,8 @@ export async function pairedRows<R extends { readonly index: number }>(
   const rows: unknown[] = [];
   let page = { first: -pageItems, items: [] as readonly unknown[] };
   for (const { index } of outcomes) {
-    if (index >= page.first + pageItems) page = { first: index, items: await inputs(index, Math.min(pageItems, end - index)) };
+    if (index >= page.first + pageItems)
+      page = { first: index, items: await inputs(index, Math.min(pageItems, end - index)) };
     rows.push(rowOf(page.items[index - page.first]));
   }
   if (rows.every((row) => isRow(row))) return { rows, outcomes };

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { resultsTable } from './results-table.ts';
 
 const failed = (message: string) => ({ error: { message } });
-const csv = (...given: Parameters<typeof resultsTable>) => [...resultsTable(...given)].join('').replaceAll('\r\n', '\n');
+const csv = (...given: Parameters<typeof resultsTable>) =>
+  [...resultsTable(...given)].join('').replaceAll('\r\n', '\n');
 
 it('has the columns of the rows first, then a single value as `result`', () => {
   expect(
@@ -22,18 +23,25 @@ it("writes an object's keys as columns, without duplicating those repeated from 
     { a: 3, b: 4 },
     { a: 5, b: 6 },
   ];
-  expect(csv(rows, [...rows.slice(0, 2).map((row) => ({ value: { ...row, b: row.b, sum: row.a + row.b } })), failed('x')])).toBe(
-    'a,b,sum,error\n1,2,3,\n3,4,7,\n5,6,,x\n',
-  );
+  expect(
+    csv(rows, [
+      ...rows.slice(0, 2).map((row) => ({ value: { ...row, b: row.b, sum: row.a + row.b } })),
+      failed('x'),
+    ]),
+  ).toBe('a,b,sum,error\n1,2,3,\n3,4,7,\n5,6,,x\n');
   expect(csv(rows.slice(0, 1), [{ value: { a: 1, b: 20 } }])).toBe('a,b,result_b,error\n1,2,20,\n');
 });
 
 it('renames its own columns if the input already uses their names', () => {
-  expect(csv([{ result: 1, error: 2 }], [{ value: 3 }])).toBe('result,error,result_result,item_error\n1,2,3,\n');
+  expect(csv([{ result: 1, error: 2 }], [{ value: 3 }])).toBe(
+    'result,error,result_result,item_error\n1,2,3,\n',
+  );
 });
 
 it('preserves the given column order, and guards against formulas', () => {
-  expect(csv([{ 2020: 1, place: '=cmd()' }], [{ value: '+A1' }], ['place', '2020'])).toBe("place,2020,result,error\n'=cmd(),1,'+A1,\n");
+  expect(csv([{ 2020: 1, place: '=cmd()' }], [{ value: '+A1' }], ['place', '2020'])).toBe(
+    "place,2020,result,error\n'=cmd(),1,'+A1,\n",
+  );
 });
 
 it('writes every row even if all items failed', () => {
@@ -41,5 +49,7 @@ it('writes every row even if all items failed', () => {
 });
 
 it('writes the name of an error that has no message', () => {
-  expect([...resultsTable([1], [{ error: { name: 'AssertionError', message: '' } }])][1]).toBe(',AssertionError\r\n');
+  expect([...resultsTable([1], [{ error: { name: 'AssertionError', message: '' } }])][1]).toBe(
+    ',AssertionError\r\n',
+  );
 });

@@ -5,7 +5,10 @@ import { csvColumnsOf, csvLine, type CsvOptions } from './write-csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 /** The fields of a result that are written. */
-type WrittenResult = ({ readonly value: unknown } | { readonly error: { readonly name?: string; readonly message: string } }) & {
+type WrittenResult = (
+  | { readonly value: unknown }
+  | { readonly error: { readonly name?: string; readonly message: string } }
+) & {
   readonly checked?: string;
 };
 
@@ -22,8 +25,15 @@ interface InputSource {
   cells?(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
 }
 
-/** Like `job.inputs`, but table rows keep their cells, so that `resultsTable` can reproduce them as written. */
-export async function inputsWithCells(job: InputSource, from: number, max: number): Promise<unknown[]> {
+/**
+ * Like `job.inputs`, but table rows keep their cells, so that `resultsTable` can reproduce them as
+ * written.
+ */
+export async function inputsWithCells(
+  job: InputSource,
+  from: number,
+  max: number,
+): Promise<unknown[]> {
   const cells = await job.cells?.(from, max).catch(unlessUnsupported);
   if (cells?.every((row) => row !== null)) return cells.map(rowOf);
   return (await job.inputs(from, max)).map((item, i) => (cells?.[i] ? rowOf(cells[i]) : item));
@@ -36,8 +46,9 @@ function unlessUnsupported(error: unknown): undefined {
 }
 
 /**
- * CSV in pieces: the rows' columns, then an object's keys or `result`, then `error`. `outcomes[i]` belongs to `rows[i]`. A result that
- * only repeats a column, as `{ ...row, sum }` does, is not written twice.
+ * CSV in pieces: the rows' columns, then an object's keys or `result`, then `error`. `outcomes[i]`
+ * belongs to `rows[i]`. A result that only repeats a column, as `{ ...row, sum }` does, is not
+ * written twice.
  * @param columns the order of the rows' columns, where it is not that of their keys
  */
 export function* resultsTable(
@@ -46,12 +57,18 @@ export function* resultsTable(
   columns: readonly string[] = keysOf(rows),
   options: CsvOptions = {},
 ): Generator<string> {
-  const valueOf = (outcome: WrittenResult, key: string) => ('error' in outcome ? undefined : (outcome.value as Row)[key]);
+  const valueOf = (outcome: WrittenResult, key: string) =>
+    'error' in outcome ? undefined : (outcome.value as Row)[key];
   const cellOf = (row: unknown, column: string) => (isRow(row) ? row[column] : undefined);
-  const keys = csvColumnsOf(outcomes.flatMap((outcome) => ('error' in outcome ? [] : [outcome.value])));
+  const keys = csvColumnsOf(
+    outcomes.flatMap((outcome) => ('error' in outcome ? [] : [outcome.value])),
+  );
   const isNew = (key: string) =>
     !columns.includes(key) ||
-    outcomes.some((outcome, i) => !('error' in outcome) && !Object.is(valueOf(outcome, key), cellOf(rows[i], key)));
+    outcomes.some(
+      (outcome, i) =>
+        !('error' in outcome) && !Object.is(valueOf(outcome, key), cellOf(rows[i], key)),
+    );
   const added = keys?.filter(isNew);
   const names: string[] = [...columns];
   const name = (preferred: string, prefix: string): void => {
@@ -81,6 +98,9 @@ export function* resultsTable(
 
 function keysOf(rows: readonly unknown[]): string[] {
   const keys = new Set<string>();
-  for (const row of rows) if (isRow(row)) for (const key of cellsOf(row)?.map(({ column }) => column) ?? Object.keys(row)) keys.add(key);
+  for (const row of rows)
+    if (isRow(row))
+      for (const key of cellsOf(row)?.map(({ column }) => column) ?? Object.keys(row))
+        keys.add(key);
   return [...keys];
 }

@@ -7,7 +7,10 @@ import { plainJsonReplacer } from '../json/plain-json.ts';
 /** With more keys than this, an object is written to one cell as JSON. */
 const columnsMax = 64;
 
-/** The union of the values' keys, in order of appearance, if every value is a plain object. Null if a single column serves better. */
+/**
+ * The union of the values' keys, in order of appearance, if every value is a plain object. Null if
+ * a single column serves better.
+ */
 export function csvColumnsOf(values: readonly unknown[]): string[] | null {
   const columns = new Set<string>();
   for (const value of values) {
@@ -37,11 +40,16 @@ export const csvLine = (cells: readonly unknown[], { formulaGuard = true }: CsvO
   `${cells.map((value) => cell(value, formulaGuard)).join(',')}\r\n`;
 
 /** Bare signs and signed numbers, which can neither call a function nor refer to a cell. */
-const inert = /^(?:[-+/]+|=+|@|[-+](?:[$€£]?[\d.,][\d.,'’ \u00a0\u2009\u202f]*(?:e[-+]?\d+)?[%€]?|inf(?:inity)?))$/i;
+const inert =
+  /^(?:[-+/]+|=+|@|[-+](?:[$€£]?[\d.,][\d.,'’ \u00a0\u2009\u202f]*(?:e[-+]?\d+)?[%€]?|inf(?:inity)?))$/i;
 /** Some spreadsheets trim a cell before they evaluate it. */
 const isFormula = (text: string) => /^\s*[=+\-@]/.test(text) && !inert.test(text.trim());
 
-function withExactDates(this: Readonly<Record<string, unknown>>, key: string, value: unknown): unknown {
+function withExactDates(
+  this: Readonly<Record<string, unknown>>,
+  key: string,
+  value: unknown,
+): unknown {
   // For a Date, `toJSON` has already turned `value` into a string.
   const original = this[key];
   return original instanceof Date ? dateText(original) : plainJsonReplacer(key, value);

@@ -24,6 +24,8 @@ test('escapes an object that looks like a tagged value', () => {
 });
 
 test('writes a typed array as a list, and rejects an invalid date', () => {
-  expect(JSON.stringify(Float64Array.of(1, Number.NaN), typedJsonReplacer)).toBe('[1,{"$number":"NaN"}]');
+  expect(JSON.stringify(Float64Array.of(1, Number.NaN), typedJsonReplacer)).toBe(
+    '[1,{"$number":"NaN"}]',
+  );
   expect(() => parseTypedJson('{"$date":"May"}')).toThrow('"May" is not a valid date');
 });

@@ -1,4 +1,5 @@
-// JSON with type tags for values that JSON cannot represent, so that clients in other languages get them intact: { "$date": "2026-05-01T12:00:00.000Z" }.
+// JSON with type tags for values that JSON cannot represent, so that clients in other languages get
+// them intact: { "$date": "2026-05-01T12:00:00.000Z" }.
 import { bytesIn, isNumericArray } from '../../kernel/lib/bytes/buffer-views.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { fileBytes, isFile, makeFile } from '../../kernel/lib/encoding/file-values.ts';
@@ -8,17 +9,20 @@ import { base64Of, plainJsonReplacer } from './plain-json.ts';
 export function typedJsonReplacer(this: unknown, key: string, given: unknown): unknown {
   // For a Date, `toJSON` has already turned `given` into a string, so read the original.
   const value = (this as Readonly<Record<string, unknown>>)[key];
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
+  if (value instanceof Date)
+    return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
   if (typeof value === 'bigint') return { $integer: String(value) };
   if (typeof value === 'number' && !Number.isFinite(value)) return { $number: String(value) };
   if (Object.is(value, -0)) return { $number: '-0' };
   if (value instanceof Set) return { $set: [...value] };
   if (value instanceof Map) return { $map: [...value] };
-  if (isFile(value)) return { $file: base64Of(fileBytes(value)!), name: value.name ?? '', type: value.type };
+  if (isFile(value))
+    return { $file: base64Of(fileBytes(value)!), name: value.name ?? '', type: value.type };
   const bytes = isNumericArray(value) ? undefined : bytesIn(value);
   if (bytes !== undefined) return { $bytes: base64Of(bytes) };
   // Escape objects that a reader would mistake for a tagged value.
-  if (isObject(value) && Object.keys(value).some((name) => name.startsWith('$'))) return { $map: Object.entries(value) };
+  if (isObject(value) && Object.keys(value).some((name) => name.startsWith('$')))
+    return { $map: Object.entries(value) };
   return plainJsonReplacer(key, given);
 }
 
@@ -28,19 +32,27 @@ export function parseTypedJson(text: string): unknown {
   return text.includes('"$') ? revived(value) : value;
 }
 
-const readers: Readonly<Record<string, (content: unknown, parent: Readonly<Record<string, unknown>>) => unknown>> = {
+const readers: Readonly<
+  Record<string, (content: unknown, parent: Readonly<Record<string, unknown>>) => unknown>
+> = {
   $date: (content) => {
     const date = new Date(String(content));
     if (Number.isNaN(date.getTime()))
-      throw new Error(`${JSON.stringify(content)} is not a valid date. Use a form like "2026-05-01T12:00:00Z".`);
+      throw new Error(
+        `${JSON.stringify(content)} is not a valid date. Use a form like "2026-05-01T12:00:00Z".`,
+      );
     return date;
   },
   $integer: (content) => BigInt(String(content)),
   $number: (content) => Number(content),
   $set: (content) => new Set((content as unknown[]).map(revived)),
-  $map: (content) => new Map((content as [unknown, unknown][]).map(([key, value]) => [revived(key), revived(value)])),
+  $map: (content) =>
+    new Map(
+      (content as [unknown, unknown][]).map(([key, value]) => [revived(key), revived(value)]),
+    ),
   $bytes: (content) => bytesOf(content),
-  $file: (content, { name, type }) => makeFile(bytesOf(content), String(name ?? ''), { type: String(type ?? '') }),
+  $file: (content, { name, type }) =>
+    makeFile(bytesOf(content), String(name ?? ''), { type: String(type ?? '') }),
 };
 
 function revived(value: unknown): unknown {
@@ -52,7 +64,8 @@ function revived(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, inside]) => [name, revived(inside)]));
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null;
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null;
 
 function bytesOf(base64: unknown): Uint8Array {
   try {

@@ -32,7 +32,8 @@ export interface Grid {
 /** How many rows detection looks at. */
 export const rowsSampled = 500;
 
-export const filledCount = (row: readonly string[]): number => row.reduce((count, cell) => (cell === '' ? count : count + 1), 0);
+export const filledCount = (row: readonly string[]): number =>
+  row.reduce((count, cell) => (cell === '' ? count : count + 1), 0);
 
 /** The median number of filled cells. */
 export function medianFilledCount(cells: Cells, rows: readonly number[]): number {
@@ -43,13 +44,17 @@ export function medianFilledCount(cells: Cells, rows: readonly number[]): number
 export interface TableText {
   readonly text: string;
   readonly encoding: string;
-  /** Candidate encodings, if the file does not declare one. `text` uses the first, unless an encoding was specified. */
+  /**
+   * Candidate encodings, if the file does not declare one. `text` uses the first, unless an
+   * encoding was specified.
+   */
   readonly readings: readonly EncodingGuess[];
 }
 
 /** @throws TableError */
 export function tableText(source: Uint8Array | string, encoding: string | undefined): TableText {
-  if (typeof source === 'string') return { text: linesOf(source).join('\n'), encoding: 'utf-8', readings: [] };
+  if (typeof source === 'string')
+    return { text: linesOf(source).join('\n'), encoding: 'utf-8', readings: [] };
   try {
     const text = textIn(source, encoding);
     return {
@@ -75,10 +80,16 @@ export function parseGrid(given: string, separator: Separator, linesBefore: numb
       `Line ${line.toLocaleString('en')} has a quoted cell with ${wrong.code === 'MissingQuotes' ? 'no closing quote' : 'text after its closing quote'}. Write a quote inside a cell twice.`,
     );
   }
-  return { cells: data.map(normalized), written: data, quoted: text.includes('"') ? quotedCells(text, data, separator) : [], typed: false };
+  return {
+    cells: data.map(normalized),
+    written: data,
+    quoted: text.includes('"') ? quotedCells(text, data, separator) : [],
+    typed: false,
+  };
 }
 
-export const sampleRows = (text: string, separator: Separator): Cells => parsed(text, separator, rowsSampled).data.map(normalized);
+export const sampleRows = (text: string, separator: Separator): Cells =>
+  parsed(text, separator, rowsSampled).data.map(normalized);
 
 export function normalized(row: readonly string[]): readonly string[] {
   const cells = row.map((cell) => composed(cell.trim()));
@@ -90,11 +101,17 @@ function parsed(given: string, separator: Separator, preview = 0) {
   const text = withoutAlignment(separator === '|' ? quoteEscapedBars(given) : given, separator);
   const parse = (escapeChar: string) => {
     const delimiter = separator === 'none' ? '\0' : separator;
-    const { data, errors } = Papa.parse<string[]>(text, { delimiter, newline: '\n', preview, escapeChar });
+    const { data, errors } = Papa.parse<string[]>(text, {
+      delimiter,
+      newline: '\n',
+      preview,
+      escapeChar,
+    });
     return { text, data, wrong: errors.find(({ type }) => type === 'Quotes') };
   };
   const standard = parse('"');
-  // R's write.table escapes quotes with a backslash. Between spaces, as in "5\" pipe", that is no syntax error.
+  // R's write.table escapes quotes with a backslash. Between spaces, as in "5\" pipe", that is no
+  // syntax error.
   if ((standard.wrong === undefined && separator !== ' ') || !text.includes('\\"')) return standard;
   const escaped = parse('\\');
   return escaped.wrong === undefined ? escaped : standard;
@@ -115,7 +132,9 @@ function withoutAlignment(text: string, separator: Separator): string {
   return text.replaceAll(new RegExp(`("[^"]*")|([${separator}]) +(?=")`, 'g'), '$1$2');
 }
 
-/** Papa Parse does not report which cells were quoted, so this follows its cells through the text. */
+/**
+ * Papa Parse does not report which cells were quoted, so this follows its cells through the text.
+ */
 function quotedCells(text: string, rows: Cells, separator: Separator): boolean[][] {
   let at = 0;
   return rows.map((row) =>
@@ -129,6 +148,11 @@ function quotedCells(text: string, rows: Cells, separator: Separator): boolean[]
   );
 }
 
-/** Normalises accents to NFC, because macOS stores them decomposed and a column name must match either way. */
+/**
+ * Normalises accents to NFC, because macOS stores them decomposed and a column name must match
+ * either way.
+ */
 export const composed = (text: string): string =>
-  !/[\u0300-\u036f]/.test(text) ? text : text.replaceAll(/\p{L}[\u0300-\u036f]+/gu, (letter) => letter.normalize('NFC'));
+  !/[\u0300-\u036f]/.test(text)
+    ? text
+    : text.replaceAll(/\p{L}[\u0300-\u036f]+/gu, (letter) => letter.normalize('NFC'));

@@ -1,4 +1,5 @@
-// Wording shared by the notes and questions about a table. Their length is bounded, whatever the table holds.
+// Wording shared by the notes and questions about a table. Their length is bounded, whatever the
+// table holds.
 
 const excerptCharsMax = 40;
 const listedMax = 5;
@@ -8,7 +9,8 @@ const notesMax = 12;
 export const excerpt = (text: string): string =>
   `"${text.slice(0, excerptCharsMax).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ')}${text.length > excerptCharsMax ? '…' : ''}"`;
 
-export const rowExcerpt = (row: readonly string[]): string => excerpt(row.filter((cell) => cell !== '').join(', '));
+export const rowExcerpt = (row: readonly string[]): string =>
+  excerpt(row.filter((cell) => cell !== '').join(', '));
 
 /** "row 2", or "rows 2, 3". @param rows from 0 */
 export function rowList(rows: readonly number[]): string {
@@ -17,4 +19,6 @@ export function rowList(rows: readonly number[]): string {
 }
 
 export const limitNotes = (notes: readonly string[]): readonly string[] =>
-  notes.length <= notesMax ? notes : [...notes.slice(0, notesMax - 1), `${notes.length - notesMax + 1} more notes are not shown.`];
+  notes.length <= notesMax
+    ? notes
+    : [...notes.slice(0, notesMax - 1), `${notes.length - notesMax + 1} more notes are not shown.`];

@@ -7,7 +7,11 @@ import type { TableQuestion } from './read-table.ts';
 
 export interface OpenedTable {
   readonly grid: Grid;
-  readonly format: { readonly encoding: string; readonly separator: Separator; readonly sheet?: string };
+  readonly format: {
+    readonly encoding: string;
+    readonly separator: Separator;
+    readonly sheet?: string;
+  };
   readonly questions: readonly (TableQuestion | undefined)[];
   readonly notes: readonly string[];
 }
@@ -16,14 +20,20 @@ export interface OpenedTable {
 const bytesMax = 64 * 1024 * 1024;
 const zipSignature = [0x50, 0x4b, 3, 4];
 const compoundFileSignature = [0xd0, 0xcf, 0x11, 0xe0];
-const startsWith = (bytes: Uint8Array, signature: readonly number[]) => signature.every((byte, i) => bytes[i] === byte);
+const startsWith = (bytes: Uint8Array, signature: readonly number[]) =>
+  signature.every((byte, i) => bytes[i] === byte);
 
 export const isWorkbook = (source: Uint8Array | string): source is Uint8Array =>
   typeof source !== 'string' && startsWith(source, zipSignature);
 
 /** Delimited text, or an .xlsx workbook, whose reader is loaded on demand. @throws TableError */
-export async function openTable(source: Uint8Array | string, options: TableOptions): Promise<OpenedTable> {
-  return isWorkbook(source) ? (await import('./workbook.ts')).openWorkbook(source, options.sheet) : openText(source, options);
+export async function openTable(
+  source: Uint8Array | string,
+  options: TableOptions,
+): Promise<OpenedTable> {
+  return isWorkbook(source)
+    ? (await import('./workbook.ts')).openWorkbook(source, options.sheet)
+    : openText(source, options);
 }
 
 /** @throws TableError */
@@ -35,14 +45,19 @@ export function openText(source: Uint8Array | string, options: TableOptions): Op
         : 'The old .xls format is not supported. Save the workbook as .xlsx or CSV.',
     );
   if (source.length > bytesMax)
-    throw new TableError('A table must be at most 64 MiB. For a larger file, use its lines as items and split each line in your code.');
+    throw new TableError(
+      'A table must be at most 64 MiB. For a larger file, use its lines as items and split each line in your code.',
+    );
   if (options.sheet !== undefined)
-    throw new TableError('The table is not an .xlsx workbook, so it has no sheets. Remove the sheet option.');
+    throw new TableError(
+      'The table is not an .xlsx workbook, so it has no sheets. Remove the sheet option.',
+    );
   const { text: fullText, encoding, readings } = tableText(source, options.encoding);
   // Excel's way to declare the separator.
   const declared = /^sep=([\t|;,])\n/.exec(fullText);
   const text = fullText.slice(declared?.[0].length);
-  const detected = declared === null ? detectSeparator(text) : { separator: declared[1] as Separator };
+  const detected =
+    declared === null ? detectSeparator(text) : { separator: declared[1] as Separator };
   const separator = options.separator ?? detected.separator;
   const whichEncoding: TableQuestion = {
     option: 'encoding',

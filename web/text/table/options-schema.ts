@@ -9,11 +9,24 @@ const row = v.pipe(v.number(rowMessage), v.safeInteger(rowMessage), v.minValue(0
 export const tableOptionsEntries = {
   encoding: v.optional(v.pipe(v.string(), v.maxLength(40))),
   sheet: v.optional(v.string('"sheet" must be the name of a sheet.')),
-  separator: v.optional(v.picklist(separators, 'The separator of a table must be ",", ";", "|", a tab, a space or "none".')),
+  separator: v.optional(
+    v.picklist(
+      separators,
+      'The separator of a table must be ",", ";", "|", a tab, a space or "none".',
+    ),
+  ),
   decimal: v.optional(v.picklist(['.', ','], 'The decimal sign of a table must be "." or ",".')),
   header: v.optional(row),
-  skip: v.optional(v.union([v.array(row), v.literal('none')], '"skip" must be a list of row numbers, or "none".')),
+  skip: v.optional(
+    v.union([v.array(row), v.literal('none')], '"skip" must be a list of row numbers, or "none".'),
+  ),
   types: v.optional(
-    v.record(v.string(), v.picklist(['number', 'text', 'boolean'], 'A column type must be "number", "text" or "boolean".')),
+    v.record(
+      v.string(),
+      v.picklist(
+        ['number', 'text', 'boolean'],
+        'A column type must be "number", "text" or "boolean".',
+      ),
+    ),
   ),
 } satisfies Record<keyof TableOptions, v.GenericSchema>;

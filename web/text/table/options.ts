@@ -10,10 +10,18 @@ export interface TableOptions {
   readonly separator?: ',' | ';' | '\t' | '|' | ' ' | 'none' | undefined;
   /** The decimal sign of its numbers. */
   readonly decimal?: '.' | ',' | undefined;
-  /** The number of the header row, from 1 as in a spreadsheet; 0 if there is none. Rows above it are omitted. */
+  /**
+   * The number of the header row, from 1 as in a spreadsheet; 0 if there is none. Rows above it are
+   * omitted.
+   */
   readonly header?: number | undefined;
-  /** Rows below the header that are not data, such as units and totals. 'none' keeps even rows whose cells are all empty. */
+  /**
+   * Rows below the header that are not data, such as units and totals. 'none' keeps even rows whose
+   * cells are all empty.
+   */
   readonly skip?: readonly number[] | 'none' | undefined;
-  /** Column types by name. By default a column is numeric if all its non-empty cells are numbers. */
+  /**
+   * Column types by name. By default a column is numeric if all its non-empty cells are numbers.
+   */
   readonly types?: Readonly<Record<string, ColumnType>> | undefined;
 }

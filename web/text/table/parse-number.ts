@@ -4,7 +4,10 @@ export type DecimalSign = '.' | ',';
 
 /** Spreadsheets group thousands in these ways too, whatever the decimal sign. */
 const gaps = "'’\u00a0\u2009\u202f";
-/** Identifiers that look like numbers stay text: 007, ids with more digits than a number can hold, +491761234567, and ordinals such as "1.". */
+/**
+ * Identifiers that look like numbers stay text: 007, ids with more digits than a number can hold,
+ * +491761234567, and ordinals such as "1.".
+ */
 const shapeOf = (decimal: string, thousands: string) =>
   new RegExp(
     `^(?!\\+\\d{7})([+-]?)(?=[.,]?\\d)(0|[1-9]\\d{0,14}|[1-9]\\d{0,2}([${thousands}${gaps}])\\d{3}(?:\\3\\d{3}){0,3})?(?:[${decimal}](\\d+))?(e[+-]?\\d+)?$`,
@@ -28,17 +31,27 @@ export function parseCellNumber(cell: string, decimal: DecimalSign): number | un
     return sign === undefined ? undefined : sign === '-' ? -Infinity : Infinity;
   }
   const [, sign, integer = '0', thousands, fraction = '0', exponent = ''] = match;
-  const value = Number(`${sign}${thousands === undefined ? integer : integer.replaceAll(thousands, '')}.${fraction}${exponent}`);
+  const value = Number(
+    `${sign}${thousands === undefined ? integer : integer.replaceAll(thousands, '')}.${fraction}${exponent}`,
+  );
   // An id such as 12E4567 would overflow.
-  return !Number.isFinite(value) || (value === 0 && /[1-9]/.test(integer + fraction)) ? undefined : value;
+  return !Number.isFinite(value) || (value === 0 && /[1-9]/.test(integer + fraction))
+    ? undefined
+    : value;
 }
 
 /** With either decimal sign. */
-export const isNumeric = (cell: string): boolean => parseCellNumber(cell, '.') !== undefined || parseCellNumber(cell, ',') !== undefined;
+export const isNumeric = (cell: string): boolean =>
+  parseCellNumber(cell, '.') !== undefined || parseCellNumber(cell, ',') !== undefined;
 
-/** Input methods for Chinese and Japanese type full-width digits, typesetting has a minus of its own. */
+/**
+ * Input methods for Chinese and Japanese type full-width digits, typesetting has a minus of its
+ * own.
+ */
 const narrow = (cell: string): string =>
-  cell.replaceAll(/[\uff0b-\uff19]/g, (letter) => String.fromCharCode(letter.charCodeAt(0) - 0xfee0)).replace('\u2212', '-');
+  cell
+    .replaceAll(/[\uff0b-\uff19]/g, (letter) => String.fromCharCode(letter.charCodeAt(0) - 0xfee0))
+    .replace('\u2212', '-');
 
 /** Whether the cell is empty or marks a missing value, such as NA. */
 export const isMissingValue = (cell: string): boolean =>

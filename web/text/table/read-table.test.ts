@@ -7,7 +7,8 @@ import { readText } from '../testing/read-text.ts';
 
 const latin = (text: string) => Buffer.from(text, 'latin1');
 const lines = (...rows: string[]) => rows.join('\n');
-const said = (table: Table) => table.questions.flatMap(({ sentence, answered }) => (answered ? [] : [sentence]));
+const said = (table: Table) =>
+  table.questions.flatMap(({ sentence, answered }) => (answered ? [] : [sentence]));
 const rowsOf = (source: Uint8Array | string, options?: TableOptions) => {
   const table = readText(source, options);
   expect(said(table)).toEqual([]);
@@ -27,7 +28,11 @@ describe('one table in many formats', () => {
     { id: '003', name: 'José', beta: 12.75, count: 1_235_000, day: '1-2', note: 'two\nlines' },
   ];
   const quoted = (cell: string) => `"${cell.replaceAll('"', '""')}"`;
-  const save = (all: readonly (readonly string[])[], separator = ',', quotes = (cell: string) => /[",;|\t\n]/.test(cell)) =>
+  const save = (
+    all: readonly (readonly string[])[],
+    separator = ',',
+    quotes = (cell: string) => /[",;|\t\n]/.test(cell),
+  ) =>
     `${all.map((row) => row.map((cell) => (quotes(cell) ? quoted(cell) : cell)).join(separator)).join('\n')}\n`;
   const plain = [header, ...body];
   const text = save(plain);
@@ -36,7 +41,9 @@ describe('one table in many formats', () => {
     ...body.map((row) => row.map((cell, i) => (i === 2 || i === 3 ? write(cell) : cell))),
   ];
   const grouped = (cell: string, thousands: string, decimal: string) =>
-    cell.replace('.', decimal).replace(/^\d{4,}/, (whole) => whole.replaceAll(/\B(?=(?:\d{3})+$)/g, thousands));
+    cell
+      .replace('.', decimal)
+      .replace(/^\d{4,}/, (whole) => whole.replaceAll(/\B(?=(?:\d{3})+$)/g, thousands));
   const empty = header.map(() => '');
   const with_ = (...cells: string[]) => header.map((_, i) => cells[i] ?? '');
 
@@ -72,16 +79,34 @@ describe('one table in many formats', () => {
       '\t',
     ),
     'with full-width digits': save(
-      withNumbers((cell) => cell.replaceAll(/[.\d]/g, (digit) => String.fromCharCode(digit.charCodeAt(0) + 0xfee0))),
+      withNumbers((cell) =>
+        cell.replaceAll(/[.\d]/g, (digit) => String.fromCharCode(digit.charCodeAt(0) + 0xfee0)),
+      ),
     ),
-    'with exponents': save(withNumbers((cell) => (cell === '' ? '' : Number(cell).toExponential()))),
+    'with exponents': save(
+      withNumbers((cell) => (cell === '' ? '' : Number(cell).toExponential())),
+    ),
     'with a word for what is missing': save(withNumbers((cell) => cell || 'NA')),
     'with a title and an empty row above': save([with_('Survey of May'), empty, ...plain]),
     'with what the program says of itself above': `# Exported: 2024-05-01\n# By: somebody\n${text}`,
     'with groups of columns above': save([with_('Who', '', 'Values'), ...plain]),
-    'with empty rows': save([header, body[0]!, empty, body[1]!, with_(' '), body[2]!, empty, empty]),
+    'with empty rows': save([
+      header,
+      body[0]!,
+      empty,
+      body[1]!,
+      with_(' '),
+      body[2]!,
+      empty,
+      empty,
+    ]),
     'with a total': save([...plain, with_('Total', '', '13.00', '1237100')]),
-    'put together from two that have the same names': save([header, body[0]!, header, ...body.slice(1)]),
+    'put together from two that have the same names': save([
+      header,
+      body[0]!,
+      header,
+      ...body.slice(1),
+    ]),
     'pasted with the fence around it': `\`\`\`csv\n${text}\`\`\``,
   };
   it.each(Object.entries(variants))('%s gives the same rows', (_, source) => {
@@ -98,12 +123,18 @@ describe('one table in many formats', () => {
   it('offers each plausible code page', () => {
     const { questions, rows: read } = readText(latin(text));
     expect(questions).toMatchObject([
-      { option: 'encoding', choices: [{ value: 'windows-1252', words: 'Zoë, José' }, { value: 'macintosh' }, {}] },
+      {
+        option: 'encoding',
+        choices: [{ value: 'windows-1252', words: 'Zoë, José' }, { value: 'macintosh' }, {}],
+      },
     ]);
     expect(read).toEqual(rows);
     expect(rowsOf(latin(text), { encoding: 'windows-1252' })).toEqual(rows);
     const mac = latin(text.replace('ë', '\x91').replace('é', '\x8e'));
-    expect(readText(mac).questions[0]!.choices).toContainEqual({ value: 'macintosh', words: 'Zoë, José' });
+    expect(readText(mac).questions[0]!.choices).toContainEqual({
+      value: 'macintosh',
+      words: 'Zoë, José',
+    });
     expect(rowsOf(mac, { encoding: 'macintosh' })).toEqual(rows);
   });
 });
@@ -115,11 +146,17 @@ describe('column types and names', () => {
     ['ids that no number can hold', ['1234567890123456', '1'], ['1234567890123456', '1']],
     ['telephone numbers', ['+491761234567'], ['+491761234567']],
     ['numbers and a word', ['1', 'about 2'], ['1', 'about 2']],
-    ['signs and exponents', ['-1', '+2', '−3', '4e-2', '.5', 'Inf'], [-1, 2, -3, 0.04, 0.5, Infinity]],
+    [
+      'signs and exponents',
+      ['-1', '+2', '−3', '4e-2', '.5', 'Inf'],
+      [-1, 2, -3, 0.04, 0.5, Infinity],
+    ],
     ['percentages, times and versions', ['5%', '12:30', '1.2.3'], ['5%', '12:30', '1.2.3']],
     ['nothing', ['', 'NA'], [null, 'NA']],
   ])('infers the values of a column of %s', (_, cells, values) => {
-    expect(rowsOf(lines('name,x', ...cells.map((cell) => `a,${cell}`))).map(({ x }) => x)).toEqual(values);
+    expect(rowsOf(lines('name,x', ...cells.map((cell) => `a,${cell}`))).map(({ x }) => x)).toEqual(
+      values,
+    );
   });
 
   it('names the cell that makes a column text, and accepts a declared type', () => {
@@ -128,19 +165,17 @@ describe('column types and names', () => {
       'Column "id" is read as text: "01" in row 2 has a leading zero.',
       'Column "x" is read as text: "x" in row 4 is not a number.',
     ]);
-    expect(() => readText(text, { types: { x: 'number' } })).toThrow('In column "x", "x" in row 4 is not a number.');
+    expect(() => readText(text, { types: { x: 'number' } })).toThrow(
+      'In column "x", "x" in row 4 is not a number.',
+    );
     expect(rowsOf(text, { types: { id: 'number' } })[0]).toEqual({ id: 1, x: '1' });
     expect(rowsOf('a,b\n1,2', { types: { b: 'text' } })).toEqual([{ a: 1, b: '2' }]);
   });
 
   it('gives each column a unique name that is a valid object key', () => {
-    expect(readText(lines('x,,x,x_2,__proto__', '1,2,3,4,5')).columns.map(({ name }) => name)).toEqual([
-      'x',
-      'column_2',
-      'x_3',
-      'x_2',
-      '__proto___2',
-    ]);
+    expect(
+      readText(lines('x,,x,x_2,__proto__', '1,2,3,4,5')).columns.map(({ name }) => name),
+    ).toEqual(['x', 'column_2', 'x_3', 'x_2', '__proto___2']);
     expect(Object.keys(rowsOf(lines('"","mpg"', '"Mazda",21'))[0]!)).toEqual(['column_1', 'mpg']);
   });
 });
@@ -183,19 +218,27 @@ describe('ambiguities become questions:', () => {
 
   it('numeric column names, except years', () => {
     const text = lines('0.1,5', '0.2,6');
-    expect(readText(text).questions).toMatchObject([{ option: 'header', choices: [{ value: 0 }, { value: 1, words: 'Row 1: 0.1, 5' }] }]);
+    expect(readText(text).questions).toMatchObject([
+      { option: 'header', choices: [{ value: 0 }, { value: 1, words: 'Row 1: 0.1, 5' }] },
+    ]);
     expect(rowsOf(text, { header: 0 })).toEqual([
       { column_1: 0.1, column_2: 5 },
       { column_1: 0.2, column_2: 6 },
     ]);
-    expect(readText(lines('country,2020,2021', 'Chad,5,6')).columns.map(({ name }) => name)).toEqual(['country', '2020', '2021']);
-    expect(rowsOf(lines('country,2020,2021', 'Chad,5,6'))).toEqual([{ country: 'Chad', 2020: 5, 2021: 6 }]);
+    expect(
+      readText(lines('country,2020,2021', 'Chad,5,6')).columns.map(({ name }) => name),
+    ).toEqual(['country', '2020', '2021']);
+    expect(rowsOf(lines('country,2020,2021', 'Chad,5,6'))).toEqual([
+      { country: 'Chad', 2020: 5, 2021: 6 },
+    ]);
   });
 
   it('a footnote or total that may be data', () => {
     const text = lines('id,x,y', 'a,1,2', 'b,3,4', 'Total,5,5', 'Source: a book,,');
     const { questions, taken } = readText(text);
-    expect(questions).toMatchObject([{ option: 'skip', choices: [{ value: [] }, { value: [4, 5] }] }]);
+    expect(questions).toMatchObject([
+      { option: 'skip', choices: [{ value: [] }, { value: [4, 5] }] },
+    ]);
     expect(taken.skip).toEqual([]);
     expect(rowsOf(text, { skip: [5] })).toHaveLength(3);
   });
@@ -204,7 +247,11 @@ describe('ambiguities become questions:', () => {
 describe('no row is dropped on a guess:', () => {
   it.each<[string, string, unknown[]]>([
     ['a word above numbers', 'x\nNone\n5\n10', ['None', '5', '10']],
-    ['a last row named "sum"', 'x,seed,size\nmean,0,64\nmax,0,64\nsum,0,64', ['mean', 'max', 'sum']],
+    [
+      'a last row named "sum"',
+      'x,seed,size\nmean,0,64\nmax,0,64\nsum,0,64',
+      ['mean', 'max', 'sum'],
+    ],
     ['signs', 'x,drug\n+,+\n-,+\n-,-\nhalf,+', ['+', '-', '-', 'half']],
     ['signs between bars', 'x|drug\n-|-\n+|-', ['-', '+']],
     ['signs in Markdown', '| x | drug |\n|:-|-|\n| - | - |\n| + | - |', ['-', '+']],
@@ -296,7 +343,9 @@ it.each([
 it('a comment may be the header, or precede it', () => {
   expect(rowsOf('# a b\n1 2\n3 4\n', { separator: ' ' })[0]).toEqual({ a: 1, b: 2 });
   expect(rowsOf('# a\n1 2\n3 4\n', { separator: ' ' })[0]).toEqual({ '#': 1, a: 2 });
-  expect(readText('# by x, v2\na,b\n1,2').questions).toMatchObject([{ option: 'header', choices: [{ value: 2 }, { value: 1 }] }]);
+  expect(readText('# by x, v2\na,b\n1,2').questions).toMatchObject([
+    { option: 'header', choices: [{ value: 2 }, { value: 1 }] },
+  ]);
 });
 
 it('a number sign that belongs to a name stays', () => {
@@ -327,25 +376,40 @@ describe('row names from R', () => {
     ]);
   });
 
-  it.each(['"x"\n"a" "5\\" pipe"\n', '"x"\n"a"\t"5\\" pipe"\n', '"","x"\n"a","5"" pipe"\n'])('beside one column of text: %j', (text) => {
-    expect(rowsOf(text)).toEqual([{ column_1: 'a', x: '5" pipe' }]);
-  });
+  it.each(['"x"\n"a" "5\\" pipe"\n', '"x"\n"a"\t"5\\" pipe"\n', '"","x"\n"a","5"" pipe"\n'])(
+    'beside one column of text: %j',
+    (text) => {
+      expect(rowsOf(text)).toEqual([{ column_1: 'a', x: '5" pipe' }]);
+    },
+  );
 });
 
 describe('ids stay distinct:', () => {
   it.each([
     ['id,n\n"1.10",1\n"1.1",2', ['1.10', '1.1'], 'is quoted'],
     ['"id","n"\n"1.10","1"\n"1.1","2"', ['1.10', '1.1'], 'would be the same number'],
-    ['id\n9007199254740993\n9007199254740992', ['9007199254740993', '9007199254740992'], 'more than 15 digits'],
+    [
+      'id\n9007199254740993\n9007199254740992',
+      ['9007199254740993', '9007199254740992'],
+      'more than 15 digits',
+    ],
     ['id\n12E4567\n13E4567', ['12E4567', '13E4567'], 'is not a number'],
   ])('%j', (text, ids, cause) => {
-    expect(readText(text)).toMatchObject({ rows: ids.map((id) => ({ id })), notes: [expect.stringContaining(cause)] });
+    expect(readText(text)).toMatchObject({
+      rows: ids.map((id) => ({ id })),
+      notes: [expect.stringContaining(cause)],
+    });
   });
 });
 
-it.each(['39.1 mm', '$-3.25', '5%', '(3.25)', '3.25-', '<0.01'])('a column of cells like %j is reported as text', (cell) => {
-  expect(readText(`x\n${cell}`).notes).toEqual([`Column "x" is read as text: "${cell}" in row 2 is not a number.`]);
-});
+it.each(['39.1 mm', '$-3.25', '5%', '(3.25)', '3.25-', '<0.01'])(
+  'a column of cells like %j is reported as text',
+  (cell) => {
+    expect(readText(`x\n${cell}`).notes).toEqual([
+      `Column "x" is read as text: "${cell}" in row 2 is not a number.`,
+    ]);
+  },
+);
 
 it('booleans are converted on request, and reported otherwise', () => {
   const types = { ok: 'boolean' } as const;
@@ -353,7 +417,13 @@ it('booleans are converted on request, and reported otherwise', () => {
     rows: [{ ok: 'TRUE' }, { ok: 'False' }],
     notes: [expect.stringContaining('boolean')],
   });
-  expect(rowsOf('ok\nTRUE\nno\n1\nF\nNA', { types }).map(({ ok }) => ok)).toEqual([true, false, true, false, null]);
+  expect(rowsOf('ok\nTRUE\nno\n1\nF\nNA', { types }).map(({ ok }) => ok)).toEqual([
+    true,
+    false,
+    true,
+    false,
+    null,
+  ]);
   expect(() => readText('ok\nmaybe', { types })).toThrow('"maybe" in row 2 is not a boolean');
 });
 
@@ -361,11 +431,27 @@ describe('unreadable tables', () => {
   it.each<[string, string | Uint8Array, string]>([
     ['an empty file', '', 'The table is empty.'],
     ['names alone', 'a,b\n', 'no data rows'],
-    ['a quote that nothing ends', lines('a,b', '1,"2', '3,4'), 'Line 2 has a quoted cell with no closing quote'],
-    ['a quote inside of a cell', lines('a,b', '1,2', '3,"5" pipe"'), 'Line 3 has a quoted cell with text after'],
-    ['a comma without quotes', lines('a,b', 'x,1', 'Smith, Anna,2', 'y,3'), 'Row 3 has 3 cells, but only 2 columns have names'],
+    [
+      'a quote that nothing ends',
+      lines('a,b', '1,"2', '3,4'),
+      'Line 2 has a quoted cell with no closing quote',
+    ],
+    [
+      'a quote inside of a cell',
+      lines('a,b', '1,2', '3,"5" pipe"'),
+      'Line 3 has a quoted cell with text after',
+    ],
+    [
+      'a comma without quotes',
+      lines('a,b', 'x,1', 'Smith, Anna,2', 'y,3'),
+      'Row 3 has 3 cells, but only 2 columns have names',
+    ],
     ['a NUL byte', 'a,b\n1,\0', 'NUL'],
-    ['one byte of a code page in UTF-8', Buffer.concat([Buffer.from('a,b\nZoë,é\n'), latin('José,1')]), 'Line 3 is not valid UTF-8'],
+    [
+      'one byte of a code page in UTF-8',
+      Buffer.concat([Buffer.from('a,b\nZoë,é\n'), latin('José,1')]),
+      'Line 3 is not valid UTF-8',
+    ],
   ])('%s: the message names the cause', (_, source, sentence) => {
     const bytes = typeof source === 'string' ? Buffer.from(source) : source;
     expect(() => readText(bytes)).toThrow(TableError);

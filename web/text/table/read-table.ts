@@ -1,4 +1,5 @@
-// Reads a table and reports the detected options, so that the user can correct them. Each ambiguity becomes a question.
+// Reads a table and reports the detected options, so that the user can correct them. Each ambiguity
+// becomes a question.
 import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
 import { isMissingValue, type DecimalSign } from './parse-number.ts';
 import { detectDecimalSign } from './detect/decimal-sign.ts';
@@ -9,13 +10,22 @@ import type { ColumnType, TableOptions } from './options.ts';
 import { markupRows, repeatedHeaders, suspectRows } from './detect/data-rows.ts';
 import { composed, filledCount, TableError, type Cells, type Grid } from './grid.ts';
 import { openTable, type OpenedTable } from './open-table.ts';
-import { parseBoolean, parseDeclaredNumber, typedColumn, type TableBody, type Column } from './detect/column-types.ts';
+import {
+  parseBoolean,
+  parseDeclaredNumber,
+  typedColumn,
+  type TableBody,
+  type Column,
+} from './detect/column-types.ts';
 
 /** An ambiguity in the table. `choices[0]` applies until the user answers. */
 export interface TableQuestion {
   readonly option: Exclude<keyof TableOptions, 'types'>;
   readonly sentence: string;
-  readonly choices: readonly { readonly value: string | number | readonly number[]; readonly words: string }[];
+  readonly choices: readonly {
+    readonly value: string | number | readonly number[];
+    readonly words: string;
+  }[];
 }
 
 /** Every option, as it was given or detected. */
@@ -56,16 +66,24 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const unskipped = layout.rows.filter((i) => !requested.has(i + 1));
   const headings = isShifted ? ['', ...names] : names;
   const positions = nameColumns(cells, unskipped, headings, format.separator);
-  const renamed = positions.filter(({ name, at }) => (headings[at] ?? '') !== '' && headings[at] !== name);
+  const renamed = positions.filter(
+    ({ name, at }) => (headings[at] ?? '') !== '' && headings[at] !== name,
+  );
   const declared = new Map(Object.entries(options.types ?? {}));
   const quotesMarkText =
-    grid.typed || unskipped.some((i) => cells[i]!.some((cell, at) => grid.quoted[i]?.[at] !== true && !isMissingValue(cell)));
+    grid.typed ||
+    unskipped.some((i) =>
+      cells[i]!.some((cell, at) => grid.quoted[i]?.[at] !== true && !isMissingValue(cell)),
+    );
   const candidates = positions.filter(({ name }) => declared.get(name) !== 'text');
-  const decimal = grid.typed ? undefined : detectDecimalSign({ grid, rows: unskipped, quotesMarkText }, candidates, format.separator);
+  const decimal = grid.typed
+    ? undefined
+    : detectDecimalSign({ grid, rows: unskipped, quotesMarkText }, candidates, format.separator);
   const sign = decimal === undefined ? '.' : (options.decimal ?? decimal.sign);
 
   const suspects = suspectRows(cells, layout.rows, names, positions, sign);
-  const { total, labelled } = options.skip === undefined ? suspects : { total: [] as number[], labelled: [] };
+  const { total, labelled } =
+    options.skip === undefined ? suspects : { total: [] as number[], labelled: [] };
   const rows = unskipped.filter((i) => !total.includes(i));
   if (rows.length === 0) throw new TableError('The table has a header but no data rows.');
 
@@ -73,26 +91,49 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const columns = positions.map((place) => typedColumn(body, place, declared.get(place.name)));
   const types = Object.fromEntries(columns.map(({ name, type }) => [name, type]));
   const unknown = [...declared.keys()].filter((name) => !Object.hasOwn(types, name));
-  const dialect = { padded: isPadded(grid, header === 0 ? rows[0]! : header - 1), decimalCommas: sign === ',' && format.separator !== ',' };
+  const dialect = {
+    padded: isPadded(grid, header === 0 ? rows[0]! : header - 1),
+    decimalCommas: sign === ',' && format.separator !== ',',
+  };
   // Older sites do not know 'none', so it is passed on only where it makes a difference.
   const skip =
-    options.skip === 'none' && rows.some((i) => filledCount(cells[i]!) === 0) ? 'none' : [...requested, ...total.map((i) => i + 1)];
-  const inferred = options.decimal === undefined ? columns.filter(({ type }) => type === 'number') : [];
+    options.skip === 'none' && rows.some((i) => filledCount(cells[i]!) === 0)
+      ? 'none'
+      : [...requested, ...total.map((i) => i + 1)];
+  const inferred =
+    options.decimal === undefined ? columns.filter(({ type }) => type === 'number') : [];
   return {
     columns,
     lines: rows.map((i) => i + 1),
     cellsAt: (line) => columns.map((column) => cellOf(body, line - 1, column, dialect)),
     taken: { ...format, decimal: sign, header, skip, types },
-    questions: [...opened.questions, layout.question, decimal?.question, suspects.question].flatMap((question) =>
-      question === undefined ? [] : [{ ...question, answered: options[question.option] !== undefined }],
+    questions: [...opened.questions, layout.question, decimal?.question, suspects.question].flatMap(
+      (question) =>
+        question === undefined
+          ? []
+          : [{ ...question, answered: options[question.option] !== undefined }],
     ),
     notes: limitNotes([
       ...opened.notes,
       ...layout.notes,
-      ...total.map((i) => `Left out row ${i + 1} (${rowExcerpt(cells[i]!)}): it is the sum of the rows above.`),
-      ...labelled.slice(0, 1).map((i) => `Kept ${rowList(labelled)} as data, although ${rowExcerpt(cells[i]!)} is labelled like a total.`),
-      ...(isShifted ? [`The header is one field short, so the first column is read as row names: ${excerpt(columns[0]!.name)}.`] : []),
-      ...renamed.map(({ name, at }) => `Column ${at + 1} is renamed to ${excerpt(name)}: the name ${excerpt(headings[at]!)} is taken.`),
+      ...total.map(
+        (i) => `Left out row ${i + 1} (${rowExcerpt(cells[i]!)}): it is the sum of the rows above.`,
+      ),
+      ...labelled
+        .slice(0, 1)
+        .map(
+          (i) =>
+            `Kept ${rowList(labelled)} as data, although ${rowExcerpt(cells[i]!)} is labelled like a total.`,
+        ),
+      ...(isShifted
+        ? [
+            `The header is one field short, so the first column is read as row names: ${excerpt(columns[0]!.name)}.`,
+          ]
+        : []),
+      ...renamed.map(
+        ({ name, at }) =>
+          `Column ${at + 1} is renamed to ${excerpt(name)}: the name ${excerpt(headings[at]!)} is taken.`,
+      ),
       ...unknown.map((name) => `A type is set for ${excerpt(name)}, but there is no such column.`),
       ...columns.flatMap(({ note }) => note ?? []),
       ...inferred.flatMap(({ name }) => decimal?.notes?.get(name) ?? []),
@@ -101,15 +142,23 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   };
 }
 
-/** For callers that cannot ask. @throws TableError, with its `question` if the table is ambiguous */
-export async function readUnambiguousTable(source: Uint8Array | string, options: TableOptions): Promise<Table> {
+/**
+ * For callers that cannot ask.
+ * @throws TableError, with its `question` if the table is ambiguous
+ */
+export async function readUnambiguousTable(
+  source: Uint8Array | string,
+  options: TableOptions,
+): Promise<Table> {
   const table = readTable(await openTable(source, options), options);
   const question = table.questions.find(({ answered }) => !answered);
   if (question !== undefined) throw new TableError(question.sentence, question);
   return table;
 }
 
-/** The header, and the rows below it (from 0) that are neither empty, markup nor a repeated header. */
+/**
+ * The header, and the rows below it (from 0) that are neither empty, markup nor a repeated header.
+ */
 function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
   const { cells } = grid;
   const all = [...cells.keys()];
@@ -124,17 +173,30 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
   if (!Number.isInteger(header) || header < 0 || header > cells.length)
     throw new TableError(`The header cannot be row ${header}: the table has ${cells.length} rows.`);
   const written = cells[header - 1] ?? [];
-  const keepsName = grid.typed || grid.quoted[header - 1]?.[0] === true || Object.hasOwn(options.types ?? {}, written[0] ?? '');
-  const names = keepsName ? written : withoutCommentSign(written, cells.slice(header), format.separator);
+  const keepsName =
+    grid.typed ||
+    grid.quoted[header - 1]?.[0] === true ||
+    Object.hasOwn(options.types ?? {}, written[0] ?? '');
+  const names = keepsName
+    ? written
+    : withoutCommentSign(written, cells.slice(header), format.separator);
 
   // In a table of one column, "" is how CSV writers tell a missing value from a blank line.
   const isEmpty = (i: number) =>
-    filledCount(cells[i]!) === 0 && !(names.length <= 1 && cells[i]!.length === 1 && grid.quoted[i]?.[0] === true);
-  const empty = all.filter((i) => i >= header && isEmpty(i) && (i < filled.at(-1)! || (!grid.typed && cells[i]!.length > 1)));
+    filledCount(cells[i]!) === 0 &&
+    !(names.length <= 1 && cells[i]!.length === 1 && grid.quoted[i]?.[0] === true);
+  const empty = all.filter(
+    (i) =>
+      i >= header && isEmpty(i) && (i < filled.at(-1)! || (!grid.typed && cells[i]!.length > 1)),
+  );
   // Unlike a blank line, such a row has a missing value for each column.
-  const allMissing = new Set(empty.filter((i) => grid.typed || cells[i]!.length > 1 || cells[filled.at(-1)!]!.length === 1));
+  const allMissing = new Set(
+    empty.filter((i) => grid.typed || cells[i]!.length > 1 || cells[filled.at(-1)!]!.length === 1),
+  );
   const keepsEmpty = options.skip === 'none';
-  const below = all.filter((i) => i >= header && (!isEmpty(i) || (keepsEmpty && allMissing.has(i))) && !markup.has(i));
+  const below = all.filter(
+    (i) => i >= header && (!isEmpty(i) || (keepsEmpty && allMissing.has(i))) && !markup.has(i),
+  );
   const repeated = repeatedHeaders(cells, below, names);
   const rows = below.filter((i) => !repeated.has(i));
   const requested = new Set(skippedRows(options.skip));
@@ -143,8 +205,10 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
     rows.filter((i) => !requested.has(i + 1) && !isEmpty(i)).map((i) => cells[i]!),
   );
 
-  const titles = options.header === undefined ? filled.filter((i) => i < header - 1 && !markup.has(i)) : [];
-  const leftOut = (some: readonly number[], cause: string) => (some.length === 0 ? [] : [`Left out ${rowList(some)}: ${cause}.`]);
+  const titles =
+    options.header === undefined ? filled.filter((i) => i < header - 1 && !markup.has(i)) : [];
+  const leftOut = (some: readonly number[], cause: string) =>
+    some.length === 0 ? [] : [`Left out ${rowList(some)}: ${cause}.`];
   const notes = [
     ...leftOut(titles, `above the header (${rowExcerpt(cells[titles[0] ?? 0]!)})`),
     ...leftOut(
@@ -164,25 +228,42 @@ function layoutOf({ grid, format }: OpenedTable, options: TableOptions) {
   return { header, names, rows, isShifted, notes, question: found.question };
 }
 
-/** Spaces around the column names show that spaces around cells are layout, as in "a, b" and in Markdown. */
+/**
+ * Spaces around the column names show that spaces around cells are layout, as in "a, b" and in
+ * Markdown.
+ */
 function isPadded({ written, cells, typed }: Grid, row: number): boolean {
   const padded = written[row]!.filter((cell) => cell !== cell.trim()).length;
   return !typed && padded > 0 && padded * 2 >= filledCount(cells[row]!);
 }
 
-/** Conventions of the whole file. Like its separator, they do not carry over to the output, which is plain CSV with decimal points. */
+/**
+ * Conventions of the whole file. Like its separator, they do not carry over to the output, which is
+ * plain CSV with decimal points.
+ */
 interface Dialect {
   readonly padded: boolean;
   readonly decimalCommas: boolean;
 }
 
-function cellOf({ grid, sign }: TableBody, row: number, { name, at, type, float }: Column, { padded, decimalCommas }: Dialect): TableCell {
+function cellOf(
+  { grid, sign }: TableBody,
+  row: number,
+  { name, at, type, float }: Column,
+  { padded, decimalCommas }: Dialect,
+): TableCell {
   const cell = grid.cells[row]![at] ?? '';
   const written = grid.written[row]![at] ?? '';
   const text = padded ? written.trim() : written;
   if (type === 'text')
-    return { column: name, value: (grid.quoted[row]?.[at] === true ? composed(text) : cell) || null, text, float: false };
+    return {
+      column: name,
+      value: (grid.quoted[row]?.[at] === true ? composed(text) : cell) || null,
+      text,
+      float: false,
+    };
   const value = (type === 'number' ? parseDeclaredNumber(cell, sign) : parseBoolean(cell)) ?? null;
-  const digits = decimalCommas && typeof value === 'number' ? text.replaceAll('.', '').replace(',', '.') : text;
+  const digits =
+    decimalCommas && typeof value === 'number' ? text.replaceAll('.', '').replace(',', '.') : text;
   return { column: name, value, text: digits, float: float === true && value !== null };
 }

@@ -1,4 +1,5 @@
-// Summarises a table for the New job form. The summary is small whatever the table's size, so a Worker can do the reading.
+// Summarises a table for the New job form. The summary is small whatever the table's size, so a
+// Worker can do the reading.
 import { firstMiddleLast } from '../../kernel/lib/collections/first-middle-last.ts';
 import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
 import { skippedRows } from './skipped-rows.ts';
@@ -34,13 +35,19 @@ export interface UnreadableTable {
   readonly question?: TableQuestion;
 }
 
-export const summarizeTable = (source: Uint8Array | string, options: TableOptions): Promise<TableSummary | UnreadableTable> =>
+export const summarizeTable = (
+  source: Uint8Array | string,
+  options: TableOptions,
+): Promise<TableSummary | UnreadableTable> =>
   openTable(source, options)
     .then((opened) => summaryOf(readTable(opened, options)))
     .catch(unreadable);
 
 /** The synchronous form, for anything but a workbook. */
-export function summarizeText(source: Uint8Array | string, options: TableOptions): TableSummary | UnreadableTable {
+export function summarizeText(
+  source: Uint8Array | string,
+  options: TableOptions,
+): TableSummary | UnreadableTable {
   try {
     return summaryOf(readTable(openText(source, options), options));
   } catch (error) {
@@ -56,11 +63,22 @@ function unreadable(error: unknown): UnreadableTable {
 function summaryOf(table: Table): TableSummary {
   const { columns, taken, questions, notes, lines, cells, cellsAt } = table;
   const sample = firstMiddleLast(lines.length).map((i) => cellsAt(lines[i]!));
-  return { columns, taken, questions, notes, dataRows: lines.length, fileRows: cells.length, sample, preview: previewOf(table) };
+  return {
+    columns,
+    taken,
+    questions,
+    notes,
+    dataRows: lines.length,
+    fileRows: cells.length,
+    sample,
+    preview: previewOf(table),
+  };
 }
 
 function previewOf({ taken, lines, cells, cellsAt }: Table): PreviewRow[] {
-  const leftOut = new Set(skippedRows(taken.skip).filter((row) => row > taken.header && row <= cells.length));
+  const leftOut = new Set(
+    skippedRows(taken.skip).filter((row) => row > taken.header && row <= cells.length),
+  );
   const all = [...lines, ...leftOut].sort((a, b) => a - b);
   const isShort = all.length <= firstRows + lastRows + 1;
   const shown = isShort ? all : [...all.slice(0, firstRows), ...all.slice(-lastRows)];

@@ -1,4 +1,5 @@
-// Python's sources of time and entropy. Pyodide reads them from JavaScript's globals, which are redirected to the running job's environment.
+// Python's sources of time and entropy. Pyodide reads them from JavaScript's globals, which are
+// redirected to the running job's environment.
 import { ItemClock, type ClockState } from '../../item/clock.ts';
 import { itemRandom } from '../../item/random.ts';
 import type { EngineContext } from '../engine.ts';
@@ -21,7 +22,10 @@ export class Environment {
   readonly #loadRandom: () => number;
 
   private constructor(private readonly context: EngineContext) {
-    this.#loadRandom = context.version === undefined ? itemRandom('0'.repeat(64), 0) : itemRandom(context.seed, -1, undefined, 'globals');
+    this.#loadRandom =
+      context.version === undefined
+        ? itemRandom('0'.repeat(64), 0)
+        : itemRandom(context.seed, -1, undefined, 'globals');
   }
 
   /** Call it before each start of Python. */
@@ -49,12 +53,20 @@ export class Environment {
   nowMs(): number {
     const { version, checked, seeded } = this.context;
     if (version === undefined) return this.#item?.now() ?? realNow();
-    // File timestamps must not advance a virtual clock: the first item of a worker touches more files than the others.
+    // File timestamps must not advance a virtual clock: the first item of a worker touches more
+    // files than the others.
     if (!isReadingClock) return realNow();
-    if (checked || seeded) return Number((this.#clock ??= new ItemClock(this.context, this.#item?.index ?? 0)).read('wall')) / 1e6;
+    if (checked || seeded)
+      return (
+        Number((this.#clock ??= new ItemClock(this.context, this.#item?.index ?? 0)).read('wall')) /
+        1e6
+      );
     // Browsers count whole milliseconds, which would give many items the same time-based seed.
     const now = realNow();
-    return (this.#lastMs = Math.floor(this.#lastMs) === now ? Math.min(this.#lastMs + 0.001, now + 0.999) : now + Math.random() / 2);
+    return (this.#lastMs =
+      Math.floor(this.#lastMs) === now
+        ? Math.min(this.#lastMs + 0.001, now + 0.999)
+        : now + Math.random() / 2);
   }
 }
 

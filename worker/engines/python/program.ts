@@ -30,7 +30,13 @@ interface Checkpoint {
 
 /** The functions of program.py. */
 interface ProgramModule extends PyProxy {
-  open_job(source: string, functions: object, version: number, checked: boolean, seeded: boolean): void;
+  open_job(
+    source: string,
+    functions: object,
+    version: number,
+    checked: boolean,
+    seeded: boolean,
+  ): void;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
   run(index: number, item: unknown): unknown;
@@ -39,14 +45,22 @@ interface ProgramModule extends PyProxy {
 /** What Pyodide's `loadPackage` does with a file that it has fetched. */
 interface Installer {
   readonly sitePackages: string;
-  install(content: Uint8Array, fileName: string, directory: string, metadata: ReadonlyMap<string, string>): Promise<void>;
+  install(
+    content: Uint8Array,
+    fileName: string,
+    directory: string,
+    metadata: ReadonlyMap<string, string>,
+  ): Promise<void>;
 }
 
 /** The task of the running item. */
 let task: Task | undefined;
 
 /** Runs the job's module. @throws the load error, with a name, a message and a traceback */
-export async function openProgram(context: EngineContext, start: () => Promise<PyodideAPI>): Promise<Program> {
+export async function openProgram(
+  context: EngineContext,
+  start: () => Promise<PyodideAPI>,
+): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined = await opened();
 
@@ -88,7 +102,12 @@ async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Pr
   }
 }
 
-function programIn(python: PyodideAPI, context: EngineContext, environment: Environment, onCrash: () => void): Program {
+function programIn(
+  python: PyodideAPI,
+  context: EngineContext,
+  environment: Environment,
+  onCrash: () => void,
+): Program {
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -99,11 +118,14 @@ function programIn(python: PyodideAPI, context: EngineContext, environment: Envi
   const program = python.pyimport('lull_program') as ProgramModule;
   const isExact = context.version !== undefined;
   const functions = {
-    fail: (name: string, message: string, stack: string) => void (failure = { name, message, stack }),
+    fail: (name: string, message: string, stack: string) =>
+      void (failure = { name, message, stack }),
     progress: (fraction: number) => task?.progress(fraction),
     log: context.log,
     checkpoint: (state: unknown) =>
-      void task?.checkpoint(isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state),
+      void task?.checkpoint(
+        isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state,
+      ),
     slept: (seconds: number) => environment.slept(seconds),
     encode: encodeValue,
     now: () => task?.now() ?? 0,
@@ -111,13 +133,21 @@ function programIn(python: PyodideAPI, context: EngineContext, environment: Envi
     date: (ms: number) => new Date(ms),
     map: (entries: [unknown, unknown][]) => new Map(entries),
     set: (values: unknown[]) => new Set(values),
-    file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) => new File([bytes], name, { type }),
+    file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) =>
+      new File([bytes], name, { type }),
   };
-  program.open_job(context.code, functions, context.version ?? 2, context.checked === true, context.seeded === true);
+  program.open_job(
+    context.code,
+    functions,
+    context.version ?? 2,
+    context.checked === true,
+    context.seeded === true,
+  );
   check();
 
   const { run } = program;
-  const resultOf = (value: unknown) => (isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value);
+  const resultOf = (value: unknown) =>
+    isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value;
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
@@ -125,7 +155,11 @@ function programIn(python: PyodideAPI, context: EngineContext, environment: Envi
     } catch (thrown) {
       // Python exceptions arrive through `fail`, so this is a crash.
       onCrash();
-      throw { name: 'PythonCrash', message: `Python itself crashed: ${(thrown as Error).message}`, stack: '' };
+      throw {
+        name: 'PythonCrash',
+        message: `Python itself crashed: ${(thrown as Error).message}`,
+        stack: '',
+      };
     }
     if (failure !== undefined) check();
     return isProxy(value) ? awaited(value) : resultOf(value);
@@ -143,7 +177,8 @@ function programIn(python: PyodideAPI, context: EngineContext, environment: Envi
     run(item, itemTask) {
       task = itemTask as Task;
       const input = forPython(item);
-      if (!argsAreSet || input instanceof Promise || task.restored !== undefined || wasRestored) return withFiles(input, task);
+      if (!argsAreSet || input instanceof Promise || task.restored !== undefined || wasRestored)
+        return withFiles(input, task);
       environment.beginItem(task);
       return compute(input);
     },

@@ -1,4 +1,6 @@
-// Temporary shims for the globals that Pyodide probes on import and at start-up (`WorkerGlobalScope`, `location`, `fetch`), which the sandbox has removed. They reach only the files passed in here, and are removed before any untrusted code runs.
+// Temporary shims for the globals that Pyodide probes on import and at start-up
+// (`WorkerGlobalScope`, `location`, `fetch`), which the sandbox has removed. They reach only the
+// files passed in here, and are removed before any untrusted code runs.
 import { withClockHook } from './environment.ts';
 
 /** The base URL of the files. It is never requested over a network. */
@@ -26,7 +28,8 @@ const shims = [
 
 function installShims(): () => void {
   const before = shims.map(([owner, name]) => Object.getOwnPropertyDescriptor(owner, name));
-  for (const [owner, name, value] of shims) Object.defineProperty(owner, name, { value, configurable: true, writable: true });
+  for (const [owner, name, value] of shims)
+    Object.defineProperty(owner, name, { value, configurable: true, writable: true });
   return () => {
     for (const [at, [owner, name]] of shims.entries()) {
       const old = before[at];
@@ -40,7 +43,10 @@ function installShims(): () => void {
 export const removeShims = installShims();
 
 /** Runs `load`, which can fetch these files under `filesUrl` and nothing else. */
-export async function withShimmedFetch<T>(given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>, load: () => Promise<T>): Promise<T> {
+export async function withShimmedFetch<T>(
+  given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>,
+  load: () => Promise<T>,
+): Promise<T> {
   for (const [name, bytes] of Object.entries(given)) files.set(name, bytes);
   const uninstall = installShims();
   try {

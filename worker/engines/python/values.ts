@@ -1,4 +1,5 @@
-// Prepares values for Python. Pyodide's conversion (JsProxy.to_py) handles numbers, strings, arrays and plain objects correctly. Other types are wrapped here, and program.py unwraps them.
+// Prepares values for Python. Pyodide's conversion (JsProxy.to_py) handles numbers, strings, arrays
+// and plain objects correctly. Other types are wrapped here, and program.py unwraps them.
 import { isFile, type FileLike } from '../../../web/kernel/lib/encoding/file-values.ts';
 import { pythonBytesOf } from '../../../web/kernel/lib/python/encoded-value.ts';
 import type { PythonRow } from '../../../web/kernel/lib/python/item.ts';
@@ -16,13 +17,19 @@ class Wrapped {
 /** Files whose bytes have to be read before Python can have them. */
 let unread: { readonly wrapped: Wrapped; readonly file: FileLike }[] = [];
 
-/** May mutate the value, so the caller must own it. Returns a promise only if the value contains files. */
+/**
+ * May mutate the value, so the caller must own it. Returns a promise only if the value contains
+ * files.
+ */
 export function forPython(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (pythonBytesOf(value)) return new Wrapped('input', pythonBytesOf(value));
   if ('lull:row' in value) return new Wrapped('row', (value as PythonRow)['lull:row']);
   // A reduce step gets a list of results, which are untrusted.
-  const made = Array.isArray(value) && value.some(pythonBytesOf) ? new Wrapped('results', wrap(value)) : wrap(value);
+  const made =
+    Array.isArray(value) && value.some(pythonBytesOf)
+      ? new Wrapped('results', wrap(value))
+      : wrap(value);
   if (unread.length === 0) return made;
   const files = unread;
   unread = [];
@@ -35,13 +42,15 @@ export function forPython(value: unknown): unknown {
 function wrap(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
-    for (let i = 0; i < value.length; i++) if (typeof value[i] === 'object') value[i] = wrap(value[i]);
+    for (let i = 0; i < value.length; i++)
+      if (typeof value[i] === 'object') value[i] = wrap(value[i]);
     return value;
   }
   if (pythonBytesOf(value)) return new Wrapped('result', pythonBytesOf(value));
   if (ArrayBuffer.isView(value)) return fromView(value);
   if (value instanceof ArrayBuffer) return new Wrapped('bytes', new Uint8Array(value));
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : new Wrapped('date', value.getTime());
+  if (value instanceof Date)
+    return Number.isNaN(value.getTime()) ? null : new Wrapped('date', value.getTime());
   // Python keys must be hashable, so maps and sets are built in Python.
   if (value instanceof Map) return new Wrapped('map', wrap([...value].map((entry) => [...entry])));
   if (value instanceof Set) return new Wrapped('set', wrap([...value]));
@@ -58,7 +67,8 @@ function wrap(value: unknown): unknown {
 function fromView(view: ArrayBufferView): Wrapped {
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength);
   const kind = Object.prototype.toString.call(view).slice(8, -1);
-  if (kind === 'Uint8Array' || kind === 'Uint8ClampedArray' || kind === 'DataView') return new Wrapped('bytes', bytes);
+  if (kind === 'Uint8Array' || kind === 'Uint8ClampedArray' || kind === 'DataView')
+    return new Wrapped('bytes', bytes);
   if (kind !== 'Float16Array') return new Wrapped(kind, bytes);
   const wider = Float32Array.from(view as unknown as ArrayLike<number>);
   return new Wrapped('Float32Array', new Uint8Array(wider.buffer));

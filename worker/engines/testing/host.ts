@@ -1,11 +1,13 @@
-// Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task runtime does.
+// Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task
+// runtime does.
 import { decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
 import { itemRandom } from '../../item/random.ts';
 import type { Engine, Program } from '../engine.ts';
 import type { EngineRequest, HostPort, TestEngineJob } from './node-worker.ts';
 
-const { port, engine } = (globalThis as unknown as { host: { port: HostPort; engine: string } }).host;
+const { port, engine } = (globalThis as unknown as { host: { port: HostPort; engine: string } })
+  .host;
 Object.assign(globalThis, heldFiles);
 
 let program: Program;

@@ -17,7 +17,11 @@ const imports = `
     return String.UTF8.decodeUnsafe(buffer, length);
   }`;
 
-/** Appends each line to the file `notes`, and replies with the file's line count. "session" returns the number added since start-up, "chance" the time and a random number, and "crash" fails. The program fills `ballastMiB` of memory. */
+/**
+ * Appends each line to the file `notes`, and replies with the file's line count. "session" returns
+ * the number added since start-up, "chance" the time and a random number, and "crash" fails. The
+ * program fills `ballastMiB` of memory.
+ */
 export const notesProgram = (ballastMiB = 0): Promise<Uint8Array<ArrayBuffer>> =>
   compiled(
     `memory.fill(heap.alloc(${ballastMiB} << 20), 7, ${ballastMiB} << 20);
@@ -37,7 +41,10 @@ export const notesProgram = (ballastMiB = 0): Promise<Uint8Array<ArrayBuffer>> =
     imports,
   );
 
-/** For each line two threads contend for a lock; the reply is four letters that depend on the order in which they acquired it. A third thread wakes ten times a second, forever. */
+/**
+ * For each line two threads contend for a lock; the reply is four letters that depend on the order
+ * in which they acquired it. A third thread wakes ten times a second, forever.
+ */
 export function contendersProgram(): Uint8Array<ArrayBuffer> {
   const module = binaryen.parseText(`(module
     (import "env" "memory" (memory 1 10 shared))

@@ -1,5 +1,6 @@
 /// <reference types="node" />
-// Runs the engine script that the site serves in a Node Worker that mimics a browser's, which starts fast enough for unit tests.
+// Runs the engine script that the site serves in a Node Worker that mimics a browser's, which
+// starts fast enough for unit tests.
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import { decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
@@ -9,7 +10,9 @@ import { bundleEngineScript } from '../../../web/build/engines-plugin.ts';
 
 export interface TestEngineJob {
   readonly code: string;
-  readonly shared: readonly (Pick<SharedFile, 'path' | 'role'> & { readonly content: Uint8Array<ArrayBuffer> })[];
+  readonly shared: readonly (Pick<SharedFile, 'path' | 'role'> & {
+    readonly content: Uint8Array<ArrayBuffer>;
+  })[];
   readonly args?: Uint8Array;
   readonly semantics?: Partial<Semantics>;
   readonly prestart?: boolean;
@@ -44,7 +47,9 @@ import(host);
 /** The engine's files as they reach the sandbox. */
 export const unpacked = (assets: Readonly<Record<string, Uint8Array>>): TestEngineJob['assets'] =>
   Object.fromEntries(
-    Object.entries(assets).map(([name, bytes]) => (name.endsWith('.gz') ? [name.slice(0, -3), gunzipSync(bytes)] : [name, bytes])),
+    Object.entries(assets).map(([name, bytes]) =>
+      name.endsWith('.gz') ? [name.slice(0, -3), gunzipSync(bytes)] : [name, bytes],
+    ),
   );
 
 export class EngineInNode {
@@ -60,7 +65,10 @@ export class EngineInNode {
   }
 
   static async start(engine: string): Promise<EngineInNode> {
-    const workerData = { engine: await bundleEngineScript(engine), host: await bundleEngineScript('engines/testing/host.ts') };
+    const workerData = {
+      engine: await bundleEngineScript(engine),
+      host: await bundleEngineScript('engines/testing/host.ts'),
+    };
     const worker = new Worker(start, { eval: true, workerData });
     await new Promise((resolve, reject) => worker.once('message', resolve).once('error', reject));
     return new EngineInNode(worker);
@@ -90,7 +98,8 @@ export class EngineInNode {
     });
     this.#waiting.delete(id);
     this.logs = response.logs;
-    if (response.thrown !== undefined) throw Object.assign(new Error(response.thrown.message), response.thrown);
+    if (response.thrown !== undefined)
+      throw Object.assign(new Error(response.thrown.message), response.thrown);
     return response.value;
   }
 }

@@ -1,7 +1,12 @@
 /// <reference types="node" />
-// The Python engine for the tests in web/python: one request and one response per line, in typed JSON.
+// The Python engine for the tests in web/python: one request and one response per line, in typed
+// JSON.
 import { createInterface } from 'node:readline';
-import { decodeForPython, decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import {
+  decodeForPython,
+  decodeValue,
+  encodeValue,
+} from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { plainJsonReplacer } from '../../../web/text/json/plain-json.ts';
 import { parseTypedJson, typedJsonReplacer } from '../../../web/text/json/typed-json.ts';
 import { pythonAssets } from '../python-assets.ts';
@@ -25,7 +30,9 @@ async function compute({ items, ...job }: Job): Promise<object[]> {
   await engine.open({ ...job, assets });
   const results: object[] = [];
   for (const [index, item] of items) {
-    const outcome = await engine.runEncoded(encodeValue(item), index).then((bytes) => ({ value: decodeForPython(bytes) }), failure);
+    const outcome = await engine
+      .runEncoded(encodeValue(item), index)
+      .then((bytes) => ({ value: decodeForPython(bytes) }), failure);
     results.push({ index, ...outcome, logs: engine.logs });
   }
   return results;
@@ -33,7 +40,14 @@ async function compute({ items, ...job }: Job): Promise<object[]> {
 
 for await (const line of createInterface(process.stdin)) {
   const request = parseTypedJson(line) as Job | { readonly show: unknown };
-  if ('show' in request) console.log(JSON.stringify(decodeValue(encodeValue(request.show)), plainJsonReplacer));
-  else console.log(JSON.stringify(await compute(request).catch((error: Error) => [{ index: 0, ...failure(error) }]), typedJsonReplacer));
+  if ('show' in request)
+    console.log(JSON.stringify(decodeValue(encodeValue(request.show)), plainJsonReplacer));
+  else
+    console.log(
+      JSON.stringify(
+        await compute(request).catch((error: Error) => [{ index: 0, ...failure(error) }]),
+        typedJsonReplacer,
+      ),
+    );
 }
 await engine.end();

@@ -1,6 +1,16 @@
 /// <reference types="node" />
 // Runs a program under node:wasi on a real disk, as the reference for our machine.
-import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setFlagsFromString } from 'node:v8';
@@ -23,14 +33,24 @@ export async function runInNodeWasi(
     stdin = '',
     files = {},
     env = {},
-  }: { readonly stdin?: string; readonly files?: Readonly<Record<string, string>>; env?: Record<string, string> } = {},
+  }: {
+    readonly stdin?: string;
+    readonly files?: Readonly<Record<string, string>>;
+    env?: Record<string, string>;
+  } = {},
 ): Promise<ProgramOutput> {
   const root = mkdtempSync(path.join(tmpdir(), 'lull-wasi-'));
-  const [folder, input, output] = ['files', 'stdin', 'stdout'].map((name) => path.join(root, name)) as [string, string, string];
+  const [folder, input, output] = ['files', 'stdin', 'stdout'].map((name) =>
+    path.join(root, name),
+  ) as [string, string, string];
   for (const name of ['out', 'tmp']) mkdirSync(path.join(folder, name), { recursive: true });
   for (const [name, text] of Object.entries(files)) writeFileSync(path.join(folder, name), text);
   writeFileSync(input, stdin);
-  const open = [openSync(input, 'r'), openSync(output, 'w'), openSync(path.join(root, 'stderr'), 'w')] as const;
+  const open = [
+    openSync(input, 'r'),
+    openSync(output, 'w'),
+    openSync(path.join(root, 'stderr'), 'w'),
+  ] as const;
   try {
     const wasi = new WASI({
       version: 'preview1',
@@ -42,13 +62,19 @@ export async function runInNodeWasi(
       stderr: open[2],
       returnOnExit: true,
     });
-    const exitCode = wasi.start(await WebAssembly.instantiate(module, wasi.getImportObject() as WebAssembly.Imports)) as unknown as number;
+    const exitCode = wasi.start(
+      await WebAssembly.instantiate(module, wasi.getImportObject() as WebAssembly.Imports),
+    ) as unknown as number;
     const out = path.join(folder, 'out');
-    const written = readdirSync(out, { recursive: true, encoding: 'utf8' }).filter((name) => statSync(path.join(out, name)).isFile());
+    const written = readdirSync(out, { recursive: true, encoding: 'utf8' }).filter((name) =>
+      statSync(path.join(out, name)).isFile(),
+    );
     return {
       exitCode,
       stdout: readFileSync(output, 'utf8'),
-      files: Object.fromEntries(written.map((name) => [name, readFileSync(path.join(out, name), 'utf8')])),
+      files: Object.fromEntries(
+        written.map((name) => [name, readFileSync(path.join(out, name), 'utf8')]),
+      ),
     };
   } finally {
     for (const fd of open) closeSync(fd);

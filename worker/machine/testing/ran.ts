@@ -28,11 +28,21 @@ export function runInMachine(
   args: readonly string[],
   { input = '', files = {}, environment = [], ...options }: RunOptions = {},
 ): Omit<ProgramOutput, 'exitCode'> & Omit<ExitStatus, 'memoryBytes'> & { readonly stderr: string } {
-  const machine = makeMachine({ outputMax: 2 ** 20, filesMax: 2 ** 20, sideBySide: false, ...options });
+  const machine = makeMachine({
+    outputMax: 2 ** 20,
+    filesMax: 2 ** 20,
+    sideBySide: false,
+    ...options,
+  });
   const out = addFolder(machine, '/out');
   const contents = Object.values(files).map((text) => encoder.encode(text));
   for (const [file, [name, text]] of Object.entries(files).entries())
-    addEntry(machine, `/${name}`, { kind: 'shared', id: machine.nextId++, file, size: encoder.encode(text).length });
+    addEntry(machine, `/${name}`, {
+      kind: 'shared',
+      id: machine.nextId++,
+      file,
+      size: encoder.encode(text).length,
+    });
   const stdin = openEntry(newFile(machine, encoder.encode(input), true), '/dev/stdin');
   const stdout = openEntry(machine.output, '/dev/stdout', { writes: true });
   const process = addProcess(machine, { program: 'program', args, environment, stdin, stdout });

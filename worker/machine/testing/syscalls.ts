@@ -3,7 +3,14 @@ import type { WasiFunction } from '../../../web/kernel/lib/wasi/program-check.ts
 import { ItemClock } from '../../item/clock.ts';
 import { kernel } from '../kernel.ts';
 import { layered } from '../layers.ts';
-import { addProcess, makeMachine, newFile, openEntry, type Machine, type MachineOptions } from '../machine.ts';
+import {
+  addProcess,
+  makeMachine,
+  newFile,
+  openEntry,
+  type Machine,
+  type MachineOptions,
+} from '../machine.ts';
 import { restoreSnapshot } from '../snapshot.ts';
 import { posixFunctions } from '../wasi-posix.ts';
 import { bytesOf } from './bytes-of.ts';
@@ -19,7 +26,13 @@ export class Syscalls {
   #functions: Record<WasiFunction, unknown>;
 
   constructor(options: Partial<MachineOptions> = {}) {
-    const machine = makeMachine({ posix: true, outputMax: 2 ** 20, filesMax: 2 ** 20, sideBySide: false, ...options });
+    const machine = makeMachine({
+      posix: true,
+      outputMax: 2 ** 20,
+      filesMax: 2 ** 20,
+      sideBySide: false,
+      ...options,
+    });
     const stdin = openEntry(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
     addProcess(machine, {
       program: 'x',
@@ -34,7 +47,11 @@ export class Syscalls {
 
   /** Returns the error number. A string is passed as pointer and length. */
   call(name: WasiFunction, ...args: readonly (number | bigint | string)[]): number {
-    const raw = args.flatMap((arg, i) => (typeof arg === 'string' ? [strings * (i + 1), this.bytes.write(arg, strings * (i + 1))] : [arg]));
+    const raw = args.flatMap((arg, i) =>
+      typeof arg === 'string'
+        ? [strings * (i + 1), this.bytes.write(arg, strings * (i + 1))]
+        : [arg],
+    );
     return (this.#functions[name] as (...args: unknown[]) => number)(...raw);
   }
 
@@ -58,8 +75,17 @@ export class Syscalls {
   #link() {
     const { machine } = this;
     const [process, thread] = [machine.processes[0]!, [...machine.threads.values()][0]!];
-    const clock = new ItemClock({ seed: '0'.repeat(64), epochMs: 1.8e12, elapsed: () => 0, log: () => undefined }, 0);
-    const outside = { clock, now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
+    const clock = new ItemClock(
+      { seed: '0'.repeat(64), epochMs: 1.8e12, elapsed: () => 0, log: () => undefined },
+      0,
+    );
+    const outside = {
+      clock,
+      now: () => 0,
+      random: () => 0.5,
+      told: () => undefined,
+      shared: () => undefined,
+    };
     return posixFunctions(
       machine,
       process,

@@ -1,4 +1,6 @@
-// A program whose two threads contend for a lock. On every hundredth acquisition a thread prints its name, a letter that depends on the order of all acquisitions so far, and the next byte of their common input.
+// A program whose two threads contend for a lock. On every hundredth acquisition a thread prints
+// its name, a letter that depends on the order of all acquisitions so far, and the next byte of
+// their common input.
 import { assemble } from './wat.ts';
 
 const text = `(module

@@ -45,7 +45,9 @@ export function HistoryCard() {
         <Skeleton lines={3} label="Loading receipts" />
       ) : receipts.length === 0 ? (
         <EmptyState title="Nothing yet.">
-          <p className="mute sm">Each job leaves a receipt here: what ran, for whom, for how long, and how it ended.</p>
+          <p className="mute sm">
+            Each job leaves a receipt here: what ran, for whom, for how long, and how it ended.
+          </p>
         </EmptyState>
       ) : (
         <div className="scroll">
@@ -67,7 +69,9 @@ export function HistoryCard() {
                   <td className="job-cell" title={`${receipt.name}, code ${receipt.codeHash}`}>
                     <Link to={`/jobs/${receipt.job}`}>{receipt.name}</Link>
                   </td>
-                  <td className="mute nowrap wide">{receipt.submitter === self ? 'you' : nameOf(receipt.submitter)}</td>
+                  <td className="mute nowrap wide">
+                    {receipt.submitter === self ? 'you' : nameOf(receipt.submitter)}
+                  </td>
                   <td className="num wide">{count(receipt.parts)}</td>
                   <td className="num">{duration(receipt.cpuMs)}</td>
                   <td className="num wide">{bytes(receipt.bytes)}</td>
@@ -89,13 +93,22 @@ export function HistoryCard() {
             </tbody>
           </table>
           {receipts.length > rowsShown ? (
-            <button type="button" className="link sm" aria-expanded={all} onClick={() => setAll(!all)}>
-              {all ? 'Show fewer' : `Show ${plural(receipts.length - rowsShown, 'more job', 'more jobs')}`}
+            <button
+              type="button"
+              className="link sm"
+              aria-expanded={all}
+              onClick={() => setAll(!all)}
+            >
+              {all
+                ? 'Show fewer'
+                : `Show ${plural(receipts.length - rowsShown, 'more job', 'more jobs')}`}
             </button>
           ) : null}
         </div>
       )}
-      {viewedJob === undefined ? null : <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />}
+      {viewedJob === undefined ? null : (
+        <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />
+      )}
     </section>
   );
 }

@@ -22,7 +22,8 @@ export function LastHourChart({ cores }: { cores: number }) {
         aria-label={`The last hour: ${labels.join(', ') || 'nothing yet'}`}
       >
         {activityBoxesOf(hour).map((box) => {
-          const barHeight = box.why === '' ? Math.max(idleHeight + 3, (box.cores / coresMax) * height) : idleHeight;
+          const barHeight =
+            box.why === '' ? Math.max(idleHeight + 3, (box.cores / coresMax) * height) : idleHeight;
           return (
             <rect
               key={box.first}

@@ -14,15 +14,18 @@ export interface ActivitySample {
   readonly why: string;
 }
 
-export function activitySample(cores: number, resources: Pick<ResourceState, 'donating' | 'reason'> | undefined): ActivitySample {
+export function activitySample(
+  cores: number,
+  resources: Pick<ResourceState, 'donating' | 'reason'> | undefined,
+): ActivitySample {
   if (cores >= coresMin) return { cores, why: '' };
   return { cores: 0, why: resources?.donating !== true ? 'off' : resources.reason.code || 'ready' };
 }
 
-export const withActivitySample = (hour: readonly ActivitySample[], latest: ActivitySample): readonly ActivitySample[] => [
-  ...hour.slice(1 - samplesMax),
-  latest,
-];
+export const withActivitySample = (
+  hour: readonly ActivitySample[],
+  latest: ActivitySample,
+): readonly ActivitySample[] => [...hour.slice(1 - samplesMax), latest];
 
 export type ActivityTone = 'tide' | 'dusk' | 'mute' | 'none';
 export const activityToneOf = ({ why }: ActivitySample): ActivityTone =>
@@ -47,13 +50,22 @@ export function activityTotalsOf(hour: readonly ActivitySample[]): ActivityTotal
   const found = new Map<string, ActivityTotal>();
   for (const each of hour) {
     const label = labelOf(each.why);
-    found.set(label, { label, tone: activityToneOf(each), ms: (found.get(label)?.ms ?? 0) + activitySampleMs });
+    found.set(label, {
+      label,
+      tone: activityToneOf(each),
+      ms: (found.get(label)?.ms ?? 0) + activitySampleMs,
+    });
   }
   return [...found.values()].toSorted((a, b) => b.ms - a.ms);
 }
 
-/** Merges consecutive samples that look the same into one box: [first, end), counted from an hour ago. */
-export function activityBoxesOf(hour: readonly ActivitySample[]): (ActivitySample & { readonly first: number; readonly end: number })[] {
+/**
+ * Merges consecutive samples that look the same into one box: [first, end), counted from an hour
+ * ago.
+ */
+export function activityBoxesOf(
+  hour: readonly ActivitySample[],
+): (ActivitySample & { readonly first: number; readonly end: number })[] {
   const boxes: (ActivitySample & { readonly first: number; end: number })[] = [];
   const begin = samplesMax - hour.length;
   hour.forEach(({ cores, why }, i) => {

@@ -21,19 +21,29 @@ const receipt = (change: Partial<Receipt> = {}): Receipt =>
 
 test('lists how parts ended, the most frequent first', () => {
   expect(formatVerdicts(receipt())).toBe('all finished');
-  expect(formatVerdicts(receipt({ verdicts: { finished: 2, stopped: 5, unloadable: 0, died: 1, 'no-data': 0 } }))).toBe(
-    '5 returned unfinished, 2 finished, 1 crashed',
-  );
+  expect(
+    formatVerdicts(
+      receipt({ verdicts: { finished: 2, stopped: 5, unloadable: 0, died: 1, 'no-data': 0 } }),
+    ),
+  ).toBe('5 returned unfinished, 2 finished, 1 crashed');
 });
 
 test('the file has code hash, submitter, CPU seconds, bytes and verdicts of each job', () => {
-  const file = JSON.parse(receiptsFile([receipt()], { identity: 'd'.repeat(64), writtenAt: 0 })) as {
+  const file = JSON.parse(
+    receiptsFile([receipt()], { identity: 'd'.repeat(64), writtenAt: 0 }),
+  ) as {
     donor: { identity: string };
     jobs: object[];
   };
   expect(file.donor.identity).toBe('d'.repeat(64));
   expect(file.jobs).toMatchObject([
-    { codeHash: 'c'.repeat(64), submitter: { identity: 'b'.repeat(64) }, cpuSeconds: 12.35, resultBytes: 900, verdicts: { finished: 3 } },
+    {
+      codeHash: 'c'.repeat(64),
+      submitter: { identity: 'b'.repeat(64) },
+      cpuSeconds: 12.35,
+      resultBytes: 900,
+      verdicts: { finished: 3 },
+    },
   ]);
 });
 

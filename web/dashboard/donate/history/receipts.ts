@@ -24,7 +24,10 @@ export interface ReceiptsHead {
 }
 
 /** A file for the donor's own records; times as ISO 8601, CPU in seconds. */
-export function receiptsFile(receipts: readonly Receipt[], { identity, writtenAt }: ReceiptsHead): string {
+export function receiptsFile(
+  receipts: readonly Receipt[],
+  { identity, writtenAt }: ReceiptsHead,
+): string {
   const rows = receipts.map((receipt) => ({
     job: receipt.job,
     name: receipt.name,

@@ -4,7 +4,10 @@ import { useDeps, useSnapshot } from '../../shell/deps.ts';
 import type { Receipt } from '../donor-source.ts';
 
 /** This machine's receipts, and when they were fetched. */
-export function useReceipts(): Polled<{ readonly receipts: readonly Receipt[]; readonly at: number }> {
+export function useReceipts(): Polled<{
+  readonly receipts: readonly Receipt[];
+  readonly at: number;
+}> {
   const { donor } = useDeps();
   const started = useSnapshot(({ self }) => self !== null);
   // Reaching for a running job stops it, so refresh then: it can still be viewed in the history.

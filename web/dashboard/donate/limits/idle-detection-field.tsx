@@ -4,9 +4,13 @@ import { useEffect, useState } from 'react';
 interface IdleDetectorClass {
   requestPermission(): Promise<string>;
 }
-const detector = (): IdleDetectorClass | undefined => (globalThis as { IdleDetector?: IdleDetectorClass }).IdleDetector;
+const detector = (): IdleDetectorClass | undefined =>
+  (globalThis as { IdleDetector?: IdleDetectorClass }).IdleDetector;
 
-/** Offers the idle detection permission, which reveals whether other programs are in use. Renders nothing if it is unsupported or denied. */
+/**
+ * Offers the idle detection permission, which reveals whether other programs are in use. Renders
+ * nothing if it is unsupported or denied.
+ */
 export function IdleDetectionField() {
   const [permission, setPermission] = useState<string>('denied');
   useEffect(() => {
@@ -28,7 +32,8 @@ export function IdleDetectionField() {
       status?.removeEventListener('change', update);
     };
   }, []);
-  if (permission === 'granted') return <span className="sm mute">Lull also waits while you use other programs.</span>;
+  if (permission === 'granted')
+    return <span className="sm mute">Lull also waits while you use other programs.</span>;
   if (permission !== 'prompt') return null;
   return (
     <button

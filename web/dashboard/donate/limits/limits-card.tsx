@@ -15,7 +15,10 @@ const trafficSteps = [64, 128, 256, 512, 1024, 2048, 5120, 10_240, 51_200, 102_4
 const waitSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600];
 const shareSteps = [10, 25, 50, 75, 100];
 const nearest = (steps: readonly number[], value: number) =>
-  steps.reduce((best, step, i) => (Math.abs(step - value) < Math.abs(steps[best]! - value) ? i : best), 0);
+  steps.reduce(
+    (best, step, i) => (Math.abs(step - value) < Math.abs(steps[best]! - value) ? i : best),
+    0,
+  );
 
 export function LimitsCard({ resources }: { resources: ResourceState }) {
   const { donor } = useDeps();
@@ -56,7 +59,9 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
         (seconds) => formatWholeSeconds(seconds * 1000),
         (idleAfterSeconds) => change({ idleAfterSeconds }),
       )}
-      {stepped('Maximum storage', storageSteps, limits.storageMiB, size, (storageMiB) => change({ storageMiB }))}
+      {stepped('Maximum storage', storageSteps, limits.storageMiB, size, (storageMiB) =>
+        change({ storageMiB }),
+      )}
       <div className="limits-always">
         <Checkbox
           label="Even while I use this machine"
@@ -80,7 +85,9 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             value={limits.coresInUse}
             min={0}
             max={coresOfMachine}
-            format={(value) => (value === 0 ? 'none: everything stops' : `${value} of ${coresOfMachine}`)}
+            format={(value) =>
+              value === 0 ? 'none: everything stops' : `${value} of ${coresOfMachine}`
+            }
             onChange={(coresInUse) => change({ coresInUse })}
           />
           {stepped(
@@ -90,7 +97,9 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             (share) => (share === 100 ? 'all of it' : `${share} %: rests in between, stays cooler`),
             (shareOfTime) => change({ shareOfTime }),
           )}
-          {stepped('Maximum memory', memorySteps, limits.memoryMiB, size, (memoryMiB) => change({ memoryMiB }))}
+          {stepped('Maximum memory', memorySteps, limits.memoryMiB, size, (memoryMiB) =>
+            change({ memoryMiB }),
+          )}
           {stepped(
             'Upload per day',
             trafficSteps,
@@ -106,8 +115,16 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             (downloadMiBPerDay) => change({ downloadMiBPerDay }),
           )}
           <div className="ticks">
-            <Checkbox label="Also on battery" on={limits.onBattery} onChange={(onBattery) => change({ onBattery })} />
-            <Checkbox label="Also on a metered connection" on={limits.onMetered} onChange={(onMetered) => change({ onMetered })} />
+            <Checkbox
+              label="Also on battery"
+              on={limits.onBattery}
+              onChange={(onBattery) => change({ onBattery })}
+            />
+            <Checkbox
+              label="Also on a metered connection"
+              on={limits.onMetered}
+              onChange={(onMetered) => change({ onMetered })}
+            />
             <IdleDetectionField />
           </div>
           <ScheduleField schedule={limits.schedule} onChange={(schedule) => change({ schedule })} />
@@ -118,10 +135,19 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
   );
 }
 
-function Checkbox({ label, on, onChange }: { label: string; on: boolean; onChange: (on: boolean) => void }) {
+function Checkbox({
+  label,
+  on,
+  onChange,
+}: {
+  label: string;
+  on: boolean;
+  onChange: (on: boolean) => void;
+}) {
   return (
     <label className="tick">
-      <input type="checkbox" checked={on} onChange={(event) => onChange(event.target.checked)} /> {label}
+      <input type="checkbox" checked={on} onChange={(event) => onChange(event.target.checked)} />{' '}
+      {label}
     </label>
   );
 }

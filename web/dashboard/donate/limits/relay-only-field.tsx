@@ -10,7 +10,12 @@ export function RelayOnlyField() {
     <div className="address">
       {offered || only ? (
         <label className="tick">
-          <input type="checkbox" checked={only} onChange={({ target }) => chooseRelayOnly(target.checked)} /> Hide my address: relay only
+          <input
+            type="checkbox"
+            checked={only}
+            onChange={({ target }) => chooseRelayOnly(target.checked)}
+          />{' '}
+          Hide my address: relay only
         </label>
       ) : null}
       <span className="sm mute">

@@ -1,8 +1,17 @@
 import type { Hours } from '../../../kernel/protocol/contracts/resources.ts';
 import { weekdays, defaultHours, parseTimeOfDay, formatTimeOfDay, withDay } from './schedule.ts';
 
-/** Edits the schedule: any time, or one span of hours on chosen days. Further spans set by a script are left unchanged. */
-export function ScheduleField({ schedule, onChange }: { schedule: readonly Hours[]; onChange: (schedule: Hours[]) => void }) {
+/**
+ * Edits the schedule: any time, or one span of hours on chosen days. Further spans set by a script
+ * are left unchanged.
+ */
+export function ScheduleField({
+  schedule,
+  onChange,
+}: {
+  schedule: readonly Hours[];
+  onChange: (schedule: Hours[]) => void;
+}) {
   const [hours, ...others] = schedule;
   const change = (next: Hours | undefined) => {
     if (next !== undefined) onChange([next, ...others]);
@@ -11,7 +20,11 @@ export function ScheduleField({ schedule, onChange }: { schedule: readonly Hours
     <fieldset className="hours">
       <legend className="h2">Hours</legend>
       <label className="tick">
-        <input type="checkbox" checked={hours !== undefined} onChange={(event) => onChange(event.target.checked ? [defaultHours] : [])} />{' '}
+        <input
+          type="checkbox"
+          checked={hours !== undefined}
+          onChange={(event) => onChange(event.target.checked ? [defaultHours] : [])}
+        />{' '}
         Only in these hours
       </label>
       {hours === undefined ? (
@@ -46,7 +59,9 @@ export function ScheduleField({ schedule, onChange }: { schedule: readonly Hours
               </label>
             ))}
           </span>
-          {others.length > 0 ? <span className="sm mute">plus other hours set by a script</span> : null}
+          {others.length > 0 ? (
+            <span className="sm mute">plus other hours set by a script</span>
+          ) : null}
         </>
       )}
     </fieldset>

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { defaultHours, parseTimeOfDay, formatTimeOfDay, withDay } from './schedule.ts';
 
 it('formats and parses times of day', () => {
-  for (const minute of [0, 59, 60, 605, 1439]) expect(parseTimeOfDay(formatTimeOfDay(minute))).toBe(minute);
+  for (const minute of [0, 59, 60, 605, 1439])
+    expect(parseTimeOfDay(formatTimeOfDay(minute))).toBe(minute);
   expect(formatTimeOfDay(1440)).toBe('00:00');
   expect(parseTimeOfDay('')).toBeUndefined();
 });

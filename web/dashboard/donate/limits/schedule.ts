@@ -26,6 +26,8 @@ export function parseTimeOfDay(time: string): number | undefined {
 
 /** Switches one day on or off; undefined if no day would be left. */
 export function withDay(hours: Hours, day: number, on: boolean): Hours | undefined {
-  const chosen = on ? [...new Set([...hours.days, day])].toSorted((a, b) => a - b) : hours.days.filter((each) => each !== day);
+  const chosen = on
+    ? [...new Set([...hours.days, day])].toSorted((a, b) => a - b)
+    : hours.days.filter((each) => each !== day);
   return chosen.length === 0 ? undefined : { ...hours, days: chosen };
 }

@@ -34,7 +34,11 @@ export function Slider({
       <span className="h2">{label}</span>
       <input
         type="range"
-        style={{ '--fill': `${max === min ? 100 : ((shown - min) / (max - min)) * 100}%` } as CSSProperties}
+        style={
+          {
+            '--fill': `${max === min ? 100 : ((shown - min) / (max - min)) * 100}%`,
+          } as CSSProperties
+        }
         min={min}
         max={max}
         step={1}

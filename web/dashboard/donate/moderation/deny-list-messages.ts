@@ -4,8 +4,14 @@ import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { Denied } from '../../../kernel/protocol/operator/deny-list.ts';
 import { plural } from '../../formatting/format.ts';
 
-export function formatDenyListSummary({ version, signedAt, entries, reportsWaiting }: DeniedState): string {
-  const of = (what: 'job' | 'code' | 'identity') => entries.filter((entry) => entry.what === what).length;
+export function formatDenyListSummary({
+  version,
+  signedAt,
+  entries,
+  reportsWaiting,
+}: DeniedState): string {
+  const of = (what: 'job' | 'code' | 'identity') =>
+    entries.filter((entry) => entry.what === what).length;
   const counts: readonly [number, string][] = [
     [of('job'), plural(of('job'), 'job')],
     [of('code'), `the code of ${plural(of('code'), 'program')}`],
@@ -30,4 +36,6 @@ export function formatRefusedDenyList({ refused }: Pick<DeniedState, 'refused'>)
 
 /** Why the job cannot be shown; undefined if the operator has not denied it. */
 export const jobDenialMessage = (denied: DeniedState | null, id: string): string | undefined =>
-  denied === null || !isHex64(id) ? undefined : new Denied(denied.entries).whyJob({ id, codeHash: '', submitter: '' });
+  denied === null || !isHex64(id)
+    ? undefined
+    : new Denied(denied.entries).whyJob({ id, codeHash: '', submitter: '' });

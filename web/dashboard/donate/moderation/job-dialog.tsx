@@ -19,7 +19,9 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const limits = useSnapshot((snapshot) => snapshot.resources?.value.limits);
   /** null until it is known. */
-  const takesReports = useSnapshot((snapshot) => snapshot.denied && snapshot.denied.operator !== null);
+  const takesReports = useSnapshot(
+    (snapshot) => snapshot.denied && snapshot.denied.operator !== null,
+  );
   const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
   const [reporting, setReporting] = useState(false);
   const code = useCode(job);
@@ -51,11 +53,14 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       </p>
       <p className="sm">
         <span className="mute">Submitted by </span>
-        {submitter === own ? 'you' : nameOf(submitter)} <span className="mute fingerprint">{submitter.slice(0, 16)}</span>{' '}
+        {submitter === own ? 'you' : nameOf(submitter)}{' '}
+        <span className="mute fingerprint">{submitter.slice(0, 16)}</span>{' '}
         <Link to={`/jobs/${job.id}`}>Open the job</Link>
       </p>
       <Purpose manifest={job.manifest} />
-      {reporting ? <ReportForm job={job} onBack={() => setReporting(false)} onClose={onClose} /> : null}
+      {reporting ? (
+        <ReportForm job={job} onBack={() => setReporting(false)} onClose={onClose} />
+      ) : null}
       {reporting ? null : (
         <>
           <h2>Code</h2>
@@ -68,7 +73,9 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
           )}
           {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
           {takesReports === false && submitter !== own ? (
-            <p className="mute sm">This site does not accept reports. You can still block a job from running here.</p>
+            <p className="mute sm">
+              This site does not accept reports. You can still block a job from running here.
+            </p>
           ) : null}
           <div className="actions">
             {submitter === own || limits === undefined ? null : (
@@ -78,7 +85,11 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                   className="btn ghost"
                   disabled={busy}
                   onClick={() =>
-                    change({ follow: followed ? withoutId(limits.follow, submitter) : withId(limits.follow, submitter, followMax) })
+                    change({
+                      follow: followed
+                        ? withoutId(limits.follow, submitter)
+                        : withId(limits.follow, submitter, followMax),
+                    })
                   }
                 >
                   {followed ? 'Unfollow' : 'Follow'} {nameOf(submitter)}
@@ -95,7 +106,9 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                   type="button"
                   className="btn ghost"
                   disabled={busy}
-                  onClick={() => change({ never: withId(limits.never, submitter, neverMax) }, onClose)}
+                  onClick={() =>
+                    change({ never: withId(limits.never, submitter, neverMax) }, onClose)
+                  }
                 >
                   Never run their jobs or apps
                 </button>
@@ -104,7 +117,9 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                     type="button"
                     className="btn ghost"
                     disabled={busy}
-                    onClick={() => change({ never: withId(limits.never, job.home, neverMax) }, onClose)}
+                    onClick={() =>
+                      change({ never: withId(limits.never, job.home, neverMax) }, onClose)
+                    }
                   >
                     Never run jobs from group {groupNameOf(job.home)}
                   </button>
@@ -133,7 +148,8 @@ function useCode(job: JobSummary): { readonly ok: boolean; readonly text: string
   const { code: object } = job.manifest;
   useEffect(() => {
     let cancelled = false;
-    const finish = (ok: boolean, text: string) => cancelled || setCode({ ok, text: text.slice(0, 100_000) });
+    const finish = (ok: boolean, text: string) =>
+      cancelled || setCode({ ok, text: text.slice(0, 100_000) });
     objects
       .reference(object)
       .then((reference) => lull.get(reference))

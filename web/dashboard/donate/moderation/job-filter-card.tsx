@@ -1,4 +1,5 @@
-// Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the operator's deny list.
+// Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the
+// operator's deny list.
 import { isHex32 } from '../../../kernel/lib/ids.ts';
 import { groupNameOf, nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
@@ -16,10 +17,18 @@ export function JobFilterCard({ resources }: { resources: ResourceState }) {
   const displayName = (id: string) =>
     isHex32(id)
       ? `the group ${groupNameOf(id)}`
-      : (jobs?.find((job) => job.id === id)?.manifest.name ?? lull.app(id).info?.name ?? nameOf(id));
+      : (jobs?.find((job) => job.id === id)?.manifest.name ??
+        lull.app(id).info?.name ??
+        nameOf(id));
   const option = (value: Limits['jobs'], words: string) => (
     <label className="tick">
-      <input type="radio" name="whose-jobs" checked={limits.jobs === value} onChange={() => change({ jobs: value })} /> {words}
+      <input
+        type="radio"
+        name="whose-jobs"
+        checked={limits.jobs === value}
+        onChange={() => change({ jobs: value })}
+      />{' '}
+      {words}
     </label>
   );
   // The card stays collapsed while the defaults apply.
@@ -109,7 +118,12 @@ function IdList<T extends string>({
         {ids.map((id) => (
           <li key={id}>
             <span title={id}>{name(id)}</span>
-            <button type="button" className="link sm" aria-label={`${action}: ${name(id)}`} onClick={() => remove(id)}>
+            <button
+              type="button"
+              className="link sm"
+              aria-label={`${action}: ${name(id)}`}
+              onClick={() => remove(id)}
+            >
               {action}
             </button>
           </li>

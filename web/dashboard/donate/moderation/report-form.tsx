@@ -1,14 +1,27 @@
-// The form for reporting a job to the site's operator. Reporting also blocks the job here immediately.
+// The form for reporting a job to the site's operator. Reporting also blocks the job here
+// immediately.
 import { useState, type FormEvent } from 'react';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { reportReasons, reportCharsMax, type ReportReason } from '../../../kernel/protocol/operator/deny-list.ts';
+import {
+  reportReasons,
+  reportCharsMax,
+  type ReportReason,
+} from '../../../kernel/protocol/operator/deny-list.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { useCommand, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 
 const reasons = Object.entries(reportReasons) as [ReportReason, string][];
 
-export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: () => void; onClose: () => void }) {
+export function ReportForm({
+  job,
+  onBack,
+  onClose,
+}: {
+  job: JobSummary;
+  onBack: () => void;
+  onClose: () => void;
+}) {
   const { donor } = useDeps();
   const { run, busy, problem } = useCommand();
   const [reason, setReason] = useState<ReportReason | null>(null);
@@ -19,7 +32,12 @@ export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: 
   const submitter = nameOf(job.manifest.submitter);
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    if (reason !== null) run(async () => setSent(await donor.report(job.id, { reason, words: words.trim(), submitter: blockSubmitter })));
+    if (reason !== null)
+      run(async () =>
+        setSent(
+          await donor.report(job.id, { reason, words: words.trim(), submitter: blockSubmitter }),
+        ),
+      );
   };
   if (sent !== null)
     return (
@@ -42,21 +60,37 @@ export function ReportForm({ job, onBack, onClose }: { job: JobSummary; onBack: 
         <legend className="h2">What is wrong with this job?</legend>
         {reasons.map(([value, said]) => (
           <label className="tick" key={value}>
-            <input type="radio" name="report-reason" required checked={reason === value} onChange={() => setReason(value)} /> {said}
+            <input
+              type="radio"
+              name="report-reason"
+              required
+              checked={reason === value}
+              onChange={() => setReason(value)}
+            />{' '}
+            {said}
           </label>
         ))}
       </fieldset>
       <label className="stack">
         <span className="sm">In your own words, if you like</span>
-        <textarea rows={3} maxLength={reportCharsMax} value={words} onChange={(event) => setWords(event.target.value)} />
+        <textarea
+          rows={3}
+          maxLength={reportCharsMax}
+          value={words}
+          onChange={(event) => setWords(event.target.value)}
+        />
       </label>
       <label className="tick">
-        <input type="checkbox" checked={blockSubmitter} onChange={(event) => setBlockSubmitter(event.target.checked)} /> Never run anything
-        from {submitter} here, either
+        <input
+          type="checkbox"
+          checked={blockSubmitter}
+          onChange={(event) => setBlockSubmitter(event.target.checked)}
+        />{' '}
+        Never run anything from {submitter} here, either
       </label>
       <p className="mute sm">
-        The operator of this site receives the job, its code’s fingerprint, who submitted it, and your public key. The job stops here
-        immediately.
+        The operator of this site receives the job, its code’s fingerprint, who submitted it, and
+        your public key. The job stops here immediately.
       </p>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
       <div className="actions">

@@ -16,7 +16,8 @@ export function AppendInputCard({ job }: { job: Job }) {
   const [step, setStep] = useState<SubmissionStep | null>(null);
   const [appended, setAppended] = useState('');
   const closing = useCommand();
-  const { expires, runtime } = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
+  const { expires, runtime } =
+    useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
   const isAppending = step !== null && step.kind !== 'failed';
 
   const append = async () => {
@@ -30,7 +31,10 @@ export function AppendInputCard({ job }: { job: Job }) {
     try {
       const ready = await resolveInputs(
         lull,
-        { lookUp: (object) => objects.reference(object), generate: (body) => trials.generate(body, job.args) },
+        {
+          lookUp: (object) => objects.reference(object),
+          generate: (body) => trials.generate(body, job.args),
+        },
         inputs,
         expires === undefined ? undefined : new Date(expires),
         (doneBytes, allBytes) => setStep({ kind: 'uploading', doneBytes, allBytes }),
@@ -60,7 +64,9 @@ export function AppendInputCard({ job }: { job: Job }) {
           Close job
         </button>
       </div>
-      <p className="mute sm">Append input here. The job ends once you have closed it and all its items are done.</p>
+      <p className="mute sm">
+        Append input here. The job ends once you have closed it and all its items are done.
+      </p>
       <form
         className="append"
         noValidate
@@ -96,4 +102,6 @@ export function AppendInputCard({ job }: { job: Job }) {
 }
 
 const formatStep = (step: SubmissionStep): string =>
-  step.kind === 'uploading' ? `Uploading, ${bytes(step.doneBytes)} of ${bytes(step.allBytes)} …` : 'Appending …';
+  step.kind === 'uploading'
+    ? `Uploading, ${bytes(step.doneBytes)} of ${bytes(step.allBytes)} …`
+    : 'Appending …';

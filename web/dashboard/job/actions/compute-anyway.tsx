@@ -1,13 +1,27 @@
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { useCommand, useDeps } from '../../shell/deps.ts';
 
-/** Computes the user's own job even while the machine is in use, until the job ends or the user undoes this. */
-export function ComputeAnywayButton({ job, label = 'Compute anyway' }: { job: string; label?: string }) {
+/**
+ * Computes the user's own job even while the machine is in use, until the job ends or the user
+ * undoes this.
+ */
+export function ComputeAnywayButton({
+  job,
+  label = 'Compute anyway',
+}: {
+  job: string;
+  label?: string;
+}) {
   const { donor } = useDeps();
   const { run, busy, problem } = useCommand();
   return (
     <>
-      <button type="button" className="link" disabled={busy} onClick={() => run(() => donor.anyway(job as JobId))}>
+      <button
+        type="button"
+        className="link"
+        disabled={busy}
+        onClick={() => run(() => donor.anyway(job as JobId))}
+      >
         {label}
       </button>
       {problem === '' ? null : <span className="wrong"> {problem}</span>}
@@ -22,7 +36,12 @@ export function ComputeAnywayNotice({ name }: { name: string }) {
   return (
     <>
       This tab computes {name} until it ends, even while you use the machine.{' '}
-      <button type="button" className="link" disabled={busy} onClick={() => run(() => donor.anyway(null))}>
+      <button
+        type="button"
+        className="link"
+        disabled={busy}
+        onClick={() => run(() => donor.anyway(null))}
+      >
         Only while I am away
       </button>
       {problem === '' ? null : <span className="wrong"> {problem}</span>}

@@ -14,7 +14,9 @@ import { ShareJob } from './share-job.tsx';
 export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const { run, busy, problem } = useCommand();
   const { committed, failed } = job.progress;
-  const usual = useSnapshot((snapshot) => defaultDownloadKind(snapshot.jobs?.find(({ id }) => id === job.id)?.manifest));
+  const usual = useSnapshot((snapshot) =>
+    defaultDownloadKind(snapshot.jobs?.find(({ id }) => id === job.id)?.manifest),
+  );
   const nothing = committed + failed === 0;
   const open = mine && !hasEnded(job);
   const isSubmitted = job.state !== 'uploading';
@@ -27,12 +29,22 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
     <div className="job-actions">
       <div className="actions">
         {open && job.state !== 'paused' ? (
-          <button type="button" className="btn ghost" disabled={busy || !isSubmitted} onClick={() => run(() => job.pause())}>
+          <button
+            type="button"
+            className="btn ghost"
+            disabled={busy || !isSubmitted}
+            onClick={() => run(() => job.pause())}
+          >
             Pause
           </button>
         ) : null}
         {open && job.state === 'paused' && job.reason === '' ? (
-          <button type="button" className="btn ghost" disabled={busy} onClick={() => run(() => job.resume())}>
+          <button
+            type="button"
+            className="btn ghost"
+            disabled={busy}
+            onClick={() => run(() => job.resume())}
+          >
             Resume
           </button>
         ) : null}
@@ -47,7 +59,14 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
             Cancel
           </button>
         ) : null}
-        <MoreMenu job={job} mine={mine} usual={usual} nothing={nothing} busy={busy} onDownload={download} />
+        <MoreMenu
+          job={job}
+          mine={mine}
+          usual={usual}
+          nothing={nothing}
+          busy={busy}
+          onDownload={download}
+        />
         {mainKinds(usual).map((kind) => (
           <button
             key={kind}
@@ -78,12 +97,18 @@ const downloadDescriptions: Readonly<Record<DownloadKind, string>> = {
 const kinds = ['csv', 'json', 'ndjson', 'zip'] as const;
 
 /** The formats that have their own button. */
-const mainKinds = (usual: DownloadKind): readonly DownloadKind[] => (usual === 'zip' ? ['zip'] : ['csv', 'json']);
-const otherKinds = (usual: DownloadKind) => kinds.filter((kind) => !mainKinds(usual).includes(kind));
+const mainKinds = (usual: DownloadKind): readonly DownloadKind[] =>
+  usual === 'zip' ? ['zip'] : ['csv', 'json'];
+const otherKinds = (usual: DownloadKind) =>
+  kinds.filter((kind) => !mainKinds(usual).includes(kind));
 
 /** ZIP for the output of programs, CSV for jobs over a table, otherwise JSON. */
 const defaultDownloadKind = (manifest: JobManifest | undefined): DownloadKind =>
-  takesOption(manifest?.runtime, 'programs') ? 'zip' : columnsOf(manifest) !== undefined ? 'csv' : 'json';
+  takesOption(manifest?.runtime, 'programs')
+    ? 'zip'
+    : columnsOf(manifest) !== undefined
+      ? 'csv'
+      : 'json';
 
 const priorities = [
   [10, 'before my other jobs'],
@@ -109,14 +134,20 @@ function MoreMenu({
   onDownload: (kind: DownloadKind) => void;
 }) {
   const menu = useRef<HTMLDetailsElement>(null);
-  const priority = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.priority ?? 0);
+  const priority = useSnapshot(
+    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.priority ?? 0,
+  );
   const { run, problem } = useCommand();
   const [notifyState, setNotifyState] = useState<NotifyState>(() => jobNotifications.of(job.id));
   useEffect(() => {
     const close = (event: Event) => {
       const element = menu.current;
       if (element === null || !element.open) return;
-      if (event instanceof KeyboardEvent ? event.key === 'Escape' : !element.contains(event.target as Node)) {
+      if (
+        event instanceof KeyboardEvent
+          ? event.key === 'Escape'
+          : !element.contains(event.target as Node)
+      ) {
         if (event instanceof KeyboardEvent) element.querySelector('summary')?.focus();
         element.open = false;
       }
@@ -133,12 +164,22 @@ function MoreMenu({
       <summary className="btn ghost">More</summary>
       <div className="menu-body">
         {otherKinds(usual).map((kind) => (
-          <button key={kind} type="button" className="menu-item" disabled={busy || nothing} onClick={() => onDownload(kind)}>
+          <button
+            key={kind}
+            type="button"
+            className="menu-item"
+            disabled={busy || nothing}
+            onClick={() => onDownload(kind)}
+          >
             Download {kind.toUpperCase()}
           </button>
         ))}
         <hr />
-        <button type="button" className="menu-item" onClick={() => navigate(`/jobs/new?from=${job.id}`)}>
+        <button
+          type="button"
+          className="menu-item"
+          onClick={() => navigate(`/jobs/new?from=${job.id}`)}
+        >
           Clone and edit
         </button>
         <ShareJob job={job} />
@@ -148,16 +189,25 @@ function MoreMenu({
               type="checkbox"
               checked={notifyState === 'on'}
               disabled={notifyState === 'refused'}
-              onChange={(event) => void jobNotifications.set(job.id, event.target.checked).then(setNotifyState)}
+              onChange={(event) =>
+                void jobNotifications.set(job.id, event.target.checked).then(setNotifyState)
+              }
             />{' '}
-            {notifyState === 'refused' ? 'Notifications are blocked in this browser' : 'Notify me when the job ends'}
+            {notifyState === 'refused'
+              ? 'Notifications are blocked in this browser'
+              : 'Notify me when the job ends'}
           </label>
         ) : null}
         {mine && !hasEnded(job) ? (
           <label className="menu-item">
             Run{' '}
-            <select value={String(priority)} onChange={(event) => run(() => job.setPriority(Number(event.target.value)))}>
-              {priorities.some(([value]) => value === priority) ? null : <option value={String(priority)}>with priority {priority}</option>}
+            <select
+              value={String(priority)}
+              onChange={(event) => run(() => job.setPriority(Number(event.target.value)))}
+            >
+              {priorities.some(([value]) => value === priority) ? null : (
+                <option value={String(priority)}>with priority {priority}</option>
+              )}
               {priorities.map(([value, label]) => (
                 <option key={value} value={String(value)}>
                   {label}

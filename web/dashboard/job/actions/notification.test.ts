@@ -26,13 +26,26 @@ test('a click opens the page and closes the notification', async () => {
 });
 
 test('falls back to the service worker, as on Android', async () => {
-  const showNotification = vi.fn<ServiceWorkerRegistration['showNotification']>(() => Promise.resolve());
-  const host: NotifyingHost = { Notification: Refused, registration: () => Promise.resolve({ showNotification }) };
+  const showNotification = vi.fn<ServiceWorkerRegistration['showNotification']>(() =>
+    Promise.resolve(),
+  );
+  const host: NotifyingHost = {
+    Notification: Refused,
+    registration: () => Promise.resolve({ showNotification }),
+  };
   expect(await notify(told, () => undefined, host)).toBe(true);
-  expect(showNotification.mock.calls[0]).toMatchObject(['Squares is done', { body: '3 results.', data: { path: '/jobs/1' } }]);
+  expect(showNotification.mock.calls[0]).toMatchObject([
+    'Squares is done',
+    { body: '3 results.', data: { path: '/jobs/1' } },
+  ]);
 });
 
 test('shows nothing and does not throw without a service worker', async () => {
-  for (const registration of [() => Promise.resolve(undefined), () => Promise.reject(new Error('SecurityError'))])
-    expect(await notify(told, () => undefined, { Notification: Refused, registration })).toBe(false);
+  for (const registration of [
+    () => Promise.resolve(undefined),
+    () => Promise.reject(new Error('SecurityError')),
+  ])
+    expect(await notify(told, () => undefined, { Notification: Refused, registration })).toBe(
+      false,
+    );
 });

@@ -9,8 +9,13 @@ export interface PageNotification {
 }
 
 export interface NotifyingHost {
-  readonly Notification: new (title: string, options: NotificationOptions) => Pick<Notification, 'addEventListener' | 'close'>;
-  readonly registration: () => Promise<Pick<ServiceWorkerRegistration, 'showNotification'> | undefined>;
+  readonly Notification: new (
+    title: string,
+    options: NotificationOptions,
+  ) => Pick<Notification, 'addEventListener' | 'close'>;
+  readonly registration: () => Promise<
+    Pick<ServiceWorkerRegistration, 'showNotification'> | undefined
+  >;
 }
 
 const hostOf = (): NotifyingHost => ({
@@ -33,7 +38,8 @@ export async function notify(
     });
     return true;
   } catch {
-    // On Android only the service worker can show notifications, and it receives the click (worker/service-worker/service-worker.ts).
+    // On Android only the service worker can show notifications, and it receives the click
+    // (worker/service-worker/service-worker.ts).
   }
   try {
     const registration = await host.registration();

@@ -9,7 +9,9 @@ const key = 'lull-tell';
 function read(): Set<string> {
   try {
     const list: unknown = JSON.parse(sessionStorageIfAllowed()?.getItem(key) ?? '[]');
-    return new Set(Array.isArray(list) ? list.filter((each): each is string => typeof each === 'string') : []);
+    return new Set(
+      Array.isArray(list) ? list.filter((each): each is string => typeof each === 'string') : [],
+    );
   } catch {
     return new Set();
   }
@@ -38,19 +40,28 @@ export const jobNotifications = {
   /** Turning notifications on requests the browser's permission. */
   async set(job: string, on: boolean): Promise<NotifyState> {
     if (!on) subscribedJobs.delete(job);
-    else if (typeof Notification !== 'undefined' && (await Notification.requestPermission()) === 'granted') subscribedJobs.add(job);
+    else if (
+      typeof Notification !== 'undefined' &&
+      (await Notification.requestPermission()) === 'granted'
+    )
+      subscribedJobs.add(job);
     save();
     return jobNotifications.of(job);
   },
 };
 
-const endLabels: Record<string, string> = { done: 'is done', failed: 'has failed', cancelled: 'was cancelled' };
+const endLabels: Record<string, string> = {
+  done: 'is done',
+  failed: 'has failed',
+  cancelled: 'was cancelled',
+};
 
 /** Returns a function that unsubscribes. Clicking a notification opens the job's page. */
 export function notifyWhenDone(snapshots: SnapshotStore, go: (path: string) => void): () => void {
   // Clicks on notifications that the service worker showed.
   serviceWorkers()?.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
-    if (typeof data === 'object' && data !== null && 'go' in data && typeof data.go === 'string') go(data.go);
+    if (typeof data === 'object' && data !== null && 'go' in data && typeof data.go === 'string')
+      go(data.go);
   });
   return snapshots.subscribe(({ jobs }) => {
     if (subscribedJobs.size === 0 || jobs === null) return;

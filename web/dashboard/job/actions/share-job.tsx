@@ -7,7 +7,8 @@ import { PageLinkDialog } from '../../share/share-dialog.tsx';
 export function ShareJob({ job }: { job: Job }) {
   const [open, setOpen] = useState(false);
   const share = ({ currentTarget }: MouseEvent<HTMLButtonElement>) => {
-    // The menu closes behind the dialog, so focus must return to the menu's button instead of this item.
+    // The menu closes behind the dialog, so focus must return to the menu's button instead of this
+    // item.
     currentTarget.closest('details')?.querySelector('summary')?.focus();
     setOpen(true);
   };
@@ -16,7 +17,17 @@ export function ShareJob({ job }: { job: Job }) {
       <button type="button" className="menu-item" onClick={share}>
         Share this job
       </button>
-      {open ? createPortal(<PageLinkDialog what="job" id={job.id} name={job.name} onClose={() => setOpen(false)} />, document.body) : null}
+      {open
+        ? createPortal(
+            <PageLinkDialog
+              what="job"
+              id={job.id}
+              name={job.name}
+              onClose={() => setOpen(false)}
+            />,
+            document.body,
+          )
+        : null}
     </>
   );
 }

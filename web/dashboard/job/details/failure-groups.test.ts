@@ -21,15 +21,27 @@ describe('failure groups', () => {
     ]);
   });
   it('separate errors of a different name or line', () => {
-    expect(failureGroups([failed(0, 'x', 'TypeError'), failed(1, 'x', 'RangeError')])).toHaveLength(2);
-    expect(failureGroups([failed(0, 'x', 'Error', 'at run (task:3:5)'), failed(1, 'x', 'Error', 'at run (task:8:5)')])).toHaveLength(2);
-    expect(failureGroups([failed(0, 'x', 'Error', 'at run (task:3:5)'), failed(1, 'x', 'Error', 'at run (task:3:9)')])).toHaveLength(1);
+    expect(failureGroups([failed(0, 'x', 'TypeError'), failed(1, 'x', 'RangeError')])).toHaveLength(
+      2,
+    );
+    expect(
+      failureGroups([
+        failed(0, 'x', 'Error', 'at run (task:3:5)'),
+        failed(1, 'x', 'Error', 'at run (task:8:5)'),
+      ]),
+    ).toHaveLength(2);
+    expect(
+      failureGroups([
+        failed(0, 'x', 'Error', 'at run (task:3:5)'),
+        failed(1, 'x', 'Error', 'at run (task:3:9)'),
+      ]),
+    ).toHaveLength(1);
   });
   it('are sorted by size, then by first item', () => {
-    expect(failureGroups([failed(8, 'b'), failed(3, 'a'), failed(1, 'c'), failed(9, 'b')]).map(({ message }) => message)).toEqual([
-      'b',
-      'c',
-      'a',
-    ]);
+    expect(
+      failureGroups([failed(8, 'b'), failed(3, 'a'), failed(1, 'c'), failed(9, 'b')]).map(
+        ({ message }) => message,
+      ),
+    ).toEqual(['b', 'c', 'a']);
   });
 });

@@ -12,7 +12,10 @@ export interface FailureGroup {
   readonly items: readonly FailedResult[];
 }
 
-/** The grouping key. It ignores numbers and quoted text, which vary between items with the same cause. */
+/**
+ * The grouping key. It ignores numbers and quoted text, which vary between items with the same
+ * cause.
+ */
 export function causeOf({ error }: FailedResult): string {
   const line = /\bat [^\n]*:(\d+):\d+/.exec(error.stack)?.[1] ?? '';
   const message = error.message

@@ -11,8 +11,19 @@ const examinedMax = 1_000;
 const inputsShown = 5;
 const perRead = 200;
 
-/** Permanently failed items, grouped by cause. Each group shows its inputs and can be retried separately. */
-export function FailuresCard({ job, overview, mine }: { job: Job; overview: Overview; mine: boolean }) {
+/**
+ * Permanently failed items, grouped by cause. Each group shows its inputs and can be retried
+ * separately.
+ */
+export function FailuresCard({
+  job,
+  overview,
+  mine,
+}: {
+  job: Job;
+  overview: Overview;
+  mine: boolean;
+}) {
   const { failed } = job.progress;
   const found = useFailed(job, failedRanges(overview.spans, examinedMax));
   const { run, busy, problem } = useCommand();
@@ -23,10 +34,16 @@ export function FailuresCard({ job, overview, mine }: { job: Job; overview: Over
     <section className="card stack" aria-label="Failed items">
       <div className="between">
         <h2>
-          {plural(failed, 'item')} failed{formatCauses(failed, groups.length)}, after several attempts
+          {plural(failed, 'item')} failed{formatCauses(failed, groups.length)}, after several
+          attempts
         </h2>
         {mayRetry ? (
-          <button type="button" className="btn ghost small" disabled={busy} onClick={() => run(() => job.retry())}>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={busy}
+            onClick={() => run(() => job.retry())}
+          >
             Retry failed items
           </button>
         ) : null}
@@ -38,12 +55,18 @@ export function FailuresCard({ job, overview, mine }: { job: Job; overview: Over
             key={group.key}
             group={group}
             busy={busy}
-            onRetry={mayRetry && groups.length > 1 ? () => run(() => job.retry(group.items.map(({ index }) => index))) : null}
+            onRetry={
+              mayRetry && groups.length > 1
+                ? () => run(() => job.retry(group.items.map(({ index }) => index)))
+                : null
+            }
           />
         ))}
       </ul>
       {failed > found.length && found.length >= examinedMax ? (
-        <p className="mute sm">The first {count(examinedMax)} are shown; the download lists them all.</p>
+        <p className="mute sm">
+          The first {count(examinedMax)} are shown; the download lists them all.
+        </p>
       ) : null}
     </section>
   );
@@ -51,7 +74,11 @@ export function FailuresCard({ job, overview, mine }: { job: Job; overview: Over
 
 /** Empty while the failures are loading. */
 const formatCauses = (failed: number, reasons: number) =>
-  failed === 1 || reasons === 0 ? '' : reasons === 1 ? ', all for one reason' : `, for ${plural(reasons, 'reason')}`;
+  failed === 1 || reasons === 0
+    ? ''
+    : reasons === 1
+      ? ', all for one reason'
+      : `, for ${plural(reasons, 'reason')}`;
 
 function Group({
   group: { name, message, stack, items },
@@ -66,14 +93,18 @@ function Group({
     <li>
       <details>
         <summary>
-          <b>{plural(items.length, 'item')}</b> <span className="wrong">{name}:</span> {formatInline(message, 160)}
+          <b>{plural(items.length, 'item')}</b> <span className="wrong">{name}:</span>{' '}
+          {formatInline(message, 160)}
         </summary>
         <div className="failure-inputs">
-          <span className="mute sm">{items.length > inputsShown ? `The first ${inputsShown} inputs` : 'Inputs'}</span>
+          <span className="mute sm">
+            {items.length > inputsShown ? `The first ${inputsShown} inputs` : 'Inputs'}
+          </span>
           <ul>
             {items.slice(0, inputsShown).map(({ index, error }) => (
               <li key={index} className="sm">
-                <span className="mute">#{count(index)}</span> <code>{formatInline(error.input, 300)}</code>
+                <span className="mute">#{count(index)}</span>{' '}
+                <code>{formatInline(error.input, 300)}</code>
               </li>
             ))}
           </ul>
@@ -89,7 +120,10 @@ function Group({
   );
 }
 
-function useFailed(job: Job, ranges: readonly (readonly [number, number])[]): readonly FailedResult[] {
+function useFailed(
+  job: Job,
+  ranges: readonly (readonly [number, number])[],
+): readonly FailedResult[] {
   const [found, setFound] = useState<readonly FailedResult[]>([]);
   const [attempt, retry] = useReducer((n: number) => n + 1, 0);
   const stamp = ranges.join(';');
@@ -100,7 +134,11 @@ function useFailed(job: Job, ranges: readonly (readonly [number, number])[]): re
       const all: FailedResult[] = [];
       for (const [first, end] of ranges)
         for (let at = first; at < end && isActive; at += perRead)
-          all.push(...(await job.peek(at, Math.min(perRead, end - at))).filter((result): result is FailedResult => 'error' in result));
+          all.push(
+            ...(await job.peek(at, Math.min(perRead, end - at))).filter(
+              (result): result is FailedResult => 'error' in result,
+            ),
+          );
       if (isActive) setFound(all);
       return all.length < itemsInRanges(ranges);
     };

@@ -18,7 +18,10 @@ const linesMax = 5_000;
 const shownMax = 500;
 const perRead = 500;
 
-/** The output of `task.log` and `console`. Logs are stored with the results, so they are only fetched when the card is opened. */
+/**
+ * The output of `task.log` and `console`. Logs are stored with the results, so they are only
+ * fetched when the card is opened.
+ */
 export function LogsCard({ job, overview }: { job: Job; overview: Overview | null }) {
   const [lines, setLines] = useState<readonly Line[] | null>(null);
   const [busy, setBusy] = useState(false);
@@ -32,7 +35,8 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
       for (const [first, end] of decidedRanges(overview?.spans ?? [])) {
         for (let at = first; at < end && found.length < linesMax; at += perRead) {
           const results = await job.peek(at, Math.min(perRead, end - at));
-          for (const { index, logs } of results) for (const text of logs ?? []) found.push({ index, text });
+          for (const { index, logs } of results)
+            for (const text of logs ?? []) found.push({ index, text });
           setLines([...found]);
         }
       }
@@ -46,7 +50,9 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
   const terms = filter.toLowerCase().split(/\s+/).filter(Boolean);
   const item = /^#(\d+)$/.exec(filter.trim())?.[1];
   const matches = ({ index, text }: Line) =>
-    item !== undefined ? index === Number(item) : terms.every((word) => text.toLowerCase().includes(word));
+    item !== undefined
+      ? index === Number(item)
+      : terms.every((word) => text.toLowerCase().includes(word));
   const shown = lines?.filter(matches) ?? [];
   const isEmpty = job.progress.committed + job.progress.failed === 0;
   return (
@@ -84,12 +90,16 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
                 </li>
               ))}
             </ol>
-            {shown.length > shownMax ? <p className="mute sm">The first {shownMax} are shown: filter to see others.</p> : null}
+            {shown.length > shownMax ? (
+              <p className="mute sm">The first {shownMax} are shown: filter to see others.</p>
+            ) : null}
             <div>
               <button
                 type="button"
                 className="btn ghost small"
-                onClick={() => void downloadLogs(job).catch((error: unknown) => setProblem(userMessageOf(error)))}
+                onClick={() =>
+                  void downloadLogs(job).catch((error: unknown) => setProblem(userMessageOf(error)))
+                }
               >
                 Download all logs
               </button>
@@ -98,7 +108,12 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
         )}
         {lines === null || hasEnded(job) ? null : (
           <div>
-            <button type="button" className="btn ghost small" disabled={busy} onClick={() => void read()}>
+            <button
+              type="button"
+              className="btn ghost small"
+              disabled={busy}
+              onClick={() => void read()}
+            >
               Refresh
             </button>
           </div>

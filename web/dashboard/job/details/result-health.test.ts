@@ -11,18 +11,37 @@ import {
 
 const job = 'ab'.repeat(32);
 const idOf = (n: number) => n.toString(16).padStart(64, '0');
-const whole: ObjectHealth = { k: 2, n: 6, held: 6, online: 6, lossEstimate: 0.01, heldHereBytes: 0, repairing: false };
-const healthy = (online: number, held = online): ObjectHealth => ({ ...whole, held, online, lossEstimate: 1 / (held + 1) });
+const whole: ObjectHealth = {
+  k: 2,
+  n: 6,
+  held: 6,
+  online: 6,
+  lossEstimate: 0.01,
+  heldHereBytes: 0,
+  repairing: false,
+};
+const healthy = (online: number, held = online): ObjectHealth => ({
+  ...whole,
+  held,
+  online,
+  lossEstimate: 1 / (held + 1),
+});
 
-/** A fake kernel whose job has `objects` result objects of one item each. Objects unknown to `lookup` are missing. */
+/**
+ * A fake kernel whose job has `objects` result objects of one item each. Objects unknown to
+ * `lookup` are missing.
+ */
 function kernelWith(objects: number, lookup: (n: number) => ObjectHealth, pageMax = 1_000) {
   const checked: number[] = [];
   const bus = testBus({
     'ledger decisions query': ({ from, max }: { from: number; max: number }) => ({
-      spans: Array.from({ length: Math.max(0, Math.min(max, pageMax, objects - from)) }, (_, i) => ({
-        range: [from + i, from + i + 1],
-        result: idOf(from + i),
-      })),
+      spans: Array.from(
+        { length: Math.max(0, Math.min(max, pageMax, objects - from)) },
+        (_, i) => ({
+          range: [from + i, from + i + 1],
+          result: idOf(from + i),
+        }),
+      ),
     }),
     'blocks objects lookup': ({ id }: { id: string }) => {
       const n = Number.parseInt(id, 16);
@@ -47,18 +66,29 @@ describe('result health', () => {
 
   it('checks an even, stable sample of thousands of objects', async () => {
     const { bus, checked } = kernelWith(5_000, () => whole);
-    expect(await resultHealthSource(bus).of(job)).toMatchObject({ objects: 5_000, checked: sampledObjectsMax });
+    expect(await resultHealthSource(bus).of(job)).toMatchObject({
+      objects: 5_000,
+      checked: sampledObjectsMax,
+    });
     const first = checked.splice(0);
     await resultHealthSource(bus).of(job);
     expect(checked).toEqual(first);
-    expect([first[0], first.at(-1)! > 4_900, new Set(first).size]).toEqual([0, true, sampledObjectsMax]);
+    expect([first[0], first.at(-1)! > 4_900, new Set(first).size]).toEqual([
+      0,
+      true,
+      sampledObjectsMax,
+    ]);
   });
 
   it('counts objects without a manifest as unreadable', async () => {
     const { bus } = kernelWith(2, () => {
       throw new Error('nobody has it');
     });
-    expect(await resultHealthSource(bus).of(job)).toMatchObject({ objects: 2, unreadable: 2, weakest: { held: 0, online: 0 } });
+    expect(await resultHealthSource(bus).of(job)).toMatchObject({
+      objects: 2,
+      unreadable: 2,
+      weakest: { held: 0, online: 0 },
+    });
   });
 
   it('retries missing objects a few at a time until they are found', async () => {
@@ -77,7 +107,9 @@ describe('result health', () => {
   });
 
   it('handles a job without results', async () => {
-    expect(await resultHealthSource(kernelWith(0, () => whole).bus).of(job)).toEqual(resultHealthOf(0, []));
+    expect(await resultHealthSource(kernelWith(0, () => whole).bus).of(job)).toEqual(
+      resultHealthOf(0, []),
+    );
   });
 });
 
@@ -106,15 +138,30 @@ test.each([
     ),
     '40 objects hold the results, and all are fully replicated.',
   ],
-  [resultHealthOf(2, [{ ...whole, k: 1, n: 1, held: 1, online: 1 }]), '2 objects hold the results, and all of the 1 checked can be read.'],
-  [resultHealthOf(2, [whole, healthy(5)]), '2 objects hold the results, and all can be read; 1 needs more holders.'],
-  [resultHealthOf(3, [whole, healthy(5), healthy(4)]), '3 objects hold the results, and all can be read; 2 need more holders.'],
-  [resultHealthOf(2, [whole, healthy(1)]), '2 objects hold the results; 1 cannot be read until more holders come back online.'],
+  [
+    resultHealthOf(2, [{ ...whole, k: 1, n: 1, held: 1, online: 1 }]),
+    '2 objects hold the results, and all of the 1 checked can be read.',
+  ],
+  [
+    resultHealthOf(2, [whole, healthy(5)]),
+    '2 objects hold the results, and all can be read; 1 needs more holders.',
+  ],
+  [
+    resultHealthOf(3, [whole, healthy(5), healthy(4)]),
+    '3 objects hold the results, and all can be read; 2 need more holders.',
+  ],
+  [
+    resultHealthOf(2, [whole, healthy(1)]),
+    '2 objects hold the results; 1 cannot be read until more holders come back online.',
+  ],
   [
     resultHealthOf(900, [healthy(1), healthy(0), whole]),
     '900 objects hold the results; 2 of the 3 checked cannot be read until more holders come back online.',
   ],
-  [resultHealthOf(900, [whole]), '900 objects hold the results, and all of the 1 checked are fully replicated.'],
+  [
+    resultHealthOf(900, [whole]),
+    '900 objects hold the results, and all of the 1 checked are fully replicated.',
+  ],
 ])('formats summary %#', (kept, words) => {
   expect(formatResultHealth(kept)).toBe(words);
 });

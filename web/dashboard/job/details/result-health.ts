@@ -33,24 +33,45 @@ export interface ResultHealthSource {
 }
 
 const spansPerRequest = 1_000;
-/** Looking up an object without a local manifest queries the network, so only a sample is checked. */
+/**
+ * Looking up an object without a local manifest queries the network, so only a sample is checked.
+ */
 export const sampledObjectsMax = 128;
 const lookupConcurrency = 8;
-/** Retrying a missing object queries every peer, so each poll retries only a few. The rest count as gone. */
+/**
+ * Retrying a missing object queries every peer, so each poll retries only a few. The rest count as
+ * gone.
+ */
 const retriesPerPollMax = 4;
 const missingMax = 4 * sampledObjectsMax;
 const yieldToEventLoop = () => new Promise<void>((resolve) => setTimeout(resolve));
 
 /** The health of an object whose manifest no online peer has. */
-const gone: ObjectHealth = { k: 1, n: 1, held: 0, online: 0, lossEstimate: 1, heldHereBytes: 0, repairing: false };
+const gone: ObjectHealth = {
+  k: 1,
+  n: 1,
+  held: 0,
+  online: 0,
+  lossEstimate: 1,
+  heldHereBytes: 0,
+  repairing: false,
+};
 
-/** `bus` returns the current kernel's bus, which changes when this tab takes over the profile's store. */
+/**
+ * `bus` returns the current kernel's bus, which changes when this tab takes over the profile's
+ * store.
+ */
 export function resultHealthSource(bus: () => Bus): ResultHealthSource {
   const resultsOf = async (text: string): Promise<ObjectId[]> => {
     const job = jobId(text);
     const results = new Set<ObjectId>();
     for (let from = 0; ;) {
-      const reply = await bus().ask(ledgerContract, 'decisions', 'query', { job, from, max: spansPerRequest, view: 'root' });
+      const reply = await bus().ask(ledgerContract, 'decisions', 'query', {
+        job,
+        from,
+        max: spansPerRequest,
+        view: 'root',
+      });
       if (!reply.ok) throw new Error(reply.fault.message);
       const { spans } = reply.value.body;
       for (const { result } of spans) results.add(result);
@@ -65,7 +86,13 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
   const missing = new Set<ObjectId>();
   const lookUp = async (id: ObjectId, retries: ReadonlySet<ObjectId>): Promise<ObjectHealth> => {
     if (missing.has(id) && !retries.has(id)) return gone;
-    const held = await bus().ask(blocksContract, 'objects', 'lookup', { id, abroad: true }, { timeoutMs: 8_000 });
+    const held = await bus().ask(
+      blocksContract,
+      'objects',
+      'lookup',
+      { id, abroad: true },
+      { timeoutMs: 8_000 },
+    );
     missing.delete(id);
     if (held.ok) return held.value.body;
     missing.add(id);
@@ -77,23 +104,34 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
       const results = await resultsOf(job);
       const chosen = sampleEvenly(results, sampledObjectsMax);
       const sampled = new Set(chosen);
-      const retries = new Set([...missing].filter((id) => sampled.has(id)).slice(0, retriesPerPollMax));
+      const retries = new Set(
+        [...missing].filter((id) => sampled.has(id)).slice(0, retriesPerPollMax),
+      );
       const health: ObjectHealth[] = [];
       for (let at = 0; at < chosen.length; at += lookupConcurrency)
-        health.push(...(await Promise.all(chosen.slice(at, at + lookupConcurrency).map((id) => lookUp(id, retries)))));
+        health.push(
+          ...(await Promise.all(
+            chosen.slice(at, at + lookupConcurrency).map((id) => lookUp(id, retries)),
+          )),
+        );
       return resultHealthOf(results.length, health);
     },
   };
 }
 
-/** Up to `max` evenly spaced elements. Deterministic, so that the summary is stable between polls. */
+/**
+ * Up to `max` evenly spaced elements. Deterministic, so that the summary is stable between polls.
+ */
 export function sampleEvenly<T>(all: readonly T[], max: number): readonly T[] {
-  return all.length <= max ? all : Array.from({ length: max }, (_, i) => all[Math.floor((i * all.length) / max)]!);
+  return all.length <= max
+    ? all
+    : Array.from({ length: max }, (_, i) => all[Math.floor((i * all.length) / max)]!);
 }
 
 export function resultHealthOf(objects: number, health: readonly ObjectHealth[]): ResultHealth {
   const spare = ({ k, online }: SliceHealth) => online - k;
-  const weakest = health.toSorted((a, b) => spare(a) - spare(b) || b.lossEstimate - a.lossEstimate)[0] ?? null;
+  const weakest =
+    health.toSorted((a, b) => spare(a) - spare(b) || b.lossEstimate - a.lossEstimate)[0] ?? null;
   return {
     objects,
     checked: health.length,
@@ -104,10 +142,17 @@ export function resultHealthOf(objects: number, health: readonly ObjectHealth[])
 }
 
 /** Summarises all objects in a sentence. The weakest object is described separately. */
-export function formatResultHealth({ objects, checked, unreadable, short, weakest }: ResultHealth): string {
+export function formatResultHealth({
+  objects,
+  checked,
+  unreadable,
+  short,
+  weakest,
+}: ResultHealth): string {
   const all = `${plural(objects, 'object')} ${objects === 1 ? 'holds' : 'hold'} the results`;
   const among = checked < objects ? ` of the ${count(checked)} checked` : '';
-  if (unreadable > 0) return `${all}; ${count(unreadable)}${among} cannot be read until more holders come back online.`;
+  if (unreadable > 0)
+    return `${all}; ${count(unreadable)}${among} cannot be read until more holders come back online.`;
   if (short > 0) {
     const waiting = short === 1 ? '1 needs more holders' : `${count(short)} need more holders`;
     return `${all}, and all${among} can be read; ${waiting}.`;

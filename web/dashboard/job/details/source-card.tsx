@@ -1,6 +1,11 @@
 import { useState } from 'react';
 import { defaultRuntime, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import { checkingOf, sharedFilesOf, type JobManifest, type SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import {
+  checkingOf,
+  sharedFilesOf,
+  type JobManifest,
+  type SharedFile,
+} from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { pathOfObject, objectDisplayName } from '../../data/object-names.ts';
 import { Skeleton } from '../../components/widgets.tsx';
@@ -9,7 +14,9 @@ import { Notice } from '../../shell/shell.tsx';
 import { Link } from '../../shell/router.tsx';
 import { bytes, formatMultiline } from '../../formatting/format.ts';
 
-type Source = { readonly code: string; readonly reduce: string | null } | { readonly sentence: string };
+type Source =
+  | { readonly code: string; readonly reduce: string | null }
+  | { readonly sentence: string };
 
 const summaries: Readonly<Record<Runtime, string>> = {
   js: 'Code and arguments',
@@ -22,7 +29,10 @@ const roles: readonly (readonly [SharedFile['role'], string])[] = [
   ['data', 'Shared files'],
 ];
 
-/** The job's code, for its submitter and for donors to review. Rendered as text, so none of it runs here. */
+/**
+ * The job's code, for its submitter and for donors to review. Rendered as text, so none of it runs
+ * here.
+ */
 export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest | undefined }) {
   const [source, setSource] = useState<Source | null>(null);
   const read = () => {
@@ -83,7 +93,8 @@ function SharedFiles({ files }: { files: readonly SharedFile[] }) {
         <ul className="plain-list">
           {shown.map(({ path, object, bytes: size }) => (
             <li key={path}>
-              <Link to={pathOfObject(object)}>{objectDisplayName(path, object)}</Link> <span className="mute sm">{bytes(size)}</span>
+              <Link to={pathOfObject(object)}>{objectDisplayName(path, object)}</Link>{' '}
+              <span className="mute sm">{bytes(size)}</span>
             </li>
           ))}
         </ul>

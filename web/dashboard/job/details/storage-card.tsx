@@ -14,14 +14,23 @@ const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', 
 /** The expiry date and replication health of a job's results. */
 export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const { keeping } = useDeps();
-  const expires = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null);
+  const expires = useSnapshot(
+    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null,
+  );
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
   const { value, problem } = usePolled(fetchHealth, 6_000);
   const now = useWallClock();
   if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
   const weakest = value?.weakest ?? null;
-  const standing = weakest === null ? null : healthStatusOf(weakest, { whole: false, some: weakest.heldHereBytes > 0 }, weakest.repairing);
+  const standing =
+    weakest === null
+      ? null
+      : healthStatusOf(
+          weakest,
+          { whole: false, some: weakest.heldHereBytes > 0 },
+          weakest.repairing,
+        );
   return (
     <section className="card keeping" aria-label="Result storage">
       <div>
@@ -45,7 +54,15 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
               <SliceCells health={weakest} />
               <span>
                 {value.objects === 1 ? '' : 'Weakest object: '}
-                <span className={standing.tone === 'tide' ? undefined : standing.tone === 'dusk' ? 'waits' : 'wrong'}>
+                <span
+                  className={
+                    standing.tone === 'tide'
+                      ? undefined
+                      : standing.tone === 'dusk'
+                        ? 'waits'
+                        : 'wrong'
+                  }
+                >
                   {standing.sentence}
                 </span>
                 {standing.tone === 'tide' ? null : (
@@ -68,7 +85,8 @@ function IdentityHint() {
   const warning = identityLossWarning(usePersistenceState());
   return warning === '' ? null : (
     <p className="sm mute">
-      {warning} <Link to="/settings">Export your identity</Link> to find the job from any browser, for as long as the job is stored.
+      {warning} <Link to="/settings">Export your identity</Link> to find the job from any browser,
+      for as long as the job is stored.
     </p>
   );
 }

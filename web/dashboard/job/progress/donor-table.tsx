@@ -11,26 +11,45 @@ import { namedDonorsMax } from './throughput-chart.tsx';
 const rowsMax = 24;
 
 /** Each donor's share of the job and current status. The colours match the throughput chart. */
-export function JobDonorTable({ overview, own, ended }: { overview: Overview; own: string | undefined; ended: boolean }) {
+export function JobDonorTable({
+  overview,
+  own,
+  ended,
+}: {
+  overview: Overview;
+  own: string | undefined;
+  ended: boolean;
+}) {
   const members = useSnapshot(joinedMembers);
-  const hasOtherGroups = useSnapshot((snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0);
+  const hasOtherGroups = useSnapshot(
+    (snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0,
+  );
   const { contributors, unattributed } = overview;
   if (contributors.length === 0)
-    return <p className="mute sm">{ended ? 'No donor finished a part.' : 'No donor has finished a part yet.'}</p>;
+    return (
+      <p className="mute sm">
+        {ended ? 'No donor finished a part.' : 'No donor has finished a part yet.'}
+      </p>
+    );
   return (
     <div className="scroll">
       <table className="compact">
-        <TableHead columns={['Peer', ['Items', 'num'], ['Parts', 'num wide'], ['Compute time', 'num']]} />
+        <TableHead
+          columns={['Peer', ['Items', 'num'], ['Parts', 'num wide'], ['Compute time', 'num']]}
+        />
         <tbody>
           {contributors.slice(0, rowsMax).map(({ identity, items, parts, tookMs }, rank) => (
             <tr key={identity}>
               <td className="nowrap">
-                <i className={`peer-colour line${rank < namedDonorsMax ? colourOf(rank) : colourOf(namedDonorsMax)}`} />
+                <i
+                  className={`peer-colour line${rank < namedDonorsMax ? colourOf(rank) : colourOf(namedDonorsMax)}`}
+                />
                 <PeerName identity={identity} self={own} />
                 <div className="mute sm peer-now">
                   {members === undefined
                     ? '…'
-                    : (peerStatusOfIdentity(identity, members)?.word ?? (hasOtherGroups ? 'not in this group' : 'offline'))}
+                    : (peerStatusOfIdentity(identity, members)?.word ??
+                      (hasOtherGroups ? 'not in this group' : 'offline'))}
                 </div>
               </td>
               <td className="num">{count(items)}</td>
@@ -40,8 +59,14 @@ export function JobDonorTable({ overview, own, ended }: { overview: Overview; ow
           ))}
         </tbody>
       </table>
-      {contributors.length > rowsMax ? <p className="mute sm">And {plural(contributors.length - rowsMax, 'more donor')}.</p> : null}
-      {unattributed === undefined ? null : <p className="mute sm">The donors of {plural(unattributed, 'item')} are not known here yet.</p>}
+      {contributors.length > rowsMax ? (
+        <p className="mute sm">And {plural(contributors.length - rowsMax, 'more donor')}.</p>
+      ) : null}
+      {unattributed === undefined ? null : (
+        <p className="mute sm">
+          The donors of {plural(unattributed, 'item')} are not known here yet.
+        </p>
+      )}
     </div>
   );
 }

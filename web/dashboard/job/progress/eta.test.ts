@@ -10,7 +10,11 @@ describe('the time left', () => {
     expect(timeLeftOf(0, steady(5))).toBeNull();
   });
   it('has no spread at a constant rate', () => {
-    expect(timeLeftOf(600, steady(2))).toEqual({ likelySeconds: 300, fromSeconds: 300, toSeconds: 300 });
+    expect(timeLeftOf(600, steady(2))).toEqual({
+      likelySeconds: 300,
+      fromSeconds: 300,
+      toSeconds: 300,
+    });
     expect(formatEta(timeLeftOf(600, steady(2)), null)).toBe('about 5 min left');
   });
   it('widens with the variation of the last minute', () => {

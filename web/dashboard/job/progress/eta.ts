@@ -11,7 +11,11 @@ export interface TimeLeft {
 const observedSecondsMin = 8;
 const windowCount = 6;
 
-/** `rates` are items per second, one sample per second, newest last. The estimate uses the mean of the last minute, and the range the second slowest and second fastest of its six windows. null if there is no progress or too few samples. */
+/**
+ * `rates` are items per second, one sample per second, newest last. The estimate uses the mean of
+ * the last minute, and the range the second slowest and second fastest of its six windows. null if
+ * there is no progress or too few samples.
+ */
 export function timeLeftOf(itemsLeft: number, rates: readonly number[]): TimeLeft | null {
   const recent = rates.slice(-60);
   if (itemsLeft <= 0 || recent.length < observedSecondsMin) return null;
@@ -30,7 +34,8 @@ export function timeLeftOf(itemsLeft: number, rates: readonly number[]): TimeLef
   };
 }
 
-const meanOf = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
+const meanOf = (values: readonly number[]) =>
+  values.reduce((sum, value) => sum + value, 0) / Math.max(1, values.length);
 
 /** For example 'about 6 min, 4 to 9 min'. A narrow range is omitted. */
 export function formatEta(left: TimeLeft | null, etaSeconds: number | null): string {
@@ -45,5 +50,7 @@ export function formatEta(left: TimeLeft | null, etaSeconds: number | null): str
         : (['days', 86_400] as const);
   const from = Math.max(1, Math.floor(left.fromSeconds / per));
   const to = Math.ceil(left.toSeconds / per);
-  return left.likelySeconds < 55 || to <= from ? likely : `${likely.replace(/ left$/, '')}, ${from} to ${to} ${unit}`;
+  return left.likelySeconds < 55 || to <= from
+    ? likely
+    : `${likely.replace(/ left$/, '')}, ${from} to ${to} ${unit}`;
 }

@@ -21,16 +21,29 @@ interface Tally {
   most: number;
 }
 
-/** `spans` must be sorted and disjoint; uncovered items are waiting. A cell's state is, by precedence, failed, running, then done. */
+/**
+ * `spans` must be sorted and disjoint; uncovered items are waiting. A cell's state is, by
+ * precedence, failed, running, then done.
+ */
 export function gridCellsOf(items: number, spans: readonly Span[], max = cellsMax): GridCell[] {
   const cells = Math.max(0, Math.min(items, max));
   const startOf = (cell: number) => Math.floor((cell * items) / cells);
-  const tallies = Array.from({ length: cells }, (): Tally => ({ committed: 0, failed: 0, claimed: 0, by: '', most: 0 }));
+  const tallies = Array.from({ length: cells }, (): Tally => ({
+    committed: 0,
+    failed: 0,
+    claimed: 0,
+    by: '',
+    most: 0,
+  }));
   for (const { range, state, by } of spans) {
     const first = Math.max(0, range[0]);
     const end = Math.min(items, range[1]);
     if (end <= first || state === 'waiting') continue;
-    for (let cell = Math.min(cells - 1, Math.floor((first * cells) / items)); cell < cells && startOf(cell) < end; cell++) {
+    for (
+      let cell = Math.min(cells - 1, Math.floor((first * cells) / items));
+      cell < cells && startOf(cell) < end;
+      cell++
+    ) {
       const overlap = Math.min(end, startOf(cell + 1)) - Math.max(first, startOf(cell));
       if (overlap <= 0) continue;
       const tally = tallies[cell]!;
@@ -55,7 +68,13 @@ function stateOf({ committed, failed, claimed }: Tally, size: number): CellState
 
 /** Counts the cells in each state, for the grid's accessible label. */
 export function tallyCells(cells: readonly GridCell[]): Record<CellState, number> {
-  const tally: Record<CellState, number> = { waiting: 0, claimed: 0, partly: 0, committed: 0, failed: 0 };
+  const tally: Record<CellState, number> = {
+    waiting: 0,
+    claimed: 0,
+    partly: 0,
+    committed: 0,
+    failed: 0,
+  };
   for (const cell of cells) tally[cell.state]++;
   return tally;
 }

@@ -1,4 +1,12 @@
-import { memo, useEffect, useMemo, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react';
+import {
+  memo,
+  useEffect,
+  useMemo,
+  useRef,
+  useState,
+  type KeyboardEvent,
+  type PointerEvent,
+} from 'react';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Span } from '../../../sdk/types.ts';
 import { gridCellsOf, tallyCells, type GridCell, type CellState } from './grid-cells.ts';
@@ -39,8 +47,17 @@ export function layoutOf(items: number, width: number): Layout {
   return { columns, cell, cells, height: used * (cell + gap) - gap };
 }
 
-/** A grid of all items in order, one per cell or, in large jobs, a range per cell. The pointer or arrow keys select a cell; a click or Enter zooms into a cell of several items. */
-export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: number; spans: readonly Span[] }) {
+/**
+ * A grid of all items in order, one per cell or, in large jobs, a range per cell. The pointer or
+ * arrow keys select a cell; a click or Enter zooms into a cell of several items.
+ */
+export const PartsGrid = memo(function PartsGrid({
+  items,
+  spans,
+}: {
+  items: number;
+  spans: readonly Span[];
+}) {
   const host = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
   const [width, setWidth] = useState(0);
@@ -48,7 +65,10 @@ export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: numb
   const [at, setAt] = useState<number | null>(null);
   const [first, end] = zoom ?? [0, items];
   const layout = layoutOf(end - first, width);
-  const cells = useMemo(() => gridCellsOf(end - first, shifted(spans, first, end), layout.cells), [first, end, spans, layout.cells]);
+  const cells = useMemo(
+    () => gridCellsOf(end - first, shifted(spans, first, end), layout.cells),
+    [first, end, spans, layout.cells],
+  );
   useEffect(() => {
     const element = host.current!;
     const sized = new ResizeObserver(() => setWidth(element.clientWidth));
@@ -72,7 +92,9 @@ export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: numb
   const cellIndexAt = (event: PointerEvent) => {
     const box = canvas.current!.getBoundingClientRect();
     const step = layout.cell + gap;
-    const cellIndex = Math.floor((event.clientY - box.top) / step) * layout.columns + Math.floor((event.clientX - box.left) / step);
+    const cellIndex =
+      Math.floor((event.clientY - box.top) / step) * layout.columns +
+      Math.floor((event.clientX - box.left) / step);
     return cellIndex >= 0 && cellIndex < cells.length ? cellIndex : null;
   };
   const open = (cellIndex: number | null) => {
@@ -82,8 +104,14 @@ export const PartsGrid = memo(function PartsGrid({ items, spans }: { items: numb
     setAt(0);
   };
   const keyDown = (event: KeyboardEvent) => {
-    const step = { ArrowRight: 1, ArrowLeft: -1, ArrowDown: layout.columns, ArrowUp: -layout.columns }[event.key];
-    if (step !== undefined) setAt((before) => Math.min(cells.length - 1, Math.max(0, (before ?? -step) + step)));
+    const step = {
+      ArrowRight: 1,
+      ArrowLeft: -1,
+      ArrowDown: layout.columns,
+      ArrowUp: -layout.columns,
+    }[event.key];
+    if (step !== undefined)
+      setAt((before) => Math.min(cells.length - 1, Math.max(0, (before ?? -step) + step)));
     else if (event.key === 'Home') setAt(0);
     else if (event.key === 'End') setAt(cells.length - 1);
     else if (event.key === 'Enter' || event.key === ' ') open(at);
@@ -133,7 +161,13 @@ function shifted(spans: readonly Span[], first: number, end: number): readonly S
   return spans.flatMap(({ range, state, by }) =>
     range[1] <= first || range[0] >= end
       ? []
-      : [{ range: [Math.max(0, range[0] - first), Math.min(end, range[1]) - first] as const, state, by }],
+      : [
+          {
+            range: [Math.max(0, range[0] - first), Math.min(end, range[1]) - first] as const,
+            state,
+            by,
+          },
+        ],
   );
 }
 
@@ -153,10 +187,22 @@ function paint(
   if (context === null) return;
   const style = getComputedStyle(canvas);
   const colour = (name: string) => style.getPropertyValue(name).trim();
-  const [line, tide, half, dusk, coral, panel, ink] = ['--line', '--tide', '--tide-half', '--dusk', '--coral', '--panel', '--ink'].map(
-    colour,
-  ) as [string, string, string, string, string, string, string];
-  const fill: Record<CellState, string> = { waiting: line, claimed: dusk, partly: half, committed: tide, failed: coral };
+  const [line, tide, half, dusk, coral, panel, ink] = [
+    '--line',
+    '--tide',
+    '--tide-half',
+    '--dusk',
+    '--coral',
+    '--panel',
+    '--ink',
+  ].map(colour) as [string, string, string, string, string, string, string];
+  const fill: Record<CellState, string> = {
+    waiting: line,
+    claimed: dusk,
+    partly: half,
+    committed: tide,
+    failed: coral,
+  };
   context.setTransform(ratio, 0, 0, ratio, 0, 0);
   context.clearRect(0, 0, width, height);
   const round = cell >= 10 ? 3 : cell >= 7 ? 1.5 : 0;

@@ -7,18 +7,34 @@ import { count, percent, plural } from '../../formatting/format.ts';
 import { formatEta, timeLeftOf } from './eta.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */
-export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview: Overview | null; mine: boolean; idle: boolean }) {
+export function ProgressCard({
+  job,
+  overview,
+  mine,
+  idle,
+}: {
+  job: Job;
+  overview: Overview | null;
+  mine: boolean;
+  idle: boolean;
+}) {
   const { items, committed, failed, etaSeconds } = job.progress;
   const rates = useSnapshot((snapshot) => snapshot.jobRates[job.id]);
   // A donor that still holds a part of an ended job is stopping.
   const running = hasEnded(job) || idle ? 0 : job.progress.running;
   const of = (n: number) => (items === 0 ? 0 : n / items);
-  const claimants = new Set(overview?.spans.filter(({ state }) => state === 'claimed').map(({ by }) => by));
+  const claimants = new Set(
+    overview?.spans.filter(({ state }) => state === 'claimed').map(({ by }) => by),
+  );
   // Donors in other groups are anonymous here, and a count without them would mislead.
   const runners = claimants.has('') ? 0 : claimants.size;
   // Most items of a shard wait for a core or for their delivery.
-  const isSharded = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.sharding !== undefined);
-  const isAudited = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.audit !== undefined);
+  const isSharded = useSnapshot(
+    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.sharding !== undefined,
+  );
+  const isAudited = useSnapshot(
+    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.audit !== undefined,
+  );
   const runningLabel = isSharded ? 'handed out' : 'running';
   const isActive = job.state === 'running' || job.state === 'queued';
   const waits = isActive && job.open && committed + failed >= items;
@@ -36,7 +52,9 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
           <span className="mute">
             · {count(committed)} of {plural(items, 'item')}
             {job.open ? ' so far' : ''} done{failed > 0 ? `, ${count(failed)} failed` : ''}
-            {running > 0 ? ` · ${count(running)} ${runningLabel}${runners > 0 ? ` on ${plural(runners, 'peer')}` : ''}` : ''}
+            {running > 0
+              ? ` · ${count(running)} ${runningLabel}${runners > 0 ? ` on ${plural(runners, 'peer')}` : ''}`
+              : ''}
           </span>
         </span>
         <span className="mute">{left}</span>
@@ -73,7 +91,17 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
         {mine && !hasEnded(job) && job.state !== 'uploading' ? (
           <CloseTabHint
             closable={job.closable}
-            rest={isAudited ? 'audited' : job.state === 'paused' ? 'paused' : isStalled ? 'stalled' : idle ? 'idle' : ''}
+            rest={
+              isAudited
+                ? 'audited'
+                : job.state === 'paused'
+                  ? 'paused'
+                  : isStalled
+                    ? 'stalled'
+                    : idle
+                      ? 'idle'
+                      : ''
+            }
           />
         ) : null}
       </div>
@@ -82,15 +110,23 @@ export function ProgressCard({ job, overview, mine, idle }: { job: Job; overview
 }
 
 const closeTabMessages = {
-  audited: 'You can close this tab, but the job ends only once you are back: this browser has to audit the results.',
+  audited:
+    'You can close this tab, but the job ends only once you are back: this browser has to audit the results.',
   paused: 'You can close this tab. The job waits until you resume it.',
-  stalled: 'You can close this tab. The job continues when it can, and its results then wait for you.',
+  stalled:
+    'You can close this tab. The job continues when it can, and its results then wait for you.',
   idle: 'You can close this tab. The job waits for a donor, and its results then wait for you.',
   '': 'You can close this tab. The job continues, and its results wait for you.',
 } as const;
 
 /** Whether the tab can be closed. Placed beside the legend, so that it causes no layout shift. */
-const CloseTabHint = ({ closable, rest }: { closable: boolean; rest: keyof typeof closeTabMessages }) =>
+const CloseTabHint = ({
+  closable,
+  rest,
+}: {
+  closable: boolean;
+  rest: keyof typeof closeTabMessages;
+}) =>
   closable ? (
     <span className="sm">
       <i className="dot tide" />

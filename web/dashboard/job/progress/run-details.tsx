@@ -10,7 +10,9 @@ function formatDonors({ contributors }: Overview): string {
   const names = contributors.slice(0, namedMax).map(({ identity }) => nameOf(identity));
   const others = contributors.length - names.length;
   if (others > 0) names.push(plural(others, 'other'));
-  return names.length === 0 ? '' : `by ${names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`}`;
+  return names.length === 0
+    ? ''
+    : `by ${names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`}`;
 }
 
 /** The item grid and donors of a finished job. Rarely needed, so collapsed by default. */

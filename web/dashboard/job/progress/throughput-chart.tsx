@@ -17,22 +17,35 @@ const noHistory: ThroughputHistory = [];
 export function useThroughputHistory(job: string, overview: Overview | null): ThroughputHistory {
   useEffect(() => {
     if (overview === null) return;
-    const items = new Map(overview.contributors.map((each) => [each.identity as string, each.items]));
+    const items = new Map(
+      overview.contributors.map((each) => [each.identity as string, each.items]),
+    );
     histories.setState((all) => {
       const others = [...all].filter(([id]) => id !== job).slice(1 - jobsMax);
-      return new Map([...others, [job, withSample(all.get(job) ?? noHistory, { atMs: performance.now(), items })]]);
+      return new Map([
+        ...others,
+        [job, withSample(all.get(job) ?? noHistory, { atMs: performance.now(), items })],
+      ]);
     }, true);
   }, [job, overview]);
   return useStore(histories, (all) => all.get(job) ?? noHistory);
 }
 
 /** Items per second, as stacked areas for the top donors. */
-export function ThroughputChart({ history, ended }: { history: ThroughputHistory; ended: boolean }) {
+export function ThroughputChart({
+  history,
+  ended,
+}: {
+  history: ThroughputHistory;
+  ended: boolean;
+}) {
   const { seconds, lines } = rateLines(history, namedDonorsMax);
   if (seconds.length < 3)
     return (
       <p className="spark-empty mute sm">
-        {ended ? 'This tab saw too little of the job to draw a chart.' : 'A chart appears here after a few seconds of work.'}
+        {ended
+          ? 'This tab saw too little of the job to draw a chart.'
+          : 'A chart appears here after a few seconds of work.'}
       </p>
     );
   const sums = stacked(lines);
@@ -43,7 +56,14 @@ export function ThroughputChart({ history, ended }: { history: ThroughputHistory
       label={`Items per second over ${formatWholeSeconds(-(seconds[0] ?? 0) * 1_000)}, at most ${rate(Math.max(...top))}: ${lines.map(({ identity, rates }) => `${name(identity)} ${rate(rates.at(-1) ?? 0)} ${ended ? 'at the end' : 'now'}`).join(', ')}`}
       x={seconds}
       // Largest sum first, so that each smaller area is drawn on top.
-      series={sums.map((y, i) => ({ name: name(lines[i]!.identity), y, colour: colourOf(i), kind: 'area' as const })).toReversed()}
+      series={sums
+        .map((y, i) => ({
+          name: name(lines[i]!.identity),
+          y,
+          colour: colourOf(i),
+          kind: 'area' as const,
+        }))
+        .toReversed()}
       xLabel={ended ? 'before the end' : 'ago'}
       yLabel="items per second"
       height={150}

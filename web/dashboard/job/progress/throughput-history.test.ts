@@ -1,7 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { rateLines, samplesMax, stacked, withSample, type ThroughputHistory } from './throughput-history.ts';
+import {
+  rateLines,
+  samplesMax,
+  stacked,
+  withSample,
+  type ThroughputHistory,
+} from './throughput-history.ts';
 
-const at = (seconds: number, items: Record<string, number>) => ({ atMs: seconds * 1_000, items: new Map(Object.entries(items)) });
+const at = (seconds: number, items: Record<string, number>) => ({
+  atMs: seconds * 1_000,
+  items: new Map(Object.entries(items)),
+});
 
 describe('throughput history', () => {
   it('samples once a second and stays bounded while covering the entire time', () => {
@@ -13,7 +22,11 @@ describe('throughput history', () => {
   });
 
   it('gives the rates of the top donors, and of the rest combined', () => {
-    const history = [at(0, { ann: 0 }), at(2, { ann: 10, bob: 2, cid: 1 }), at(4, { ann: 20, bob: 4, cid: 3 })];
+    const history = [
+      at(0, { ann: 0 }),
+      at(2, { ann: 10, bob: 2, cid: 1 }),
+      at(4, { ann: 20, bob: 4, cid: 3 }),
+    ];
     const { seconds, lines } = rateLines(history, 1);
     expect(seconds).toEqual([-2, 0]);
     expect(lines).toEqual([

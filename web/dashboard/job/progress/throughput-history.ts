@@ -10,12 +10,20 @@ export type ThroughputHistory = readonly ThroughputSample[];
 export const samplesMax = 240;
 const sampleIntervalMsMin = 900;
 
-/** Appends a sample. A full history drops every second sample, so it keeps its time span and loses resolution. */
-export function withSample(history: ThroughputHistory, sample: ThroughputSample): ThroughputHistory {
+/**
+ * Appends a sample. A full history drops every second sample, so it keeps its time span and loses
+ * resolution.
+ */
+export function withSample(
+  history: ThroughputHistory,
+  sample: ThroughputSample,
+): ThroughputHistory {
   const last = history.at(-1);
   if (last !== undefined && sample.atMs - last.atMs < sampleIntervalMsMin) return history;
   const grown = [...history, sample];
-  return grown.length <= samplesMax ? grown : grown.filter((_, i) => i % 2 === 0 || i === grown.length - 1);
+  return grown.length <= samplesMax
+    ? grown
+    : grown.filter((_, i) => i % 2 === 0 || i === grown.length - 1);
 }
 
 export interface RateLines {
@@ -37,7 +45,10 @@ export function rateLines(history: ThroughputHistory, namedMax: number): RateLin
   const ratesOf = (identities: readonly string[]) =>
     history.slice(1).map((sample, i) => {
       const before = history[i]!;
-      return Math.max(0, ((of(sample, identities) - of(before, identities)) * 1_000) / (sample.atMs - before.atMs));
+      return Math.max(
+        0,
+        ((of(sample, identities) - of(before, identities)) * 1_000) / (sample.atMs - before.atMs),
+      );
     });
   return {
     seconds: history.slice(1).map(({ atMs }) => (atMs - last.atMs) / 1_000),

@@ -1,7 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Span } from '../../../sdk/types.ts';
-import { decidedRanges, decidedRows, failedRanges, itemsInRanges, unseenRanges } from './decided-ranges.ts';
+import {
+  decidedRanges,
+  decidedRows,
+  failedRanges,
+  itemsInRanges,
+  unseenRanges,
+} from './decided-ranges.ts';
 
 const spans: Span[] = [
   { range: [0, 10], state: 'committed', by: 'a' },
@@ -31,16 +37,20 @@ describe('decided items', () => {
 });
 
 describe('unseen ranges', () => {
-  const ranges = fc.array(fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 9 })), { maxLength: 8 }).map((parts) => {
-    let at = 0;
-    return parts.map(([gap, length]): [number, number] => {
-      const first = at + gap;
-      at = first + length;
-      return [first, at];
+  const ranges = fc
+    .array(fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 9 })), { maxLength: 8 })
+    .map((parts) => {
+      let at = 0;
+      return parts.map(([gap, length]): [number, number] => {
+        const first = at + gap;
+        at = first + length;
+        return [first, at];
+      });
     });
-  });
   const members = (list: readonly (readonly [number, number])[]) =>
-    new Set(list.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i)));
+    new Set(
+      list.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i)),
+    );
 
   it('equal the set difference', () => {
     fc.assert(

@@ -4,9 +4,12 @@ import type { Span } from '../../../sdk/types.ts';
 type Range = readonly [first: number, end: number];
 
 export const decidedRanges = (spans: readonly Span[]): Range[] =>
-  spans.filter(({ state }) => state === 'committed' || state === 'failed').map(({ range }) => range);
+  spans
+    .filter(({ state }) => state === 'committed' || state === 'failed')
+    .map(({ range }) => range);
 
-export const itemsInRanges = (ranges: readonly Range[]) => ranges.reduce((sum, [first, end]) => sum + end - first, 0);
+export const itemsInRanges = (ranges: readonly Range[]) =>
+  ranges.reduce((sum, [first, end]) => sum + end - first, 0);
 
 /** The decided items as a list: row r is item `itemAt(r)`. */
 export interface DecidedRows {

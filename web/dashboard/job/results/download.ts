@@ -2,7 +2,12 @@
 import type { Job, Result } from '../../../sdk/types.ts';
 import { pairedRows } from '../../../text/csv/paired-rows.ts';
 import { inputsWithCells, resultsTable } from '../../../text/csv/results-table.ts';
-import { csvChunks, fileNameOf, jsonChunks, ndjsonChunks } from '../../downloads/serialize-results.ts';
+import {
+  csvChunks,
+  fileNameOf,
+  jsonChunks,
+  ndjsonChunks,
+} from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { plural } from '../../formatting/format.ts';
@@ -17,35 +22,65 @@ export async function downloadLogs(job: Job): Promise<void> {
   save(new Blob(chunks, { type: 'text/plain' }), fileNameOf(job.name, 'log'));
 }
 
-async function tableChunks(job: Job, results: readonly Result[], columns: readonly string[]): Promise<Iterable<string>> {
-  const { rows, outcomes } = await pairedRows(results, (from, max) => inputsWithCells(job, from, max));
+async function tableChunks(
+  job: Job,
+  results: readonly Result[],
+  columns: readonly string[],
+): Promise<Iterable<string>> {
+  const { rows, outcomes } = await pairedRows(results, (from, max) =>
+    inputsWithCells(job, from, max),
+  );
   return resultsTable(rows, outcomes, columns);
 }
 
-/** Saves the finished results. With `reduce` (for the user's own jobs), the JSON includes the value of the reduce step, which runs in this tab. `columns` are those of the input table; a CSV lists them first. */
-export async function downloadResults(job: Job, kind: DownloadKind, reduce: boolean, columns?: readonly string[]): Promise<void> {
+/**
+ * Saves the finished results. With `reduce` (for the user's own jobs), the JSON includes the value
+ * of the reduce step, which runs in this tab. `columns` are those of the input table; a CSV lists
+ * them first.
+ */
+export async function downloadResults(
+  job: Job,
+  kind: DownloadKind,
+  reduce: boolean,
+  columns?: readonly string[],
+): Promise<void> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
   for await (const result of finishedResults(job)) results.push(result);
   await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns);
-  const missing = Math.min(committed + failed, job.progress.committed + job.progress.failed) - results.length;
+  const missing =
+    Math.min(committed + failed, job.progress.committed + job.progress.failed) - results.length;
   if (missing > 0)
-    throw new Error(`The download lacks ${plural(missing, 'result')} whose holders are offline. Download again when they are back.`);
+    throw new Error(
+      `The download lacks ${plural(missing, 'result')} whose holders are offline. Download again when they are back.`,
+    );
 }
 
-async function saveResults(job: Job, results: Result[], kind: DownloadKind, reduce: boolean, columns?: readonly string[]): Promise<void> {
+async function saveResults(
+  job: Job,
+  results: Result[],
+  kind: DownloadKind,
+  reduce: boolean,
+  columns?: readonly string[],
+): Promise<void> {
   switch (kind) {
     case 'csv': {
-      const chunks = columns === undefined ? csvChunks(results) : await tableChunks(job, results, columns);
+      const chunks =
+        columns === undefined ? csvChunks(results) : await tableChunks(job, results, columns);
       return save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(job.name, 'csv'));
     }
     case 'ndjson':
-      return save(new Blob([...ndjsonChunks(results)], { type: 'application/x-ndjson' }), fileNameOf(job.name, 'ndjson'));
+      return save(
+        new Blob([...ndjsonChunks(results)], { type: 'application/x-ndjson' }),
+        fileNameOf(job.name, 'ndjson'),
+      );
     case 'zip': {
       const { zipChunks } = await import('../../downloads/zip.ts');
       const files = results.flatMap((result) => zippedFiles(result, job.progress.items));
       return save(
-        new Blob(zipChunks([...files, ...checksFile(results), ...logsFile(results)]), { type: 'application/zip' }),
+        new Blob(zipChunks([...files, ...checksFile(results), ...logsFile(results)]), {
+          type: 'application/zip',
+        }),
         fileNameOf(job.name, 'zip'),
       );
     }
@@ -54,5 +89,8 @@ async function saveResults(job: Job, results: Result[], kind: DownloadKind, redu
   }
   const reduced = reduce && job.hasReduce && job.state === 'done' ? await job.reduced() : undefined;
   const head = { id: job.id, name: job.name, state: job.state, items: job.progress.items };
-  save(new Blob([...jsonChunks(head, results, reduced)], { type: 'application/json' }), fileNameOf(job.name, 'json'));
+  save(
+    new Blob([...jsonChunks(head, results, reduced)], { type: 'application/json' }),
+    fileNameOf(job.name, 'json'),
+  );
 }

@@ -3,7 +3,12 @@ import type { Result, Span } from '../../../sdk/types.ts';
 import { NumericColumns, columnRowsMax, itemKey, numbersIn, tookKey } from './numeric-columns.ts';
 import { ColumnLoader, type LoadedColumns } from './use-columns.ts';
 
-const ok = (index: number, value: unknown, tookMs = 1): Result => ({ index, value, by: [], tookMs });
+const ok = (index: number, value: unknown, tookMs = 1): Result => ({
+  index,
+  value,
+  by: [],
+  tookMs,
+});
 
 describe('numeric columns', () => {
   it('extracts the numbers from values of any shape', () => {
@@ -17,7 +22,8 @@ describe('numeric columns', () => {
       ['[0]', 5],
       ['[2]', 6],
     ]);
-    for (const none of [null, 'text', new Uint8Array(4), new Date(0)]) expect(numbersIn(none)).toEqual([]);
+    for (const none of [null, 'text', new Uint8Array(4), new Date(0)])
+      expect(numbersIn(none)).toEqual([]);
   });
 
   it('sorts items by a column, those without a number last', () => {
@@ -31,7 +37,11 @@ describe('numeric columns', () => {
 
   it('returns points in item order, with no value for failed items', () => {
     const columns = new NumericColumns();
-    columns.add([ok(2, 20), { index: 1, error: { name: '', message: '', stack: '', input: 0 }, by: [], tookMs: 3 }, ok(0, 5)]);
+    columns.add([
+      ok(2, 20),
+      { index: 1, error: { name: '', message: '', stack: '', input: 0 }, by: [], tookMs: 3 },
+      ok(0, 5),
+    ]);
     const [x, [y]] = columns.points(itemKey, ['']);
     expect([...x]).toEqual([0, 1, 2]);
     expect([...y!]).toEqual([5, Number.NaN, 20]);
@@ -39,7 +49,10 @@ describe('numeric columns', () => {
 
   it('plots one column against another, including input columns', () => {
     const columns = new NumericColumns();
-    columns.add([ok(0, { size: 7 }), ok(1, { size: 5 }), ok(2, 'none')], [{ dose: 3 }, { dose: 1 }, { dose: 2 }]);
+    columns.add(
+      [ok(0, { size: 7 }), ok(1, { size: 5 }), ok(2, 'none')],
+      [{ dose: 3 }, { dose: 1 }, { dose: 2 }],
+    );
     const [x, [size, took]] = columns.points('dose', ['size', tookKey]);
     expect([...x]).toEqual([1, 2, 3]);
     expect([...size!]).toEqual([5, Number.NaN, 7]);
@@ -93,7 +106,11 @@ describe('loading results into columns', () => {
     const loader = new ColumnLoader(
       {
         peek: (from, max) =>
-          Promise.resolve(Array.from({ length: max }, (_, i) => ok(from + i, 1)).filter(({ index }) => there || index !== 2)),
+          Promise.resolve(
+            Array.from({ length: max }, (_, i) => ok(from + i, 1)).filter(
+              ({ index }) => there || index !== 2,
+            ),
+          ),
       },
       (loaded) => (last = loaded),
     );

@@ -1,11 +1,15 @@
-// Stores the numbers in results as typed columns, for plots, histograms and sorting. The values themselves are not retained.
+// Stores the numbers in results as typed columns, for plots, histograms and sorting. The values
+// themselves are not retained.
 import type { Result } from '../../../sdk/types.ts';
 import { isRow } from '../../../text/csv/results-table.ts';
 
 /** The maximum number of results. Each takes about 40 bytes, plus 8 per column. */
 export const columnRowsMax = 200_000;
 const keysMax = 16;
-/** Keys of the built-in columns, item index and duration. The leading space keeps them apart from keys of values. */
+/**
+ * Keys of the built-in columns, item index and duration. The leading space keeps them apart from
+ * keys of values.
+ */
 export const itemKey = ' item';
 export const tookKey = ' took';
 
@@ -13,9 +17,17 @@ export const tookKey = ' took';
 export function numbersIn(value: unknown): readonly (readonly [key: string, value: number])[] {
   if (typeof value === 'number') return [['', value]];
   if (typeof value === 'boolean') return [['', value ? 1 : 0]];
-  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || value instanceof Date) return [];
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    ArrayBuffer.isView(value) ||
+    value instanceof Date
+  )
+    return [];
   if (Array.isArray(value))
-    return value.slice(0, keysMax).flatMap((each, i) => (typeof each === 'number' ? [[`[${i}]`, each] as const] : []));
+    return value
+      .slice(0, keysMax)
+      .flatMap((each, i) => (typeof each === 'number' ? [[`[${i}]`, each] as const] : []));
   return Object.entries(value)
     .slice(0, 64)
     .flatMap(([key, each]) => (typeof each === 'number' ? [[key, each] as const] : []));
@@ -82,14 +94,18 @@ export class NumericColumns {
     const sign = descending ? -1 : 1;
     const rows = Uint32Array.from({ length: values.length }, (_, i) => i).sort((a, b) => {
       const [x, y] = [values[a]!, values[b]!];
-      if (Number.isNaN(x) || Number.isNaN(y)) return Number(Number.isNaN(x)) - Number(Number.isNaN(y)) || index[a]! - index[b]!;
+      if (Number.isNaN(x) || Number.isNaN(y))
+        return Number(Number.isNaN(x)) - Number(Number.isNaN(y)) || index[a]! - index[b]!;
       return sign * (x - y) || index[a]! - index[b]!;
     });
     return rows.map((row) => index[row]!);
   }
 
   /** The columns `x` and `ys`, sorted by `x`, for plotting. */
-  points(x: string, ys: readonly string[]): readonly [x: Float64Array, ys: readonly Float64Array[]] {
+  points(
+    x: string,
+    ys: readonly string[],
+  ): readonly [x: Float64Array, ys: readonly Float64Array[]] {
     const over = this.column(x);
     const rows = Uint32Array.from({ length: over.length }, (_, i) => i)
       .filter((row) => !Number.isNaN(over[row]!))

@@ -1,10 +1,17 @@
-// Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a picture.
+// Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a
+// picture.
 import { useEffect, useState } from 'react';
 import type { Job, Overview } from '../../../sdk/types.ts';
 import { SegmentedBar, BarChart, EmptyState, Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { BitmapFigure, DrawingFigure, HeatMapFigure, LineFigure, TableFigure } from '../../charts/figures.tsx';
+import {
+  BitmapFigure,
+  DrawingFigure,
+  HeatMapFigure,
+  LineFigure,
+  TableFigure,
+} from '../../charts/figures.tsx';
 import { count, plural, formatMultiline } from '../../formatting/format.ts';
 import { pictureSize, reducedSummaryOf, tileOf } from '../../charts/result-shapes.ts';
 import { decidedRanges } from './decided-ranges.ts';
@@ -15,7 +22,10 @@ type ReduceState =
   | { readonly kind: 'wrong'; readonly sentence: string };
 
 /** The size of the tiled picture; null if the results are not tiles, or none has arrived. */
-export function usePictureSize(job: Job, overview: Overview | null): { width: number; height: number } | null {
+export function usePictureSize(
+  job: Job,
+  overview: Overview | null,
+): { width: number; height: number } | null {
   const size = pictureSize(job.args);
   const tiles = useIsPicture(job, overview, size !== null);
   return tiles ? size : null;
@@ -31,7 +41,8 @@ function useIsPicture(job: Job, overview: Overview | null, possible: boolean): b
     job
       .peek(first, 1)
       .then(([result]) => {
-        if (isActive && result !== undefined && !('error' in result)) setIs(tileOf(result.value) !== null);
+        if (isActive && result !== undefined && !('error' in result))
+          setIs(tileOf(result.value) !== null);
       })
       .catch(() => undefined);
     return () => {
@@ -54,7 +65,10 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
     job
       .reduced({ onProgress: (read, of) => isActive && setReduced({ kind: 'working', read, of }) })
       .then((value) => isActive && setReduced({ kind: 'there', value }))
-      .catch((error: unknown) => isActive && setReduced({ kind: 'wrong', sentence: userMessageOf(error) }));
+      .catch(
+        (error: unknown) =>
+          isActive && setReduced({ kind: 'wrong', sentence: userMessageOf(error) }),
+      );
     return () => {
       isActive = false;
     };
@@ -64,7 +78,10 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
       <h2>Reduced result</h2>
       {!agreed ? (
         <>
-          <p className="mute">The reduce step combines all results into one value. It runs the submitter’s code in this tab’s sandbox.</p>
+          <p className="mute">
+            The reduce step combines all results into one value. It runs the submitter’s code in
+            this tab’s sandbox.
+          </p>
           <div>
             <button type="button" className="btn ghost small" onClick={() => agree(true)}>
               Run the reduce step here
@@ -102,9 +119,15 @@ function ReduceProgress({ read, of, items }: { read: number; of: number; items: 
   return (
     <>
       <p className="mute sm">
-        {all ? 'The reduce step is running in this tab …' : `Fetching the results, ${count(read)} of ${count(of || items)} …`}
+        {all
+          ? 'The reduce step is running in this tab …'
+          : `Fetching the results, ${count(read)} of ${count(of || items)} …`}
       </p>
-      <SegmentedBar label="Results fetched" value={of === 0 ? 0 : read / of} shares={[{ tone: 'tide', share: of === 0 ? 0 : read / of }]} />
+      <SegmentedBar
+        label="Results fetched"
+        value={of === 0 ? 0 : read / of}
+        shares={[{ tone: 'tide', share: of === 0 ? 0 : read / of }]}
+      />
       <Skeleton lines={5} label="The result of the reduce step" />
     </>
   );
@@ -152,7 +175,9 @@ function ReducedValue({ value }: { value: unknown }) {
             key={title}
             title={title}
             bars={bars}
-            note={all > bars.length ? `the first ${bars.length} of ${count(all)}` : plural(all, 'bar')}
+            note={
+              all > bars.length ? `the first ${bars.length} of ${count(all)}` : plural(all, 'bar')
+            }
           />
         ))}
       </div>

@@ -28,7 +28,10 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const rows = useMemo(() => decidedRows(decidedRanges(spans ?? [])), [spans]);
   const { columns, version } = loaded;
   const order = useMemo(
-    () => (sorting.key === null || !columns.has(sorting.key) ? null : columns.order(sorting.key, sorting.descending)),
+    () =>
+      sorting.key === null || !columns.has(sorting.key)
+        ? null
+        : columns.order(sorting.key, sorting.descending),
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
     [columns, version, sorting],
   );
@@ -38,13 +41,27 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
         <h2>{hasEnded(job) ? 'Results' : 'Results so far'}</h2>
         <Tabs tab={tab} onTab={setTab} />
       </div>
-      <div role="tabpanel" id={`panel-${tab}`} aria-labelledby={`tab-${tab}`} className="results-panel">
+      <div
+        role="tabpanel"
+        id={`panel-${tab}`}
+        aria-labelledby={`tab-${tab}`}
+        className="results-panel"
+      >
         {overview === null ? (
           <Skeleton lines={6} label="Results are being fetched" />
         ) : tab === 'Table' ? (
           <>
-            {sorting.key === null ? null : <Loading loaded={loaded} of={rows.count} doing="sorted" />}
-            <ResultsTable job={job} rows={rows} order={order} sorting={sorting} keys={columns.keys} onSort={setSorting} />
+            {sorting.key === null ? null : (
+              <Loading loaded={loaded} of={rows.count} doing="sorted" />
+            )}
+            <ResultsTable
+              job={job}
+              rows={rows}
+              order={order}
+              sorting={sorting}
+              keys={columns.keys}
+              onSort={setSorting}
+            />
           </>
         ) : tab === 'JSON' ? (
           <ResultsJson job={job} rows={rows} />
@@ -52,9 +69,19 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
           <>
             <Loading loaded={loaded} of={rows.count} doing="drawn" />
             {tab === 'Plot' ? (
-              <ResultsPlot columns={columns} version={version} reading={!loaded.all} name={job.name} />
+              <ResultsPlot
+                columns={columns}
+                version={version}
+                reading={!loaded.all}
+                name={job.name}
+              />
             ) : (
-              <ResultsHistogram columns={columns} version={version} reading={!loaded.all} name={job.name} />
+              <ResultsHistogram
+                columns={columns}
+                version={version}
+                reading={!loaded.all}
+                name={job.name}
+              />
             )}
           </>
         )}
@@ -93,7 +120,15 @@ function Tabs({ tab, onTab }: { tab: Tab; onTab: (tab: Tab) => void }) {
   );
 }
 
-function Loading({ loaded: { columns, all, full }, of, doing }: { loaded: LoadedColumns; of: number; doing: string }) {
+function Loading({
+  loaded: { columns, all, full },
+  of,
+  doing,
+}: {
+  loaded: LoadedColumns;
+  of: number;
+  doing: string;
+}) {
   return (
     <p className="mute sm results-said" aria-live="polite">
       {full && of > columnRowsMax
@@ -108,7 +143,13 @@ function Loading({ loaded: { columns, all, full }, of, doing }: { loaded: Loaded
 const jsonItems = 50;
 
 /** One page of results, in the format of the download. */
-function ResultsJson({ job, rows }: { job: Job; rows: { readonly count: number; itemAt(row: number): number } }) {
+function ResultsJson({
+  job,
+  rows,
+}: {
+  job: Job;
+  rows: { readonly count: number; itemAt(row: number): number };
+}) {
   const [page, setPage] = useState(0);
   const [text, setText] = useState<string | null>(null);
   const pages = Math.max(1, Math.ceil(rows.count / jsonItems));
@@ -125,10 +166,16 @@ function ResultsJson({ job, rows }: { job: Job; rows: { readonly count: number; 
         found.push(...(await job.peek(from, more)));
         row += more;
       }
-      if (isActive) setText(found.map((result) => JSON.stringify(result, plainJsonReplacer).slice(0, 4_000)).join('\n'));
+      if (isActive)
+        setText(
+          found
+            .map((result) => JSON.stringify(result, plainJsonReplacer).slice(0, 4_000))
+            .join('\n'),
+        );
     };
     read().catch(() => {
-      if (isActive) setText('The results cannot be fetched right now: their holders are not responding.');
+      if (isActive)
+        setText('The results cannot be fetched right now: their holders are not responding.');
     });
     return () => {
       isActive = false;
@@ -137,17 +184,31 @@ function ResultsJson({ job, rows }: { job: Job; rows: { readonly count: number; 
   return (
     <div className="stack">
       <pre className="json" tabIndex={0} aria-label="Results as JSON">
-        {rows.count === 0 ? (hasEnded(job) ? 'There are no results.' : 'No results yet.') : (text ?? 'Fetching the results …')}
+        {rows.count === 0
+          ? hasEnded(job)
+            ? 'There are no results.'
+            : 'No results yet.'
+          : (text ?? 'Fetching the results …')}
       </pre>
       {pages > 1 ? (
         <div className="pager sm">
-          <button type="button" className="btn ghost small" disabled={first === 0} onClick={() => setPage(page - 1)}>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={first === 0}
+            onClick={() => setPage(page - 1)}
+          >
             Earlier items
           </button>
           <span className="mute nowrap">
             page {count(page + 1)} of {count(pages)}
           </span>
-          <button type="button" className="btn ghost small" disabled={page + 1 >= pages} onClick={() => setPage(page + 1)}>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={page + 1 >= pages}
+            onClick={() => setPage(page + 1)}
+          >
             Later items
           </button>
         </div>

@@ -20,7 +20,8 @@ const height = 320;
 /** From this many points on, a plot by item index is drawn as a line. */
 const pointsMax = 3_000;
 
-const nameOfKey = (key: string) => (key === '' ? 'the result' : key === tookKey ? 'time taken, ms' : key === itemKey ? 'item' : key);
+const nameOfKey = (key: string) =>
+  key === '' ? 'the result' : key === tookKey ? 'time taken, ms' : key === itemKey ? 'item' : key;
 const formatValue = (value: number) => formatSignificant(value, 4);
 
 export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
@@ -29,17 +30,32 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
   const [chosen, choose] = useState<readonly string[]>([]);
   const available = chosen.filter((key) => keys.includes(key));
   const ys =
-    available.length > 0 ? available : [[columns.firstComputed, ...keys].find((key) => key !== undefined && key !== over) ?? tookKey];
+    available.length > 0
+      ? available
+      : [
+          [columns.firstComputed, ...keys].find((key) => key !== undefined && key !== over) ??
+            tookKey,
+        ];
   const stamp = ys.join('\n');
   const drawn = useMemo(() => {
     const [x, values] = columns.points(over, ys);
     const kind = over === itemKey && x.length >= pointsMax ? 'line' : 'points';
-    const series = values.map((y, i): PlotSeries => ({ name: nameOfKey(ys[i]!), y, colour: colourOf(i), kind }));
+    const series = values.map((y, i): PlotSeries => ({
+      name: nameOfKey(ys[i]!),
+      y,
+      colour: colourOf(i),
+      kind,
+    }));
     return { x, series, isEmpty: !values.some((y) => y.some((value) => Number.isFinite(value))) };
     // oxlint-disable-next-line react/exhaustive-deps -- `version` and `stamp` signal changes of the columns and `ys`
   }, [columns, version, over, stamp]);
   const [xLabel, yLabel] = [nameOfKey(over), ys.length === 1 ? nameOfKey(ys[0]!) : ''];
-  const toggle = (key: string) => choose(ys.includes(key) ? ys.filter((each) => each !== key) : [...ys, key].slice(-lineColours.length));
+  const toggle = (key: string) =>
+    choose(
+      ys.includes(key)
+        ? ys.filter((each) => each !== key)
+        : [...ys, key].slice(-lineColours.length),
+    );
   return (
     <div className="stack">
       <div className="between plot-choice">
@@ -47,7 +63,12 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
           <legend>Draw</legend>
           {keys.map((key) => (
             <label key={key} className="sm">
-              <input type="checkbox" checked={ys.includes(key)} disabled={ys.length === 1 && ys[0] === key} onChange={() => toggle(key)} />
+              <input
+                type="checkbox"
+                checked={ys.includes(key)}
+                disabled={ys.length === 1 && ys[0] === key}
+                onChange={() => toggle(key)}
+              />
               <i className={ys.includes(key) ? `line${colourOf(ys.indexOf(key))}` : undefined} />
               {nameOfKey(key)}
             </label>
@@ -63,7 +84,10 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
             ))}
           </select>
         </label>
-        <SaveFigure name={`${name} plot`} draw={({ chartSvg }) => chartSvg({ ...drawn, xLabel, yLabel })} />
+        <SaveFigure
+          name={`${name} plot`}
+          draw={({ chartSvg }) => chartSvg({ ...drawn, xLabel, yLabel })}
+        />
       </div>
       {drawn.isEmpty ? (
         <EmptyPlot reading={reading} />
@@ -84,16 +108,28 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
 export function ResultsHistogram({ columns, version, reading, name }: PlotProps) {
   const [chosen, choose] = useState<string | null>(null);
   const keys = [...columns.keys, tookKey];
-  const key = chosen !== null && keys.includes(chosen) ? chosen : (columns.firstComputed ?? keys[0]!);
+  const key =
+    chosen !== null && keys.includes(chosen) ? chosen : (columns.firstComputed ?? keys[0]!);
   const { figures, bins, x, series } = useMemo(() => {
     const values = columns.column(key);
     const found = histogramOf(values);
-    const bars: PlotSeries = { name: 'items', y: found.map(({ count: items }) => items), colour: '--tide', kind: 'bars' };
-    return { figures: statisticsOf(values), bins: found, x: found.map(({ from, to }) => (from + to) / 2), series: [bars] };
+    const bars: PlotSeries = {
+      name: 'items',
+      y: found.map(({ count: items }) => items),
+      colour: '--tide',
+      kind: 'bars',
+    };
+    return {
+      figures: statisticsOf(values),
+      bins: found,
+      x: found.map(({ from, to }) => (from + to) / 2),
+      series: [bars],
+    };
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
   }, [columns, version, key]);
   const labels = { xLabel: nameOfKey(key), yLabel: 'items', zero: true };
-  const formatStatistic = (value: number) => (key === tookKey ? duration(value) : formatValue(value));
+  const formatStatistic = (value: number) =>
+    key === tookKey ? duration(value) : formatValue(value);
   return (
     <div className="stack">
       <div className="between plot-choice">
@@ -109,11 +145,14 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
         </label>
         {figures === null ? null : (
           <span className="sm mute">
-            min {formatStatistic(figures.min)} · median {formatStatistic(figures.median)} · mean {formatStatistic(figures.mean)} · max{' '}
-            {formatStatistic(figures.max)}
+            min {formatStatistic(figures.min)} · median {formatStatistic(figures.median)} · mean{' '}
+            {formatStatistic(figures.mean)} · max {formatStatistic(figures.max)}
           </span>
         )}
-        <SaveFigure name={`${name} histogram`} draw={({ chartSvg }) => chartSvg({ x, series, ...labels })} />
+        <SaveFigure
+          name={`${name} histogram`}
+          draw={({ chartSvg }) => chartSvg({ x, series, ...labels })}
+        />
       </div>
       {figures === null ? (
         <EmptyPlot reading={reading} />
@@ -131,5 +170,7 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
 }
 
 const EmptyPlot = ({ reading }: { reading: boolean }) => (
-  <p className="mute sm plot-empty">{reading ? 'Loading the results …' : 'No numeric results yet.'}</p>
+  <p className="mute sm plot-empty">
+    {reading ? 'Loading the results …' : 'No numeric results yet.'}
+  </p>
 );

@@ -1,4 +1,12 @@
-import { Fragment, useEffect, useMemo, useReducer, useRef, useState, type CSSProperties } from 'react';
+import {
+  Fragment,
+  useEffect,
+  useMemo,
+  useReducer,
+  useRef,
+  useState,
+  type CSSProperties,
+} from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { cellsOf } from '../../../kernel/lib/encoding/table-row.ts';
 import type { Job } from '../../../sdk/types.ts';
@@ -37,7 +45,10 @@ const checkLabels = {
   disputed: 'Every donor got a different result.',
 } as const;
 
-/** A virtualised table of all decided items: only visible rows are fetched. `order` is set when sorting by a column. */
+/**
+ * A virtualised table of all decided items: only visible rows are fetched. `order` is set when
+ * sorting by a column.
+ */
 export function ResultsTable({
   job,
   rows,
@@ -87,7 +98,8 @@ export function ResultsTable({
     cache.setVisible(indices);
     // oxlint-disable-next-line react/exhaustive-deps -- the list is new on every render; `indicesKey` signals a change
   }, [cache, indicesKey]);
-  if (total === 0 && job.progress.committed + job.progress.failed > 0) return <Skeleton lines={6} label="Results are being fetched" />;
+  if (total === 0 && job.progress.committed + job.progress.failed > 0)
+    return <Skeleton lines={6} label="Results are being fetched" />;
   if (total === 0)
     return (
       <EmptyState title={hasEnded(job) ? 'There are no results.' : 'No results yet.'}>
@@ -103,15 +115,24 @@ export function ResultsTable({
   const head = (label: string, key: string | null, className = '') => {
     const by = sorting.key === key;
     return (
-      <span role="columnheader" className={className} aria-sort={by ? (sorting.descending ? 'descending' : 'ascending') : 'none'}>
-        <button type="button" className="sort" onClick={() => onSort({ key, descending: by ? !sorting.descending : key !== null })}>
+      <span
+        role="columnheader"
+        className={className}
+        aria-sort={by ? (sorting.descending ? 'descending' : 'ascending') : 'none'}
+      >
+        <button
+          type="button"
+          className="sort"
+          onClick={() => onSort({ key, descending: by ? !sorting.descending : key !== null })}
+        >
           {label}
           <span aria-hidden="true">{by ? (sorting.descending ? ' ↓' : ' ↑') : ''}</span>
         </button>
       </span>
     );
   };
-  const valueKey = sorting.key !== null && sorting.key !== tookKey ? sorting.key : (keys[0] ?? null);
+  const valueKey =
+    sorting.key !== null && sorting.key !== tookKey ? sorting.key : (keys[0] ?? null);
   const shape = phone ? plainShape : cache.shape;
   const given = shape.given === 'none' ? [] : shape.given === 'whole' ? ['Input'] : shape.given;
   return (
@@ -198,19 +219,35 @@ export function ResultsTable({
       </div>
       {total > rowsPerPage ? (
         <div className="pager sm">
-          <button type="button" className="btn ghost small" disabled={from === 0} onClick={() => setPage(page - 1)}>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={from === 0}
+            onClick={() => setPage(page - 1)}
+          >
             Previous rows
           </button>
           <span className="mute nowrap">
             {count(from + 1)} to {count(from + shown)} of {count(total)}
           </span>
-          <button type="button" className="btn ghost small" disabled={from + shown >= total} onClick={() => setPage(page + 1)}>
+          <button
+            type="button"
+            className="btn ghost small"
+            disabled={from + shown >= total}
+            onClick={() => setPage(page + 1)}
+          >
             Next rows
           </button>
         </div>
       ) : null}
-      <LogsNote result={indices.map((item) => cache.get(item)?.result).find((result) => result?.logs !== undefined)} />
-      {open === null ? null : <Detail index={open} row={cache.get(open)} own={own} onClose={() => setOpen(null)} />}
+      <LogsNote
+        result={indices
+          .map((item) => cache.get(item)?.result)
+          .find((result) => result?.logs !== undefined)}
+      />
+      {open === null ? null : (
+        <Detail index={open} row={cache.get(open)} own={own} onClose={() => setOpen(null)} />
+      )}
     </div>
   );
 }
@@ -241,19 +278,36 @@ const cellText = (value: unknown) =>
       ? ''
       : formatInline(value, 120);
 
-function Cells({ row: { result, input }, own, shape }: { row: ResultRow; own: string | undefined; shape: TableShape }) {
+function Cells({
+  row: { result, input },
+  own,
+  shape,
+}: {
+  row: ResultRow;
+  own: string | undefined;
+  shape: TableShape;
+}) {
   const failed = 'error' in result;
   const given = failed ? (result.error.input ?? input) : input;
-  const inputs = shape.given === 'none' ? [] : shape.given === 'whole' ? [given] : valuesOf(given, shape.given);
+  const inputs =
+    shape.given === 'none' ? [] : shape.given === 'whole' ? [given] : valuesOf(given, shape.given);
   const numbers = new Map(
-    cellsOf(input)?.flatMap(({ column, value, text }) => (typeof value === 'number' ? [[column, text] as const] : [])),
+    cellsOf(input)?.flatMap(({ column, value, text }) =>
+      typeof value === 'number' ? [[column, text] as const] : [],
+    ),
   );
-  const written = typeof shape.given === 'string' ? [] : shape.given.map((column) => numbers.get(column));
+  const written =
+    typeof shape.given === 'string' ? [] : shape.given.map((column) => numbers.get(column));
   const values = failed || shape.result === null ? null : valuesOf(result.value, shape.result);
   return (
     <>
       {inputs.map((each, i) => (
-        <span key={i} role="cell" className="value mute" title={written[i] ?? formatInline(each, 1_000)}>
+        <span
+          key={i}
+          role="cell"
+          className="value mute"
+          title={written[i] ?? formatInline(each, 1_000)}
+        >
           {written[i] ?? cellText(each)}
         </span>
       ))}
@@ -261,10 +315,19 @@ function Cells({ row: { result, input }, own, shape }: { row: ResultRow; own: st
         <span
           role="cell"
           className={failed ? 'value wrong' : 'value'}
-          {...(shape.result !== null && { style: { gridColumn: `span ${shape.result.length}` }, 'aria-colspan': shape.result.length })}
-          title={failed ? result.error.message.slice(0, 1_000) : formatInline(resultSummaryOf(result.value), 1_000)}
+          {...(shape.result !== null && {
+            style: { gridColumn: `span ${shape.result.length}` },
+            'aria-colspan': shape.result.length,
+          })}
+          title={
+            failed
+              ? result.error.message.slice(0, 1_000)
+              : formatInline(resultSummaryOf(result.value), 1_000)
+          }
         >
-          {failed ? `failed: ${formatInline(result.error.message, 120)}` : formatInline(resultSummaryOf(result.value), 120)}
+          {failed
+            ? `failed: ${formatInline(result.error.message, 120)}`
+            : formatInline(resultSummaryOf(result.value), 120)}
         </span>
       ) : (
         values.map((each, i) => (
@@ -290,7 +353,17 @@ const valuesOf = (record: unknown, keys: readonly string[]): unknown[] =>
   keys.map((key) => (isRow(record) && Object.hasOwn(record, key) ? record[key] : undefined));
 
 /** The input, result and logs of one item. */
-function Detail({ index, row, own, onClose }: { index: number; row: ResultRow | undefined; own: string | undefined; onClose: () => void }) {
+function Detail({
+  index,
+  row,
+  own,
+  onClose,
+}: {
+  index: number;
+  row: ResultRow | undefined;
+  own: string | undefined;
+  onClose: () => void;
+}) {
   return (
     <section className="row-detail stack" aria-label={`Item ${index}`}>
       <div className="between">
@@ -314,17 +387,27 @@ function Detail({ index, row, own, onClose }: { index: number; row: ResultRow | 
           <div className="row-both">
             <div>
               <h4 className="h2">Input</h4>
-              <pre tabIndex={0}>{formatMultiline('error' in row.result ? (row.result.error.input ?? row.input) : row.input)}</pre>
+              <pre tabIndex={0}>
+                {formatMultiline(
+                  'error' in row.result ? (row.result.error.input ?? row.input) : row.input,
+                )}
+              </pre>
             </div>
             <div>
               <h4 className="h2">{'error' in row.result ? 'Error' : 'Result'}</h4>
               <pre tabIndex={0}>
-                {'error' in row.result ? errorText(row.result.error).slice(0, 8_000) : formatMultiline(resultSummaryOf(row.result.value))}
+                {'error' in row.result
+                  ? errorText(row.result.error).slice(0, 8_000)
+                  : formatMultiline(resultSummaryOf(row.result.value))}
               </pre>
             </div>
           </div>
-          {'error' in row.result ? null : <ResultFileList files={resultFilesOf(row.result.value)} />}
-          {'error' in row.result ? null : <ImageValue value={row.result.value} name={`The picture of item ${index}`} />}
+          {'error' in row.result ? null : (
+            <ResultFileList files={resultFilesOf(row.result.value)} />
+          )}
+          {'error' in row.result ? null : (
+            <ImageValue value={row.result.value} name={`The picture of item ${index}`} />
+          )}
           {row.result.logs === undefined ? null : (
             <div>
               <h4 className="h2">Output</h4>

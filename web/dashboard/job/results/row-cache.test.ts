@@ -15,7 +15,8 @@ describe('the row cache', () => {
         asked.push([from, max]);
         return Promise.resolve(Array.from({ length: max }, (_, i) => result(from + i)));
       },
-      inputs: (from, max) => Promise.resolve(Array.from({ length: max }, (_, i) => `in ${from + i}`)),
+      inputs: (from, max) =>
+        Promise.resolve(Array.from({ length: max }, (_, i) => `in ${from + i}`)),
     });
     cache.setVisible([4, 5, 6, 20]);
     await vi.advanceTimersByTimeAsync(10);

@@ -1,4 +1,5 @@
-// A bounded cache of results and inputs for the results table. Rows are fetched when they become visible.
+// A bounded cache of results and inputs for the results table. Rows are fetched when they become
+// visible.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Job, Result } from '../../../sdk/types.ts';
 import { plainShape, tableShape, type TableShape } from './table-shape.ts';
@@ -9,7 +10,10 @@ export interface ResultRow {
 }
 
 const fetchMax = 64;
-/** Unavailable rows are retried after this delay: a holder may return even though the job no longer changes. */
+/**
+ * Unavailable rows are retried after this delay: a holder may return even though the job no longer
+ * changes.
+ */
 const retryMs = 3_000;
 
 export class RowCache {
@@ -52,7 +56,9 @@ export class RowCache {
   #next(): readonly [first: number, end: number] | undefined {
     const now = performance.now();
     const missing = this.#visible.filter(
-      (index) => !this.#rows.has(index) && now - (this.#requestedAt.get(index) ?? Number.NEGATIVE_INFINITY) > retryMs,
+      (index) =>
+        !this.#rows.has(index) &&
+        now - (this.#requestedAt.get(index) ?? Number.NEGATIVE_INFINITY) > retryMs,
     );
     if (missing.length === 0) return undefined;
     const first = Math.min(...missing);
@@ -70,19 +76,24 @@ export class RowCache {
     try {
       for (let next = this.#next(); next !== undefined; next = this.#next()) {
         const [first, end] = next;
-        for (let index = first; index < end; index++) this.#requestedAt.set(index, performance.now());
+        for (let index = first; index < end; index++)
+          this.#requestedAt.set(index, performance.now());
         const [results, inputs] = await Promise.all([
           this.job.peek(first, end - first).catch((): Result[] => []),
           this.job.inputs(first, end - first).catch((): unknown[] => []),
         ]);
-        for (const result of results) this.#put(result.index, { result, input: inputs[result.index - first] });
-        this.#shape ??= tableShape(results.map(({ index }) => [index, this.#rows.get(index)!] as const));
+        for (const result of results)
+          this.#put(result.index, { result, input: inputs[result.index - first] });
+        this.#shape ??= tableShape(
+          results.map(({ index }) => [index, this.#rows.get(index)!] as const),
+        );
         if (results.length > 0) this.#changed();
       }
     } finally {
       this.#busy = false;
     }
-    if (this.#visible.some((index) => !this.#rows.has(index))) this.#timer = setTimeout(() => void this.#fetch(), retryMs);
+    if (this.#visible.some((index) => !this.#rows.has(index)))
+      this.#timer = setTimeout(() => void this.#fetch(), retryMs);
   }
 
   #put(index: number, row: ResultRow): void {

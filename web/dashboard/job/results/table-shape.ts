@@ -6,7 +6,10 @@ import type { ResultRow } from './row-cache.ts';
 const columnsMax = 8;
 
 export interface TableShape {
-  /** The input's columns: one ('whole'), one per field of a table row, or 'none' if the input only repeats the item index. */
+  /**
+   * The input's columns: one ('whole'), one per field of a table row, or 'none' if the input only
+   * repeats the item index.
+   */
   readonly given: 'none' | 'whole' | readonly string[];
   /** null if a result is shown in a single column. */
   readonly result: readonly string[] | null;
@@ -17,16 +20,27 @@ export interface TableShape {
 export const plainShape: TableShape = { given: 'whole', result: null, numbers: [] };
 
 /** undefined until there is a successful result. */
-export function tableShape(rows: readonly (readonly [index: number, row: ResultRow])[]): TableShape | undefined {
+export function tableShape(
+  rows: readonly (readonly [index: number, row: ResultRow])[],
+): TableShape | undefined {
   const values = rows.flatMap(([, { result }]) => ('error' in result ? [] : [result.value]));
   if (values.length === 0) return undefined;
   const result = keysOf(values);
-  const numbers = result?.filter((key) => values.some((value) => isRow(value) && typeof value[key] === 'number')) ?? [];
+  const numbers =
+    result?.filter((key) =>
+      values.some((value) => isRow(value) && typeof value[key] === 'number'),
+    ) ?? [];
   const inputs = rows.map(([, { input }]) => input);
-  if (rows.every(([index, { input }]) => input === index)) return { given: 'none', result, numbers };
+  if (rows.every(([index, { input }]) => input === index))
+    return { given: 'none', result, numbers };
   const inputColumns = keysOf(inputs)?.filter((key) => result?.includes(key) !== true);
-  const fits = inputColumns !== undefined && inputColumns.length + (result?.length ?? 1) <= columnsMax;
-  return { given: fits ? (inputColumns.length === 0 ? 'none' : inputColumns) : 'whole', result, numbers };
+  const fits =
+    inputColumns !== undefined && inputColumns.length + (result?.length ?? 1) <= columnsMax;
+  return {
+    given: fits ? (inputColumns.length === 0 ? 'none' : inputColumns) : 'whole',
+    result,
+    numbers,
+  };
 }
 
 function keysOf(values: readonly unknown[]): readonly string[] | null {

@@ -12,9 +12,24 @@ const tilesPerRead = 16;
 const retryMs = 3_000;
 
 /** Paints tiles into one picture as they are decided. Each tile is fetched once. */
-export function TiledPicture({ job, overview, width, height }: { job: Job; overview: Overview; width: number; height: number }) {
+export function TiledPicture({
+  job,
+  overview,
+  width,
+  height,
+}: {
+  job: Job;
+  overview: Overview;
+  width: number;
+  height: number;
+}) {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const painted = useRef<{ ranges: (readonly [number, number])[]; busy: boolean; mounted: boolean; latest: Overview }>({
+  const painted = useRef<{
+    ranges: (readonly [number, number])[];
+    busy: boolean;
+    mounted: boolean;
+    latest: Overview;
+  }>({
     ranges: [],
     busy: false,
     mounted: true,
@@ -42,7 +57,12 @@ export function TiledPicture({ job, overview, width, height }: { job: Job; overv
         for (const result of results) {
           const tile = 'error' in result ? null : tileOf(result.value);
           // Copied, because ImageData needs a Uint8ClampedArray and a tile may be another view.
-          if (tile !== null) context.putImageData(new ImageData(new Uint8ClampedArray(tile.rgba), tile.width, tile.height), tile.x, tile.y);
+          if (tile !== null)
+            context.putImageData(
+              new ImageData(new Uint8ClampedArray(tile.rgba), tile.width, tile.height),
+              tile.x,
+              tile.y,
+            );
         }
         // An incomplete range stays unseen, so it is retried.
         if (results.length === stop - at) state.ranges = mergeRanges([...state.ranges, [at, stop]]);
@@ -55,7 +75,8 @@ export function TiledPicture({ job, overview, width, height }: { job: Job; overv
         // Newer overviews can arrive during a fetch; continue until the latest is painted.
         for (let done: Overview | null = null; done !== state.latest && state.mounted;) {
           const current: Overview = state.latest;
-          for (const [first, end] of unseenRanges(decidedRanges(current.spans), state.ranges)) await paintRange(first, end);
+          for (const [first, end] of unseenRanges(decidedRanges(current.spans), state.ranges))
+            await paintRange(first, end);
           done = current;
         }
       } catch {
@@ -79,7 +100,11 @@ export function TiledPicture({ job, overview, width, height }: { job: Job; overv
           type="button"
           className="btn ghost small"
           disabled={tiles === 0}
-          onClick={() => canvas.current?.toBlob((blob) => blob !== null && save(blob, fileNameOf(job.name, 'png')))}
+          onClick={() =>
+            canvas.current?.toBlob(
+              (blob) => blob !== null && save(blob, fileNameOf(job.name, 'png')),
+            )
+          }
         >
           Download picture
         </button>

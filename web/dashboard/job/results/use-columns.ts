@@ -52,11 +52,18 @@ export class ColumnLoader {
 
   state(): LoadedColumns {
     const full = this.#columns.size >= columnRowsMax;
-    return { columns: this.#columns, version: this.#version, full, all: full || this.#missing() === undefined };
+    return {
+      columns: this.#columns,
+      version: this.#version,
+      full,
+      all: full || this.#missing() === undefined,
+    };
   }
 
   #missing(): Range | undefined {
-    return this.#columns.size >= columnRowsMax ? undefined : unseenRanges(mergeRanges(decidedRanges(this.#spans)), this.#seen)[0];
+    return this.#columns.size >= columnRowsMax
+      ? undefined
+      : unseenRanges(mergeRanges(decidedRanges(this.#spans)), this.#seen)[0];
   }
 
   async #load(): Promise<void> {
@@ -65,7 +72,11 @@ export class ColumnLoader {
     clearTimeout(this.#timer);
     let drawnAt = 0;
     try {
-      for (let next = this.#missing(); next !== undefined && this.#enabled; next = this.#missing()) {
+      for (
+        let next = this.#missing();
+        next !== undefined && this.#enabled;
+        next = this.#missing()
+      ) {
         const [first, end] = [next[0], Math.min(next[1], next[0] + perRead)];
         const [results, inputs] = await Promise.all([
           this.job.peek(first, end - first),
@@ -77,7 +88,10 @@ export class ColumnLoader {
           results,
           results.map(({ index }) => inputs[index - first]),
         );
-        this.#seen = mergeRanges([...this.#seen, ...results.map(({ index }): Range => [index, index + 1])]);
+        this.#seen = mergeRanges([
+          ...this.#seen,
+          ...results.map(({ index }): Range => [index, index + 1]),
+        ]);
         this.#version++;
         if (performance.now() - drawnAt > drawEveryMs) {
           drawnAt = performance.now();
@@ -96,13 +110,28 @@ export class ColumnLoader {
   }
 }
 
-/** Loads the decided results into columns while `enabled`. `overTable` includes the input's columns. */
-export function useColumns(job: Job, spans: readonly Span[] | null, enabled: boolean, overTable: boolean): LoadedColumns {
-  const [loaded, setLoaded] = useState<LoadedColumns>(() => ({ columns: new NumericColumns(), version: 0, all: false, full: false }));
+/**
+ * Loads the decided results into columns while `enabled`. `overTable` includes the input's columns.
+ */
+export function useColumns(
+  job: Job,
+  spans: readonly Span[] | null,
+  enabled: boolean,
+  overTable: boolean,
+): LoadedColumns {
+  const [loaded, setLoaded] = useState<LoadedColumns>(() => ({
+    columns: new NumericColumns(),
+    version: 0,
+    all: false,
+    full: false,
+  }));
   const [loader] = useState(
     () =>
       new ColumnLoader(
-        { peek: (from, max) => job.peek(from, max), ...(overTable && { inputs: (from, max) => job.inputs(from, max) }) },
+        {
+          peek: (from, max) => job.peek(from, max),
+          ...(overTable && { inputs: (from, max) => job.inputs(from, max) }),
+        },
         setLoaded,
       ),
   );

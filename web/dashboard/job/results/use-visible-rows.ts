@@ -5,7 +5,10 @@ import { useCallback, useState, type RefCallback } from 'react';
 const overscan = 8;
 
 /** Returns the row indices, and a ref for the scrolling element. */
-export function useVisibleRows(count: number, rowPx: number): [rows: number[], scroller: RefCallback<HTMLElement>] {
+export function useVisibleRows(
+  count: number,
+  rowPx: number,
+): [rows: number[], scroller: RefCallback<HTMLElement>] {
   const [{ top, height }, setViewport] = useState({ top: 0, height: 0 });
   const scroller = useCallback((element: HTMLElement) => {
     const measure = () => setViewport({ top: element.scrollTop, height: element.clientHeight });

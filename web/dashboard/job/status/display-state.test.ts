@@ -6,8 +6,14 @@ const done = { ...job, state: 'done', committed: 10 } as const;
 
 it('a job is shown as queued without workers, and as running with them', () => {
   expect(displayStateOf(job, false)).toEqual({ state: 'queued', tone: 'mute', beside: '' });
-  expect(displayStateOf({ ...job, state: 'queued', committed: 0 }, true)).toMatchObject({ state: 'running', tone: 'tide' });
-  expect([displayStateOf(job, null).state, displayStateOf({ ...job, state: 'queued' }, null).state]).toEqual(['running', 'queued']);
+  expect(displayStateOf({ ...job, state: 'queued', committed: 0 }, true)).toMatchObject({
+    state: 'running',
+    tone: 'tide',
+  });
+  expect([
+    displayStateOf(job, null).state,
+    displayStateOf({ ...job, state: 'queued' }, null).state,
+  ]).toEqual(['running', 'queued']);
   // An open job with no items left waits for input, not for a donor.
   expect(displayStateOf({ ...job, committed: 10 }, false).state).toBe('running');
   expect(displayStateOf({ ...job, state: 'paused' }, false).state).toBe('paused');
@@ -25,7 +31,9 @@ it('a finished job is shown as successful only if no item failed', () => {
     tone: 'coral',
     beside: 'all 10 items failed',
   });
-  expect(displayStateOf({ ...done, items: 1, committed: 0, failed: 1 }, null).beside).toBe('its only item failed');
+  expect(displayStateOf({ ...done, items: 1, committed: 0, failed: 1 }, null).beside).toBe(
+    'its only item failed',
+  );
 });
 
 it('offers prove that a job has no workers only if no reachable peer is working at all', () => {
@@ -35,14 +43,15 @@ it('offers prove that a job has no workers only if no reachable peer is working 
     { offer: null },
   ] as never[];
   const alone = { neighbours: [] };
-  const of = (members: never[] | undefined, ratePerSecond = 0) => hasWorkersOf({ ratePerSecond }, members, alone);
-  expect([of([quiet!, quiet!]), of([quiet!, busy!]), of([quiet!, silent!]), of(undefined), of([quiet!], 2)]).toEqual([
-    false,
-    null,
-    null,
-    null,
-    true,
-  ]);
+  const of = (members: never[] | undefined, ratePerSecond = 0) =>
+    hasWorkersOf({ ratePerSecond }, members, alone);
+  expect([
+    of([quiet!, quiet!]),
+    of([quiet!, busy!]),
+    of([quiet!, silent!]),
+    of(undefined),
+    of([quiet!], 2),
+  ]).toEqual([false, null, null, null, true]);
   expect(hasWorkersOf({ ratePerSecond: 0 }, [quiet!], { neighbours: [{}] as never })).toBeNull();
   expect(hasWorkersOf({ ratePerSecond: 0 }, [quiet!], undefined)).toBeNull();
 });

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import { identityId, makePeerId } from '../../../kernel/lib/ids.ts';
 import type { MemberStanding, Standing } from '../../../sdk/types.ts';
-import { memberActivityOf, formatItemHistory, hasNoWorkers, formatQueueStatus } from './group-status-format.ts';
+import {
+  memberActivityOf,
+  formatItemHistory,
+  hasNoWorkers,
+  formatQueueStatus,
+} from './group-status-format.ts';
 
 const identity = identityId('1'.repeat(64));
 const member: MemberStanding = {
@@ -15,7 +20,14 @@ const member: MemberStanding = {
   runs: [],
   why: 'It works on other jobs.',
 };
-const standing: Standing = { members: [member], constraints: [], sentence: '', waiting: 3, claimed: 0, lentItems: 0 };
+const standing: Standing = {
+  members: [member],
+  constraints: [],
+  sentence: '',
+  waiting: 3,
+  claimed: 0,
+  lentItems: 0,
+};
 const runs = [
   { range: [0, 20] as const, items: 20, finished: 4 },
   { range: [20, 40] as const, items: 20, finished: 10 },
@@ -28,15 +40,35 @@ it('describes a member that is running parts, holding parts, idle or silent', ()
     more: '14 of 40 items done, 1 more part claimed ahead',
   });
   expect(memberActivityOf({ ...member, claimed: 1 }).word).toBe('has 1 part');
-  expect(memberActivityOf(member)).toEqual({ tone: 'mute', word: 'nothing', more: 'It works on other jobs.' });
-  expect(memberActivityOf({ ...member, answered: false, why: 'It has not answered.' })).toMatchObject({ tone: 'coral', word: 'silent' });
+  expect(memberActivityOf(member)).toEqual({
+    tone: 'mute',
+    word: 'nothing',
+    more: 'It works on other jobs.',
+  });
+  expect(
+    memberActivityOf({ ...member, answered: false, why: 'It has not answered.' }),
+  ).toMatchObject({ tone: 'coral', word: 'silent' });
 });
 
 it('summarises the queue', () => {
-  expect(formatQueueStatus(standing)).toBe("No member is working on the job. 3 parts wait in this group's queue, 0 are claimed.");
-  expect(formatQueueStatus({ ...standing, claimed: 2 })).toMatch(/^The members that hold parts are not responding\./);
-  expect(formatQueueStatus({ ...standing, lentItems: 7 })).toMatch(/^No member of this group is working on the job\./);
-  expect(formatQueueStatus({ ...standing, members: [{ ...member, claimed: 2 }, member], waiting: 1, claimed: 1, lentItems: 200 })).toBe(
+  expect(formatQueueStatus(standing)).toBe(
+    "No member is working on the job. 3 parts wait in this group's queue, 0 are claimed.",
+  );
+  expect(formatQueueStatus({ ...standing, claimed: 2 })).toMatch(
+    /^The members that hold parts are not responding\./,
+  );
+  expect(formatQueueStatus({ ...standing, lentItems: 7 })).toMatch(
+    /^No member of this group is working on the job\./,
+  );
+  expect(
+    formatQueueStatus({
+      ...standing,
+      members: [{ ...member, claimed: 2 }, member],
+      waiting: 1,
+      claimed: 1,
+      lentItems: 200,
+    }),
+  ).toBe(
     "1 of 2 members is working on the job. 1 part waits in this group's queue, 1 is claimed. 200 items are leased to other groups.",
   );
 });
@@ -50,8 +82,12 @@ it('a job has no workers only if nothing is claimed or leased', () => {
 });
 
 it('lists the donors of a long item', () => {
-  const with_ = (name: string, minutes: number) => ({ identity: member.identity, name, ms: minutes * 60_000 });
-  expect(formatItemHistory({ item: 3, stretches: [with_('quiet-otter', 12), with_('brief-crow', 40)] })).toBe(
-    'Item 3 so far: 12 min with quiet-otter, 40 min with brief-crow.',
-  );
+  const with_ = (name: string, minutes: number) => ({
+    identity: member.identity,
+    name,
+    ms: minutes * 60_000,
+  });
+  expect(
+    formatItemHistory({ item: 3, stretches: [with_('quiet-otter', 12), with_('brief-crow', 40)] }),
+  ).toBe('Item 3 so far: 12 min with quiet-otter, 40 min with brief-crow.');
 });

@@ -17,18 +17,30 @@ export function memberActivityOf({ answered, runs, claimed, why }: MemberStandin
   if (runs.length > 0) {
     const items = runs.reduce((sum, run) => sum + run.items, 0);
     const finished = runs.reduce((sum, run) => sum + run.finished, 0);
-    const ahead = claimed > runs.length ? `, ${plural(claimed - runs.length, 'more part')} claimed ahead` : '';
+    const ahead =
+      claimed > runs.length ? `, ${plural(claimed - runs.length, 'more part')} claimed ahead` : '';
     return {
       tone: 'tide',
       word: `runs ${plural(runs.length, 'part')}`,
       more: `${count(finished)} of ${plural(items, 'item')} done${ahead}`,
     };
   }
-  if (claimed > 0) return { tone: 'tide', word: `has ${plural(claimed, 'part')}`, more: 'Starting, or committing results.' };
+  if (claimed > 0)
+    return {
+      tone: 'tide',
+      word: `has ${plural(claimed, 'part')}`,
+      more: 'Starting, or committing results.',
+    };
   return { tone: 'mute', word: 'nothing', more: why };
 }
 
-export function formatQueueStatus({ members, waiting, claimed, lentItems, homeGroup }: Standing): string {
+export function formatQueueStatus({
+  members,
+  waiting,
+  claimed,
+  lentItems,
+  homeGroup,
+}: Standing): string {
   const working = members.filter((member) => member.claimed > 0).length;
   const who =
     working === 0
@@ -39,7 +51,8 @@ export function formatQueueStatus({ members, waiting, claimed, lentItems, homeGr
           : 'No member is working on the job.'
       : `${working} of ${plural(members.length, 'member')} ${working === 1 ? 'is' : 'are'} working on the job.`;
   const parts = `${plural(waiting, 'part waits', 'parts wait')} in this group's queue, ${claimed === 1 ? '1 is' : `${count(claimed)} are`} claimed.`;
-  const leased = lentItems === 0 ? '' : ` ${plural(lentItems, 'item is', 'items are')} leased to other groups.`;
+  const leased =
+    lentItems === 0 ? '' : ` ${plural(lentItems, 'item is', 'items are')} leased to other groups.`;
   const home = homeGroup === undefined ? '' : ` Group ${homeGroup} coordinates the job.`;
   return `${who} ${parts}${leased}${home}`;
 }
@@ -57,6 +70,12 @@ export function formatCurrentRun({ now }: Journey): string {
   return `${where}. If that machine went offline, up to ${unsaved} of work would be lost.`;
 }
 
-/** True if nothing is claimed here or leased to another group. Only the job's home group can know this. */
+/**
+ * True if nothing is claimed here or leased to another group. Only the job's home group can know
+ * this.
+ */
 export const hasNoWorkers = ({ members, claimed, lentItems, homeGroup }: Standing): boolean =>
-  homeGroup === undefined && claimed === 0 && lentItems === 0 && members.every((member) => member.claimed === 0);
+  homeGroup === undefined &&
+  claimed === 0 &&
+  lentItems === 0 &&
+  members.every((member) => member.claimed === 0);

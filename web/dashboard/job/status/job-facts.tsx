@@ -6,14 +6,25 @@ import { duration, plural } from '../../formatting/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';
 
 /** Submission time, duration and size, which distinguish jobs of the same name. */
-export function JobFacts({ job, summary, mine }: { job: Job; summary: JobSummary | undefined; mine: boolean }) {
+export function JobFacts({
+  job,
+  summary,
+  mine,
+}: {
+  job: Job;
+  summary: JobSummary | undefined;
+  mine: boolean;
+}) {
   const now = useWallClock();
   const endedAt = summary?.endedAt ?? null;
-  const seed = summary !== undefined && 'seed' in summary.manifest ? summary.manifest.seed : undefined;
+  const seed =
+    summary !== undefined && 'seed' in summary.manifest ? summary.manifest.seed : undefined;
   return (
     <p className="mute sm job-facts">
       <span>{formatDateTime(job.createdAt, Math.max(now, job.createdAt))}</span>
-      {endedAt === null || endedAt < job.createdAt ? null : <span>took {duration(endedAt - job.createdAt)}</span>}
+      {endedAt === null || endedAt < job.createdAt ? null : (
+        <span>took {duration(endedAt - job.createdAt)}</span>
+      )}
       {job.progress.items === 0 ? null : <span>{plural(job.progress.items, 'item')}</span>}
       {seed === undefined ? null : (
         <span>

@@ -3,7 +3,15 @@ import { PeerName, Pill, Skeleton, type Tone } from '../../components/widgets.ts
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 
 /** What each member of the group reports doing for the job, or why it is idle. */
-export function MembersCard({ standing, own, paused }: { standing: Standing | null; own: string | undefined; paused: boolean }) {
+export function MembersCard({
+  standing,
+  own,
+  paused,
+}: {
+  standing: Standing | null;
+  own: string | undefined;
+  paused: boolean;
+}) {
   return (
     <section className="card stack" aria-label="Member activity">
       <h2>Member activity</h2>
@@ -14,7 +22,9 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
           <p className="sm">
             {paused ? 'The job is paused: no new parts start. ' : null}
             {formatQueueStatus(standing)}
-            {paused || standing.sentence === '' ? null : <span className="mute"> {standing.sentence}</span>}
+            {paused || standing.sentence === '' ? null : (
+              <span className="mute"> {standing.sentence}</span>
+            )}
           </p>
           <div className="scroll">
             <table className="compact">
@@ -22,7 +32,11 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
                 <tr>
                   <th scope="col">Member</th>
                   <th scope="col">Activity</th>
-                  <th scope="col" className="wide" title="Whether the steward has allocated this member to the job">
+                  <th
+                    scope="col"
+                    className="wide"
+                    title="Whether the steward has allocated this member to the job"
+                  >
                     Allocated
                   </th>
                 </tr>
@@ -40,7 +54,10 @@ export function MembersCard({ standing, own, paused }: { standing: Standing | nu
   );
 }
 
-const allocations: Readonly<Record<string, readonly [tone: Tone, word: string]>> = { true: ['tide', 'yes'], false: ['mute', 'no'] };
+const allocations: Readonly<Record<string, readonly [tone: Tone, word: string]>> = {
+  true: ['tide', 'yes'],
+  false: ['mute', 'no'],
+};
 
 function MemberRow({ member, own }: { member: MemberStanding; own: string | undefined }) {
   const { tone, word, more } = memberActivityOf(member);
@@ -54,7 +71,11 @@ function MemberRow({ member, own }: { member: MemberStanding; own: string | unde
         <Pill tone={tone}>{word}</Pill> <span className="sm mute">{more}</span>
       </td>
       <td className="wide">
-        {allocated === undefined ? <span className="mute">–</span> : <Pill tone={allocated[0]}>{allocated[1]}</Pill>}
+        {allocated === undefined ? (
+          <span className="mute">–</span>
+        ) : (
+          <Pill tone={allocated[0]}>{allocated[1]}</Pill>
+        )}
       </td>
     </tr>
   );

@@ -12,19 +12,40 @@ import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
 const withFullStop = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`);
 
 const comesBefore = (other: JobSummary, job: Job) =>
-  other.state === 'running' && other.manifest.submitter === job.submitter && other.manifest.createdAt < job.createdAt;
+  other.state === 'running' &&
+  other.manifest.submitter === job.submitter &&
+  other.manifest.createdAt < job.createdAt;
 
-/** A notice on what the job is waiting for, or why it failed. `waitsFor`: why the members are not working on it, if none is. */
-export function StatusNotice({ job, mine, waitsFor }: { job: Job; mine: boolean; waitsFor: string }) {
-  const behind = useSnapshot((snapshot) => job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false));
+/**
+ * A notice on what the job is waiting for, or why it failed. `waitsFor`: why the members are not
+ * working on it, if none is.
+ */
+export function StatusNotice({
+  job,
+  mine,
+  waitsFor,
+}: {
+  job: Job;
+  mine: boolean;
+  waitsFor: string;
+}) {
+  const behind = useSnapshot(
+    (snapshot) =>
+      job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false),
+  );
   const { lull, durable } = useDeps();
   const { run, busy, problem } = useCommand();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
   const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
   // This group's donors say nothing about a job that other groups compute.
-  const runsElsewhere = summary?.away === true || (summary?.sharding !== undefined && waitsFor === '');
-  const donors = useSnapshot((snapshot) => (runsElsewhere ? null : donorsAmong(joinedMembers(snapshot))));
-  const hasOtherGroups = useSnapshot((snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0);
+  const runsElsewhere =
+    summary?.away === true || (summary?.sharding !== undefined && waitsFor === '');
+  const donors = useSnapshot((snapshot) =>
+    runsElsewhere ? null : donorsAmong(joinedMembers(snapshot)),
+  );
+  const hasOtherGroups = useSnapshot(
+    (snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0,
+  );
   const { items, committed, failed } = job.progress;
   const left = items - committed - failed;
   if (job.state === 'failed')
@@ -34,12 +55,14 @@ export function StatusNotice({ job, mine, waitsFor }: { job: Job; mine: boolean;
         {job.id === '' ? null : (
           <>
             {' '}
-            <Link to={`/jobs/new?from=${job.id}`}>Edit and resubmit the job</Link>; finished results stay here.
+            <Link to={`/jobs/new?from=${job.id}`}>Edit and resubmit the job</Link>; finished results
+            stay here.
           </>
         )}
       </Notice>
     );
-  if (job.state === 'uploading') return <Notice tone="tide">Uploading: keep this tab open until the job is submitted.</Notice>;
+  if (job.state === 'uploading')
+    return <Notice tone="tide">Uploading: keep this tab open until the job is submitted.</Notice>;
   if (job.state === 'cancelled')
     return (
       <Notice tone="dusk">
@@ -58,7 +81,16 @@ export function StatusNotice({ job, mine, waitsFor }: { job: Job; mine: boolean;
         <ComputeAnywayNotice name="this job" />
       </Notice>
     );
-  const waiting = waitingReasonOf({ job, mine, left, resources, donors, hasOtherGroups, behind: behind && !runsElsewhere, waitsFor });
+  const waiting = waitingReasonOf({
+    job,
+    mine,
+    left,
+    resources,
+    donors,
+    hasOtherGroups,
+    behind: behind && !runsElsewhere,
+    waitsFor,
+  });
   return (
     <>
       {waiting === null ? null : (

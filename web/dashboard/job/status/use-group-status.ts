@@ -28,7 +28,10 @@ function createPoller(job: Job): () => Promise<PolledGroupStatus> {
 
 export function useGroupStatus(job: Job): PolledGroupStatus {
   const shouldPoll = !hasEnded(job) && job.state !== 'uploading';
-  const poll = useMemo(() => (shouldPoll ? createPoller(job) : () => Promise.resolve(none)), [job, shouldPoll]);
+  const poll = useMemo(
+    () => (shouldPoll ? createPoller(job) : () => Promise.resolve(none)),
+    [job, shouldPoll],
+  );
   const { value } = usePolled(poll, pollMs);
   return shouldPoll ? (value ?? none) : none;
 }

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { localReasonMessage, type ReasonCode } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import {
+  localReasonMessage,
+  type ReasonCode,
+} from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { fakeResourceState } from '../../../kernel/testing/fake-resources.ts';
 import { donorsAmong, waitingReasonOf, type WaitingFacts } from './waiting-reason.ts';
 
@@ -28,8 +31,15 @@ describe('the waiting reason', () => {
         message: `Only this tab is available for the job. ${localReasonMessage(code)}`,
         remedy: 'anyway',
       });
-    const among = of({ resources: held('in-use'), donors: 2, waitsFor: '3 members: in use by their owner.' });
-    expect(among).toEqual({ message: 'No donor is working on the job. 3 members: in use by their owner.', remedy: 'anyway' });
+    const among = of({
+      resources: held('in-use'),
+      donors: 2,
+      waitsFor: '3 members: in use by their owner.',
+    });
+    expect(among).toEqual({
+      message: 'No donor is working on the job. 3 members: in use by their owner.',
+      remedy: 'anyway',
+    });
   });
 
   it('offers "Compute anyway" in advance too, and only to the submitter', () => {
@@ -46,17 +56,29 @@ describe('the waiting reason', () => {
     }));
 
   it('offers to donate when there is no donor', () => {
-    expect(of({ resources: off })).toEqual({ message: 'The job is waiting: no one in the group is donating.', remedy: 'donate' });
-    expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.remedy).toBe('donate');
-    expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({ remedy: null });
+    expect(of({ resources: off })).toEqual({
+      message: 'The job is waiting: no one in the group is donating.',
+      remedy: 'donate',
+    });
+    expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.remedy).toBe(
+      'donate',
+    );
+    expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({
+      remedy: null,
+    });
   });
 
   it.each([
-    ['Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.', null],
+    [
+      'Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.',
+      null,
+    ],
     ['No donor is running the job. Donors report: not enough memory.', 'donate'],
   ])('passes on the reason of the job in a group without donors: %s', (reason, remedy) => {
     const job = { state: 'queued', reason, open: false } as const;
-    expect(of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' })).toEqual({ message: reason, remedy });
+    expect(
+      of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' }),
+    ).toEqual({ message: reason, remedy });
   });
 
   it('offers to donate when the network has no donor', () => {
@@ -69,11 +91,15 @@ describe('the waiting reason', () => {
     expect(of({ resources: null })).toBeNull();
     const silent = { offer: null };
     const giving = { offer: { state: 'idle' } } as never;
-    expect([undefined, [silent], [silent, silent], [silent, silent, giving]].map(donorsAmong)).toEqual([null, 0, null, 1]);
+    expect(
+      [undefined, [silent], [silent, silent], [silent, silent, giving]].map(donorsAmong),
+    ).toEqual([null, 0, null, 1]);
   });
 
   it('is null for a paused job, or when all items are done', () => {
     expect(of({ job: { state: 'paused', reason: '', open: false }, resources: off })).toBeNull();
-    expect(of({ left: 0, job: { state: 'running', reason: 'Waits for more input.', open: true } })).toBeNull();
+    expect(
+      of({ left: 0, job: { state: 'running', reason: 'Waits for more input.', open: true } }),
+    ).toBeNull();
   });
 });

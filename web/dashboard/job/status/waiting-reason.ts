@@ -3,10 +3,16 @@ import { auditReason } from '../../../kernel/lib/verification/audit-reason.ts';
 import type { Job } from '../../../sdk/types.ts';
 import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { noDonorReason, noDonorRunningReason, noIdleDonorReason } from '../../../kernel/protocol/donors/job-exclusions.ts';
+import {
+  noDonorReason,
+  noDonorRunningReason,
+  noIdleDonorReason,
+} from '../../../kernel/protocol/donors/job-exclusions.ts';
 import { isOverridableReason } from '../../../kernel/protocol/donors/idle-reasons.ts';
 
-/** 'donate': this tab could compute. 'anyway': it could also compute while the machine is in use. */
+/**
+ * 'donate': this tab could compute. 'anyway': it could also compute while the machine is in use.
+ */
 export type WaitingRemedy = 'donate' | 'anyway' | null;
 
 export interface WaitingReason {
@@ -30,7 +36,10 @@ export interface WaitingFacts {
   readonly waitsFor: string;
 }
 
-/** Counts donors other than this tab, which is listed first. null if there are none but some member has not reported yet. */
+/**
+ * Counts donors other than this tab, which is listed first. null if there are none but some member
+ * has not reported yet.
+ */
 export function donorsAmong(members: readonly Pick<Member, 'offer'>[] | undefined): number | null {
   if (members === undefined) return null;
   const others = members.slice(1);
@@ -39,7 +48,11 @@ export function donorsAmong(members: readonly Pick<Member, 'offer'>[] | undefine
 }
 
 /** Whether yielding to the user is the only thing that keeps this machine from computing. */
-export const canComputeAnyway = ({ donating, reasons, limits }: Pick<ResourceState, 'donating' | 'reasons' | 'limits'>): boolean =>
+export const canComputeAnyway = ({
+  donating,
+  reasons,
+  limits,
+}: Pick<ResourceState, 'donating' | 'reasons' | 'limits'>): boolean =>
   donating && limits.whenBusy === 'yield' && reasons.every(({ code }) => isOverridableReason(code));
 
 /** null if there is nothing to report. */
@@ -53,7 +66,8 @@ export function waitingReasonOf({
   behind,
   waitsFor,
 }: WaitingFacts): WaitingReason | null {
-  const own = job.reason === '' || (job.open && left === 0) ? null : { message: job.reason, remedy: null };
+  const own =
+    job.reason === '' || (job.open && left === 0) ? null : { message: job.reason, remedy: null };
   const awaitsAudit = mine && job.reason === auditReason;
   if (job.state === 'paused' || (left === 0 && !awaitsAudit) || resources === null) return own;
   const { donating, reason } = resources;
@@ -64,10 +78,18 @@ export function waitingReasonOf({
     : reason.code === 'other-tab'
       ? null
       : 'donate';
-  if (awaitsAudit) return { message: 'Before you get the results, this machine has to recompute a random sample of them.', remedy };
-  const lacksDonor = job.reason === noIdleDonorReason || job.reason.startsWith(noDonorRunningReason);
-  // The page knows more about its own group than the job's reason does, but less about other groups.
-  const isGeneral = ['', noDonorReason, noDonorRunningReason].includes(job.reason) || (lacksDonor && !hasOtherGroups);
+  if (awaitsAudit)
+    return {
+      message: 'Before you get the results, this machine has to recompute a random sample of them.',
+      remedy,
+    };
+  const lacksDonor =
+    job.reason === noIdleDonorReason || job.reason.startsWith(noDonorRunningReason);
+  // The page knows more about its own group than the job's reason does, but less about other
+  // groups.
+  const isGeneral =
+    ['', noDonorReason, noDonorRunningReason].includes(job.reason) ||
+    (lacksDonor && !hasOtherGroups);
   if (!isGeneral)
     return hasOtherGroups || waitsFor === ''
       ? { message: job.reason, remedy: lacksDonor ? remedy : null }
@@ -82,13 +104,18 @@ export function waitingReasonOf({
     };
   if (behind)
     return {
-      message: 'An earlier job of the same submitter runs first. This job starts as soon as there is spare capacity.',
+      message:
+        'An earlier job of the same submitter runs first. This job starts as soon as there is spare capacity.',
       remedy: null,
     };
-  if (donors === 0 && reason.code !== '') return { message: `Only this tab is available for the job. ${reason.sentence}`, remedy };
+  if (donors === 0 && reason.code !== '')
+    return { message: `Only this tab is available for the job. ${reason.sentence}`, remedy };
   // Shown in advance too, so that the layout does not shift whenever the machine is touched.
   if (donors === 0 && remedy === 'anyway')
-    return { message: 'Only this tab is computing the job, and only while this machine is idle.', remedy };
+    return {
+      message: 'Only this tab is computing the job, and only while this machine is idle.',
+      remedy,
+    };
   if (waitsFor !== '') return { message: `No donor is working on the job. ${waitsFor}`, remedy };
   return own;
 }

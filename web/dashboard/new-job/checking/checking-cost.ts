@@ -26,17 +26,27 @@ export interface CheckingCostEstimate {
 }
 
 const liarShare = 0.2;
-/** A donor who lies in w parts escapes with probability (1 - s)^w, where s is the share that honest donors check. This is the maximum of w (1 - s)^w. */
+/**
+ * A donor who lies in w parts escapes with probability (1 - s)^w, where s is the share that honest
+ * donors check. This is the maximum of w (1 - s)^w.
+ */
 const liesMax = 1 / (Math.E * spotCheckShare * (1 - liarShare));
 
-export function adaptiveCost({ people, known, items, itemMs = partTargetMs }: CheckingForecast): CheckingCostEstimate {
+export function adaptiveCost({
+  people,
+  known,
+  items,
+  itemMs = partTargetMs,
+}: CheckingForecast): CheckingCostEstimate {
   // Records and checks count parts, and short items share one.
   const parts = Math.max(1, Math.min(items, (items * itemMs) / partTargetMs));
   const newcomers = people - known;
   const canEarnRecord = (people - 1) * agreementsPerPartnerMax >= agreementsForTrustMin;
   const newcomersShare = (parts * newcomers) / people;
   // Two newcomers who agree both add to their records.
-  const inPairs = canEarnRecord ? Math.min(newcomersShare, (newcomers * agreementsForTrustMin) / (1 + newcomers / people)) : newcomersShare;
+  const inPairs = canEarnRecord
+    ? Math.min(newcomersShare, (newcomers * agreementsForTrustMin) / (1 + newcomers / people))
+    : newcomersShare;
   // Each donor's last part gets a closing check.
   const alone = Math.max(0, parts - inPairs - people);
   return {
@@ -45,8 +55,14 @@ export function adaptiveCost({ people, known, items, itemMs = partTargetMs }: Ch
   };
 }
 
-/** An item's maximum number of intervals, and the cost of repeating one of them plus the work after the last checkpoint. */
-export function intervalsCost(itemMs: number): { readonly intervals: number; readonly computations: number } {
+/**
+ * An item's maximum number of intervals, and the cost of repeating one of them plus the work after
+ * the last checkpoint.
+ */
+export function intervalsCost(itemMs: number): {
+  readonly intervals: number;
+  readonly computations: number;
+} {
   const intervals = Math.max(1, Math.min(intervalsMax, Math.floor(itemMs / intervalMs)));
   return { intervals, computations: Math.min(2, 1 + 1 / intervals + intervalMs / 2 / itemMs) };
 }

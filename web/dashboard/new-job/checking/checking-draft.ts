@@ -24,8 +24,11 @@ export const defaultChecking: CheckingDraft = {
   module: 'export default (a, b) =>\n  Math.abs(a - b) < 0.001;\n',
 };
 
-/** Interval checks need transparent checkpoints, which only programs that Lull suspends itself have. */
-export const offersIntervals = (runtime: Runtime): boolean => descriptorOf(runtime).checkpoints === 'transparent';
+/**
+ * Interval checks need transparent checkpoints, which only programs that Lull suspends itself have.
+ */
+export const offersIntervals = (runtime: Runtime): boolean =>
+  descriptorOf(runtime).checkpoints === 'transparent';
 
 /** Falls back to 'adaptive' if intervals were chosen under another runtime. */
 export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
@@ -37,16 +40,26 @@ export function redundancyOf({ checking: { method }, runtime }: Draft): JobManif
 export const comparisonOf = ({ method, compare }: CheckingDraft): CheckingDraft['compare'] =>
   method === 'audited' && compare === 'module' ? 'exact' : compare;
 
-export const wrongMaxOf = ({ wrongMax }: CheckingDraft): number => Number(wrongMax ?? wrongMaxDefault);
+export const wrongMaxOf = ({ wrongMax }: CheckingDraft): number =>
+  Number(wrongMax ?? wrongMaxDefault);
 
-export function checkingOptions(draft: Draft): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
+export function checkingOptions(
+  draft: Draft,
+): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
   if (!draft.checked) return {};
   const redundancy = redundancyOf(draft);
   const { close, module } = draft.checking;
   const compare = comparisonOf(draft.checking);
-  const method = { redundancy, ...(redundancy === 'audited' && { wrongMax: wrongMaxOf(draft.checking) }) };
+  const method = {
+    redundancy,
+    ...(redundancy === 'audited' && { wrongMax: wrongMaxOf(draft.checking) }),
+  };
   if (redundancy === 'intervals' || compare === 'exact') return method;
-  const ways = { close: { close: Number(close) }, module: { module }, sameEngine: { sameEngine: true } } as const;
+  const ways = {
+    close: { close: Number(close) },
+    module: { module },
+    sameEngine: { sameEngine: true },
+  } as const;
   return { ...method, compare: ways[compare] };
 }
 
@@ -66,7 +79,10 @@ export function checkingOfJob({
   comparator,
   math,
   wrongMax,
-}: Checking & Partial<Pick<JobManifest, 'redundancy'>> & { readonly wrongMax?: number | undefined }): CheckingDraft {
+}: Checking &
+  Partial<Pick<JobManifest, 'redundancy'>> & {
+    readonly wrongMax?: number | undefined;
+  }): CheckingDraft {
   return {
     ...defaultChecking,
     ...(redundancy !== 1 && { method: String(redundancy) as CheckingDraft['method'] }),

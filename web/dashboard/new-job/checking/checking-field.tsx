@@ -2,7 +2,13 @@
 import { useEffect, useState } from 'react';
 import { useDeps, useSnapshot } from '../../shell/deps.ts';
 import { joinedMembers } from '../../snapshots.ts';
-import { comparisonOf, offersIntervals, redundancyOf, wrongMaxOf, type CheckingDraft } from './checking-draft.ts';
+import {
+  comparisonOf,
+  offersIntervals,
+  redundancyOf,
+  wrongMaxOf,
+  type CheckingDraft,
+} from './checking-draft.ts';
 import { describeChecking, percentOf, recommendsAudit } from './checking-summary.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
 import { validateInput, isBlank } from '../input/input-draft.ts';
@@ -51,7 +57,15 @@ export function CheckingField({ trial, ...props }: Props & { readonly trial: Tri
   );
 }
 
-function CheckingCost({ draft, trial, items }: { draft: Draft; trial: Trial | undefined; items: number }) {
+function CheckingCost({
+  draft,
+  trial,
+  items,
+}: {
+  draft: Draft;
+  trial: Trial | undefined;
+  items: number;
+}) {
   const { lull, trials } = useDeps();
   const [trusted, setTrusted] = useState<readonly string[]>([]);
   useEffect(() => {
@@ -59,8 +73,13 @@ function CheckingCost({ draft, trial, items }: { draft: Draft; trial: Trial | un
     lull.ready.then(() => trials.trusted()).then(setTrusted, () => undefined);
   }, [lull, trials]);
   const members = useSnapshot(joinedMembers) ?? [];
-  const donors = new Set<string>(members.filter(({ offer }) => offer !== null && offer.state !== 'off').map(({ identity }) => identity));
-  const times = trial?.tried.items.filter(({ error }) => error === null).map(({ tookMs }) => tookMs) ?? [];
+  const donors = new Set<string>(
+    members
+      .filter(({ offer }) => offer !== null && offer.state !== 'off')
+      .map(({ identity }) => identity),
+  );
+  const times =
+    trial?.tried.items.filter(({ error }) => error === null).map(({ tookMs }) => tookMs) ?? [];
   return describeChecking(
     redundancyOf(draft),
     {
@@ -81,9 +100,14 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
   const bound = (key: keyof CheckingDraft) => ({
     id: `job-checking-${key}`,
     value: checking[key],
-    onChange: ({ target }: { target: { value: string } }) => onChange({ checking: { ...checking, [key]: target.value } }),
+    onChange: ({ target }: { target: { value: string } }) =>
+      onChange({ checking: { ...checking, [key]: target.value } }),
   });
-  const typed = { 'aria-invalid': problem !== undefined, 'aria-describedby': 'job-checking-hint', spellCheck: false };
+  const typed = {
+    'aria-invalid': problem !== undefined,
+    'aria-describedby': 'job-checking-hint',
+    spellCheck: false,
+  };
   return (
     <div className="checking-choices">
       <div className="field">
@@ -96,7 +120,9 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
               {people} donors for every item
             </option>
           ))}
-          {offersIntervals(draft.runtime) ? <option value="intervals">intervals of long items</option> : null}
+          {offersIntervals(draft.runtime) ? (
+            <option value="intervals">intervals of long items</option>
+          ) : null}
         </select>
       </div>
       {redundancy === 'audited' ? (
@@ -120,9 +146,24 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
             <option value="close">their numbers are close</option>
             {redundancy === 'audited' ? null : <option value="module">my function says so</option>}
           </select>
-          {compare === 'close' ? <input type="text" aria-label="Tolerance" autoComplete="off" {...bound('close')} {...typed} /> : null}
+          {compare === 'close' ? (
+            <input
+              type="text"
+              aria-label="Tolerance"
+              autoComplete="off"
+              {...bound('close')}
+              {...typed}
+            />
+          ) : null}
           {compare === 'module' ? (
-            <textarea className="code" aria-label="Comparison" rows={4} wrap="off" {...bound('module')} {...typed} />
+            <textarea
+              className="code"
+              aria-label="Comparison"
+              rows={4}
+              wrap="off"
+              {...bound('module')}
+              {...typed}
+            />
           ) : null}
           <span id="job-checking-hint" className={problem === undefined ? 'hint' : 'hint wrong'}>
             {problem ?? hints[compare]}
@@ -134,7 +175,8 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
 }
 
 const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
-  exact: 'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another comparison.',
+  exact:
+    'Browsers differ in the last digit of functions like Math.sin. If your code uses them, choose another comparison.',
   sameEngine: 'Only browsers that compute the same last digits as this one take part.',
   close: 'A relative tolerance, for every number in a result.',
   module: 'A JavaScript module that gets two results of one item, and returns true or false.',

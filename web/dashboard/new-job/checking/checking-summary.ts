@@ -8,14 +8,19 @@ import { adaptiveCost, intervalsCost, type CheckingForecast } from './checking-c
 const exampleItemMs = 120_000;
 const collusionWarning = 'Colluding donors can get wrong results accepted.';
 
-export function describeChecking(redundancy: JobManifest['redundancy'], forecast: CheckingForecast, wrongMax = wrongMaxDefault): string {
+export function describeChecking(
+  redundancy: JobManifest['redundancy'],
+  forecast: CheckingForecast,
+  wrongMax = wrongMaxDefault,
+): string {
   if (redundancy === 'audited') return describeAudit(forecast, wrongMax);
   const { people } = forecast;
   const needed = quorumOf({ redundancy });
   if (people < needed)
     return `This method needs at least ${needed} donors, and ${people === 0 ? 'none is' : people === 1 ? 'only one is' : `only ${people} are`} online. The job waits for them.`;
   if (redundancy === 'intervals') return describeIntervals(forecast);
-  if (redundancy === 'adaptive') return `${describeDonorRecords(forecast)} ${describeAdaptive(forecast)} ${collusionWarning}`;
+  if (redundancy === 'adaptive')
+    return `${describeDonorRecords(forecast)} ${describeAdaptive(forecast)} ${collusionWarning}`;
   return `Each item is computed ${times(needed)}. A wrong result takes ${needed} colluding donors.`;
 }
 
@@ -28,11 +33,15 @@ export const percentOf = (share: number): string => `${Number((100 * share).toPr
 
 function describeAudit({ items, itemMs }: CheckingForecast, wrongMax: number): string {
   const sample = auditSampleSize(0, wrongMax);
-  const time = itemMs === undefined ? '' : `, about ${duration(Math.min(sample, items || sample) * itemMs)} on one core`;
+  const time =
+    itemMs === undefined
+      ? ''
+      : `, about ${duration(Math.min(sample, items || sample) * itemMs)} on one core`;
   const requirement = 'Results arrive after that, and this tab must be computing.';
   if (items > 0 && items <= sample)
     return `Your own machine recomputes all of them${time}, so donors save you nothing on a job this small. ${requirement}`;
-  const price = items === 0 ? '' : ` Each item is computed ${times(1 + sample / items, 2)} on average.`;
+  const price =
+    items === 0 ? '' : ` Each item is computed ${times(1 + sample / items, 2)} on average.`;
   return (
     `Your own machine recomputes ${count(sample)} random items${time}.${price} ` +
     `A job with ${percentOf(wrongMax)} wrong results passes less than 1 time in 20, however many donors lie. ${requirement}`
@@ -50,7 +59,8 @@ const describeDonorRecords = ({ people, known }: CheckingForecast): string =>
     : `${known} of the ${people} donors here ${known === 1 ? 'has' : 'have'} a good record with you.`;
 
 function describeAdaptive(forecast: CheckingForecast): string {
-  if (forecast.items === 0) return 'Each item is computed 1.1 to 2 times; run a trial for a better estimate.';
+  if (forecast.items === 0)
+    return 'Each item is computed 1.1 to 2 times; run a trial for a better estimate.';
   const { computations, wrong } = adaptiveCost(forecast);
   if (wrong === 0) return 'Each item is computed twice.';
   const each = forecast.itemMs === undefined ? 'If items take a second or more, each' : 'Each item';
@@ -60,7 +70,8 @@ function describeAdaptive(forecast: CheckingForecast): string {
 
 function describeIntervals({ itemMs = exampleItemMs }: CheckingForecast): string {
   const { intervals, computations } = intervalsCost(itemMs);
-  if (intervals <= 2) return 'These items are too short for intervals to save much: each is computed about twice.';
+  if (intervals <= 2)
+    return 'These items are too short for intervals to save much: each is computed about twice.';
   return (
     `An item of ${duration(itemMs)} is computed about ${times(computations, 2)}: another donor repeats its end and one of its ${intervals} intervals. ` +
     `This detects a machine that keeps making errors. A single fault, or a careful lie, is found only 1 time in ${intervals}.`

@@ -7,20 +7,23 @@ export function moduleProblem(code: string, shape: string): string | null {
   if (code.trim() === '') return `There is no code. Write an ES module: export default ${shape}`;
   if (code.length > codeCharactersMax) return tooLong;
   const bare = code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
-  if (!hasDefaultExport(bare)) return `The code exports no default function. Write: export default ${shape}`;
+  if (!hasDefaultExport(bare))
+    return `The code exports no default function. Write: export default ${shape}`;
   if (/^\s*import\b(?!\s*[.(])/m.test(bare) && /\bfrom\s*['"]|^\s*import\s*['"]/m.test(bare))
     return 'The code imports other modules, but the sandbox has no network. Open all your files here together, or use npx lull map job.mjs in a terminal to bundle npm packages.';
   return null;
 }
 
-export const hasDefaultExport = (code: string): boolean => /\bexport\s+default\b|\bexport\s*\{[^}]*\bas\s+default\b/.test(code);
+export const hasDefaultExport = (code: string): boolean =>
+  /\bexport\s+default\b|\bexport\s*\{[^}]*\bas\s+default\b/.test(code);
 
 /** `name`: the function that the code must define. */
 export function pythonProblem(code: string, name: 'run' | 'reduce' = 'run'): string | null {
   const shape = name === 'run' ? 'def run(item, task):' : 'def reduce(values, task):';
   if (code.trim() === '') return `There is no code. Write: ${shape}`;
   if (code.length > codeCharactersMax) return tooLong;
-  // Accepts a definition, an assignment or an import. Whether it is callable only shows at run time.
+  // Accepts a definition, an assignment or an import. Whether it is callable only shows at run
+  // time.
   const definition = String.raw`^[ \t]*(?:async[ \t]+)?def[ \t]+NAME[ \t]*\(|^NAME[ \t]*(?::[^=\n]+)?=|^from\b[^\n]*\bimport\b[^\n]*(?:\bNAME\b|[*(])`;
   if (new RegExp(definition.replaceAll('NAME', name), 'm').test(code)) return null;
   return name === 'run'

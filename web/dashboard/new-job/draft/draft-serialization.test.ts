@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import { validateDraft, emptyDraft, type Draft } from './draft.ts';
-import { draftFromFragment, draftFromText, draftToFragment, draftToText } from './draft-serialization.ts';
+import {
+  draftFromFragment,
+  draftFromText,
+  draftToFragment,
+  draftToText,
+} from './draft-serialization.ts';
 
 const draft: Draft = {
   ...emptyDraft,
@@ -27,7 +32,14 @@ describe('draft serialisation', () => {
       text: { ...emptyDraft.text, object: 'ab' },
     };
     expect(draftFromText(draftToText(chunks))).toEqual(chunks);
-    const limited: Draft = { ...draft, totalMinutes: '90', itemMinutes: '5', memoryMiB: '2048', priority: '7', keepDays: '30' };
+    const limited: Draft = {
+      ...draft,
+      totalMinutes: '90',
+      itemMinutes: '5',
+      memoryMiB: '2048',
+      priority: '7',
+      keepDays: '30',
+    };
     expect(draftFromText(draftToText(limited))).toEqual(limited);
   });
 
@@ -44,18 +56,30 @@ describe('draft serialisation', () => {
       { role: 'package', path: 'b-1.whl', bytes: 6, from: new File(['secret'], 'b-1.whl') },
       { role: 'program', path: 'tree', bytes: 6, from: new File(['secret'], 'tree.wasm') },
     ];
-    const python: Draft = { ...draft, reduce: '', runtime: 'python', code: { ...draft.code, python: 'def run(item): pass' }, files };
+    const python: Draft = {
+      ...draft,
+      reduce: '',
+      runtime: 'python',
+      code: { ...draft.code, python: 'def run(item): pass' },
+      files,
+    };
     const text = draftToText(python);
     expect(text).not.toMatch(/secret|line\.length/);
     const opened = draftFromText(text);
-    expect(opened).toMatchObject({ runtime: 'python', code: { python: 'def run(item): pass', js: emptyDraft.code.js } });
+    expect(opened).toMatchObject({
+      runtime: 'python',
+      code: { python: 'def run(item): pass', js: emptyDraft.code.js },
+    });
     expect(opened.files).toEqual([files[0], { ...files[1], from: null }]);
     expect(validateDraft(opened)).toMatchObject({
       ok: false,
       problems: [{ field: 'Files', sentence: expect.stringMatching(/^Choose b-1\.whl again/) }],
     });
     // The browser's own copy preserves everything that was typed.
-    expect(draftFromText(draftToText(python, true))).toMatchObject({ code: python.code, files: [{}, {}, { path: 'tree', from: null }] });
+    expect(draftFromText(draftToText(python, true))).toMatchObject({
+      code: python.code,
+      files: [{}, {}, { path: 'tree', from: null }],
+    });
   });
 
   it('encodes a link in URL-safe characters', async () => {
@@ -71,7 +95,10 @@ describe('draft serialisation', () => {
   it('rejects a truncated link and a decompression bomb', async () => {
     const whole = await draftToFragment(draft);
     await expect(draftFromFragment(whole.slice(0, 20))).rejects.toThrow('cannot be read');
-    const bomb = await draftToFragment({ ...draft, code: { ...draft.code, js: ' '.repeat(25_000_000) } });
+    const bomb = await draftToFragment({
+      ...draft,
+      code: { ...draft.code, js: ' '.repeat(25_000_000) },
+    });
     expect(bomb.length).toBeLessThan(100_000);
     await expect(draftFromFragment(bomb)).rejects.toThrow('cannot be read');
   });

@@ -1,4 +1,5 @@
-// Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not included.
+// Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not
+// included.
 import * as v from 'valibot';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { sharedFileSchema } from '../../../kernel/protocol/jobs/job-manifest.ts';
@@ -21,7 +22,10 @@ const draftSchema = v.strictObject({
   runtime: v.optional(v.picklist(runtimes), defaultRuntime),
   code,
   /** The code for the other runtimes. Only present in this browser's own storage. */
-  otherCode: v.optional(v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))), {}),
+  otherCode: v.optional(
+    v.strictObject(byRuntime((runtime) => v.optional(code, emptyDraft.code[runtime]))),
+    {},
+  ),
   files: v.optional(v.array(fileSchema), []),
   reduce: v.optional(text(4_000_000), ''),
   args: v.optional(text(1_000_000), ''),
@@ -43,8 +47,21 @@ export const linkCharactersMax = 30_000;
 
 /** Readable, editable JSON. `whole` includes the code and files of the other runtimes. */
 export function draftToText(draft: Draft, whole = false): string {
-  const { name, purpose, purposeLink, runtime, reduce, args, open, checked, totalMinutes, itemMinutes, memoryMiB, priority, keepDays } =
-    draft;
+  const {
+    name,
+    purpose,
+    purposeLink,
+    runtime,
+    reduce,
+    args,
+    open,
+    checked,
+    totalMinutes,
+    itemMinutes,
+    memoryMiB,
+    priority,
+    keepDays,
+  } = draft;
   const files = (whole ? draft.files : activeFilesOf(draft)).map(({ from, ...file }) => ({
     ...file,
     ...(typeof from === 'string' && { object: from }),
@@ -90,15 +107,22 @@ export function draftFromText(text: string): Draft {
   if (!parsed.success) throw new Error('The JSON is not a saved Lull job.');
   const { lull: _, v: __, input, otherCode, ...rest } = parsed.output;
   const code = { ...otherCode, [rest.runtime]: rest.code };
-  const files = rest.files.map(({ object: from, ...file }): DraftFile => ({ ...file, from: from ?? null }));
+  const files = rest.files.map(({ object: from, ...file }): DraftFile => ({
+    ...file,
+    from: from ?? null,
+  }));
   return { ...emptyDraft, ...rest, code, files, ...inputFromSaved(input) };
 }
 
 /** The text after `#job=`: deflated, then base64url. */
 export async function draftToFragment(draft: Draft): Promise<string> {
-  const bytes = await pipeBytes(new CompressionStream('deflate-raw'), new TextEncoder().encode(draftToText(draft)));
+  const bytes = await pipeBytes(
+    new CompressionStream('deflate-raw'),
+    new TextEncoder().encode(draftToText(draft)),
+  );
   let binary = '';
-  for (let at = 0; at < bytes.length; at += 8_192) binary += String.fromCharCode(...bytes.subarray(at, at + 8_192));
+  for (let at = 0; at < bytes.length; at += 8_192)
+    binary += String.fromCharCode(...bytes.subarray(at, at + 8_192));
   return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
@@ -113,12 +137,17 @@ export async function draftFromFragment(fragment: string): Promise<Draft> {
     const bytes = Uint8Array.from(binary, (letter) => letter.charCodeAt(0));
     inflated = await pipeBytes(new DecompressionStream('deflate-raw'), bytes);
   } catch {
-    throw new Error('The job in this link cannot be read: part of the address may have been lost when it was copied.');
+    throw new Error(
+      'The job in this link cannot be read: part of the address may have been lost when it was copied.',
+    );
   }
   return draftFromText(new TextDecoder().decode(inflated));
 }
 
-async function pipeBytes(stream: CompressionStream | DecompressionStream, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
+async function pipeBytes(
+  stream: CompressionStream | DecompressionStream,
+  bytes: Uint8Array<ArrayBuffer>,
+): Promise<Uint8Array> {
   const reader = new Blob([bytes]).stream().pipeThrough(stream).getReader();
   const parts: Uint8Array[] = [];
   let size = 0;

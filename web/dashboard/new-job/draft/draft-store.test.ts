@@ -3,8 +3,16 @@ import { deferred } from '../../../sdk/lib/deferred.ts';
 import { emptyDraft, type Draft } from './draft.ts';
 import { draftStore } from './draft-store.ts';
 
-const range = (text: string) => ({ kind: 'range' as const, text: { ...emptyDraft.text, range: text } });
-const sample: Draft = { ...emptyDraft, name: 'Sample', code: { ...emptyDraft.code, js: 'export default (n) => n;' }, ...range('0..9') };
+const range = (text: string) => ({
+  kind: 'range' as const,
+  text: { ...emptyDraft.text, range: text },
+});
+const sample: Draft = {
+  ...emptyDraft,
+  name: 'Sample',
+  code: { ...emptyDraft.code, js: 'export default (n) => n;' },
+  ...range('0..9'),
+};
 
 /** A prefill that stays pending until the test resolves it. */
 function onItsWay(draft: Draft) {
@@ -29,7 +37,11 @@ describe('a slow prefill', () => {
 
   it('fills the entire form if nothing was edited', async () => {
     await onItsWay(sample).arrives();
-    expect(draftStore.current()).toMatchObject({ draft: sample, before: emptyDraft, from: 'Filled in.' });
+    expect(draftStore.current()).toMatchObject({
+      draft: sample,
+      before: emptyDraft,
+      from: 'Filled in.',
+    });
   });
 
   it('preserves edits made in the meantime, treating the input fields as a unit', async () => {
@@ -42,11 +54,19 @@ describe('a slow prefill', () => {
     expect(draft).toEqual({ ...emptyDraft, name: 'My own', code: sample.code, kind: 'file', file });
     expect(from).toBe('Filled in. Your edits in the meantime were kept.');
     draftStore.undo();
-    expect(draftStore.current().draft).toMatchObject({ name: 'My own', code: emptyDraft.code, file });
+    expect(draftStore.current().draft).toMatchObject({
+      name: 'My own',
+      code: emptyDraft.code,
+      file,
+    });
   });
 
   it('neither overwrites a later prefill nor reports an error', async () => {
-    const [first, second, third] = [onItsWay(sample), onItsWay(sample), onItsWay({ ...sample, name: 'Chosen last' })];
+    const [first, second, third] = [
+      onItsWay(sample),
+      onItsWay(sample),
+      onItsWay({ ...sample, name: 'Chosen last' }),
+    ];
     await third.arrives();
     expect(await first.arrives()).toBeNull();
     expect(await second.fails()).toBeNull();

@@ -1,7 +1,11 @@
-// Holds the form's draft outside the page and in browser storage, so that navigating away loses nothing.
+// Holds the form's draft outside the page and in browser storage, so that navigating away loses
+// nothing.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import { localStorageIfAllowed, sessionStorageIfAllowed } from '../../../adapters/storage/site-data.ts';
+import {
+  localStorageIfAllowed,
+  sessionStorageIfAllowed,
+} from '../../../adapters/storage/site-data.ts';
 import { runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { emptyDraft, type Draft } from './draft.ts';
 import { draftFromText, draftToText } from './draft-serialization.ts';
@@ -59,12 +63,16 @@ store.subscribe(({ draft }) => {
 
 export const draftStore = {
   current: (): DraftState => store.getState(),
-  change: (part: Partial<Draft>) => store.setState((state) => ({ draft: { ...state.draft, ...part } })),
+  change: (part: Partial<Draft>) =>
+    store.setState((state) => ({ draft: { ...state.draft, ...part } })),
   /**
-   * Fills the form from `load`, preserving edits made in the meantime; `undo` restores the previous draft. Resolves to null if superseded or cancelled.
+   * Fills the form from `load`, preserving edits made in the meantime; `undo` restores the previous
+   * draft. Resolves to null if superseded or cancelled.
    * @throws what `load` throws, unless superseded or cancelled
    */
-  async fill<T extends { readonly draft: Draft; readonly from: string }>(load: () => Promise<T>): Promise<T | null> {
+  async fill<T extends { readonly draft: Draft; readonly from: string }>(
+    load: () => Promise<T>,
+  ): Promise<T | null> {
     const own = (latestFill = {});
     const initial = store.getState().draft;
     try {
@@ -73,7 +81,8 @@ export const draftStore = {
       store.setState(({ draft: now }) => ({
         draft: withChanges(filled.draft, initial, now),
         before: now,
-        from: now === initial ? filled.from : `${filled.from} Your edits in the meantime were kept.`,
+        from:
+          now === initial ? filled.from : `${filled.from} Your edits in the meantime were kept.`,
       }));
       return filled;
     } catch (error) {
@@ -89,7 +98,9 @@ export const draftStore = {
     draftStore.cancelFill();
     store.setState(({ draft, before }) => ({ draft: before ?? draft, before: null, from: '' }));
   },
-  /** Clears the form after a submission, unless it was edited since. Returns whether it was cleared. */
+  /**
+   * Clears the form after a submission, unless it was edited since. Returns whether it was cleared.
+   */
   submitted: (draft: Draft): boolean => {
     if (store.getState().draft !== draft) return false;
     // The next job probably uses the same runtime.
@@ -99,7 +110,12 @@ export const draftStore = {
   },
   restoreUnsubmitted: () => {
     draftStore.cancelFill();
-    store.setState(({ draft, left }) => ({ draft: left ?? draft, before: draft, from: 'Restored from another tab.', left: null }));
+    store.setState(({ draft, left }) => ({
+      draft: left ?? draft,
+      before: draft,
+      from: 'Restored from another tab.',
+      left: null,
+    }));
   },
   discardUnsubmitted: () => {
     store.setState({ left: null });
@@ -107,14 +123,22 @@ export const draftStore = {
   },
 };
 
-/** Fields that are preserved together, so that a chosen file is not read with a sample's input type, nor Python as JavaScript. */
-const fieldGroups: readonly (readonly (keyof Draft)[])[] = [Object.keys(emptyInput) as (keyof Draft)[], ['runtime', 'code', 'files']];
+/**
+ * Fields that are preserved together, so that a chosen file is not read with a sample's input type,
+ * nor Python as JavaScript.
+ */
+const fieldGroups: readonly (readonly (keyof Draft)[])[] = [
+  Object.keys(emptyInput) as (keyof Draft)[],
+  ['runtime', 'code', 'files'],
+];
 
 /** `draft`, with the edits from `before` to `now` applied. */
 function withChanges(draft: Draft, before: Draft, now: Draft): Draft {
   const isChanged = (key: keyof Draft) => now[key] !== before[key];
   const keys = Object.keys(draft) as readonly (keyof Draft)[];
-  const preserved = keys.filter((key) => (fieldGroups.find((each) => each.includes(key)) ?? [key]).some(isChanged));
+  const preserved = keys.filter((key) =>
+    (fieldGroups.find((each) => each.includes(key)) ?? [key]).some(isChanged),
+  );
   return { ...draft, ...Object.fromEntries(preserved.map((key) => [key, now[key]])) };
 }
 

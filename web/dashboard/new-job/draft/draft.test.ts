@@ -13,7 +13,10 @@ const said = (changes: Partial<Draft>) => {
   return checked.ok ? [] : checked.problems.map(({ field, sentence }) => `${field}: ${sentence}`);
 };
 const js = (code: string) => ({ ...emptyDraft.code, js: code });
-const text = (kind: TextKind, value: string): Partial<Draft> => ({ kind, text: { ...emptyDraft.text, [kind]: value } });
+const text = (kind: TextKind, value: string): Partial<Draft> => ({
+  kind,
+  text: { ...emptyDraft.text, [kind]: value },
+});
 
 describe('draft validation', () => {
   it('accepts a draft with a name, code and input', () => {
@@ -35,7 +38,10 @@ describe('draft validation', () => {
 
   it('needs no name for a trial', () => {
     const nameless = draft({ name: '' });
-    expect([validateDraft(nameless).ok, validateDraft(forTrial(nameless)).ok]).toEqual([false, true]);
+    expect([validateDraft(nameless).ok, validateDraft(forTrial(nameless)).ok]).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('parses the optional time limit', () => {
@@ -47,12 +53,21 @@ describe('draft validation', () => {
   });
 
   it('parses the item timeout, memory, priority and retention, and defaults blank ones', () => {
-    expect(validateDraft(draft({ itemMinutes: '1440', memoryMiB: ' 16384 ', priority: '-100' }))).toMatchObject({
+    expect(
+      validateDraft(draft({ itemMinutes: '1440', memoryMiB: ' 16384 ', priority: '-100' })),
+    ).toMatchObject({
       ok: true,
       options: { limits: { itemMs: 86_400_000, memoryMiB: 16_384 }, priority: -100 },
     });
-    expect(validateDraft(draft({ priority: '0' }))).toMatchObject({ ok: true, options: { limits: {} }, keepMs: null });
-    expect(validateDraft(draft({ keepDays: '90' }))).toMatchObject({ ok: true, keepMs: 90 * 86_400_000 });
+    expect(validateDraft(draft({ priority: '0' }))).toMatchObject({
+      ok: true,
+      options: { limits: {} },
+      keepMs: null,
+    });
+    expect(validateDraft(draft({ keepDays: '90' }))).toMatchObject({
+      ok: true,
+      keepMs: 90 * 86_400_000,
+    });
     for (const [wrong, field] of [
       [{ itemMinutes: '1441' }, 'Item timeout'],
       [{ itemMinutes: '0' }, 'Item timeout'],
@@ -70,14 +85,19 @@ describe('draft validation', () => {
 
   it('lets an open job start with no input, but not with invalid input', () => {
     for (const kind of inputKinds)
-      expect(validateDraft(draft({ open: true, kind, text: emptyDraft.text }))).toMatchObject({ ok: true, inputs: { items: [] } });
+      expect(validateDraft(draft({ open: true, kind, text: emptyDraft.text }))).toMatchObject({
+        ok: true,
+        inputs: { items: [] },
+      });
     expect(said({ open: true, ...text('range', '8..5') })).toEqual([
       'Input: The range is empty: its second number must be larger than the first.',
     ]);
   });
 
   it('reports all problems together', () => {
-    expect(said({ name: ' ', code: js(''), ...text('lines', '') }).map((line) => line.split(':')[0])).toEqual(['Name', 'Code', 'Input']);
+    expect(
+      said({ name: ' ', code: js(''), ...text('lines', '') }).map((line) => line.split(':')[0]),
+    ).toEqual(['Name', 'Code', 'Input']);
   });
 
   it.each([
@@ -85,7 +105,9 @@ describe('draft validation', () => {
     ['const run = (x) => x;', /exports no default function/],
     ['// export default nothing\nconst a = 1;', /exports no default function/],
     ["import _ from 'lodash';\nexport default (x) => _.chunk(x);", /imports other modules/],
-  ])('rejects the code %j', (code, sentence) => expect(said({ code: js(code) })[0]).toMatch(sentence));
+  ])('rejects the code %j', (code, sentence) =>
+    expect(said({ code: js(code) })[0]).toMatch(sentence),
+  );
 
   it.each([
     'export default (x) => x',
@@ -95,12 +117,19 @@ describe('draft validation', () => {
   ])('accepts the code %j', (code) => expect(said({ code: js(code) })).toEqual([]));
 
   it('validates Python and programs by their own rules', () => {
-    const python = (code: string) => said({ runtime: 'python', code: { ...emptyDraft.code, python: code } });
+    const python = (code: string) =>
+      said({ runtime: 'python', code: { ...emptyDraft.code, python: code } });
     expect(python('def run(item, task):\n    return item')).toEqual([]);
     expect(python('from model import run')).toEqual([]);
     expect(python('def main(): pass')[0]).toMatch(/^Code: There is no function run/);
-    const tree = { role: 'program', path: 'tree', bytes: 1, from: new File([], 'tree.wasm') } as const;
-    const program = (wasi: string, files: Draft['files'] = [tree]) => said({ runtime: 'wasi', code: { ...emptyDraft.code, wasi }, files });
+    const tree = {
+      role: 'program',
+      path: 'tree',
+      bytes: 1,
+      from: new File([], 'tree.wasm'),
+    } as const;
+    const program = (wasi: string, files: Draft['files'] = [tree]) =>
+      said({ runtime: 'wasi', code: { ...emptyDraft.code, wasi }, files });
     expect(program('tree -nt {}')).toEqual([]);
     expect(program('tree {} | tree > out/{}')).toEqual([]);
     expect(program('tree {} | tail | sort')[0]).toMatch(/^Code: .*"tail" and "sort".*tree/);
@@ -111,7 +140,9 @@ describe('draft validation', () => {
     expect(said({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {alpha}' } })[0]).toContain(
       'uses {alpha}, but the columns are beta, gamma',
     );
-    expect(program('tree {}', [{ ...tree, problem: 'is a library.' }])).toEqual(['Code: tree is a library.']);
+    expect(program('tree {}', [{ ...tree, problem: 'is a library.' }])).toEqual([
+      'Code: tree is a library.',
+    ]);
   });
 
   it.each([
@@ -124,11 +155,16 @@ describe('draft validation', () => {
     [text('range', '9..9'), /empty/],
     [text('range', '0..99999999'), /10 million/],
     [{ kind: 'file', file: null }, /Choose a file/],
-    [{ kind: 'file', file: new File(['abc'], 'a.bin'), split: 'chunks', chunkKiB: '0' }, /whole number of kB/],
+    [
+      { kind: 'file', file: new File(['abc'], 'a.bin'), split: 'chunks', chunkKiB: '0' },
+      /whole number of kB/,
+    ],
     [text('object', 'no reference'), /64-digit id/],
     [text('generator', 'return 1;'), /must yield its items/],
     [{ kind: 'file', file: new File([], 'a.txt') }, /a\.txt is empty/],
-  ] as [Partial<Draft>, RegExp][])('rejects an invalid input: %j', (changes, sentence) => expect(said(changes)[0]).toMatch(sentence));
+  ] as [Partial<Draft>, RegExp][])('rejects an invalid input: %j', (changes, sentence) =>
+    expect(said(changes)[0]).toMatch(sentence),
+  );
 
   it('accepts a purpose with or without a link', () => {
     const purposeOf = (changes: Partial<Draft>) => {
@@ -137,7 +173,10 @@ describe('draft validation', () => {
     };
     expect(purposeOf({})).toBeUndefined();
     expect(purposeOf({ purpose: ' Counts birds. ' })).toEqual({ text: 'Counts birds.' });
-    expect(purposeOf({ purpose: 'Birds', purposeLink: 'birds.example/why' })).toEqual({ text: 'Birds', link: 'https://birds.example/why' });
+    expect(purposeOf({ purpose: 'Birds', purposeLink: 'birds.example/why' })).toEqual({
+      text: 'Birds',
+      link: 'https://birds.example/why',
+    });
     expect(purposeOf({ purposeLink: 'https://birds.example' })).toEqual(['Purpose']);
     expect(purposeOf({ purpose: 'Birds', purposeLink: 'ftp://birds.example' })).toEqual(['Link']);
   });

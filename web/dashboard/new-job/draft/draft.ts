@@ -1,4 +1,5 @@
-// The content of the New job form, and its validation. Code is only inspected here; it never runs outside the sandbox.
+// The content of the New job form, and its validation. Code is only inspected here; it never runs
+// outside the sandbox.
 import { takesOption, takesSource } from '../../../api/runtimes.ts';
 import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import type { JobSpec } from '../../../sdk/types.ts';
@@ -14,9 +15,21 @@ import {
 } from '../../../kernel/limits.ts';
 import { isPurpose } from '../../../kernel/lib/jobs/purpose.ts';
 import { commandProblem } from '../../../kernel/lib/wasi/command-check.ts';
-import { checkingOptions, comparisonProblem, defaultChecking, type CheckingDraft } from '../checking/checking-draft.ts';
+import {
+  checkingOptions,
+  comparisonProblem,
+  defaultChecking,
+  type CheckingDraft,
+} from '../checking/checking-draft.ts';
 import { filesProblem, isUsedByRuntime, type DraftFile } from '../files/draft-files.ts';
-import { validateInput, emptyInput, isBlank, type InputDraft, type ValidatedInputs, type InputProblem } from '../input/input-draft.ts';
+import {
+  validateInput,
+  emptyInput,
+  isBlank,
+  type InputDraft,
+  type ValidatedInputs,
+  type InputProblem,
+} from '../input/input-draft.ts';
 import { parsedTableOf } from '../input/parse-table.ts';
 import { parseJsonField } from './parse-json-field.ts';
 import { editors, reduceEditorOf, runtimeForms } from '../form/runtime-forms.ts';
@@ -81,8 +94,24 @@ export const emptyDraft: Draft = {
 
 export const dayMs = 86_400_000;
 
-export type DraftField = 'Name' | 'Purpose' | 'Link' | 'Code' | 'Files' | 'Input' | 'Arguments' | 'Reduce' | 'Comparison' | OptionField;
-export type OptionField = 'Time limit' | 'Item timeout' | 'Memory' | 'Priority' | 'Retention' | 'Seed';
+export type DraftField =
+  | 'Name'
+  | 'Purpose'
+  | 'Link'
+  | 'Code'
+  | 'Files'
+  | 'Input'
+  | 'Arguments'
+  | 'Reduce'
+  | 'Comparison'
+  | OptionField;
+export type OptionField =
+  | 'Time limit'
+  | 'Item timeout'
+  | 'Memory'
+  | 'Priority'
+  | 'Retention'
+  | 'Seed';
 export interface DraftProblem {
   readonly field: DraftField;
   readonly sentence: string;
@@ -93,7 +122,17 @@ export type DraftValidation =
       readonly ok: true;
       readonly inputs: ValidatedInputs;
       readonly args: unknown;
-      readonly options: Pick<JobSpec, 'layers' | 'limits' | 'priority' | 'purpose' | 'redundancy' | 'wrongMax' | 'compare' | 'seed'>;
+      readonly options: Pick<
+        JobSpec,
+        | 'layers'
+        | 'limits'
+        | 'priority'
+        | 'purpose'
+        | 'redundancy'
+        | 'wrongMax'
+        | 'compare'
+        | 'seed'
+      >;
       /** Counted from submission; null for the default. */
       readonly keepMs: number | null;
     }
@@ -101,7 +140,8 @@ export type DraftValidation =
 
 export const codeOf = ({ code, runtime }: Draft): string => code[runtime];
 /** The files that the selected runtime uses. */
-export const activeFilesOf = ({ files, runtime }: Draft): DraftFile[] => files.filter((file) => isUsedByRuntime(file, runtime));
+export const activeFilesOf = ({ files, runtime }: Draft): DraftFile[] =>
+  files.filter((file) => isUsedByRuntime(file, runtime));
 
 /** A trial is local, so it needs no real name. */
 export const forTrial = (draft: Draft): Draft => ({ ...draft, name: 'trial' });
@@ -124,15 +164,20 @@ export function validateDraft(draft: Draft): DraftValidation {
   const files = activeFilesOf(draft);
   report('Code', codeProblem(draft));
   report('Files', filesProblem(files.filter(({ role }) => role !== 'program')));
-  const inputs: ValidatedInputs | InputProblem = draft.open && isBlank(draft) ? { items: [] } : validateInput(draft, draft.runtime);
+  const inputs: ValidatedInputs | InputProblem =
+    draft.open && isBlank(draft) ? { items: [] } : validateInput(draft, draft.runtime);
   if ('sentence' in inputs) report('Input', inputs.sentence);
   const args = parseJsonField(draft.args, draft.runtime);
   if ('sentence' in args) report('Arguments', `The arguments are not valid JSON: ${args.sentence}`);
-  if (draft.reduce.trim() !== '') report('Reduce', reduceEditorOf(draft.runtime).problem(draft.reduce));
+  if (draft.reduce.trim() !== '')
+    report('Reduce', reduceEditorOf(draft.runtime).problem(draft.reduce));
   report('Comparison', comparisonProblem(draft));
   const totalMs = msOf(draft.totalMinutes, jobTotalMsMax);
   if (totalMs === undefined)
-    report('Time limit', 'The time limit must be a positive number of minutes, such as 90. Leave it blank for no limit.');
+    report(
+      'Time limit',
+      'The time limit must be a positive number of minutes, such as 90. Leave it blank for no limit.',
+    );
   const itemMs = msOf(draft.itemMinutes, itemMsMax);
   if (itemMs === undefined)
     report(
@@ -141,10 +186,16 @@ export function validateDraft(draft: Draft): DraftValidation {
     );
   const memoryMiB = parseInteger(draft.memoryMiB, 1, memoryMiBMax);
   if (memoryMiB === undefined)
-    report('Memory', `Memory must be a whole number of MiB from 1 to ${memoryMiBMax}. Leave it blank for what every donor allows.`);
+    report(
+      'Memory',
+      `Memory must be a whole number of MiB from 1 to ${memoryMiBMax}. Leave it blank for what every donor allows.`,
+    );
   const priority = parseInteger(draft.priority, -priorityMax, priorityMax);
   if (priority === undefined)
-    report('Priority', `The priority must be a whole number from -${priorityMax} to ${priorityMax}. Leave it blank for 0.`);
+    report(
+      'Priority',
+      `The priority must be a whole number from -${priorityMax} to ${priorityMax}. Leave it blank for 0.`,
+    );
   const keepDays = parseInteger(draft.keepDays, 1, jobLifeMsMax / dayMs);
   if (keepDays === undefined)
     report(
@@ -152,7 +203,8 @@ export function validateDraft(draft: Draft): DraftValidation {
       `Retention must be a whole number of days from 1 to ${jobLifeMsMax / dayMs}. Leave it blank for ${jobLifeMsDefault / dayMs}.`,
     );
   const { seed } = draft;
-  if (seed.length > seedCharsMax) report('Seed', `The seed must have at most ${seedCharsMax} characters.`);
+  if (seed.length > seedCharsMax)
+    report('Seed', `The seed must have at most ${seedCharsMax} characters.`);
   if (
     problems.length > 0 ||
     keepDays === undefined ||
@@ -161,14 +213,19 @@ export function validateDraft(draft: Draft): DraftValidation {
     'sentence' in args
   )
     return { ok: false, problems };
-  const limits = { ...(itemMs && { itemMs }), ...(totalMs && { totalMs }), ...(memoryMiB && { memoryMiB }) };
+  const limits = {
+    ...(itemMs && { itemMs }),
+    ...(totalMs && { totalMs }),
+    ...(memoryMiB && { memoryMiB }),
+  };
   return {
     ok: true,
     inputs,
     args: args.value,
     options: {
       limits,
-      ...(takesOption(draft.runtime, 'layers') && draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
+      ...(takesOption(draft.runtime, 'layers') &&
+        draft.logsFileUse && { layers: [{ kind: 'meter' as const }] }),
       ...(priority && { priority }),
       ...(seed !== '' && { seed }),
       ...(purpose && { purpose }),
@@ -182,21 +239,38 @@ export function validateDraft(draft: Draft): DraftValidation {
 function purposeOf(draft: Draft): NonNullable<JobSpec['purpose']> | DraftProblem | undefined {
   const [text, link] = [draft.purpose.trim(), draft.purposeLink.trim()];
   if (text === '' && link === '') return undefined;
-  if (text === '') return { field: 'Purpose', sentence: 'A link needs a purpose: describe the job in one sentence.' };
-  if (text.length > purposeCharsMax) return { field: 'Purpose', sentence: `The purpose must have at most ${purposeCharsMax} characters.` };
-  const purpose = link === '' ? { text } : { text, link: /^[a-z]+:/i.test(link) ? link : `https://${link}` };
-  return isPurpose(purpose) ? purpose : { field: 'Link', sentence: 'The link must start with https:// and contain no spaces.' };
+  if (text === '')
+    return {
+      field: 'Purpose',
+      sentence: 'A link needs a purpose: describe the job in one sentence.',
+    };
+  if (text.length > purposeCharsMax)
+    return {
+      field: 'Purpose',
+      sentence: `The purpose must have at most ${purposeCharsMax} characters.`,
+    };
+  const purpose =
+    link === '' ? { text } : { text, link: /^[a-z]+:/i.test(link) ? link : `https://${link}` };
+  return isPurpose(purpose)
+    ? purpose
+    : { field: 'Link', sentence: 'The link must start with https:// and contain no spaces.' };
 }
 
 function codeProblem(draft: Draft): string | null {
   const code = codeOf(draft);
   if (takesSource(draft.runtime)) return editors[draft.runtime].code.problem(code);
   const programs = activeFilesOf(draft).filter(({ role }) => role === 'program');
-  if (programs.length === 0) return 'There is no program yet: choose a .wasm file, or drop one here.';
+  if (programs.length === 0)
+    return 'There is no program yet: choose a .wasm file, or drop one here.';
   // Each program was validated when it was chosen.
   const table = draft.kind === 'table' && !isBlank(draft) ? parsedTableOf(draft) : null;
-  const columns = table === null || 'sentence' in table ? undefined : table.columns.map(({ name }) => name);
-  return filesProblem(programs) ?? commandProblem(code, Object.fromEntries(programs.map(({ path }) => [path, null])), columns) ?? null;
+  const columns =
+    table === null || 'sentence' in table ? undefined : table.columns.map(({ name }) => name);
+  return (
+    filesProblem(programs) ??
+    commandProblem(code, Object.fromEntries(programs.map(({ path }) => [path, null])), columns) ??
+    null
+  );
 }
 
 /** null if blank; undefined unless the time is between 1 ms and `msMax`. */

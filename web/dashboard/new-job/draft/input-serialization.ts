@@ -13,15 +13,28 @@ export const savedInputSchema = v.strictObject({
 
 const hasText = (kind: InputDraft['kind']) => kind !== 'file' && kind !== 'files';
 
-export const savedInput = ({ kind, text, split, chunkKiB, tableOptions }: InputDraft): v.InferInput<typeof savedInputSchema> => ({
+export const savedInput = ({
+  kind,
+  text,
+  split,
+  chunkKiB,
+  tableOptions,
+}: InputDraft): v.InferInput<typeof savedInputSchema> => ({
   kind,
   ...(kind !== 'file' && kind !== 'files' && { text: text[kind] }),
   ...((kind === 'file' || kind === 'object') && { split, chunkKiB }),
   ...(kind === 'table' &&
-    Object.keys(tableOptions).length > 0 && { table: tableOptions as v.InferInput<typeof savedInputSchema>['table'] }),
+    Object.keys(tableOptions).length > 0 && {
+      table: tableOptions as v.InferInput<typeof savedInputSchema>['table'],
+    }),
 });
 
-export const inputFromSaved = ({ kind, text, table, ...rest }: v.InferOutput<typeof savedInputSchema>): InputDraft => ({
+export const inputFromSaved = ({
+  kind,
+  text,
+  table,
+  ...rest
+}: v.InferOutput<typeof savedInputSchema>): InputDraft => ({
   ...emptyInput,
   ...rest,
   kind,

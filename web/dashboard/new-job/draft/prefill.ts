@@ -2,7 +2,13 @@
 import { cellsOf } from '../../../kernel/lib/encoding/table-row.ts';
 import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../../kernel/limits.ts';
-import type { Checking, JobInput, JobManifest, Purpose, SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type {
+  Checking,
+  JobInput,
+  JobManifest,
+  Purpose,
+  SharedFile,
+} from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Sample } from '../../../samples/sample.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
@@ -14,7 +20,9 @@ import { checkingOfJob } from '../checking/checking-draft.ts';
 async function fetchSampleFile(path: string): Promise<Blob> {
   const response = await fetch(path).catch(() => null);
   if (response === null || !response.ok)
-    throw new Error('The data of this sample could not be fetched: the server is unreachable. Choose a file of your own.');
+    throw new Error(
+      'The data of this sample could not be fetched: the server is unreachable. Choose a file of your own.',
+    );
   return response.blob();
 }
 
@@ -29,8 +37,16 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
   const { name, code, reduce, args, argsFile, shared, programs, input } = sample;
   const runtime = sample.runtime ?? defaultRuntime;
   const fullArgs =
-    argsFile === undefined ? args : { ...(args as object), [argsFile.key]: await (await fetchSampleFile(argsFile.path)).text() };
-  const files = await Promise.all([...fetchSampleFiles('data', shared), ...fetchSampleFiles('program', programs)]);
+    argsFile === undefined
+      ? args
+      : {
+          ...(args as object),
+          [argsFile.key]: await (await fetchSampleFile(argsFile.path)).text(),
+        };
+  const files = await Promise.all([
+    ...fetchSampleFiles('data', shared),
+    ...fetchSampleFiles('program', programs),
+  ]);
   const draft: Draft = {
     ...emptyDraft,
     name,
@@ -42,14 +58,27 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
   };
   switch (input.kind) {
     case 'range':
-      return { ...draft, kind: 'range', text: { ...draft.text, range: `${input.range[0]}..${input.range[1]}` } };
+      return {
+        ...draft,
+        kind: 'range',
+        text: { ...draft.text, range: `${input.range[0]}..${input.range[1]}` },
+      };
     case 'lines':
       return { ...draft, kind: 'lines', text: { ...draft.text, lines: input.text } };
     case 'file': {
-      const file = new File([await fetchSampleFile(input.path)], input.fileName, { type: 'text/plain' });
+      const file = new File([await fetchSampleFile(input.path)], input.fileName, {
+        type: 'text/plain',
+      });
       if (input.table === true)
-        return { ...draft, kind: 'table', tableFile: { name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) } };
-      const chunks = input.chunkBytes === undefined ? {} : { split: 'chunks' as const, chunkKiB: String(input.chunkBytes / 1024) };
+        return {
+          ...draft,
+          kind: 'table',
+          tableFile: { name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) },
+        };
+      const chunks =
+        input.chunkBytes === undefined
+          ? {}
+          : { split: 'chunks' as const, chunkKiB: String(input.chunkBytes / 1024) };
       return { ...draft, kind: 'file', file, ...chunks };
     }
   }
@@ -60,7 +89,10 @@ export const clonedItemsMax = 2_000;
 
 /** The parts of a job's summary that cloning needs. */
 export interface CloneSource {
-  readonly manifest: Pick<JobManifest, 'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'> &
+  readonly manifest: Pick<
+    JobManifest,
+    'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'
+  > &
     Checking & {
       readonly shared?: readonly SharedFile[] | undefined;
       readonly layers?: readonly { readonly kind: string }[] | undefined;
@@ -75,7 +107,10 @@ export interface CloneSource {
  * Clones a job into a draft. `sentence` reports what could not be copied, or is ''.
  * @throws what `job.source()` throws
  */
-export async function draftOfJob(job: Job, summary: CloneSource | undefined): Promise<{ draft: Draft; sentence: string }> {
+export async function draftOfJob(
+  job: Job,
+  summary: CloneSource | undefined,
+): Promise<{ draft: Draft; sentence: string }> {
   const { code, reduce } = await job.source();
   const { args } = job;
   const manifest = summary?.manifest;
@@ -95,7 +130,8 @@ export async function draftOfJob(job: Job, summary: CloneSource | undefined): Pr
     checked: (manifest?.redundancy ?? 1) !== 1,
     checking: checkingOfJob(manifest ?? {}),
     totalMinutes: manifest?.totalMs === undefined ? '' : minutesOf(manifest.totalMs),
-    itemMinutes: manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),
+    itemMinutes:
+      manifest === undefined || manifest.itemMs === itemMsDefault ? '' : minutesOf(manifest.itemMs),
     memoryMiB: manifest?.memoryMiB === undefined ? '' : String(manifest.memoryMiB),
     priority: summary === undefined || summary.priority === 0 ? '' : String(summary.priority),
     seed: manifest?.seed ?? '',
@@ -103,7 +139,11 @@ export async function draftOfJob(job: Job, summary: CloneSource | undefined): Pr
   };
   const cloned = manifest === undefined ? null : await inputOf(job, manifest.input);
   return cloned === null
-    ? { draft, sentence: 'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.' }
+    ? {
+        draft,
+        sentence:
+          'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.',
+      }
     : { draft: { ...draft, ...cloned }, sentence: '' };
 }
 
@@ -116,11 +156,21 @@ function daysOf(retentionMs: number): string {
 async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
   switch (input.kind) {
     case 'range':
-      return { ...emptyInput, kind: 'range', text: { ...emptyInput.text, range: `${input.offset}..${input.offset + input.items}` } };
+      return {
+        ...emptyInput,
+        kind: 'range',
+        text: { ...emptyInput.text, range: `${input.offset}..${input.offset + input.items}` },
+      };
     case 'lines':
     case 'chunks': {
-      const from = { ...emptyInput, kind: 'object' as const, text: { ...emptyInput.text, object: input.object } };
-      return input.kind === 'lines' ? from : { ...from, split: 'chunks', chunkKiB: String(input.bytes / 1024) };
+      const from = {
+        ...emptyInput,
+        kind: 'object' as const,
+        text: { ...emptyInput.text, object: input.object },
+      };
+      return input.kind === 'lines'
+        ? from
+        : { ...from, split: 'chunks', chunkKiB: String(input.bytes / 1024) };
     }
     case 'items': {
       if (input.items > clonedItemsMax) return null;
@@ -128,7 +178,11 @@ async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
       const rows = values.map(cellsOf);
       if (rows.length > 0 && rows.every((row) => row !== undefined)) return tableDraft(rows);
       if (values.every((value) => typeof value === 'string' && !/[\r\n]/.test(value)))
-        return { ...emptyInput, kind: 'lines', text: { ...emptyInput.text, lines: values.join('\n') } };
+        return {
+          ...emptyInput,
+          kind: 'lines',
+          text: { ...emptyInput.text, lines: values.join('\n') },
+        };
       const json = JSON.stringify(values);
       // Values without a JSON form would not survive the round trip.
       return json === undefined || values.some((value) => !isPlain(value))
@@ -143,5 +197,8 @@ function isPlain(value: unknown, depth = 0): boolean {
   if (typeof value === 'number') return Number.isFinite(value);
   if (typeof value !== 'object' || depth > 20) return false;
   if (Array.isArray(value)) return value.every((each) => isPlain(each, depth + 1));
-  return Object.getPrototypeOf(value) === Object.prototype && Object.values(value).every((each) => isPlain(each, depth + 1));
+  return (
+    Object.getPrototypeOf(value) === Object.prototype &&
+    Object.values(value).every((each) => isPlain(each, depth + 1))
+  );
 }

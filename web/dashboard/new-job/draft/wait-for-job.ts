@@ -4,8 +4,13 @@ import type { SnapshotStore } from '../../snapshots.ts';
 /** A job that was just found may reach the snapshot slightly later. */
 const waitMs = 3_000;
 
-/** The job's summary and manifest from this tab's ledger; undefined if it does not arrive in time. */
-export function waitForJobSummary(snapshots: SnapshotStore, id: string): Promise<JobSummary | undefined> {
+/**
+ * The job's summary and manifest from this tab's ledger; undefined if it does not arrive in time.
+ */
+export function waitForJobSummary(
+  snapshots: SnapshotStore,
+  id: string,
+): Promise<JobSummary | undefined> {
   const find = () => snapshots.getState().jobs?.find((job) => job.id === id);
   return new Promise((resolve) => {
     const end = (job: JobSummary | undefined) => {

@@ -1,7 +1,8 @@
 import { lazy, Suspense, useId } from 'react';
 import type { CodeEditorProps, CodeLanguage } from './code-editor.tsx';
 
-// The editor is larger than the rest of the page, so it is loaded lazily. A textarea stands in while it loads, and replaces it if loading fails.
+// The editor is larger than the rest of the page, so it is loaded lazily. A textarea stands in
+// while it loads, and replaces it if loading fails.
 const CodeEditor = lazy(() =>
   import('./code-editor.tsx').then(
     (module) => ({ default: module.CodeEditor }),
@@ -41,7 +42,15 @@ export function CodeField({
   onChange: (value: string) => void;
 }) {
   const id = useId();
-  const shared: CodeEditorProps = { label, value, lines: rows, wrong: problem !== undefined, hint, language, onChange };
+  const shared: CodeEditorProps = {
+    label,
+    value,
+    lines: rows,
+    wrong: problem !== undefined,
+    hint,
+    language,
+    onChange,
+  };
   return (
     <div className={rows > 8 ? 'field code-field tall' : 'field code-field'}>
       <span className="label" aria-hidden="true">
@@ -63,7 +72,11 @@ export function CodeField({
       >
         <CodeEditor {...shared} />
       </Suspense>
-      <span id={`${id}-hint`} className={problem === undefined ? 'hint' : 'hint wrong'} role={problem === undefined ? undefined : 'alert'}>
+      <span
+        id={`${id}-hint`}
+        className={problem === undefined ? 'hint' : 'hint wrong'}
+        role={problem === undefined ? undefined : 'alert'}
+      >
         {problem ?? hint}
       </span>
     </div>

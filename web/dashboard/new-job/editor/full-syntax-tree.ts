@@ -5,4 +5,5 @@ import type { Tree } from './task-analysis.ts';
 const parseMsMax = 500;
 
 /** The editor parses incrementally, and a partial tree contains spurious errors. */
-export const fullSyntaxTree = (state: EditorState): Tree => ensureSyntaxTree(state, state.doc.length, parseMsMax) ?? syntaxTree(state);
+export const fullSyntaxTree = (state: EditorState): Tree =>
+  ensureSyntaxTree(state, state.doc.length, parseMsMax) ?? syntaxTree(state);

@@ -1,6 +1,10 @@
 // JavaScript support for the code editor: completion, hover help and diagnostics.
 import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
-import { javascript, localCompletionSource, scopeCompletionSource } from '@codemirror/lang-javascript';
+import {
+  javascript,
+  localCompletionSource,
+  scopeCompletionSource,
+} from '@codemirror/lang-javascript';
 import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState } from '@codemirror/state';
 import type { EditorView } from '@codemirror/view';
@@ -15,7 +19,8 @@ import { fullSyntaxTree } from './full-syntax-tree.ts';
 let lastAnalysis: { readonly tree: Tree; readonly reading: TaskAnalysis } | undefined;
 function analysisOf(state: EditorState): TaskAnalysis {
   const tree = fullSyntaxTree(state);
-  if (lastAnalysis?.tree !== tree) lastAnalysis = { tree, reading: analyseTask(tree, state.doc.toString(), taskMembers) };
+  if (lastAnalysis?.tree !== tree)
+    lastAnalysis = { tree, reading: analyseTask(tree, state.doc.toString(), taskMembers) };
   return lastAnalysis.reading;
 }
 
@@ -33,7 +38,11 @@ function completeTask(context: CompletionContext) {
   if (before === null) return null;
   const name = /^[\w$]+/.exec(before.text)![0];
   if (!analysisOf(context.state).isTask(before.from, before.from + name.length)) return null;
-  return { from: before.from + before.text.lastIndexOf('.') + 1, options: completions, validFor: /^\w*$/ };
+  return {
+    from: before.from + before.text.lastIndexOf('.') + 1,
+    options: completions,
+    validFor: /^\w*$/,
+  };
 }
 
 const completeGlobals = scopeCompletionSource(sandboxScope());
@@ -48,15 +57,27 @@ function check(view: EditorView, shape: string): Diagnostic[] {
   fullSyntaxTree(view.state).iterate({
     enter: ({ name, from, to, node }) => {
       if (name === 'VariableDefinition') declared.add(text.slice(from, to));
-      else if (name === 'VariableName') names.push({ name: text.slice(from, to), from, to, of: null });
+      else if (name === 'VariableName')
+        names.push({ name: text.slice(from, to), from, to, of: null });
       else if (name === 'PropertyName' && node.parent?.name === 'MemberExpression') {
         const object = node.parent.firstChild;
-        names.push({ name: text.slice(from, to), from, to, of: object?.name === 'VariableName' ? text.slice(object.from, object.to) : '' });
+        names.push({
+          name: text.slice(from, to),
+          from,
+          to,
+          of: object?.name === 'VariableName' ? text.slice(object.from, object.to) : '',
+        });
       }
     },
   });
   const problem = text.trim() === '' || found.length > 0 ? null : moduleProblem(text, shape);
-  if (problem !== null) found.push({ from: 0, to: Math.min(doc.length, doc.line(1).to), severity: 'error', message: problem });
+  if (problem !== null)
+    found.push({
+      from: 0,
+      to: Math.min(doc.length, doc.line(1).to),
+      severity: 'error',
+      message: problem,
+    });
   return [...found, ...globalDiagnostics(names, declared), ...analysisOf(view.state).remarks];
 }
 
@@ -64,7 +85,10 @@ function check(view: EditorView, shape: string): Diagnostic[] {
 export const javascriptLanguage = (shape: string): EditorLanguage => ({
   extensions: [
     javascript(),
-    autocompletion({ override: [completeTask, localCompletionSource, completeGlobals], icons: false }),
+    autocompletion({
+      override: [completeTask, localCompletionSource, completeGlobals],
+      icons: false,
+    }),
     memberHelp((state, at) => analysisOf(state).memberAt(at)),
   ],
   check: (view) => check(view, shape),
@@ -72,6 +96,9 @@ export const javascriptLanguage = (shape: string): EditorLanguage => ({
 
 /** An app has no default export, and its `task` differs from a job's. */
 export const appLanguage: EditorLanguage = {
-  extensions: [javascript(), autocompletion({ override: [localCompletionSource, completeGlobals], icons: false })],
+  extensions: [
+    javascript(),
+    autocompletion({ override: [localCompletionSource, completeGlobals], icons: false }),
+  ],
   check: (view) => syntaxErrors(view, 'JavaScript'),
 };

@@ -5,7 +5,8 @@ import { syntaxErrors } from './language-support.ts';
 
 test('checks the entire script even if the editor has parsed only its start', () => {
   const script = `rates = [\n${'    (1, 2),\n'.repeat(500)}]\n`;
-  const errorsIn = (doc: string) => syntaxErrors({ state: EditorState.create({ doc, extensions: python() }) }, 'Python');
+  const errorsIn = (doc: string) =>
+    syntaxErrors({ state: EditorState.create({ doc, extensions: python() }) }, 'Python');
   expect(errorsIn(script)).toEqual([]);
   expect(errorsIn(`${script}def (:`)[0]?.from).toBeGreaterThan(script.length);
 });

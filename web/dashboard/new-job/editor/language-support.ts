@@ -17,7 +17,9 @@ export const jsonLanguage: EditorLanguage = {
   extensions: javascript(),
   check({ state: { doc } }) {
     const json = parseJsonField(doc.toString());
-    return 'sentence' in json ? [{ from: 0, to: doc.length, severity: 'error', message: json.sentence }] : [];
+    return 'sentence' in json
+      ? [{ from: 0, to: doc.length, severity: 'error', message: json.sentence }]
+      : [];
   },
 };
 
@@ -42,7 +44,10 @@ export function syntaxErrors({ state }: Pick<EditorView, 'state'>, language: str
 
 /** A hover tooltip that documents a member of `task`. */
 export const memberHelp = (
-  memberAt: (state: EditorState, at: number) => { readonly from: number; readonly to: number; readonly member: TaskMember } | undefined,
+  memberAt: (
+    state: EditorState,
+    at: number,
+  ) => { readonly from: number; readonly to: number; readonly member: TaskMember } | undefined,
 ): Extension =>
   hoverTooltip((view, at) => {
     const found = memberAt(view.state, at);

@@ -4,7 +4,8 @@ import { taskMembers } from 'virtual:task-members';
 import { analysePython } from './python-analysis.ts';
 
 const read = (code: string) => analysePython(pythonLanguage.parser.parse(code), code, taskMembers);
-const said = (code: string) => read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
+const said = (code: string) =>
+  read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 
 describe('Python diagnostics', () => {
   it.each([
@@ -12,7 +13,10 @@ describe('Python diagnostics', () => {
     ['def run(row, t):\n    return t.indx\n', 'indx: task has no indx. Did you mean index?'],
     ['import json, requests\n', 'requests: There is no network'],
     ['from urllib.request import urlopen\n', 'urllib.request: There is no network'],
-    ['from concurrent.futures import ThreadPoolExecutor\n', 'concurrent.futures: Python has one thread'],
+    [
+      'from concurrent.futures import ThreadPoolExecutor\n',
+      'concurrent.futures: Python has one thread',
+    ],
     ['def run(a, b):\n    if a:\n\treturn b\n', '\t: Tabs and spaces are mixed here'],
   ])('%j', (code, sentence) => {
     expect(said(code)).toHaveLength(1);

@@ -23,7 +23,8 @@ const members = taskMembers
   .filter(({ name }) => name !== 'signal')
   .map((member): TaskMember => ({ ...member, type: toPythonType(member.type) }));
 
-const analysisOf = (state: EditorState) => analysePython(fullSyntaxTree(state), state.doc.toString(), members);
+const analysisOf = (state: EditorState) =>
+  analysePython(fullSyntaxTree(state), state.doc.toString(), members);
 
 const completions = members.map(({ name, type, about, parameters }): Completion => ({
   label: name,
@@ -35,26 +36,41 @@ const completions = members.map(({ name, type, about, parameters }): Completion 
 
 function completeTask(context: CompletionContext) {
   const before = context.matchBefore(/\w+\.\w*/);
-  if (before === null || !analysisOf(context.state).tasks.has(before.text.split('.', 1)[0]!)) return null;
-  return { from: before.from + before.text.indexOf('.') + 1, options: completions, validFor: /^\w*$/ };
+  if (before === null || !analysisOf(context.state).tasks.has(before.text.split('.', 1)[0]!))
+    return null;
+  return {
+    from: before.from + before.text.indexOf('.') + 1,
+    options: completions,
+    validFor: /^\w*$/,
+  };
 }
 
 /** `name`: the function that the code must define. */
 export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
   extensions: [
     python(),
-    autocompletion({ override: [completeTask, localCompletionSource, globalCompletion], icons: false }),
+    autocompletion({
+      override: [completeTask, localCompletionSource, globalCompletion],
+      icons: false,
+    }),
     memberHelp((state, at) => analysisOf(state).memberAt(at)),
   ],
   check(view) {
     const { state } = view;
     const { remarks } = analysisOf(state);
     // Mixed tabs break the parse, so further syntax errors would be noise.
-    const errors = remarks.some(({ message }) => message.startsWith('Tabs')) ? [] : syntaxErrors(view, 'Python');
-    const problem = errors.length > 0 || state.doc.length === 0 ? null : pythonProblem(state.doc.toString(), name);
+    const errors = remarks.some(({ message }) => message.startsWith('Tabs'))
+      ? []
+      : syntaxErrors(view, 'Python');
+    const problem =
+      errors.length > 0 || state.doc.length === 0
+        ? null
+        : pythonProblem(state.doc.toString(), name);
     return [
       ...errors,
-      ...(problem === null ? [] : [{ from: 0, to: state.doc.line(1).to, severity: 'error' as const, message: problem }]),
+      ...(problem === null
+        ? []
+        : [{ from: 0, to: state.doc.line(1).to, severity: 'error' as const, message: problem }]),
       ...remarks,
     ];
   },

@@ -1,9 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { globalDiagnostics, type NameUse } from './sandbox-globals.ts';
 
-const seen = (name: string, of: string | null = null): NameUse => ({ name, from: 0, to: name.length, of });
+const seen = (name: string, of: string | null = null): NameUse => ({
+  name,
+  from: 0,
+  to: name.length,
+  of,
+});
 const said = (names: readonly NameUse[], declared: readonly string[] = []) =>
-  globalDiagnostics(names, new Set(declared)).map(({ severity, message }) => `${severity}: ${message}`);
+  globalDiagnostics(names, new Set(declared)).map(
+    ({ severity, message }) => `${severity}: ${message}`,
+  );
 
 describe('diagnostics for globals', () => {
   it('warn about missing globals, unless the code declares them', () => {

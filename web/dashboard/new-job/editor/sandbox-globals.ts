@@ -2,9 +2,12 @@
 
 /** Globals that the sandbox lacks, with advice. */
 export const missingGlobals: Readonly<Record<string, string>> = {
-  fetch: 'There is no network in the sandbox: put what the code needs into the input or the arguments.',
-  XMLHttpRequest: 'There is no network in the sandbox: put what the code needs into the input or the arguments.',
-  WebSocket: 'There is no network in the sandbox: put what the code needs into the input or the arguments.',
+  fetch:
+    'There is no network in the sandbox: put what the code needs into the input or the arguments.',
+  XMLHttpRequest:
+    'There is no network in the sandbox: put what the code needs into the input or the arguments.',
+  WebSocket:
+    'There is no network in the sandbox: put what the code needs into the input or the arguments.',
   importScripts: 'The sandbox has no network to import from: paste what the code needs.',
   require: 'The sandbox has no modules to require: paste what the code needs.',
   document: 'There is no page in the sandbox: code runs in a Worker.',
@@ -24,8 +27,10 @@ export interface CodeDiagnostic {
 
 /** These differ between runs, so two donors would never agree on a result. */
 const nondeterministicCalls: Readonly<Record<string, string>> = {
-  'Math.random': 'Use task.random(): it returns the same values when the item is run again, so that results can be checked.',
-  'Date.now': 'Use task.now(): it returns the same values when the item is run again, so that results can be checked.',
+  'Math.random':
+    'Use task.random(): it returns the same values when the item is run again, so that results can be checked.',
+  'Date.now':
+    'Use task.now(): it returns the same values when the item is run again, so that results can be checked.',
 };
 
 /** A name in the code, and the object it is accessed on. */
@@ -38,7 +43,10 @@ export interface NameUse {
 }
 
 /** Diagnostics for the names that the code uses. `declared` are the names it defines itself. */
-export function globalDiagnostics(names: readonly NameUse[], declared: ReadonlySet<string>): CodeDiagnostic[] {
+export function globalDiagnostics(
+  names: readonly NameUse[],
+  declared: ReadonlySet<string>,
+): CodeDiagnostic[] {
   const remarks: CodeDiagnostic[] = [];
   for (const { name, from, to, of } of names) {
     const advice = of === null ? undefined : nondeterministicCalls[`${of}.${name}`];
@@ -59,4 +67,6 @@ const sandboxGlobals = (
 
 /** Only inspected for completion, never called. */
 export const sandboxScope = (): Record<string, unknown> =>
-  Object.fromEntries(sandboxGlobals.map((name) => [name, (globalThis as Record<string, unknown>)[name]]));
+  Object.fromEntries(
+    sandboxGlobals.map((name) => [name, (globalThis as Record<string, unknown>)[name]]),
+  );

@@ -5,8 +5,10 @@ import { gallery } from '../../../samples/gallery.ts';
 import { templates } from '../../../samples/templates.ts';
 import { analyseTask } from './task-analysis.ts';
 
-const read = (code: string) => analyseTask(javascriptLanguage.parser.parse(code), code, taskMembers);
-const said = (code: string) => read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
+const read = (code: string) =>
+  analyseTask(javascriptLanguage.parser.parse(code), code, taskMembers);
+const said = (code: string) =>
+  read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 const body = (text: string) => `export default function run(item, task) {\n  ${text}\n}\n`;
 
 describe('diagnostics for `task`', () => {
@@ -17,13 +19,28 @@ describe('diagnostics for `task`', () => {
       'publish: task has no publish: it has index, args, signal, read, text, progress, log, now, random, checkpoint, restored.',
     ],
     ['return task.Random();', 'Random: task has no Random. Did you mean random?'],
-    ['task.progress()', 'progress(): task.progress is (fraction: number) => void: called with no arguments.'],
-    ['task.progress(1, 2)', 'progress(1, 2): task.progress is (fraction: number) => void: called with too many arguments (2).'],
-    ["task.progress('half')", "progress('half'): task.progress is (fraction: number) => void: fraction must be a number, not a string."],
-    ['task.random(6)', 'random(6): task.random is () => number: called with too many arguments (1).'],
+    [
+      'task.progress()',
+      'progress(): task.progress is (fraction: number) => void: called with no arguments.',
+    ],
+    [
+      'task.progress(1, 2)',
+      'progress(1, 2): task.progress is (fraction: number) => void: called with too many arguments (2).',
+    ],
+    [
+      "task.progress('half')",
+      "progress('half'): task.progress is (fraction: number) => void: fraction must be a number, not a string.",
+    ],
+    [
+      'task.random(6)',
+      'random(6): task.random is () => number: called with too many arguments (1).',
+    ],
     ['return task.index();', 'index(): task.index is not a function: it is number.'],
     ['task.args = 1;', 'task.args: task.args cannot be set.'],
-    ['const { random, nows } = task; return random(2);', 'nows: task has no nows. Did you mean now?'],
+    [
+      'const { random, nows } = task; return random(2);',
+      'nows: task has no nows. Did you mean now?',
+    ],
     [
       'const t = task; t.foo;',
       'foo: task has no foo: it has index, args, signal, read, text, progress, log, now, random, checkpoint, restored.',

@@ -1,4 +1,5 @@
-// Analyses how JavaScript code uses `task`: which names refer to it, which members are accessed, and whether calls match the declared type. Pure.
+// Analyses how JavaScript code uses `task`: which names refer to it, which members are accessed,
+// and whether calls match the declared type. Pure.
 import type { syntaxTree } from '@codemirror/language';
 import type { TaskMember, TaskParameter } from 'virtual:task-members';
 import type { CodeDiagnostic } from './sandbox-globals.ts';
@@ -21,10 +22,19 @@ export interface TaskAnalysis {
   memberAt(at: number): (MemberAccess & { readonly member: TaskMember }) | undefined;
 }
 
-const functions = new Set(['FunctionDeclaration', 'FunctionExpression', 'ArrowFunction', 'MethodDeclaration']);
+const functions = new Set([
+  'FunctionDeclaration',
+  'FunctionExpression',
+  'ArrowFunction',
+  'MethodDeclaration',
+]);
 const scopes = new Set([...functions, 'Block', 'ForStatement', 'CatchClause', 'Script']);
 
-export function analyseTask(tree: Tree, text: string, members: readonly TaskMember[]): TaskAnalysis {
+export function analyseTask(
+  tree: Tree,
+  text: string,
+  members: readonly TaskMember[],
+): TaskAnalysis {
   const of = (node: Node) => text.slice(node.from, node.to);
   /** The offset of each definition, by scope and name. */
   const definitions = new Map<string, number>();
@@ -35,7 +45,8 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
   const functionsSeen: Node[] = [];
   tree.iterate({
     enter: ({ name, node }) => {
-      if (name === 'VariableDefinition') definitions.set(`${scopeOf(node).from} ${of(node)}`, node.from);
+      if (name === 'VariableDefinition')
+        definitions.set(`${scopeOf(node).from} ${of(node)}`, node.from);
       else if (name === 'CallExpression') calls.push(node);
       else if (name === 'MemberExpression') memberExpressions.push(node);
       else if (name === 'VariableDeclaration') declarations.push(node);
@@ -54,7 +65,10 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
     return undefined;
   };
 
-  /** Offsets of the definitions that refer to the task, and of those that refer to one of its members. */
+  /**
+   * Offsets of the definitions that refer to the task, and of those that refer to one of its
+   * members.
+   */
   const tasks = new Set<number>();
   const destructured = new Map<number, string>();
   const accesses: MemberAccess[] = [];
@@ -77,7 +91,10 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
   for (const each of functionsSeen) {
     const parameters = parametersOf(each);
     for (const [position, parameter] of parameters.entries())
-      if ((each.from === main?.from && position === 1) || (parameter.name === 'VariableDefinition' && of(parameter) === 'task'))
+      if (
+        (each.from === main?.from && position === 1) ||
+        (parameter.name === 'VariableDefinition' && of(parameter) === 'task')
+      )
         bind(parameter);
     if (each.from === main?.from && parameters.length > 2)
       remarks.push({
@@ -91,7 +108,8 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
     return at !== undefined && tasks.has(at);
   };
   for (const declaration of declarations)
-    for (const [pattern, value] of initialised(declaration)) if (value.name === 'VariableName' && isTask(value)) bind(pattern);
+    for (const [pattern, value] of initialised(declaration))
+      if (value.name === 'VariableName' && isTask(value)) bind(pattern);
 
   /** The member that an expression accesses: `task.log`, or `log` if it was destructured. */
   const memberOf = (expression: Node): MemberAccess | undefined => {
@@ -101,7 +119,10 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
       return name === undefined ? undefined : { ...spanOf(expression), name };
     }
     const [object, property] = [expression.firstChild, expression.getChild('PropertyName')];
-    return expression.name !== 'MemberExpression' || object === null || property === null || !isTask(object)
+    return expression.name !== 'MemberExpression' ||
+      object === null ||
+      property === null ||
+      !isTask(object)
       ? undefined
       : { ...spanOf(property), name: of(property) };
   };
@@ -111,20 +132,26 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
   }
   const findMember = (name: string) => members.find((member) => member.name === name);
   for (const { name, ...span } of accesses)
-    if (findMember(name) === undefined) remarks.push({ ...span, severity: 'error', message: unknownMember(name, members) });
+    if (findMember(name) === undefined)
+      remarks.push({ ...span, severity: 'error', message: unknownMember(name, members) });
   for (const call of calls) {
     const found = call.firstChild === null ? undefined : memberOf(call.firstChild);
     const member = found === undefined ? undefined : findMember(found.name);
     if (found === undefined || member === undefined) continue;
     const list = call.getChild('ArgList');
     const message = list === null ? undefined : callProblem(member, argumentsOf(list));
-    if (message !== undefined) remarks.push({ from: found.from, to: call.to, severity: 'error', message });
+    if (message !== undefined)
+      remarks.push({ from: found.from, to: call.to, severity: 'error', message });
   }
   for (const assignment of assignments) {
     const target = assignment.firstChild;
     const found = target?.name === 'MemberExpression' ? memberOf(target) : undefined;
     if (found !== undefined && findMember(found.name) !== undefined)
-      remarks.push({ ...spanOf(target!), severity: 'error', message: `task.${found.name} cannot be set.` });
+      remarks.push({
+        ...spanOf(target!),
+        severity: 'error',
+        message: `task.${found.name} cannot be set.`,
+      });
   }
 
   return {
@@ -134,7 +161,9 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
       return node.from === from && isTask(node);
     },
     memberAt: (at) => {
-      const found = accesses.find(({ from, to }) => from <= at && at <= to) ?? destructuredAt(tree, at, memberOf);
+      const found =
+        accesses.find(({ from, to }) => from <= at && at <= to) ??
+        destructuredAt(tree, at, memberOf);
       const member = found === undefined ? undefined : findMember(found.name);
       return found === undefined || member === undefined ? undefined : { ...found, member };
     },
@@ -144,12 +173,19 @@ export function analyseTask(tree: Tree, text: string, members: readonly TaskMemb
 const spanOf = ({ from, to }: Node) => ({ from, to });
 
 /** A use of a name that was destructured from the task. */
-const destructuredAt = (tree: Tree, at: number, memberOf: (node: Node) => MemberAccess | undefined) => {
+const destructuredAt = (
+  tree: Tree,
+  at: number,
+  memberOf: (node: Node) => MemberAccess | undefined,
+) => {
   const node = tree.resolveInner(at, 1);
   return node.name === 'VariableName' ? memberOf(node) : undefined;
 };
 
-/** The scope of a definition. A parameter belongs to its function, a function's name to the enclosing scope. */
+/**
+ * The scope of a definition. A parameter belongs to its function, a function's name to the
+ * enclosing scope.
+ */
 function scopeOf(definition: Node): Node {
   let node = definition.parent!;
   if (node.name === 'FunctionDeclaration') node = node.parent!;
@@ -173,8 +209,14 @@ function parametersOf(fn: Node): Node[] {
 }
 
 /** The default export, even if it is defined earlier. */
-function mainFunction(tree: Tree, of: (node: Node) => string, all: readonly Node[]): Node | undefined {
-  const exported = tree.topNode.getChildren('ExportDeclaration').find((each) => each.getChild('default') !== null);
+function mainFunction(
+  tree: Tree,
+  of: (node: Node) => string,
+  all: readonly Node[],
+): Node | undefined {
+  const exported = tree.topNode
+    .getChildren('ExportDeclaration')
+    .find((each) => each.getChild('default') !== null);
   const value = exported?.getChild('default')?.nextSibling;
   if (value === null || value === undefined) return undefined;
   if (value.name !== 'VariableName') return all.find(({ from }) => from === value.from);
@@ -182,10 +224,16 @@ function mainFunction(tree: Tree, of: (node: Node) => string, all: readonly Node
   return all.find((fn) => {
     const parent = fn.parent!;
     if (fn.name === 'FunctionDeclaration')
-      return parent.name === 'Script' && fn.getChild('VariableDefinition') !== null && of(fn.getChild('VariableDefinition')!) === name;
+      return (
+        parent.name === 'Script' &&
+        fn.getChild('VariableDefinition') !== null &&
+        of(fn.getChild('VariableDefinition')!) === name
+      );
     return (
       parent.name === 'VariableDeclaration' &&
-      initialised(parent).some(([pattern, supplied]) => supplied.from === fn.from && of(pattern) === name)
+      initialised(parent).some(
+        ([pattern, supplied]) => supplied.from === fn.from && of(pattern) === name,
+      )
     );
   });
 }
@@ -196,7 +244,8 @@ function initialised(declaration: Node): (readonly [pattern: Node, value: Node])
   let pattern: Node | undefined;
   for (let child = declaration.firstChild; child !== null; child = child.nextSibling) {
     if (/^(?:VariableDefinition|ObjectPattern|ArrayPattern)$/.test(child.name)) pattern = child;
-    else if (child.name === 'Equals' && pattern !== undefined && child.nextSibling !== null) pairs.push([pattern, child.nextSibling]);
+    else if (child.name === 'Equals' && pattern !== undefined && child.nextSibling !== null)
+      pairs.push([pattern, child.nextSibling]);
     else if (child.name === ',') pattern = undefined;
   }
   return pairs;
@@ -230,15 +279,21 @@ const literals: Readonly<Record<string, string>> = {
 };
 
 /** An error message for an invalid call, or undefined. */
-function callProblem({ name, type, parameters }: TaskMember, supplied: readonly (Node | null)[]): string | undefined {
+function callProblem(
+  { name, type, parameters }: TaskMember,
+  supplied: readonly (Node | null)[],
+): string | undefined {
   if (parameters === null) return `task.${name} is not a function: it is ${type}.`;
   const spreads = supplied.includes(null);
   const argumentsMin = parameters.filter(({ optional, rest }) => !optional && !rest).length;
-  const argumentsMax = parameters.some(({ rest }) => rest) ? Number.POSITIVE_INFINITY : parameters.length;
+  const argumentsMax = parameters.some(({ rest }) => rest)
+    ? Number.POSITIVE_INFINITY
+    : parameters.length;
   const signature = `task.${name} is ${type}`;
   if (!spreads && supplied.length < argumentsMin)
     return `${signature}: called with ${supplied.length === 0 ? 'no arguments' : `too few arguments (${supplied.length})`}.`;
-  if (!spreads && supplied.length > argumentsMax) return `${signature}: called with too many arguments (${supplied.length}).`;
+  if (!spreads && supplied.length > argumentsMax)
+    return `${signature}: called with too many arguments (${supplied.length}).`;
   for (const [position, node] of supplied.entries()) {
     if (node === null) return undefined;
     const parameter: TaskParameter | undefined = parameters[position];
@@ -256,7 +311,11 @@ function callProblem({ name, type, parameters }: TaskMember, supplied: readonly 
 
 /** The error message for an unknown member, with a suggestion if one is close. */
 export function unknownMember(name: string, members: readonly TaskMember[]): string {
-  const near = members.find((member) => editDistance(member.name, name.toLowerCase()) <= Math.max(1, Math.floor(member.name.length / 3)));
+  const near = members.find(
+    (member) =>
+      editDistance(member.name, name.toLowerCase()) <=
+      Math.max(1, Math.floor(member.name.length / 3)),
+  );
   return near === undefined
     ? `task has no ${name}: it has ${members.map((each) => each.name).join(', ')}.`
     : `task has no ${name}. Did you mean ${near.name}?`;
@@ -267,7 +326,10 @@ function editDistance(a: string, b: string): number {
   let before = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
     const row = [i];
-    for (let j = 1; j <= b.length; j++) row.push(Math.min(before[j]! + 1, row[j - 1]! + 1, before[j - 1]! + Number(a[i - 1] !== b[j - 1])));
+    for (let j = 1; j <= b.length; j++)
+      row.push(
+        Math.min(before[j]! + 1, row[j - 1]! + 1, before[j - 1]! + Number(a[i - 1] !== b[j - 1])),
+      );
     before = row;
   }
   return before[b.length]!;

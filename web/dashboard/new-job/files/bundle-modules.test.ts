@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { joinModules, type ModuleFile } from './bundle-modules.ts';
 
-const files = (texts: Readonly<Record<string, string>>): ModuleFile[] => Object.entries(texts).map(([path, text]) => ({ path, text }));
+const files = (texts: Readonly<Record<string, string>>): ModuleFile[] =>
+  Object.entries(texts).map(([path, text]) => ({ path, text }));
 /** Runs the bundle's default export. */
 const runs = async (texts: Readonly<Record<string, string>>, item: unknown) => {
   const { code } = joinModules(files(texts));
-  const made = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as { default: (item: unknown) => unknown };
+  const made = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
+    default: (item: unknown) => unknown;
+  };
   return made.default(item);
 };
 
@@ -47,8 +50,14 @@ export default (row: Row): number => twice(row.n as number) + one;`,
 
   it('leaves a single module unchanged', () => {
     const text = 'export default (n) => n; // as it is\n';
-    expect(joinModules(files({ 'a.mjs': text }))).toEqual({ code: text, main: 'a.mjs', joined: ['a.mjs'] });
-    expect(joinModules(files({ 'a.ts': 'export default (n: number) => n;\n' })).code).toBe('export default (n) => n;\n');
+    expect(joinModules(files({ 'a.mjs': text }))).toEqual({
+      code: text,
+      main: 'a.mjs',
+      joined: ['a.mjs'],
+    });
+    expect(joinModules(files({ 'a.ts': 'export default (n: number) => n;\n' })).code).toBe(
+      'export default (n) => n;\n',
+    );
   });
 
   it.each([
@@ -56,9 +65,15 @@ export default (row: Row): number => twice(row.n as number) + one;`,
       { 'a.js': "import _ from 'lodash'; export default _;" },
       'a.js imports lodash, which is not one of these files. In a terminal, npx lull map a.js bundles npm packages.',
     ],
-    [{ 'a.js': "import './b.js'; export default 1;" }, 'a.js imports ./b.js, which is not among the files'],
+    [
+      { 'a.js': "import './b.js'; export default 1;" },
+      'a.js imports ./b.js, which is not among the files',
+    ],
     [{ 'a.js': 'export const a = 1;' }, 'None of these modules has a default export'],
-    [{ 'a.js': 'export default 1', 'b.js': 'export default 2' }, 'a.js and b.js both have a default function'],
+    [
+      { 'a.js': 'export default 1', 'b.js': 'export default 2' },
+      'a.js and b.js both have a default function',
+    ],
     [{ 'a.ts': 'export default (n: number => n;' }, 'a.ts cannot be read as TypeScript'],
   ])('reports the problem with %j', (texts, sentence) =>
     expect(() => joinModules(files(texts as Record<string, string>))).toThrow(sentence),

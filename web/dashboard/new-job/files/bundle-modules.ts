@@ -21,7 +21,11 @@ export function importsOf({ path, text }: ModuleFile): string[] {
       const isImport = name === 'ImportDeclaration' || name === 'ExportDeclaration';
       // `import type` is erased.
       if (isImport && node.getChild('type') !== null) return false;
-      const from = isImport ? node.getChild('String') : name === 'DynamicImport' ? node.nextSibling?.getChild('String') : null;
+      const from = isImport
+        ? node.getChild('String')
+        : name === 'DynamicImport'
+          ? node.nextSibling?.getChild('String')
+          : null;
       if (from) names.push(text.slice(from.from + 1, from.to - 1));
       return true;
     },
@@ -30,8 +34,10 @@ export function importsOf({ path, text }: ModuleFile): string[] {
 }
 
 /**
- * Bundles `files` into one module. The entry point is the module with a default export that no other imports.
- * @throws Error with a user-facing message if an import is missing, or there is not exactly one entry point
+ * Bundles `files` into one module. The entry point is the module with a default export that no
+ * other imports.
+ * @throws Error with a user-facing message if an import is missing, or there is not exactly one
+ * entry point
  */
 export function joinModules(files: readonly ModuleFile[]): {
   readonly code: string;
@@ -47,16 +53,25 @@ export function joinModules(files: readonly ModuleFile[]): {
     links.set(file.path, found);
   }
   const imported = new Set([...links.values()].flatMap((found) => Object.values(found)));
-  const entryPoints = files.filter(({ path, text }) => !imported.has(path) && hasDefaultExport(text));
+  const entryPoints = files.filter(
+    ({ path, text }) => !imported.has(path) && hasDefaultExport(text),
+  );
   const [main] = entryPoints;
-  if (main === undefined) throw new Error('None of these modules has a default export. Add: export default function run(item, task) { … }');
+  if (main === undefined)
+    throw new Error(
+      'None of these modules has a default export. Add: export default function run(item, task) { … }',
+    );
   if (entryPoints.length > 1)
     throw new Error(
       `${entryPoints.map(({ path }) => path).join(' and ')} both have a default function, and neither imports the other: open one of them.`,
     );
   const used = reachable(main.path, links);
   if (used.length === 1)
-    return { code: isTypeScript(main.path) ? transpile(main, ['typescript']) : main.text, main: main.path, joined: used };
+    return {
+      code: isTypeScript(main.path) ? transpile(main, ['typescript']) : main.text,
+      main: main.path,
+      joined: used,
+    };
   const parts = used.map((path) => {
     const file = byPath.get(path)!;
     const text = isJson(path)
@@ -71,7 +86,9 @@ export function joinModules(files: readonly ModuleFile[]): {
   };
 }
 
-/** Each module runs once, on first import. Circular imports see the partial exports, as in CommonJS. */
+/**
+ * Each module runs once, on first import. Circular imports see the partial exports, as in CommonJS.
+ */
 const loader = `const loaded = {};
 function load(path) {
   if (loaded[path] === undefined) {
@@ -93,21 +110,40 @@ function transpile({ path, text }: ModuleFile, transforms: ('typescript' | 'impo
   }
 }
 
-function resolveImport(from: string, name: string, byPath: ReadonlyMap<string, ModuleFile>): string {
+function resolveImport(
+  from: string,
+  name: string,
+  byPath: ReadonlyMap<string, ModuleFile>,
+): string {
   if (!/^\.{0,2}\//.test(name))
-    throw new Error(`${from} imports ${name}, which is not one of these files. In a terminal, npx lull map ${from} bundles npm packages.`);
+    throw new Error(
+      `${from} imports ${name}, which is not one of these files. In a terminal, npx lull map ${from} bundles npm packages.`,
+    );
   const path = new URL(name, `https://files.invalid/${from}`).pathname.slice(1);
   const stem = path.replace(/\.[mc]?js$/, '');
   // TypeScript files are imported by their compiled name, or without an extension.
-  const found = [path, `${stem}.ts`, `${stem}.mts`, `${path}.js`, `${path}.mjs`, `${path}/index.js`, `${path}/index.ts`].find((each) =>
-    byPath.has(each),
-  );
-  if (found === undefined) throw new Error(`${from} imports ${name}, which is not among the files: choose them all together.`);
+  const found = [
+    path,
+    `${stem}.ts`,
+    `${stem}.mts`,
+    `${path}.js`,
+    `${path}.mjs`,
+    `${path}/index.js`,
+    `${path}/index.ts`,
+  ].find((each) => byPath.has(each));
+  if (found === undefined)
+    throw new Error(
+      `${from} imports ${name}, which is not among the files: choose them all together.`,
+    );
   return found;
 }
 
 /** `from` and its transitive imports. */
-function reachable(from: string, links: ReadonlyMap<string, Record<string, string>>, seen: string[] = []): string[] {
+function reachable(
+  from: string,
+  links: ReadonlyMap<string, Record<string, string>>,
+  seen: string[] = [],
+): string[] {
   if (seen.includes(from)) return seen;
   seen.push(from);
   for (const path of Object.values(links.get(from)!)) reachable(path, links, seen);

@@ -13,7 +13,9 @@ export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
 
 /** Programs and packages only apply to their own runtime. */
 export const isUsedByRuntime = ({ role }: DraftFile, runtime: Runtime): boolean =>
-  role === 'data' || (role === 'program' && takesOption(runtime, 'programs')) || (role === 'package' && takesOption(runtime, 'packages'));
+  role === 'data' ||
+  (role === 'program' && takesOption(runtime, 'programs')) ||
+  (role === 'package' && takesOption(runtime, 'packages'));
 
 /** Converts a local name, with any folders, to the path at which the code finds the file. */
 export function sharedPathOf(name: string): string {
@@ -34,7 +36,11 @@ export const programName = (fileName: string): string =>
     .replaceAll(/[^\w.+-]+/g, '-');
 
 /** @throws Error with a user-facing message if a program cannot be read */
-export async function draftFileOf(role: DraftFile['role'], name: string, file: File): Promise<DraftFile> {
+export async function draftFileOf(
+  role: DraftFile['role'],
+  name: string,
+  file: File,
+): Promise<DraftFile> {
   const chosen = { role, bytes: file.size, from: file };
   if (role === 'data') return { ...chosen, path: sharedPathOf(name) };
   if (role === 'package') return { ...chosen, path: name.replace(/^.*\//, '') };
@@ -47,12 +53,17 @@ export async function readFileBytes(file: File): Promise<Uint8Array<ArrayBuffer>
   try {
     return new Uint8Array(await file.arrayBuffer());
   } catch {
-    throw new Error(`${file.name} cannot be read: it was moved or changed since it was chosen, or it is too large for this browser.`);
+    throw new Error(
+      `${file.name} cannot be read: it was moved or changed since it was chosen, or it is too large for this browser.`,
+    );
   }
 }
 
 /** An added file replaces one with the same role and path. */
-export const withFiles = (files: readonly DraftFile[], added: readonly DraftFile[]): DraftFile[] => {
+export const withFiles = (
+  files: readonly DraftFile[],
+  added: readonly DraftFile[],
+): DraftFile[] => {
   const key = ({ role, path }: DraftFile) => `${role} ${path}`;
   return [...new Map([...files, ...added].map((file) => [key(file), file])).values()];
 };
@@ -60,7 +71,8 @@ export const withFiles = (files: readonly DraftFile[], added: readonly DraftFile
 /** null if all files can be uploaded. */
 export function filesProblem(files: readonly DraftFile[]): string | null {
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
-  if (missing.length > 0) return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
+  if (missing.length > 0)
+    return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
   const bad = files.find(({ problem }) => problem !== undefined);
   return bad === undefined ? null : `${bad.path} ${bad.problem}`;
 }

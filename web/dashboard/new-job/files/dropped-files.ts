@@ -9,9 +9,14 @@ export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
  * Must be called during the drop event, after which the browser clears the data.
  * @throws Error with a user-facing message
  */
-export async function droppedFiles({ items, files }: DataTransfer, filesMax = sharedFilesMax): Promise<PickedFile[]> {
+export async function droppedFiles(
+  { items, files }: DataTransfer,
+  filesMax = sharedFilesMax,
+): Promise<PickedFile[]> {
   const plain = chosenFiles(files);
-  const entries = [...items].map((item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
+  const entries = [...items]
+    .map((item) => item.webkitGetAsEntry())
+    .filter((entry) => entry !== null);
   if (!entries.some(isDirectory)) return plain;
   const found: PickedFile[] = [];
   for (const entry of entries) await collect(entry, found, filesMax);
@@ -20,19 +25,28 @@ export async function droppedFiles({ items, files }: DataTransfer, filesMax = sh
 
 // Chromium has no globals for these classes, so `instanceof` would throw.
 const isFile = (entry: FileSystemEntry): entry is FileSystemFileEntry => entry.isFile;
-const isDirectory = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => entry.isDirectory;
+const isDirectory = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry =>
+  entry.isDirectory;
 
-async function collect(entry: FileSystemEntry, found: PickedFile[], filesMax: number): Promise<void> {
+async function collect(
+  entry: FileSystemEntry,
+  found: PickedFile[],
+  filesMax: number,
+): Promise<void> {
   if (isFile(entry)) {
     if (found.length === filesMax)
-      throw new Error(`A job can have at most ${filesMax} files: choose those that it needs, or put them into one archive.`);
+      throw new Error(
+        `A job can have at most ${filesMax} files: choose those that it needs, or put them into one archive.`,
+      );
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject));
     found.push({ path: entry.fullPath.slice(1), file });
   } else if (isDirectory(entry) && !/^(?:\.|node_modules$|__pycache__$)/.test(entry.name)) {
     const reader = entry.createReader();
     // `readEntries` returns at most 100 entries per call.
     for (;;) {
-      const batch = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
+      const batch = await new Promise<FileSystemEntry[]>((resolve, reject) =>
+        reader.readEntries(resolve, reject),
+      );
       if (batch.length === 0) break;
       for (const each of batch) await collect(each, found, filesMax);
     }

@@ -25,7 +25,12 @@ export function FileList({
                 {file.from === null ? 'choose it again' : bytes(file.bytes)}
               </span>
             </span>
-            <button type="button" className="btn ghost small" aria-label={`Remove ${name}`} onClick={() => onRemove(file)}>
+            <button
+              type="button"
+              className="btn ghost small"
+              aria-label={`Remove ${name}`}
+              onClick={() => onRemove(file)}
+            >
               Remove
             </button>
             <span className="file-about sm">{about(file)}</span>
@@ -57,7 +62,12 @@ export function ChooseFiles({
   const pick = useRef<HTMLInputElement>(null);
   return (
     <>
-      <button type="button" className="btn ghost small" data-wrong={wrong} onClick={() => pick.current?.click()}>
+      <button
+        type="button"
+        className="btn ghost small"
+        data-wrong={wrong}
+        onClick={() => pick.current?.click()}
+      >
         {words}
       </button>
       <input

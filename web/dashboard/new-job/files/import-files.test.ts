@@ -3,14 +3,26 @@ import { emptyDraft, type Draft } from '../draft/draft.ts';
 import { importFiles } from './import-files.ts';
 
 /** A minimal program: only `_start` and a memory. */
-const program = Uint8Array.from(atob('AGFzbQEAAAABBAFgAAADAgEABQMBAAEHEwIGbWVtb3J5AgAGX3N0YXJ0AAAKBAECAAs='), (letter) =>
-  letter.charCodeAt(0),
+const program = Uint8Array.from(
+  atob('AGFzbQEAAAABBAFgAAADAgEABQMBAAEHEwIGbWVtb3J5AgAGX3N0YXJ0AAAKBAECAAs='),
+  (letter) => letter.charCodeAt(0),
 );
-const take = (files: Readonly<Record<string, string | Uint8Array<ArrayBuffer>>>, draft: Draft = emptyDraft) =>
+const take = (
+  files: Readonly<Record<string, string | Uint8Array<ArrayBuffer>>>,
+  draft: Draft = emptyDraft,
+) =>
   importFiles(
     draft,
-    Object.entries(files).map(([path, content]) => ({ path, file: new File([content], path.split('/').at(-1)!) })),
-  ).then(({ change, said }) => ({ ...emptyDraft, ...change, said, paths: change.files!.map(({ role, path }) => `${role} ${path}`) }));
+    Object.entries(files).map(([path, content]) => ({
+      path,
+      file: new File([content], path.split('/').at(-1)!),
+    })),
+  ).then(({ change, said }) => ({
+    ...emptyDraft,
+    ...change,
+    said,
+    paths: change.files!.map(({ role, path }) => `${role} ${path}`),
+  }));
 
 describe('importing files', () => {
   it('selects the runtime by file type, and names the job', async () => {
@@ -37,7 +49,8 @@ describe('importing files', () => {
   it('splits a folder into code and shared files', async () => {
     const folder = {
       'sim/model.py': 'def step(x): return x',
-      'sim/main.py': 'from model import step\ndef run(item, task): return step(item, "data/rates.csv")',
+      'sim/main.py':
+        'from model import step\ndef run(item, task): return step(item, "data/rates.csv")',
       'sim/data/rates.csv': 'a,b',
       'sim/.git/HEAD': 'x',
       'sim/__pycache__/main.pyc': 'x',
@@ -45,13 +58,25 @@ describe('importing files', () => {
     const { code, paths, said } = await take(folder);
     expect(code.python).toContain('def run');
     expect(paths).toEqual(['data model.py', 'data data/rates.csv']);
-    expect(said).toBe('Loaded the code from main.py. Every item can read model.py, data/rates.csv.');
+    expect(said).toBe(
+      'Loaded the code from main.py. Every item can read model.py, data/rates.csv.',
+    );
   });
 
   it('uses a table, or many files of one type, as input unless the code mentions them', async () => {
-    const table = await take({ 'beta.py': "def run(row, task): return open('names.txt')", 'sweep.csv': 'a,b\n1,2', 'names.txt': 'x' });
-    expect(table).toMatchObject({ kind: 'table', tableFile: { name: 'sweep.csv' }, paths: ['data names.txt'] });
-    expect(table.said).toBe('Loaded the code from beta.py. Each row of sweep.csv is an item. Every item can read names.txt.');
+    const table = await take({
+      'beta.py': "def run(row, task): return open('names.txt')",
+      'sweep.csv': 'a,b\n1,2',
+      'names.txt': 'x',
+    });
+    expect(table).toMatchObject({
+      kind: 'table',
+      tableFile: { name: 'sweep.csv' },
+      paths: ['data names.txt'],
+    });
+    expect(table.said).toBe(
+      'Loaded the code from beta.py. Each row of sweep.csv is an item. Every item can read names.txt.',
+    );
     const trees = await take({ 'tree.wasm': program, 's10.fa': '>', 's9.fa': '>' });
     expect(trees).toMatchObject({
       runtime: 'wasi',
@@ -60,7 +85,9 @@ describe('importing files', () => {
       paths: ['program tree'],
     });
     const written = { ...emptyDraft, text: { ...emptyDraft.text, lines: 'mine' } };
-    expect(await take({ 'beta.py': 'def run(row): pass', 'sweep.csv': 'a,b' }, written)).toMatchObject({
+    expect(
+      await take({ 'beta.py': 'def run(row): pass', 'sweep.csv': 'a,b' }, written),
+    ).toMatchObject({
       kind: 'lines',
       paths: ['data sweep.csv'],
     });
@@ -75,8 +102,15 @@ describe('importing files', () => {
       files: [{ role: 'program', path: 'tree', bytes: 3, from: null }],
     };
     const taken = await take({ 'tree.wasm': program }, draft);
-    expect([taken.code.wasi, taken.paths, taken.files[0]!.bytes]).toEqual(['tree -nt {}', ['program tree'], program.length]);
-    expect((await importFiles(draft, [{ path: 'tree.wasm', file: new File([program], 'tree.wasm') }])).change).not.toHaveProperty('name');
+    expect([taken.code.wasi, taken.paths, taken.files[0]!.bytes]).toEqual([
+      'tree -nt {}',
+      ['program tree'],
+      program.length,
+    ]);
+    expect(
+      (await importFiles(draft, [{ path: 'tree.wasm', file: new File([program], 'tree.wasm') }]))
+        .change,
+    ).not.toHaveProperty('name');
   });
 
   it('reports why a program cannot run', async () => {
@@ -85,16 +119,32 @@ describe('importing files', () => {
   });
 
   it('accepts a program with its loader script, or code with a module that it reads', async () => {
-    expect(await take({ 'a.wasm': program, 'a.js': 'var Module = {};' })).toMatchObject({ runtime: 'wasi', paths: ['program a'] });
-    expect(await take({ 'a.wasm': program, 'a.js': 'export default 1' })).toMatchObject({ runtime: 'js', paths: ['data a.wasm'] });
+    expect(await take({ 'a.wasm': program, 'a.js': 'var Module = {};' })).toMatchObject({
+      runtime: 'wasi',
+      paths: ['program a'],
+    });
+    expect(await take({ 'a.wasm': program, 'a.js': 'export default 1' })).toMatchObject({
+      runtime: 'js',
+      paths: ['data a.wasm'],
+    });
   });
 
   it('extracts the code of a notebook and comments out magics', async () => {
-    const cell = (cell_type: string, source: string | string[]) => ({ cell_type, source, metadata: {} });
-    const cells = [cell('markdown', '# Title'), cell('code', ['%matplotlib inline\n', 'import math\n']), cell('code', 'x = math.pi\n!ls')];
+    const cell = (cell_type: string, source: string | string[]) => ({
+      cell_type,
+      source,
+      metadata: {},
+    });
+    const cells = [
+      cell('markdown', '# Title'),
+      cell('code', ['%matplotlib inline\n', 'import math\n']),
+      cell('code', 'x = math.pi\n!ls'),
+    ];
     const { code, said } = await take({ 'a.ipynb': JSON.stringify({ cells, nbformat: 4 }) });
     expect(code.python).toBe('# %matplotlib inline\nimport math\n\nx = math.pi\n# !ls\n');
-    expect(said).toBe('Loaded the code cells of a.ipynb. Put the work for one item into a function run(item, task).');
+    expect(said).toBe(
+      'Loaded the code cells of a.ipynb. Put the work for one item into a function run(item, task).',
+    );
     await expect(take({ 'a.ipynb': '{}' })).rejects.toThrow('notebook cannot be read');
   });
 });

@@ -26,22 +26,36 @@ const isNotebook = ({ path }: PickedFile) => /\.ipynb$/i.test(path);
 const isProgram = ({ path }: PickedFile) => /\.wasm$/i.test(path);
 const isWheel = ({ path }: PickedFile) => /\.whl$/i.test(path);
 /** Hidden files, caches and folder metadata. */
-const isSystemFile = ({ path }: PickedFile) => /(?:^|\/)(?:\.|__pycache__\/|node_modules\/|Thumbs\.db$)/.test(path);
+const isSystemFile = ({ path }: PickedFile) =>
+  /(?:^|\/)(?:\.|__pycache__\/|node_modules\/|Thumbs\.db$)/.test(path);
 
 /** @throws Error with a user-facing message if the files cannot be used */
-export async function importFiles(draft: Draft, chosen: readonly PickedFile[]): Promise<ImportedFiles> {
+export async function importFiles(
+  draft: Draft,
+  chosen: readonly PickedFile[],
+): Promise<ImportedFiles> {
   const picked = withoutRoot(chosen.filter((each) => !isSystemFile(each)));
   if (picked.length === 0) throw new Error('The selection contains no usable files.');
   const code = await codeIn(picked);
   const rest = picked.filter((each) => !code.used.includes(each));
-  const roleOf = (each: PickedFile) => (isProgram(each) && code.runtime === null ? 'program' : isWheel(each) ? 'package' : 'data');
+  const roleOf = (each: PickedFile) =>
+    isProgram(each) && code.runtime === null ? 'program' : isWheel(each) ? 'package' : 'data';
   const input =
-    code.runtime !== null || rest.some((each) => roleOf(each) === 'program') ? await inputIn(draft, rest, roleOf, code.text ?? '') : null;
+    code.runtime !== null || rest.some((each) => roleOf(each) === 'program')
+      ? await inputIn(draft, rest, roleOf, code.text ?? '')
+      : null;
   const shared = rest.filter((each) => input?.used.includes(each) !== true);
-  const added = await Promise.all(shared.map((each) => draftFileOf(roleOf(each), each.path, each.file)));
+  const added = await Promise.all(
+    shared.map((each) => draftFileOf(roleOf(each), each.path, each.file)),
+  );
   const programs = added.filter(({ role }) => role === 'program');
-  const runtime: Runtime = code.runtime ?? (programs.length > 0 ? 'wasi' : rest.some(isWheel) ? 'python' : draft.runtime);
-  const text = code.text ?? (draft.code[runtime].trim() === '' && programs[0] ? `${programs[0].path} {}` : draft.code[runtime]);
+  const runtime: Runtime =
+    code.runtime ?? (programs.length > 0 ? 'wasi' : rest.some(isWheel) ? 'python' : draft.runtime);
+  const text =
+    code.text ??
+    (draft.code[runtime].trim() === '' && programs[0]
+      ? `${programs[0].path} {}`
+      : draft.code[runtime]);
   const main = code.name ?? programs[0]?.path;
   return {
     change: {
@@ -49,17 +63,31 @@ export async function importFiles(draft: Draft, chosen: readonly PickedFile[]): 
       code: { ...draft.code, [runtime]: text },
       files: withFiles(draft.files, added),
       ...input?.change,
-      ...(draft.name === '' && main !== undefined && { name: main.replace(/^.*\//, '').replace(/\.\w+$/, '') }),
+      ...(draft.name === '' &&
+        main !== undefined && { name: main.replace(/^.*\//, '').replace(/\.\w+$/, '') }),
     },
-    said: [code.said, input?.said ?? '', describeSharedFiles(added)].filter((each) => each !== '').join(' '),
+    said: [code.said, input?.said ?? '', describeSharedFiles(added)]
+      .filter((each) => each !== '')
+      .join(' '),
   };
 }
 
-/** Data files that the code does not mention become the input, if they are one table or several files of one type. null if the draft already has an input. */
-async function inputIn(draft: Draft, picked: readonly PickedFile[], roleOf: (each: PickedFile) => DraftFile['role'], code: string) {
-  const used = picked.filter((each) => roleOf(each) === 'data' && !isPython(each) && !code.includes(each.file.name));
+/**
+ * Data files that the code does not mention become the input, if they are one table or several
+ * files of one type. null if the draft already has an input.
+ */
+async function inputIn(
+  draft: Draft,
+  picked: readonly PickedFile[],
+  roleOf: (each: PickedFile) => DraftFile['role'],
+  code: string,
+) {
+  const used = picked.filter(
+    (each) => roleOf(each) === 'data' && !isPython(each) && !code.includes(each.file.name),
+  );
   const [first] = used;
-  const isOneKind = new Set(used.map(({ path }) => path.replace(/^.*\./, '').toLowerCase())).size === 1;
+  const isOneKind =
+    new Set(used.map(({ path }) => path.replace(/^.*\./, '').toLowerCase())).size === 1;
   if (
     first === undefined ||
     !isOneKind ||
@@ -67,7 +95,10 @@ async function inputIn(draft: Draft, picked: readonly PickedFile[], roleOf: (eac
     (used.length === 1 && !/\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(first.path))
   )
     return null;
-  const said = used.length === 1 ? `Each row of ${first.path} is an item.` : `Each of the ${used.length} other files is an item.`;
+  const said =
+    used.length === 1
+      ? `Each row of ${first.path} is an item.`
+      : `Each of the ${used.length} other files is an item.`;
   return { used, change: await inputFromFiles(draft, used), said };
 }
 
@@ -86,27 +117,51 @@ async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
     const said = `Loaded the code cells of ${notebook.path}.${pythonProblem(text) === null ? '' : ' Put the work for one item into a function run(item, task).'}`;
     return { runtime: 'python', text, name: notebook.path, used: [notebook], said };
   }
-  const scripts = await Promise.all(picked.filter(isPython).map(async (each) => ({ each, text: await textOf(each) })));
+  const scripts = await Promise.all(
+    picked.filter(isPython).map(async (each) => ({ each, text: await textOf(each) })),
+  );
   if (scripts.length > 0) {
     // The other scripts are modules that it imports, and become shared files.
     const main = scripts.find(({ text }) => pythonProblem(text) === null) ?? scripts[0]!;
-    return { runtime: 'python', text: main.text, name: main.each.path, used: [main.each], said: `Loaded the code from ${main.each.path}.` };
+    return {
+      runtime: 'python',
+      text: main.text,
+      name: main.each.path,
+      used: [main.each],
+      said: `Loaded the code from ${main.each.path}.`,
+    };
   }
   const jsModules = picked.filter(isModule);
   const modules = picked.filter((each) => isModule(each) || /\.json$/i.test(each.path));
-  const texts = await Promise.all(modules.map(async (each) => ({ path: each.path, text: await textOf(each) })));
+  const texts = await Promise.all(
+    modules.map(async (each) => ({ path: each.path, text: await textOf(each) })),
+  );
   // Compilers emit a loader script beside a program, which is not needed here.
-  if (jsModules.length === 0 || (picked.some(isProgram) && !texts.some(({ text }) => hasDefaultExport(text))))
+  if (
+    jsModules.length === 0 ||
+    (picked.some(isProgram) && !texts.some(({ text }) => hasDefaultExport(text)))
+  )
     return { runtime: null, text: null, name: undefined, used: jsModules, said: '' };
   const { joinModules } = await import('./bundle-modules.ts');
   const { code, main, joined } = joinModules(texts);
-  const said = joined.length === 1 ? `Loaded the code from ${main}.` : `Bundled ${joined.join(', ')} into one module.`;
-  return { runtime: 'js', text: code, name: main, used: modules.filter((each) => isModule(each) || joined.includes(each.path)), said };
+  const said =
+    joined.length === 1
+      ? `Loaded the code from ${main}.`
+      : `Bundled ${joined.join(', ')} into one module.`;
+  return {
+    runtime: 'js',
+    text: code,
+    name: main,
+    used: modules.filter((each) => isModule(each) || joined.includes(each.path)),
+    said,
+  };
 }
 
 function describeSharedFiles(added: readonly DraftFile[]): string {
-  const names = (role: DraftFile['role']) => added.filter((file) => file.role === role).map(({ path }) => path);
-  const few = (paths: readonly string[]) => (paths.length > 3 ? `${paths.length} files` : paths.join(', '));
+  const names = (role: DraftFile['role']) =>
+    added.filter((file) => file.role === role).map(({ path }) => path);
+  const few = (paths: readonly string[]) =>
+    paths.length > 3 ? `${paths.length} files` : paths.join(', ');
   const data = names('data');
   return data.length === 0 ? '' : `Every item can read ${few(data)}.`;
 }
@@ -115,11 +170,16 @@ async function textOf({ path, file }: PickedFile): Promise<string> {
   try {
     return textIn(new Uint8Array(await file.arrayBuffer()));
   } catch (error) {
-    throw new Error(`${path} cannot be read. ${error instanceof Error ? error.message : ''}`.trim());
+    throw new Error(
+      `${path} cannot be read. ${error instanceof Error ? error.message : ''}`.trim(),
+    );
   }
 }
 
-/** The chosen folder becomes the working directory: `sim/data/a.csv` in the folder `sim` is `data/a.csv`. */
+/**
+ * The chosen folder becomes the working directory: `sim/data/a.csv` in the folder `sim` is
+ * `data/a.csv`.
+ */
 function withoutRoot(picked: readonly PickedFile[]): PickedFile[] {
   const root = /^[^/]+\//.exec(picked[0]?.path ?? '')?.[0];
   return root !== undefined && picked.every(({ path }) => path.startsWith(root))

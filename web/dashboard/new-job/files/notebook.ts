@@ -2,10 +2,14 @@
 import * as v from 'valibot';
 
 const notebookSchema = v.object({
-  cells: v.array(v.object({ cell_type: v.string(), source: v.union([v.string(), v.array(v.string())]) })),
+  cells: v.array(
+    v.object({ cell_type: v.string(), source: v.union([v.string(), v.array(v.string())]) }),
+  ),
 });
 
-/** IPython magics such as `%matplotlib` and `!pip` are not Python. `%%` applies to the entire cell. */
+/**
+ * IPython magics such as `%matplotlib` and `!pip` are not Python. `%%` applies to the entire cell.
+ */
 const magic = /^[ \t]*[%!]/;
 
 /** @throws Error with a user-facing message if the text is not a notebook */
@@ -18,7 +22,9 @@ export function codeOfNotebook(text: string): string {
   }
   const read = v.safeParse(notebookSchema, json);
   if (!read.success)
-    throw new Error('The notebook cannot be read. Save it again in Jupyter, or export it as Python: File, Save and Export As.');
+    throw new Error(
+      'The notebook cannot be read. Save it again in Jupyter, or export it as Python: File, Save and Export As.',
+    );
   const cells = read.output.cells
     .filter(({ cell_type }) => cell_type === 'code')
     .map(({ source }) => (typeof source === 'string' ? source : source.join('')).trimEnd())

@@ -7,7 +7,9 @@ import { draftFileOf, sharedPathOf, type DraftFile } from './draft-files.ts';
 import { ChooseFiles, FileList } from './file-list.tsx';
 import { runtimeForms } from '../form/runtime-forms.ts';
 
-/** The field for shared files and Python packages, chosen locally or referenced from the Data page. */
+/**
+ * The field for shared files and Python packages, chosen locally or referenced from the Data page.
+ */
 export function SharedFilesField({
   runtime,
   files,
@@ -36,19 +38,31 @@ export function SharedFilesField({
   const addObject = () =>
     add(async () => {
       const object = findObjectId(reference);
-      if (object === null) throw new Error('Paste an object’s link or 64-digit id from the Data page.');
+      if (object === null)
+        throw new Error('Paste an object’s link or 64-digit id from the Data page.');
       const { name, size } = await objects.reference(object);
       setReference('');
-      return [{ role: roleOf(name), path: sharedPathOf(name || object.slice(0, 12)), bytes: size, from: object }];
+      return [
+        {
+          role: roleOf(name),
+          path: sharedPathOf(name || object.slice(0, 12)),
+          bytes: size,
+          from: object,
+        },
+      ];
     });
   const shownProblem = problem ?? (refused === '' ? undefined : refused);
   return (
     <details className="field shared-files" open={files.length > 0 || problem !== undefined}>
-      <summary>{hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}</summary>
+      <summary>
+        {hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}
+      </summary>
       {files.length === 0 ? null : (
         <FileList
           files={files}
-          about={({ role, path }) => (role === 'package' ? null : <ReadSnippet code={readsFile(path)} />)}
+          about={({ role, path }) =>
+            role === 'package' ? null : <ReadSnippet code={readsFile(path)} />
+          }
           onRemove={onRemove}
         />
       )}
@@ -57,7 +71,11 @@ export function SharedFilesField({
           words="Choose files"
           label="Shared files"
           wrong={problem !== undefined}
-          onFiles={(chosen) => void add(() => Promise.all(chosen.map(({ path, file }) => draftFileOf(roleOf(path), path, file))))}
+          onFiles={(chosen) =>
+            void add(() =>
+              Promise.all(chosen.map(({ path, file }) => draftFileOf(roleOf(path), path, file))),
+            )
+          }
         />
         <span className="mute sm">or</span>
         <input

@@ -32,7 +32,8 @@ export function CodeCard({
   const { runtime } = draft;
   const used = activeFilesOf(draft);
   const missing = useMissingPackages(draft, useDeps());
-  const remove = (file: DraftFile) => onChange({ files: draft.files.filter((each) => each !== file) });
+  const remove = (file: DraftFile) =>
+    onChange({ files: draft.files.filter((each) => each !== file) });
   const write = (text: string) => onChange({ code: { ...draft.code, [runtime]: text } });
   return (
     <div
@@ -42,7 +43,9 @@ export function CodeCard({
         event.preventDefault();
         setOver(true);
       }}
-      onDragLeave={(event) => setOver(event.currentTarget.contains(event.relatedTarget as Node | null))}
+      onDragLeave={(event) =>
+        setOver(event.currentTarget.contains(event.relatedTarget as Node | null))
+      }
       onDropCapture={(event) => {
         setOver(false);
         if (!event.dataTransfer.types.includes('Files')) return;

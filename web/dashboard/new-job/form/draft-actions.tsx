@@ -3,7 +3,12 @@ import { textIn } from '../../../text/lines.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { activeFilesOf, type Draft } from '../draft/draft.ts';
-import { draftFromText, draftToFragment, draftToText, linkCharactersMax } from '../draft/draft-serialization.ts';
+import {
+  draftFromText,
+  draftToFragment,
+  draftToText,
+  linkCharactersMax,
+} from '../draft/draft-serialization.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import { usesLocalFile } from '../input/input-draft.ts';
 import type { PickedFile } from '../files/import-files.ts';
@@ -25,7 +30,10 @@ export function DraftActions({
   const link = async () => {
     const fragment = await draftToFragment(draft);
     if (fragment.length > linkCharactersMax) {
-      onMessage({ tone: 'dusk', sentence: 'This job is too long for a link: save it as a file and send that.' });
+      onMessage({
+        tone: 'dusk',
+        sentence: 'This job is too long for a link: save it as a file and send that.',
+      });
       return;
     }
     await navigator.clipboard.writeText(`${location.origin}/jobs/new#job=${fragment}`).then(
@@ -37,7 +45,11 @@ export function DraftActions({
               ? 'Link copied. It contains the code but not your files: recipients choose their own.'
               : 'Link copied. It contains the code and the input, and no server sees them.',
         }),
-      () => onMessage({ tone: 'dusk', sentence: 'The browser blocked access to the clipboard. Save the job as a file instead.' }),
+      () =>
+        onMessage({
+          tone: 'dusk',
+          sentence: 'The browser blocked access to the clipboard. Save the job as a file instead.',
+        }),
     );
   };
   return (
@@ -66,7 +78,12 @@ export function DraftActions({
       <button
         type="button"
         className="btn ghost small"
-        onClick={() => save(new Blob([draftToText(draft)], { type: 'application/json' }), fileNameOf(draft.name || 'job', 'lull.json'))}
+        onClick={() =>
+          save(
+            new Blob([draftToText(draft)], { type: 'application/json' }),
+            fileNameOf(draft.name || 'job', 'lull.json'),
+          )
+        }
       >
         Save as file
       </button>

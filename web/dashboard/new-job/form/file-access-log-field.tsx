@@ -2,7 +2,13 @@ import { takesOption } from '../../../api/runtimes.ts';
 import type { Draft } from '../draft/draft.ts';
 
 /** Turns on the layer `meter` for a compiled program. */
-export function FileAccessLogField({ draft, onChange }: { draft: Draft; onChange: (part: Partial<Draft>) => void }) {
+export function FileAccessLogField({
+  draft,
+  onChange,
+}: {
+  draft: Draft;
+  onChange: (part: Partial<Draft>) => void;
+}) {
   if (!takesOption(draft.runtime, 'layers')) return null;
   return (
     <div className="check">

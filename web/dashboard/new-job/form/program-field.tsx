@@ -20,19 +20,25 @@ export function ProgramField({
   onFiles: (files: readonly PickedFile[]) => void;
 }) {
   const id = useId();
-  const choose = (words: string) => <ChooseFiles words={words} label="Programs" accept=".wasm,application/wasm" onFiles={onFiles} />;
+  const choose = (words: string) => (
+    <ChooseFiles words={words} label="Programs" accept=".wasm,application/wasm" onFiles={onFiles} />
+  );
   return (
     <div className="field program-field">
       {programs.length === 0 ? (
         <div className="drop-program">
-          <p className="mute sm">Drop a .wasm file here: a command-line program compiled for WASI.</p>
+          <p className="mute sm">
+            Drop a .wasm file here: a command-line program compiled for WASI.
+          </p>
           {choose('Choose a program')}
         </div>
       ) : (
         <>
           <FileList
             files={programs}
-            about={({ problem: why }) => (why === undefined ? null : <ErrorText>The program {why}</ErrorText>)}
+            about={({ problem: why }) =>
+              why === undefined ? null : <ErrorText>The program {why}</ErrorText>
+            }
             onRemove={onRemove}
           />
           <div>{choose('Add another program')}</div>
@@ -55,8 +61,9 @@ export function ProgramField({
       <span id={`${id}-hint`} className={problem === undefined ? 'hint' : 'hint wrong'}>
         {problem ?? (
           <>
-            <code>{'{}'}</code> is the item, <code>{'{name}'}</code> its column of that name. Without them the program reads the item from
-            its standard input. <code>|</code> joins programs, as in a shell.
+            <code>{'{}'}</code> is the item, <code>{'{name}'}</code> its column of that name.
+            Without them the program reads the item from its standard input. <code>|</code> joins
+            programs, as in a shell.
           </>
         )}
       </span>
@@ -64,4 +71,6 @@ export function ProgramField({
   );
 }
 
-const ErrorText = ({ children }: { children: ReactNode }) => <span className="wrong">{children}</span>;
+const ErrorText = ({ children }: { children: ReactNode }) => (
+  <span className="wrong">{children}</span>
+);

@@ -3,7 +3,13 @@ import { runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { runtimeForms } from './runtime-forms.ts';
 
 /** Selects the runtime. The code written for the others is preserved. */
-export function RuntimeField({ runtime, onChange }: { runtime: Runtime; onChange: (runtime: Runtime) => void }) {
+export function RuntimeField({
+  runtime,
+  onChange,
+}: {
+  runtime: Runtime;
+  onChange: (runtime: Runtime) => void;
+}) {
   const id = useId();
   return (
     <fieldset className="what-runs">
@@ -11,7 +17,12 @@ export function RuntimeField({ runtime, onChange }: { runtime: Runtime; onChange
       <div>
         {runtimes.map((each) => (
           <label key={each}>
-            <input type="radio" name={id} checked={each === runtime} onChange={() => onChange(each)} />
+            <input
+              type="radio"
+              name={id}
+              checked={each === runtime}
+              onChange={() => onChange(each)}
+            />
             {runtimeForms[each].choice}
           </label>
         ))}

@@ -1,4 +1,5 @@
-// The form's labels, templates and validation for each runtime. Editor languages are only named here, because the editor loads lazily.
+// The form's labels, templates and validation for each runtime. Editor languages are only named
+// here, because the editor loads lazily.
 import { descriptorOf, type Runtime, type SourceRuntime } from '../../../api/runtimes.ts';
 import type { CodeLanguage } from '../editor/code-editor.tsx';
 import { moduleProblem, pythonProblem } from '../draft/code-validation.ts';
@@ -28,14 +29,16 @@ export const runtimeForms: Readonly<Record<Runtime, RuntimeForm>> = {
   js: {
     choice: 'JavaScript',
     template: 'export default function run(item, task) {\n  return item;\n}\n',
-    filesHint: 'For example a lookup table, a model or a genome. Files may be large: they are read on demand.',
+    filesHint:
+      'For example a lookup table, a model or a genome. Files may be large: they are read on demand.',
     readsFile: (path) => `await task.text(${quoted(path)})`,
     awaitsTask: true,
   },
   python: {
     choice: 'Python',
     template: 'def run(item, task):\n    return item\n',
-    filesHint: 'Packages are wheels (.whl). All other files, including your own modules, are in the working directory.',
+    filesHint:
+      'Packages are wheels (.whl). All other files, including your own modules, are in the working directory.',
     readsFile: (path) => `open(${quoted(path)})`,
     awaitsTask: false,
   },
@@ -43,12 +46,15 @@ export const runtimeForms: Readonly<Record<Runtime, RuntimeForm>> = {
     choice: 'Program',
     template: '',
     filesHint: 'The files are in the program’s working directory.',
-    readsFile: (path) => (/^[\w./+=-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`),
+    readsFile: (path) =>
+      /^[\w./+=-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`,
     awaitsTask: false,
   },
 };
 
-export const editors: Readonly<Record<SourceRuntime, { readonly code: Editor; readonly reduce: Editor }>> = {
+export const editors: Readonly<
+  Record<SourceRuntime, { readonly code: Editor; readonly reduce: Editor }>
+> = {
   js: {
     code: {
       language: 'js',
@@ -62,9 +68,18 @@ export const editors: Readonly<Record<SourceRuntime, { readonly code: Editor; re
     },
   },
   python: {
-    code: { language: 'python', hint: 'run is called once per item and returns the result.', problem: pythonProblem },
-    reduce: { language: 'pythonReduce', hint: 'def reduce(values, task):', problem: (code) => pythonProblem(code, 'reduce') },
+    code: {
+      language: 'python',
+      hint: 'run is called once per item and returns the result.',
+      problem: pythonProblem,
+    },
+    reduce: {
+      language: 'pythonReduce',
+      hint: 'def reduce(values, task):',
+      problem: (code) => pythonProblem(code, 'reduce'),
+    },
   },
 };
 
-export const reduceEditorOf = (runtime: Runtime): Editor => editors[descriptorOf(runtime).reducesIn].reduce;
+export const reduceEditorOf = (runtime: Runtime): Editor =>
+  editors[descriptorOf(runtime).reducesIn].reduce;

@@ -5,7 +5,15 @@ import type { Sample } from '../../../samples/sample.ts';
 import { templates } from '../../../samples/templates.ts';
 
 /** Offers minimal templates, and complete samples on real data. */
-export function SamplePicker({ pristine, disabled, onFill }: { pristine: boolean; disabled: boolean; onFill: (sample: Sample) => void }) {
+export function SamplePicker({
+  pristine,
+  disabled,
+  onFill,
+}: {
+  pristine: boolean;
+  disabled: boolean;
+  onFill: (sample: Sample) => void;
+}) {
   // Closes when a sample is picked, but never while the user is typing.
   const [open, setOpen] = useState(pristine);
   const list = (samples: readonly Sample[], label: string) => (
@@ -25,14 +33,20 @@ export function SamplePicker({ pristine, disabled, onFill }: { pristine: boolean
             }}
           >
             {sample.name}
-            {sample.runtime === undefined ? null : <span className="mute"> {descriptorOf(sample.runtime).label}</span>}
+            {sample.runtime === undefined ? null : (
+              <span className="mute"> {descriptorOf(sample.runtime).label}</span>
+            )}
           </button>
         ))}
       </div>
     </div>
   );
   return (
-    <details className="start-from" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details
+      className="start-from"
+      open={open}
+      onToggle={(event) => setOpen(event.currentTarget.open)}
+    >
       <summary>Start from a template or a sample</summary>
       {list(templates, 'Templates')}
       {list(gallery, 'Samples')}
@@ -40,4 +54,5 @@ export function SamplePicker({ pristine, disabled, onFill }: { pristine: boolean
   );
 }
 
-export const sampleById = (id: string | null): Sample | undefined => [...gallery, ...templates].find((sample) => sample.id === id);
+export const sampleById = (id: string | null): Sample | undefined =>
+  [...gallery, ...templates].find((sample) => sample.id === id);

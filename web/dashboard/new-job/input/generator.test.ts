@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { generatedItemsMax, generatorModule, generatorProblem } from './generator.ts';
 
-type Generate = (list: unknown, task: { args: unknown; random: () => number; now: () => number }) => Promise<unknown[]>;
+type Generate = (
+  list: unknown,
+  task: { args: unknown; random: () => number; now: () => number },
+) => Promise<unknown[]>;
 
 async function items(body: string, args: unknown = null): Promise<unknown[]> {
   const url = `data:text/javascript;charset=utf-8,${encodeURIComponent(generatorModule(body))}`;
@@ -20,9 +23,11 @@ it('returns the yielded values of any type, in order', async () => {
 });
 
 it('provides the arguments and seeded randomness, and supports await', async () => {
-  expect(await items('for (let n = 0; n < args.times; n++) yield await Promise.resolve(n + random());', { times: 2 })).toEqual([
-    0.25, 1.25,
-  ]);
+  expect(
+    await items('for (let n = 0; n < args.times; n++) yield await Promise.resolve(n + random());', {
+      times: 2,
+    }),
+  ).toEqual([0.25, 1.25]);
 });
 
 it('stops an infinite generator', async () => {

@@ -1,18 +1,28 @@
-// The "Generator" input: the user's code becomes the body of a generator function, which runs once in this tab's sandbox.
+// The "Generator" input: the user's code becomes the body of a generator function, which runs once
+// in this tab's sandbox.
 
-/** The error below says "a million". Larger lists are slow to hold; the job's own code should derive such items from a range. */
+/**
+ * The error below says "a million". Larger lists are slow to hold; the job's own code should derive
+ * such items from a range.
+ */
 export const generatedItemsMax = 1_000_000;
 const bodyCharsMax = 100_000;
 
 /** An error message, or null if the generator can run. */
 export function generatorProblem(body: string): string | null {
-  if (body.trim() === '') return 'There is no input yet: write a loop that yields items, such as for (let n = 0; n < 10; n++) yield n * n;';
-  if (body.length > bodyCharsMax) return `A generator may have at most ${bodyCharsMax / 1_000} 000 characters.`;
-  return /\byield\b/.test(body) ? null : 'The generator must yield its items, for example: for (let n = 0; n < 10; n++) yield n * n;';
+  if (body.trim() === '')
+    return 'There is no input yet: write a loop that yields items, such as for (let n = 0; n < 10; n++) yield n * n;';
+  if (body.length > bodyCharsMax)
+    return `A generator may have at most ${bodyCharsMax / 1_000} 000 characters.`;
+  return /\byield\b/.test(body)
+    ? null
+    : 'The generator must yield its items, for example: for (let n = 0; n < 10; n++) yield n * n;';
 }
 
 /** A module that returns the list of items. `args` are the job's, and the body may use `await`. */
-export const generatorModule = (body: string): string => `export default async function generate(_, { args, random, now }) {
+export const generatorModule = (
+  body: string,
+): string => `export default async function generate(_, { args, random, now }) {
   const items = [];
   for await (const item of made(args, random, now)) {
     if (items.length === ${generatedItemsMax}) throw new Error('The generator yields more than a million items.');

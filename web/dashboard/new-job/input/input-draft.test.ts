@@ -1,10 +1,21 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { inputFromFiles } from './input-from-files.ts';
-import { validateInput, emptyInput, itemCount, rangeOf, type InputDraft, type TextKind } from './input-draft.ts';
+import {
+  validateInput,
+  emptyInput,
+  itemCount,
+  rangeOf,
+  type InputDraft,
+  type TextKind,
+} from './input-draft.ts';
 import { inputFromSaved, savedInput, savedInputSchema } from '../draft/input-serialization.ts';
 
-const text = (kind: TextKind, value: string): InputDraft => ({ ...emptyInput, kind, text: { ...emptyInput.text, [kind]: value } });
+const text = (kind: TextKind, value: string): InputDraft => ({
+  ...emptyInput,
+  kind,
+  text: { ...emptyInput.text, [kind]: value },
+});
 
 describe('input validation', () => {
   it.each([
@@ -23,37 +34,66 @@ describe('input validation', () => {
   it('splits a file or an object into lines or chunks', () => {
     const id = 'ab'.repeat(32);
     const file = new File(['x'.repeat(5_000)], 'a.bin');
-    expect(validateInput({ ...emptyInput, kind: 'file', file })).toEqual({ file, chunkBytes: null });
+    expect(validateInput({ ...emptyInput, kind: 'file', file })).toEqual({
+      file,
+      chunkBytes: null,
+    });
     const pieces = { ...emptyInput, kind: 'file', file, split: 'chunks', chunkKiB: '2' } as const;
     expect(validateInput(pieces)).toEqual({ file, chunkBytes: 2_048 });
     expect(itemCount(pieces)).toBe(3);
-    expect(validateInput(text('object', `see https://lull.example/data/${id}`))).toEqual({ object: id, chunkBytes: null });
+    expect(validateInput(text('object', `see https://lull.example/data/${id}`))).toEqual({
+      object: id,
+      chunkBytes: null,
+    });
   });
 });
 
 describe('a table', () => {
   it('yields its rows once all questions are answered', () => {
     const table = text('table', 'id;x\na;1,234\n');
-    expect(validateInput(table)).toMatchObject({ sentence: expect.stringContaining('Which is the decimal sign?') });
+    expect(validateInput(table)).toMatchObject({
+      sentence: expect.stringContaining('Which is the decimal sign?'),
+    });
     const said = { ...table, tableOptions: { decimal: ',' } } as const;
-    expect(validateInput(said)).toEqual({ rows: 1, sample: [{ id: 'a', x: 1.234 }], table: { table: 'id;x\na;1,234\n', decimal: ',' } });
+    expect(validateInput(said)).toEqual({
+      rows: 1,
+      sample: [{ id: 'a', x: 1.234 }],
+      table: { table: 'id;x\na;1,234\n', decimal: ',' },
+    });
     expect(itemCount(said)).toBe(1);
     expect(inputFromSaved(v.parse(savedInputSchema, savedInput(said)))).toEqual(said);
-    expect(validateInput(text('table', 'a,b\n1,"2'))).toMatchObject({ sentence: expect.stringContaining('Line 2') });
+    expect(validateInput(text('table', 'a,b\n1,"2'))).toMatchObject({
+      sentence: expect.stringContaining('Line 2'),
+    });
   });
 });
 
 describe('files dropped on the input', () => {
-  const given = (...names: string[]) => names.map((name) => ({ path: name, file: new File(['a,b\n1,2\n'], name.replace(/^.*\//, '')) }));
-  const taken = async (draft: InputDraft, ...names: string[]) => ({ ...draft, ...(await inputFromFiles(draft, given(...names))) });
+  const given = (...names: string[]) =>
+    names.map((name) => ({
+      path: name,
+      file: new File(['a,b\n1,2\n'], name.replace(/^.*\//, '')),
+    }));
+  const taken = async (draft: InputDraft, ...names: string[]) => ({
+    ...draft,
+    ...(await inputFromFiles(draft, given(...names))),
+  });
 
   it('select the input type by their file type', async () => {
-    expect(await taken(emptyInput, 'a.CSV')).toMatchObject({ kind: 'table', tableFile: { name: 'a.CSV' } });
-    expect(await taken(emptyInput, 'a.log')).toMatchObject({ kind: 'file', file: { name: 'a.log' } });
+    expect(await taken(emptyInput, 'a.CSV')).toMatchObject({
+      kind: 'table',
+      tableFile: { name: 'a.CSV' },
+    });
+    expect(await taken(emptyInput, 'a.log')).toMatchObject({
+      kind: 'file',
+      file: { name: 'a.log' },
+    });
     const several = await taken(emptyInput, 'x/s10.fa', 'x/s2.fa', 'x/.DS_Store');
     expect(several.itemFiles.map(({ name }) => name)).toEqual(['s2.fa', 's10.fa']);
     expect((await taken(several, 'b.csv')).itemFiles).toHaveLength(3);
-    await expect(inputFromFiles(emptyInput, [])).rejects.toThrow('The selection contains no usable files.');
+    await expect(inputFromFiles(emptyInput, [])).rejects.toThrow(
+      'The selection contains no usable files.',
+    );
   });
 
   it('become one item each, unless one is too large', () => {
@@ -61,6 +101,8 @@ describe('files dropped on the input', () => {
     expect(validateInput({ ...emptyInput, kind: 'files', itemFiles })).toMatchObject({
       sentence: expect.stringContaining('b.fa is too large'),
     });
-    expect(validateInput({ ...emptyInput, kind: 'files', itemFiles: itemFiles.slice(0, 1) })).toEqual({ items: itemFiles.slice(0, 1) });
+    expect(
+      validateInput({ ...emptyInput, kind: 'files', itemFiles: itemFiles.slice(0, 1) }),
+    ).toEqual({ items: itemFiles.slice(0, 1) });
   });
 });

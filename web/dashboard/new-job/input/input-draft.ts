@@ -12,7 +12,16 @@ import { generatorProblem } from './generator.ts';
 import { parseJsonField } from '../draft/parse-json-field.ts';
 import { parsedTableOf } from './parse-table.ts';
 
-export const inputKinds = ['lines', 'table', 'files', 'json', 'range', 'generator', 'file', 'object'] as const;
+export const inputKinds = [
+  'lines',
+  'table',
+  'files',
+  'json',
+  'range',
+  'generator',
+  'file',
+  'object',
+] as const;
 export type InputKind = (typeof inputKinds)[number];
 export type TextKind = Exclude<InputKind, 'file' | 'files'>;
 /** How a file or an object is split into items. */
@@ -49,13 +58,20 @@ export const fileBytesMax = 1024 * 1024 * 1024;
 const itemsMax = 10_000_000;
 const chunkKiBMax = 1024;
 
-/** SDK inputs, or what still has to become one: a file to upload, an object to look up, or a generator to run. */
+/**
+ * SDK inputs, or what still has to become one: a file to upload, an object to look up, or a
+ * generator to run.
+ */
 export type ValidatedInputs =
   | Extract<Inputs, { range: unknown } | { items: unknown }>
   | { readonly file: File; readonly chunkBytes: number | null }
   | { readonly object: string; readonly chunkBytes: number | null }
   | { readonly generator: string }
-  | { readonly rows: number; readonly sample: readonly unknown[]; readonly table: Extract<Inputs, { table: unknown }> };
+  | {
+      readonly rows: number;
+      readonly sample: readonly unknown[];
+      readonly table: Extract<Inputs, { table: unknown }>;
+    };
 
 export function isBlank({ kind, text, file, tableFile, itemFiles }: InputDraft): boolean {
   if (kind === 'file') return file === null;
@@ -63,7 +79,8 @@ export function isBlank({ kind, text, file, tableFile, itemFiles }: InputDraft):
   return text[kind].trim() === '' && (kind !== 'table' || tableFile === null);
 }
 /** True if the inputs of all types are blank. */
-export const isUntouched = (draft: InputDraft): boolean => inputKinds.every((kind) => isBlank({ ...draft, kind }));
+export const isUntouched = (draft: InputDraft): boolean =>
+  inputKinds.every((kind) => isBlank({ ...draft, kind }));
 /** Saved jobs and links do not include local files. */
 export const usesLocalFile = ({ kind, tableFile }: InputDraft): boolean =>
   kind === 'file' || kind === 'files' || (kind === 'table' && tableFile !== null);
@@ -74,50 +91,77 @@ export interface InputProblem {
 }
 
 /** A file item is loaded into a donor's memory in full. */
-export const oversizedFiles = (files: readonly File[]): File[] => files.filter(({ size }) => size >= segmentBytesMax);
+export const oversizedFiles = (files: readonly File[]): File[] =>
+  files.filter(({ size }) => size >= segmentBytesMax);
 
-export function validateInput(draft: InputDraft, runtime?: Runtime): ValidatedInputs | InputProblem {
+export function validateInput(
+  draft: InputDraft,
+  runtime?: Runtime,
+): ValidatedInputs | InputProblem {
   const { kind, text, file, itemFiles } = draft;
   switch (kind) {
     case 'lines': {
-      if (text.lines.trim() === '') return { sentence: 'There is no input yet: write or paste at least one line.' };
+      if (text.lines.trim() === '')
+        return { sentence: 'There is no input yet: write or paste at least one line.' };
       return { items: linesOf(text.lines) };
     }
     case 'table': {
-      if (isBlank(draft)) return { sentence: 'There is no table yet: choose a file, or paste rows from a spreadsheet.' };
+      if (isBlank(draft))
+        return {
+          sentence: 'There is no table yet: choose a file, or paste rows from a spreadsheet.',
+        };
       const table = parsedTableOf(draft);
       if ('sentence' in table) return table;
       const open = table.questions.find(({ answered }) => !answered);
-      if (open !== undefined) return { sentence: `The table needs your decision: ${open.sentence}` };
+      if (open !== undefined)
+        return { sentence: `The table needs your decision: ${open.sentence}` };
       const { tableFile, tableOptions } = draft;
       return {
         rows: table.dataRows,
         sample: table.sample.map(rowOf),
-        table: { ...tableOptions, table: tableFile === null ? text.table : new Blob([tableFile.bytes]) },
+        table: {
+          ...tableOptions,
+          table: tableFile === null ? text.table : new Blob([tableFile.bytes]),
+        },
       };
     }
     case 'files': {
-      if (itemFiles.length === 0) return { sentence: 'There are no files yet: choose them, or drop them or a folder here.' };
+      if (itemFiles.length === 0)
+        return { sentence: 'There are no files yet: choose them, or drop them or a folder here.' };
       const large = oversizedFiles(itemFiles)[0];
       return large === undefined
         ? { items: itemFiles }
         : { sentence: `${large.name} is too large to be one item: leave it out, or split it.` };
     }
     case 'json': {
-      if (text.json.trim() === '') return { sentence: 'There is no input yet: paste a JSON list, such as [1, 2, 3].' };
+      if (text.json.trim() === '')
+        return { sentence: 'There is no input yet: paste a JSON list, such as [1, 2, 3].' };
       const json = parseJsonField(text.json);
       if ('sentence' in json) return { sentence: `The input is not valid JSON: ${json.sentence}` };
       if (!Array.isArray(json.value))
-        return { sentence: 'The input is valid JSON but not a list: each element of a list becomes one call of your code.' };
+        return {
+          sentence:
+            'The input is valid JSON but not a list: each element of a list becomes one call of your code.',
+        };
       return json.value.length === 0
         ? { sentence: 'The list is empty: there is nothing to run.' }
-        : { items: descriptorOf(runtime).values === 'python' ? jsonMembers(text.json).map(parseJsonForPython) : json.value };
+        : {
+            items:
+              descriptorOf(runtime).values === 'python'
+                ? jsonMembers(text.json).map(parseJsonForPython)
+                : json.value,
+          };
     }
     case 'range': {
       const range = rangeOf(text.range);
-      if (range === null) return { sentence: 'The range must be two whole numbers, such as 0..1000: that runs 0 to 999.' };
-      if (range[1] <= range[0]) return { sentence: 'The range is empty: its second number must be larger than the first.' };
-      if (range[1] - range[0] > itemsMax) return { sentence: 'A job may have at most 10 million items.' };
+      if (range === null)
+        return {
+          sentence: 'The range must be two whole numbers, such as 0..1000: that runs 0 to 999.',
+        };
+      if (range[1] <= range[0])
+        return { sentence: 'The range is empty: its second number must be larger than the first.' };
+      if (range[1] - range[0] > itemsMax)
+        return { sentence: 'A job may have at most 10 million items.' };
       return { range };
     }
     case 'generator': {
@@ -127,17 +171,22 @@ export function validateInput(draft: InputDraft, runtime?: Runtime): ValidatedIn
     case 'file':
       if (file === null) return { sentence: 'Choose a file, or drop one here.' };
       if (file.size === 0) return { sentence: `${file.name} is empty: there is nothing to run.` };
-      if (file.size > fileBytesMax) return { sentence: `${file.name} is too large: a file may have at most 1 GiB.` };
+      if (file.size > fileBytesMax)
+        return { sentence: `${file.name} is too large: a file may have at most 1 GiB.` };
       return withChunks(draft, { file });
     case 'object': {
       const object = findObjectId(text.object);
-      if (object === null) return { sentence: 'Paste an object’s link or 64-digit id from the Data page.' };
+      if (object === null)
+        return { sentence: 'Paste an object’s link or 64-digit id from the Data page.' };
       return withChunks(draft, { object });
     }
   }
 }
 
-function withChunks<T extends object>({ split, chunkKiB }: InputDraft, from: T): (T & { chunkBytes: number | null }) | InputProblem {
+function withChunks<T extends object>(
+  { split, chunkKiB }: InputDraft,
+  from: T,
+): (T & { chunkBytes: number | null }) | InputProblem {
   if (split === 'lines') return { ...from, chunkBytes: null };
   const size = Number(chunkKiB);
   if (!Number.isInteger(size) || size < 1 || size > chunkKiBMax)
@@ -147,7 +196,9 @@ function withChunks<T extends object>({ split, chunkKiB }: InputDraft, from: T):
 
 /** '0..1000', '0-1000', '0 to 1000' or '1000' as [first, end). */
 export function rangeOf(text: string): readonly [number, number] | null {
-  const match = /^\s*(?:(-?\d+)\s*(?:\.\.|–|-|to)\s*)?(-?\d+)\s*$/.exec(text.replaceAll(/(?<=\d)[_\u202f](?=\d)/g, ''));
+  const match = /^\s*(?:(-?\d+)\s*(?:\.\.|–|-|to)\s*)?(-?\d+)\s*$/.exec(
+    text.replaceAll(/(?<=\d)[_\u202f](?=\d)/g, ''),
+  );
   if (match === null) return null;
   const range = [Number(match[1] ?? 0), Number(match[2])] as const;
   return range.every(Number.isSafeInteger) ? range : null;
@@ -158,10 +209,13 @@ export function itemCount(draft: InputDraft): number | null {
   if (draft.kind === 'table') {
     // Avoids `validateInput`, which copies the file.
     const table = parsedTableOf(draft);
-    return 'sentence' in table || table.questions.some(({ answered }) => !answered) ? null : table.dataRows;
+    return 'sentence' in table || table.questions.some(({ answered }) => !answered)
+      ? null
+      : table.dataRows;
   }
   const inputs = validateInput(draft);
-  if ('file' in inputs && inputs.chunkBytes !== null) return Math.ceil(inputs.file.size / inputs.chunkBytes);
+  if ('file' in inputs && inputs.chunkBytes !== null)
+    return Math.ceil(inputs.file.size / inputs.chunkBytes);
   if ('range' in inputs) return inputs.range[1] - inputs.range[0];
   return 'items' in inputs ? inputs.items.length : null;
 }

@@ -20,8 +20,16 @@ const kinds: Record<InputKind, { label: string; hint: string; placeholder: strin
     hint: 'Each row is an item: an object with a value for each column.',
     placeholder: 'name\tdose\nAnna\t0.5',
   },
-  files: { label: 'Multiple files', hint: 'Each file is an item, with its name and contents.', placeholder: '' },
-  json: { label: 'JSON list', hint: 'Each element of the list is an item.', placeholder: '[{ "id": 1 }, { "id": 2 }]' },
+  files: {
+    label: 'Multiple files',
+    hint: 'Each file is an item, with its name and contents.',
+    placeholder: '',
+  },
+  json: {
+    label: 'JSON list',
+    hint: 'Each element of the list is an item.',
+    placeholder: '[{ "id": 1 }, { "id": 2 }]',
+  },
   range: {
     label: 'Range of numbers',
     hint: 'Each number is an item. The end is exclusive: 0..1000 runs 0 to 999.',
@@ -30,16 +38,22 @@ const kinds: Record<InputKind, { label: string; hint: string; placeholder: strin
   generator: {
     label: 'Generator',
     hint: 'JavaScript that yields items. It runs once, in this tab’s sandbox, and sees the arguments as args.',
-    placeholder: 'for (let a = 0; a < 10; a++)\n  for (let b = 0; b < 10; b++)\n    yield { a, b };',
+    placeholder:
+      'for (let a = 0; a < 10; a++)\n  for (let b = 0; b < 10; b++)\n    yield { a, b };',
   },
-  file: { label: 'File', hint: 'Each line of the file is an item. Plain text in UTF-8, at most 1 GB.', placeholder: '' },
+  file: {
+    label: 'File',
+    hint: 'Each line of the file is an item. Plain text in UTF-8, at most 1 GB.',
+    placeholder: '',
+  },
   object: {
     label: 'Stored object',
     hint: 'Each line of the object is an item. It is not uploaded again.',
     placeholder: 'link or 64-digit id from the Data page',
   },
 };
-const chunksHint = 'Each chunk is an item: your code gets its bytes as a Uint8Array. The last chunk may be shorter.';
+const chunksHint =
+  'Each chunk is an item: your code gets its bytes as a Uint8Array. The last chunk may be shorter.';
 
 /** The input type selector and its control. Files can be dropped on it whatever the type. */
 export function InputField({
@@ -85,14 +99,20 @@ export function InputField({
       onDrop={drop}
     >
       <label htmlFor={`${id}-kind`}>Input type</label>
-      <select id={`${id}-kind`} value={kind} onChange={(event) => onChange({ kind: event.target.value as InputKind })}>
+      <select
+        id={`${id}-kind`}
+        value={kind}
+        onChange={(event) => onChange({ kind: event.target.value as InputKind })}
+      >
         {inputKinds.map((each) => (
           <option key={each} value={each}>
             {kinds[each].label}
           </option>
         ))}
       </select>
-      <label htmlFor={id}>{kind === 'file' ? 'Input file' : kind === 'files' ? 'Input files' : 'Input'}</label>
+      <label htmlFor={id}>
+        {kind === 'file' ? 'Input file' : kind === 'files' ? 'Input files' : 'Input'}
+      </label>
       {kind === 'files' ? (
         <InputFilesField
           control={shared}
@@ -114,10 +134,16 @@ export function InputField({
           <input
             {...shared}
             type="file"
-            {...(draft.split === 'lines' && { accept: 'text/*,.txt,.csv,.tsv,.jsonl,.ndjson,.log,.md' })}
+            {...(draft.split === 'lines' && {
+              accept: 'text/*,.txt,.csv,.tsv,.jsonl,.ndjson,.log,.md',
+            })}
             onChange={(event) => onChange({ file: event.target.files?.[0] ?? null })}
           />
-          <span>{draft.file === null ? 'or drop one here' : `${draft.file.name} · ${bytes(draft.file.size)}`}</span>
+          <span>
+            {draft.file === null
+              ? 'or drop one here'
+              : `${draft.file.name} · ${bytes(draft.file.size)}`}
+          </span>
         </div>
       ) : (
         <textarea
@@ -134,11 +160,21 @@ export function InputField({
       {kind === 'file' || kind === 'object' ? (
         <div className="split" role="radiogroup" aria-label="Split into">
           <label>
-            <input type="radio" name={`${id}-split`} checked={draft.split === 'lines'} onChange={() => onChange({ split: 'lines' })} />{' '}
+            <input
+              type="radio"
+              name={`${id}-split`}
+              checked={draft.split === 'lines'}
+              onChange={() => onChange({ split: 'lines' })}
+            />{' '}
             lines
           </label>
           <label>
-            <input type="radio" name={`${id}-split`} checked={draft.split === 'chunks'} onChange={() => onChange({ split: 'chunks' })} />{' '}
+            <input
+              type="radio"
+              name={`${id}-split`}
+              checked={draft.split === 'chunks'}
+              onChange={() => onChange({ split: 'chunks' })}
+            />{' '}
             chunks of
           </label>
           <input
@@ -152,7 +188,10 @@ export function InputField({
           kB
         </div>
       ) : null}
-      <span id={`${id}-hint`} className={problem === undefined && readError === '' ? 'hint' : 'hint wrong'}>
+      <span
+        id={`${id}-hint`}
+        className={problem === undefined && readError === '' ? 'hint' : 'hint wrong'}
+      >
         {problem ??
           (readError || undefined) ??
           `${(kind === 'file' || kind === 'object') && draft.split === 'chunks' ? chunksHint : kinds[kind].hint}${items === null ? '' : ` That is ${plural(items, 'item')}.`}`}

@@ -38,12 +38,18 @@ export function InputFilesField({
   };
   return (
     <div className="drop">
-      <input {...control} type="file" multiple onChange={({ currentTarget }) => take(currentTarget)} />
+      <input
+        {...control}
+        type="file"
+        multiple
+        onChange={({ currentTarget }) => take(currentTarget)}
+      />
       {files.length === 0 ? (
         <span>or drop them here, or a folder</span>
       ) : (
         <span aria-live="polite">
-          <b>{plural(files.length, 'file')}</b> · {bytes(files.reduce((sum, { size }) => sum + size, 0))} ·{' '}
+          <b>{plural(files.length, 'file')}</b> ·{' '}
+          {bytes(files.reduce((sum, { size }) => sum + size, 0))} ·{' '}
           {files.length === 1 ? files[0]!.name : `${files[0]!.name} to ${files.at(-1)!.name}`}
         </span>
       )}
@@ -67,10 +73,17 @@ export function InputFilesField({
       />
       {large.length === 0 ? null : (
         <Notice tone="dusk">
-          {large.length === 1 ? `${large[0]!.name} has ${bytes(large[0]!.size)}` : `${plural(large.length, 'file')} have`}
-          {large.length === 1 ? '' : ` ${bytes(segmentBytesMax)} or more`}: too large for one item. Split{' '}
-          {large.length === 1 ? 'it' : 'them'}, or use the input type “File” to read {large.length === 1 ? 'it' : 'each'} line by line.{' '}
-          <button type="button" className="link" onClick={() => onFiles(files.filter((file) => !large.includes(file)))}>
+          {large.length === 1
+            ? `${large[0]!.name} has ${bytes(large[0]!.size)}`
+            : `${plural(large.length, 'file')} have`}
+          {large.length === 1 ? '' : ` ${bytes(segmentBytesMax)} or more`}: too large for one item.
+          Split {large.length === 1 ? 'it' : 'them'}, or use the input type “File” to read{' '}
+          {large.length === 1 ? 'it' : 'each'} line by line.{' '}
+          <button
+            type="button"
+            className="link"
+            onClick={() => onFiles(files.filter((file) => !large.includes(file)))}
+          >
             Leave {large.length === 1 ? 'it' : 'them'} out
           </button>
         </Notice>

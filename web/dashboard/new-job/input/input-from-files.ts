@@ -11,10 +11,14 @@ const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.te
 const isSystemFile = ({ file }: PickedFile) => /^\.|^(?:Thumbs\.db|desktop\.ini)$/.test(file.name);
 
 /**
- * Several files become one item each, a table one item per row, and any other file is split into lines or chunks.
+ * Several files become one item each, a table one item per row, and any other file is split into
+ * lines or chunks.
  * @throws Error with a user-facing message
  */
-export async function inputFromFiles({ kind, itemFiles }: InputDraft, picked: readonly PickedFile[]): Promise<Partial<InputDraft>> {
+export async function inputFromFiles(
+  { kind, itemFiles }: InputDraft,
+  picked: readonly PickedFile[],
+): Promise<Partial<InputDraft>> {
   const files = picked.filter((each) => !isSystemFile(each));
   const [first] = files;
   if (first === undefined) throw new Error('The selection contains no usable files.');
@@ -23,9 +27,18 @@ export async function inputFromFiles({ kind, itemFiles }: InputDraft, picked: re
     const order = new Intl.Collator('en', { numeric: true });
     const added = files.toSorted((a, b) => order.compare(a.path, b.path)).map(({ file }) => file);
     const isNew = (file: File) =>
-      !itemFiles.some((each) => each.name === file.name && each.size === file.size && each.lastModified === file.lastModified);
+      !itemFiles.some(
+        (each) =>
+          each.name === file.name &&
+          each.size === file.size &&
+          each.lastModified === file.lastModified,
+      );
     return { kind: 'files', itemFiles: [...itemFiles, ...added.filter(isNew)] };
   }
   if (kind !== 'table' && !isTable(first)) return { kind: 'file', file: first.file };
-  return { kind: 'table', tableFile: { name: first.file.name, bytes: await readFileBytes(first.file) }, tableOptions: {} };
+  return {
+    kind: 'table',
+    tableFile: { name: first.file.name, bytes: await readFileBytes(first.file) },
+    tableOptions: {},
+  };
 }

@@ -1,10 +1,15 @@
-// Parses the form's table: small ones synchronously, large ones and workbooks in a Worker, so that the page stays responsive.
+// Parses the form's table: small ones synchronously, large ones and workbooks in a Worker, so that
+// the page stays responsive.
 import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { TableOptions } from '../../../text/table/options.ts';
 import { isWorkbook } from '../../../text/table/open-table.ts';
-import { summarizeText, type TableSummary, type UnreadableTable } from '../../../text/table/summary.ts';
+import {
+  summarizeText,
+  type TableSummary,
+  type UnreadableTable,
+} from '../../../text/table/summary.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import type { InputDraft } from './input-draft.ts';
 
@@ -27,7 +32,9 @@ const sourceOf = ({ tableFile, text }: InputDraft) => tableFile?.bytes ?? text.t
 /** Returns `stillParsing` until `useTable` has parsed a large table. */
 export function parsedTableOf(draft: InputDraft): TableSummary | UnreadableTable {
   const [source, options] = [sourceOf(draft), draft.tableOptions];
-  const cached = [small, large.getState()].find((parsed) => parsed?.source === source && parsed.options === options);
+  const cached = [small, large.getState()].find(
+    (parsed) => parsed?.source === source && parsed.options === options,
+  );
   if (cached !== undefined) return cached.table;
   if (source.length > smallBytesMax || isWorkbook(source)) return stillParsing;
   small = { source, options, table: summarizeText(source, options) };
@@ -37,7 +44,10 @@ export function parsedTableOf(draft: InputDraft): TableSummary | UnreadableTable
 /** Re-renders when a large table has been parsed. */
 export const useLastParsedTable = (): ParsedTable | undefined => useStore(large);
 
-/** The table to show. During a re-parse with other options the previous result stays, which preserves the focus. */
+/**
+ * The table to show. During a re-parse with other options the previous result stays, which
+ * preserves the focus.
+ */
 export function useTable(draft: InputDraft): TableSummary | UnreadableTable {
   const { summarizeTable: summarizeInWorker } = useDeps();
   const last = useLastParsedTable();

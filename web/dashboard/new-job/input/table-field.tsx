@@ -13,7 +13,10 @@ import type { PickedFile } from '../files/import-files.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';
 
-/** A table from a file or pasted rows, with controls to correct how it was parsed before anything runs. */
+/**
+ * A table from a file or pasted rows, with controls to correct how it was parsed before anything
+ * runs.
+ */
 export function TableField({
   control,
   draft,
@@ -37,7 +40,9 @@ export function TableField({
   const isWrong = control['aria-invalid'];
   // While a question is open, a failed submit focuses the question instead.
   const named = { ...control, 'aria-invalid': isWrong && open === undefined };
-  const isSet = Object.entries(tableOptions).some(([option, value]) => option !== 'encoding' && value !== undefined);
+  const isSet = Object.entries(tableOptions).some(
+    ([option, value]) => option !== 'encoding' && value !== undefined,
+  );
   const take = (input: HTMLInputElement) => {
     const chosen = chosenFiles(input.files ?? []);
     // Reset, so that the same file can be chosen again.
@@ -45,7 +50,8 @@ export function TableField({
     if (chosen.length > 0) onPick(Promise.resolve(chosen));
   };
   // Row and type options of one sheet do not apply to another.
-  const setOptions = (option: TableOptions) => onChange({ tableOptions: 'sheet' in option ? option : { ...tableOptions, ...option } });
+  const setOptions = (option: TableOptions) =>
+    onChange({ tableOptions: 'sheet' in option ? option : { ...tableOptions, ...option } });
   return (
     <div className="table-field">
       {tableFile === null ? (
@@ -61,7 +67,12 @@ export function TableField({
             onChange={(event) => onChange({ text: { ...text, table: event.target.value } })}
           />
           <div className="drop">
-            <input type="file" aria-label="Table file" accept={accepted} onChange={({ currentTarget }) => take(currentTarget)} />
+            <input
+              type="file"
+              aria-label="Table file"
+              accept={accepted}
+              onChange={({ currentTarget }) => take(currentTarget)}
+            />
             <span>or drop a CSV, TSV or .xlsx file here, or paste rows above</span>
           </div>
         </>
@@ -71,8 +82,17 @@ export function TableField({
             <b>{tableFile.name}</b> <span className="mute">{bytes(tableFile.bytes.length)}</span>
           </span>
           <span className="actions">
-            <input {...named} type="file" accept={accepted} onChange={({ currentTarget }) => take(currentTarget)} />
-            <button type="button" className="btn ghost small" onClick={() => onChange({ tableFile: null, tableOptions: {} })}>
+            <input
+              {...named}
+              type="file"
+              accept={accepted}
+              onChange={({ currentTarget }) => take(currentTarget)}
+            />
+            <button
+              type="button"
+              className="btn ghost small"
+              onClick={() => onChange({ tableFile: null, tableOptions: {} })}
+            >
               Paste rows instead
             </button>
           </span>
@@ -95,7 +115,11 @@ export function TableField({
         <p className="sm wrong" role="alert">
           {table.sentence}{' '}
           {!isSet ? null : (
-            <button type="button" className="link" onClick={() => onChange({ tableOptions: { encoding: tableOptions.encoding } })}>
+            <button
+              type="button"
+              className="link"
+              onClick={() => onChange({ tableOptions: { encoding: tableOptions.encoding } })}
+            >
               Reset the table settings
             </button>
           )}
@@ -122,7 +146,10 @@ function questionsOf(table: TableSummary | UnreadableTable): readonly ReportedQu
   return table.question === undefined ? [] : [{ ...table.question, answered: false }];
 }
 
-/** A question that the parser cannot decide. It stays visible once answered, so that the answer can be changed. */
+/**
+ * A question that the parser cannot decide. It stays visible once answered, so that the answer can
+ * be changed.
+ */
 function TableQuestion({
   question,
   isWrong,
@@ -158,17 +185,29 @@ function TableQuestion({
 /** No realistic table has its header further down. */
 const headerRowMax = 12;
 
-function TableSettings({ table, onOptions }: { table: TableSummary; onOptions: (option: TableOptions) => void }) {
+function TableSettings({
+  table,
+  onOptions,
+}: {
+  table: TableSummary;
+  onOptions: (option: TableOptions) => void;
+}) {
   const { taken, questions, fileRows } = table;
-  const hasQuestion = (option: ReportedQuestion['option']) => questions.some((question) => question.option === option);
-  const headers = Array.from({ length: Math.min(fileRows, Math.max(headerRowMax, taken.header)) }, (_, i) => i + 1);
+  const hasQuestion = (option: ReportedQuestion['option']) =>
+    questions.some((question) => question.option === option);
+  const headers = Array.from(
+    { length: Math.min(fileRows, Math.max(headerRowMax, taken.header)) },
+    (_, i) => i + 1,
+  );
   return (
     <div className="table-settings sm">
       <label>
         Header{' '}
         <select
           value={taken.header}
-          onChange={({ target }) => onOptions({ header: Number(target.value), skip: undefined, types: undefined })}
+          onChange={({ target }) =>
+            onOptions({ header: Number(target.value), skip: undefined, types: undefined })
+          }
         >
           {headers.map((row) => (
             <option key={row} value={row}>
@@ -184,7 +223,12 @@ function TableSettings({ table, onOptions }: { table: TableSummary; onOptions: (
           <select
             value={taken.separator}
             onChange={({ target }) =>
-              onOptions({ separator: target.value as Separator, header: undefined, skip: undefined, types: undefined })
+              onOptions({
+                separator: target.value as Separator,
+                header: undefined,
+                skip: undefined,
+                types: undefined,
+              })
             }
           >
             {separators.map((separator) => (
@@ -198,7 +242,10 @@ function TableSettings({ table, onOptions }: { table: TableSummary; onOptions: (
       {taken.sheet !== undefined || hasQuestion('decimal') ? null : (
         <label>
           Decimal sign{' '}
-          <select value={taken.decimal} onChange={({ target }) => onOptions({ decimal: target.value as '.' | ',' })}>
+          <select
+            value={taken.decimal}
+            onChange={({ target }) => onOptions({ decimal: target.value as '.' | ',' })}
+          >
             <option value=".">point</option>
             <option value=",">comma</option>
           </select>

@@ -2,13 +2,16 @@ import { expect, it } from 'vitest';
 import { readText } from '../../../text/testing/read-text.ts';
 import { tableDraft } from './table-from-rows.ts';
 
-const cellsIn = ({ lines, cellsAt }: ReturnType<typeof readText>) => lines.map((line) => cellsAt(line));
+const cellsIn = ({ lines, cellsAt }: ReturnType<typeof readText>) =>
+  lines.map((line) => cellsAt(line));
 
-it.each(['id,2020,x,ok,note\n"1.10",1.10,NA,yes," a"\n"2",2,"1,200",no,b ', 'a;b\n0,50;x,y', 'a,b\n"1,234","0,5"', 'a\n1\n""'])(
-  'a clone of the table %j has the same cells',
-  (source) => {
-    const rows = cellsIn(readText(source, { types: { ok: 'boolean' } }));
-    const { text, tableOptions } = tableDraft(rows);
-    expect(cellsIn(readText(text.table, tableOptions))).toEqual(rows);
-  },
-);
+it.each([
+  'id,2020,x,ok,note\n"1.10",1.10,NA,yes," a"\n"2",2,"1,200",no,b ',
+  'a;b\n0,50;x,y',
+  'a,b\n"1,234","0,5"',
+  'a\n1\n""',
+])('a clone of the table %j has the same cells', (source) => {
+  const rows = cellsIn(readText(source, { types: { ok: 'boolean' } }));
+  const { text, tableOptions } = tableDraft(rows);
+  expect(cellsIn(readText(text.table, tableOptions))).toEqual(rows);
+});

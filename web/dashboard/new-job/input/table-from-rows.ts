@@ -1,4 +1,5 @@
-// The rows of an earlier job as a pasted table. As JSON they would lose their spelling, floats and column order.
+// The rows of an earlier job as a pasted table. As JSON they would lose their spelling, floats and
+// column order.
 import type { TableCell } from '../../../kernel/lib/encoding/table-cell.ts';
 import { parseCellNumber } from '../../../text/table/parse-number.ts';
 import type { ColumnType } from '../../../text/table/options.ts';
@@ -6,16 +7,32 @@ import { emptyInput, type InputDraft } from './input-draft.ts';
 
 export function tableDraft(rows: readonly (readonly TableCell[])[]): InputDraft {
   const names = rows[0]!.map(({ column }) => column);
-  const types = Object.fromEntries(names.map((name, at) => [name, typeOf(rows.map((row) => row[at]!))]));
+  const types = Object.fromEntries(
+    names.map((name, at) => [name, typeOf(rows.map((row) => row[at]!))]),
+  );
   const hasDecimalCommas = rows
     .flat()
-    .some(({ value, text }) => typeof value === 'number' && text.includes(',') && parseCellNumber(text.trim(), '.') !== value);
-  const lines = [names.map((name) => field({ text: name, value: name })), ...rows.map((row) => row.map(field))];
+    .some(
+      ({ value, text }) =>
+        typeof value === 'number' &&
+        text.includes(',') &&
+        parseCellNumber(text.trim(), '.') !== value,
+    );
+  const lines = [
+    names.map((name) => field({ text: name, value: name })),
+    ...rows.map((row) => row.map(field)),
+  ];
   return {
     ...emptyInput,
     kind: 'table',
     text: { ...emptyInput.text, table: lines.map((line) => line.join(',') || '""').join('\n') },
-    tableOptions: { separator: ',', decimal: hasDecimalCommas ? ',' : '.', header: 1, skip: 'none', types },
+    tableOptions: {
+      separator: ',',
+      decimal: hasDecimalCommas ? ',' : '.',
+      header: 1,
+      skip: 'none',
+      types,
+    },
   };
 }
 

@@ -5,7 +5,10 @@ import { count } from '../../formatting/format.ts';
 
 const columnsMax = 40;
 
-/** The first and last rows as the code will receive them. Rows can be excluded, and each column's type changed. */
+/**
+ * The first and last rows as the code will receive them. Rows can be excluded, and each column's
+ * type changed.
+ */
 export function TablePreview({
   table,
   options,
@@ -34,7 +37,9 @@ export function TablePreview({
                 <select
                   aria-label={`Type of ${name}`}
                   value={type}
-                  onChange={({ target }) => onOptions({ types: { ...types, [name]: target.value as ColumnType } })}
+                  onChange={({ target }) =>
+                    onOptions({ types: { ...types, [name]: target.value as ColumnType } })
+                  }
                 >
                   <option value="number">numbers</option>
                   <option value="text">text</option>
@@ -46,7 +51,13 @@ export function TablePreview({
         </thead>
         <tbody>
           {table.preview.map(({ row, values, cells, afterGap }) => (
-            <tr key={row} className={`${values === null ? 'left-out' : ''} ${afterGap ? 'after-gap' : ''}`.trim() || undefined}>
+            <tr
+              key={row}
+              className={
+                `${values === null ? 'left-out' : ''} ${afterGap ? 'after-gap' : ''}`.trim() ||
+                undefined
+              }
+            >
               <th scope="row">
                 <label>
                   <input
@@ -54,7 +65,9 @@ export function TablePreview({
                     checked={!skipped.has(row)}
                     onChange={() =>
                       onOptions({
-                        skip: skipped.has(row) ? skip.filter((each) => each !== row) : [...skip, row].toSorted((a, b) => a - b),
+                        skip: skipped.has(row)
+                          ? skip.filter((each) => each !== row)
+                          : [...skip, row].toSorted((a, b) => a - b),
                       })
                     }
                   />{' '}
@@ -77,7 +90,9 @@ export function TablePreview({
           ))}
         </tbody>
       </table>
-      {table.columns.length > columnsMax ? <p className="mute sm">and {count(table.columns.length - columnsMax)} more columns</p> : null}
+      {table.columns.length > columnsMax ? (
+        <p className="mute sm">and {count(table.columns.length - columnsMax)} more columns</p>
+      ) : null}
     </div>
   );
 }

@@ -17,16 +17,26 @@ export async function resolveDraftFiles(
   // A wheel is identified by its contents, so a stored one is fetched again.
   const ownWheels: File[] = [];
   for (const { role, path, from } of files)
-    if (role === 'package' && from !== null) ownWheels.push(from instanceof File ? from : new File([await lull.get(from)], path));
+    if (role === 'package' && from !== null)
+      ownWheels.push(from instanceof File ? from : new File([await lull.get(from)], path));
   // The user's own modules may import packages too.
   const shared: Record<string, Blob | string> = {};
   for (const { path, from } of others)
-    shared[path] = typeof from === 'string' && path.endsWith('.py') ? await lull.get(from) : (from ?? '');
+    shared[path] =
+      typeof from === 'string' && path.endsWith('.py') ? await lull.get(from) : (from ?? '');
   const read = async (ref: ObjectRef) => new Uint8Array(await (await lull.get(ref)).arrayBuffer());
   const { packages, problems } = await find(pythonOf(draft), ownWheels, shared, { read });
   if (problems.length > 0) throw new Error(problems.join(' '));
   const wheels = packages.filter((wheel) => wheel instanceof File);
-  return [...others, ...wheels.map((wheel): DraftFile => ({ role: 'package', path: wheel.name, bytes: wheel.size, from: wheel }))];
+  return [
+    ...others,
+    ...wheels.map((wheel): DraftFile => ({
+      role: 'package',
+      path: wheel.name,
+      bytes: wheel.size,
+      from: wheel,
+    })),
+  ];
 }
 
 /** The reduce step may need packages too. */
@@ -34,7 +44,10 @@ const pythonOf = (draft: Draft) => `${codeOf(draft)}\n${draft.reduce}`;
 
 const debounceMs = 700;
 
-/** A message about imports that no package provides, updated once typing pauses; undefined if none is missing. */
+/**
+ * A message about imports that no package provides, updated once typing pauses; undefined if none
+ * is missing.
+ */
 export function useMissingPackages(draft: Draft, deps: DashboardDeps): string | undefined {
   const [problem, setProblem] = useState<string>();
   const { runtime, files } = draft;

@@ -10,7 +10,8 @@ export interface InputResolvers {
 
 /**
  * A file is stored as an object that expires with the job.
- * @throws Error with a user-facing message if the file is unreadable or not text, or a generator yields nothing
+ * @throws Error with a user-facing message if the file is unreadable or not text, or a generator
+ * yields nothing
  */
 export async function resolveInputs(
   lull: Lull,
@@ -23,7 +24,8 @@ export async function resolveInputs(
   if ('rows' in inputs) return inputs.table;
   if (!('chunkBytes' in inputs)) return inputs;
   const { chunkBytes } = inputs;
-  const from = (ref: ObjectRef): Inputs => (chunkBytes === null ? { lines: ref } : { chunks: ref, bytes: chunkBytes });
+  const from = (ref: ObjectRef): Inputs =>
+    chunkBytes === null ? { lines: ref } : { chunks: ref, bytes: chunkBytes };
   if ('object' in inputs) return from(await lookUp(inputs.object));
   const { file } = inputs;
   // Report obvious errors before uploading anything.

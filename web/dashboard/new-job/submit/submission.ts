@@ -10,7 +10,10 @@ import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 export type SubmissionStep =
   | { readonly kind: 'reading' }
   | { readonly kind: 'uploading'; readonly doneBytes: number; readonly allBytes: number }
-  /** The code, records and manifest are being sent to their holders. `doing` describes any preparation before that. */
+  /**
+   * The code, records and manifest are being sent to their holders. `doing` describes any
+   * preparation before that.
+   */
   | { readonly kind: 'handing-over'; readonly doing?: string }
   | { readonly kind: 'failed'; readonly sentence: string };
 
@@ -38,7 +41,10 @@ const setStep = (key: number, step: SubmissionStep) =>
 const drop = (key: number) => store.setState((all) => all.filter((each) => each.key !== key), true);
 
 export const submissions = {
-  /** Uploads and submits. Resolves to the job once the tab can be closed, or to null on failure; the reason stays in the submission's step until it is dismissed. `of` is the draft. */
+  /**
+   * Uploads and submits. Resolves to the job once the tab can be closed, or to null on failure; the
+   * reason stays in the submission's step until it is dismissed. `of` is the draft.
+   */
   async start(
     lull: Lull,
     resolvers: InputResolvers,
@@ -49,23 +55,39 @@ export const submissions = {
   ): Promise<Job | null> {
     const key = nextKey++;
     store.setState(
-      (all) => [...all.filter(({ step }) => step.kind !== 'failed'), { key, name: spec.name, of, step: { kind: 'reading' } }],
+      (all) => [
+        ...all.filter(({ step }) => step.kind !== 'failed'),
+        { key, name: spec.name, of, step: { kind: 'reading' } },
+      ],
       true,
     );
     try {
-      const uploading = (doneBytes: number, allBytes: number) => setStep(key, { kind: 'uploading', doneBytes, allBytes });
+      const uploading = (doneBytes: number, allBytes: number) =>
+        setStep(key, { kind: 'uploading', doneBytes, allBytes });
       // Report missing files before uploading anything.
       const draftFiles = await files();
       const ready = await resolveInputs(lull, resolvers, inputs, spec.expiresAt, uploading);
-      const shared = await uploadFiles(lull, resolvers.lookUp, draftFiles, spec.expiresAt, uploading);
+      const shared = await uploadFiles(
+        lull,
+        resolvers.lookUp,
+        draftFiles,
+        spec.expiresAt,
+        uploading,
+      );
       setStep(key, { kind: 'handing-over' });
       const job = lull.map(spec.code, ready, { ...spec, ...shared });
-      job.subscribe(() => job.state === 'uploading' && setStep(key, { kind: 'handing-over', doing: job.reason }));
+      job.subscribe(
+        () =>
+          job.state === 'uploading' && setStep(key, { kind: 'handing-over', doing: job.reason }),
+      );
       await job.ready;
       drop(key);
       return job;
     } catch (error) {
-      setStep(key, { kind: 'failed', sentence: error instanceof Error && error.message !== '' ? error.message : String(error) });
+      setStep(key, {
+        kind: 'failed',
+        sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+      });
       return null;
     }
   },
@@ -74,4 +96,5 @@ export const submissions = {
 
 export const useSubmissions = (): readonly Submission[] => useStore(store);
 /** The pending or failed submission of this draft, if any. */
-export const useSubmissionOf = (of: unknown): Submission | undefined => useStore(store, (all) => all.find((each) => each.of === of));
+export const useSubmissionOf = (of: unknown): Submission | undefined =>
+  useStore(store, (all) => all.find((each) => each.of === of));

@@ -5,7 +5,8 @@ import type { DraftFile } from '../files/draft-files.ts';
 export type UploadedFiles = Pick<JobSpec, 'shared' | 'packages' | 'programs'>;
 
 /**
- * Uploads one file at a time, so that they do not compete on a slow link. Packages and programs are left to the SDK, which inspects them first.
+ * Uploads one file at a time, so that they do not compete on a slow link. Packages and programs are
+ * left to the SDK, which inspects them first.
  * @throws Error that names the file
  */
 export async function uploadFiles(
@@ -15,15 +16,29 @@ export async function uploadFiles(
   expiresAt: Date | undefined,
   onProgress: (doneBytes: number, allBytes: number) => void,
 ): Promise<UploadedFiles> {
-  const packages = files.flatMap(({ role, from }) => (role === 'package' && from instanceof File ? [from] : []));
-  const fresh = files.flatMap(({ role, path, from }) => (role === 'program' && from instanceof File ? [[path, from] as const] : []));
-  const others = files.filter(({ role, from }) => role !== 'package' && !(role === 'program' && from instanceof File));
-  const allBytes = others.reduce((sum, { from, bytes }) => sum + (from instanceof File ? bytes : 0), 0);
-  const stored: { readonly role: DraftFile['role']; readonly path: string; readonly ref: ObjectRef }[] = [];
+  const packages = files.flatMap(({ role, from }) =>
+    role === 'package' && from instanceof File ? [from] : [],
+  );
+  const fresh = files.flatMap(({ role, path, from }) =>
+    role === 'program' && from instanceof File ? [[path, from] as const] : [],
+  );
+  const others = files.filter(
+    ({ role, from }) => role !== 'package' && !(role === 'program' && from instanceof File),
+  );
+  const allBytes = others.reduce(
+    (sum, { from, bytes }) => sum + (from instanceof File ? bytes : 0),
+    0,
+  );
+  const stored: {
+    readonly role: DraftFile['role'];
+    readonly path: string;
+    readonly ref: ObjectRef;
+  }[] = [];
   let before = 0;
   for (const { role, path, bytes, from } of others) {
     try {
-      if (typeof from === 'string') stored.push({ role, path, ref: { ...(await lookUp(from)), name: path } });
+      if (typeof from === 'string')
+        stored.push({ role, path, ref: { ...(await lookUp(from)), name: path } });
       else if (from !== null) {
         const done = before;
         const ref = await lull.put(from, {
@@ -35,11 +50,15 @@ export async function uploadFiles(
         before += bytes;
       }
     } catch (error) {
-      throw new Error(`${path} could not be stored. ${error instanceof Error ? error.message : String(error)}`);
+      throw new Error(
+        `${path} could not be stored. ${error instanceof Error ? error.message : String(error)}`,
+      );
     }
   }
   const byPath = (role: DraftFile['role']) =>
-    Object.fromEntries(stored.filter((each) => each.role === role).map(({ path, ref }) => [path, ref]));
+    Object.fromEntries(
+      stored.filter((each) => each.role === role).map(({ path, ref }) => [path, ref]),
+    );
   const shared = byPath('data');
   const programs = { ...byPath('program'), ...Object.fromEntries(fresh) };
   return {

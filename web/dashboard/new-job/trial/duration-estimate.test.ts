@@ -9,7 +9,14 @@ const member = (state: string, workersAllowed: number, status = 'alive') =>
 
 describe('the duration estimate', () => {
   it('counts the cores that are idle now', () => {
-    expect(coresOffered([member('idle', 3), member('in use', 4), member('idle', 2, 'suspect'), member('idle', 1)])).toBe(4);
+    expect(
+      coresOffered([
+        member('idle', 3),
+        member('in use', 4),
+        member('idle', 2, 'suspect'),
+        member('idle', 1),
+      ]),
+    ).toBe(4);
     expect(coresOffered([{ status: 'alive', offer: null } as unknown as Member])).toBe(0);
   });
 
@@ -22,7 +29,11 @@ describe('the duration estimate', () => {
   });
 
   it('is null without cores or trial items', () => {
-    expect([estimateDuration(10, [], 4), estimateDuration(10, [1], 0), estimateDuration(0, [1], 4)]).toEqual([null, null, null]);
+    expect([
+      estimateDuration(10, [], 4),
+      estimateDuration(10, [1], 0),
+      estimateDuration(0, [1], 4),
+    ]).toEqual([null, null, null]);
   });
 });
 
@@ -33,10 +44,22 @@ describe('trial items', () => {
     expect([1, 2, 3, 100].map(firstMiddleLast)).toEqual([[0], [0, 1], [0, 1, 2], [0, 49, 99]]);
   });
   it('are taken from ranges and lists', async () => {
-    expect(await pickTrialItems({ range: [10, 21] }, noObject, noItems)).toEqual({ indices: [0, 5, 10], values: [10, 15, 20], of: 11 });
-    expect(await pickTrialItems({ items: ['a', 'b'] }, noObject, noItems)).toEqual({ indices: [0, 1], values: ['a', 'b'], of: 2 });
+    expect(await pickTrialItems({ range: [10, 21] }, noObject, noItems)).toEqual({
+      indices: [0, 5, 10],
+      values: [10, 15, 20],
+      of: 11,
+    });
+    expect(await pickTrialItems({ items: ['a', 'b'] }, noObject, noItems)).toEqual({
+      indices: [0, 1],
+      values: ['a', 'b'],
+      of: 2,
+    });
     const made = (body: string) => Promise.resolve(Array.from(body));
-    expect(await pickTrialItems({ generator: 'yield' }, noObject, made)).toEqual({ indices: [0, 2, 4], values: ['y', 'e', 'd'], of: 5 });
+    expect(await pickTrialItems({ generator: 'yield' }, noObject, made)).toEqual({
+      indices: [0, 2, 4],
+      values: ['y', 'e', 'd'],
+      of: 5,
+    });
   });
   it('span a small file, and are the first complete lines of a large one', async () => {
     const small = new File(['a\nb\nc\nd\ne\n'], 's.txt');
@@ -45,26 +68,49 @@ describe('trial items', () => {
       values: ['a', 'c', 'e'],
       of: 5,
     });
-    const large = new File([Array.from({ length: 120_000 }, (_, i) => `line ${String(i).padStart(6, '0')}`).join('\n')], 'l.txt');
+    const large = new File(
+      [Array.from({ length: 120_000 }, (_, i) => `line ${String(i).padStart(6, '0')}`).join('\n')],
+      'l.txt',
+    );
     const tried = await pickTrialItems({ file: large, chunkBytes: null }, noObject, noItems);
-    expect(tried).toMatchObject({ indices: [0, 1, 2], values: ['line 000000', 'line 000001', 'line 000002'] });
+    expect(tried).toMatchObject({
+      indices: [0, 1, 2],
+      values: ['line 000000', 'line 000001', 'line 000002'],
+    });
     expect(Math.abs(tried.of! - 120_000)).toBeLessThan(1_200);
     const oneLine = new File(['x'.repeat(2_000_000)], 'x.txt');
-    await expect(pickTrialItems({ file: oneLine, chunkBytes: null }, noObject, noItems)).rejects.toThrow('too long for a trial');
+    await expect(
+      pickTrialItems({ file: oneLine, chunkBytes: null }, noObject, noItems),
+    ).rejects.toThrow('too long for a trial');
   });
   it('are bytes for a chunked file', async () => {
     const file = new File([new Uint8Array(5_000).map((_, i) => i)], 'b.bin');
-    const { indices, values, of } = await pickTrialItems({ file, chunkBytes: 2_048 }, noObject, noItems);
-    expect([indices, of, values.map((value) => (value as Uint8Array).length)]).toEqual([[0, 1, 2], 3, [2_048, 2_048, 904]]);
+    const { indices, values, of } = await pickTrialItems(
+      { file, chunkBytes: 2_048 },
+      noObject,
+      noItems,
+    );
+    expect([indices, of, values.map((value) => (value as Uint8Array).length)]).toEqual([
+      [0, 1, 2],
+      3,
+      [2_048, 2_048, 904],
+    ]);
   });
   it('are the first items of an object', async () => {
     const bytes = new TextEncoder().encode('x\ny\n');
     const head: ObjectHeadReader = () => Promise.resolve({ bytes, size: 4 });
-    expect(await pickTrialItems({ object: 'ab', chunkBytes: null }, head, noItems)).toMatchObject({ values: ['x', 'y'] });
-    expect(await pickTrialItems({ object: 'ab', chunkBytes: 2 }, head, noItems)).toMatchObject({ indices: [0, 1], of: 2 });
+    expect(await pickTrialItems({ object: 'ab', chunkBytes: null }, head, noItems)).toMatchObject({
+      values: ['x', 'y'],
+    });
+    expect(await pickTrialItems({ object: 'ab', chunkBytes: 2 }, head, noItems)).toMatchObject({
+      indices: [0, 1],
+      of: 2,
+    });
   });
   it('are refused with a message if the data is not text', async () => {
     const file = new File([Uint8Array.of(0x50, 0x4b, 0, 0)], 'a.zip');
-    await expect(pickTrialItems({ file, chunkBytes: null }, noObject, noItems)).rejects.toThrow('Line 1 contains a NUL byte');
+    await expect(pickTrialItems({ file, chunkBytes: null }, noObject, noItems)).rejects.toThrow(
+      'Line 1 contains a NUL byte',
+    );
   });
 });

@@ -24,7 +24,11 @@ export function coresOffered(members: readonly Member[]): number {
 }
 
 /** null without trial items or available cores. */
-export function estimateDuration(items: number, tookMs: readonly number[], cores: number): DurationEstimate | null {
+export function estimateDuration(
+  items: number,
+  tookMs: readonly number[],
+  cores: number,
+): DurationEstimate | null {
   if (tookMs.length === 0 || cores <= 0 || items <= 0) return null;
   const lanes = Math.min(cores, items);
   const totalMs = (ms: number) => overheadMs + (ms * items) / lanes / efficiency;

@@ -12,7 +12,9 @@ const longMs = 10_000;
 export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialResult }) {
   const { runtime } = draft;
   const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
-  const isSaved = isTransparent ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault : mentionsCheckpoint(codeOf(draft));
+  const isSaved = isTransparent
+    ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault
+    : mentionsCheckpoint(codeOf(draft));
   if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
   return (
     <p className="sm">
@@ -21,8 +23,8 @@ export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialRes
         'Set “Item timeout” to more than a minute, and Lull saves the running program automatically.'
       ) : (
         <>
-          Call <code>{runtimeForms[runtime].awaitsTask ? 'await ' : ''}task.checkpoint(state)</code> every few seconds, and the next donor
-          finds that state in <code>task.restored</code>.
+          Call <code>{runtimeForms[runtime].awaitsTask ? 'await ' : ''}task.checkpoint(state)</code>{' '}
+          every few seconds, and the next donor finds that state in <code>task.restored</code>.
         </>
       )}
     </p>

@@ -5,7 +5,14 @@ import { EmptyState } from '../../components/widgets.tsx';
 import { userMessageOf, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { ResultFileList } from '../../downloads/result-file-list.tsx';
-import { formatEstimate, count, duration, plural, formatMultiline, formatInline } from '../../formatting/format.ts';
+import {
+  formatEstimate,
+  count,
+  duration,
+  plural,
+  formatMultiline,
+  formatInline,
+} from '../../formatting/format.ts';
 import { errorText, resultFilesOf, programOutput } from '../../formatting/program-output.ts';
 import type { Trial } from '../checking/checking-field.tsx';
 import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
@@ -27,7 +34,10 @@ type State =
     }
   | { readonly kind: 'wrong'; readonly stamp: unknown; readonly sentence: string };
 
-/** The sticky bar of the form: a button for a local trial of three items, and `children`, which submit the job. The trial's results and the estimated duration appear above them. */
+/**
+ * The sticky bar of the form: a button for a local trial of three items, and `children`, which
+ * submit the job. The trial's results and the estimated duration appear above them.
+ */
 export function TrialBar({
   draft,
   check,
@@ -64,7 +74,12 @@ export function TrialBar({
       );
       if (chosen.values.length === 0) throw new Error('There is no item to try yet.');
       const tried = await trials.run(
-        { ...checked.options, runtime: draft.runtime, code: codeOf(draft), files: await resolveDraftFiles(draft, deps) },
+        {
+          ...checked.options,
+          runtime: draft.runtime,
+          code: codeOf(draft),
+          files: await resolveDraftFiles(draft, deps),
+        },
         checked.args,
         chosen.indices,
         chosen.values,
@@ -93,7 +108,9 @@ export function TrialBar({
             <Notice tone="coral">{state.sentence}</Notice>
           ) : (
             <div className={stale ? 'stack stale' : 'stack'}>
-              {stale ? <p className="mute sm">The job has changed since this trial: try again.</p> : null}
+              {stale ? (
+                <p className="mute sm">The job has changed since this trial: try again.</p>
+              ) : null}
               <Forecast tried={state.tried} of={state.of} />
               <LongItemAdvice draft={draft} tried={state.tried} />
               <TrialOutcome tried={state.tried} values={state.values} />
@@ -101,7 +118,11 @@ export function TrialBar({
           )}
         </div>
         {state.kind === 'none' || isRunning ? null : (
-          <button type="button" className="link sm try-close" onClick={() => setState({ kind: 'none' })}>
+          <button
+            type="button"
+            className="link sm try-close"
+            onClick={() => setState({ kind: 'none' })}
+          >
             Close
           </button>
         )}
@@ -122,8 +143,15 @@ export function TrialBar({
   );
 }
 
-function TrialOutcome({ tried, values }: { tried: TrialResult; values: ReadonlyMap<number, unknown> }) {
-  if (!tried.loaded) return <Notice tone="coral">The code cannot be loaded. {tried.message}</Notice>;
+function TrialOutcome({
+  tried,
+  values,
+}: {
+  tried: TrialResult;
+  values: ReadonlyMap<number, unknown>;
+}) {
+  if (!tried.loaded)
+    return <Notice tone="coral">The code cannot be loaded. {tried.message}</Notice>;
   if (tried.items.length === 0) return <EmptyState title={tried.message || 'No item was run.'} />;
   return (
     <>
@@ -145,10 +173,14 @@ function TrialOutcome({ tried, values }: { tried: TrialResult; values: ReadonlyM
                   <summary className="wrong">
                     {error.name}: {error.message.split('\n', 1)[0]}
                   </summary>
-                  {error.stack === '' && !error.message.includes('\n') ? null : <pre tabIndex={0}>{errorText(error).slice(0, 4_000)}</pre>}
+                  {error.stack === '' && !error.message.includes('\n') ? null : (
+                    <pre tabIndex={0}>{errorText(error).slice(0, 4_000)}</pre>
+                  )}
                 </details>
               )}
-              {logs.length === 0 ? null : <pre className="tried-logs">{logs.map(({ text }) => text).join('\n')}</pre>}
+              {logs.length === 0 ? null : (
+                <pre className="tried-logs">{logs.map(({ text }) => text).join('\n')}</pre>
+              )}
             </li>
           );
         })}
@@ -179,21 +211,28 @@ function Value({ value }: { value: unknown }) {
 function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
   const cores = useSnapshot((snapshot) => coresOffered(snapshot.group?.members ?? []));
   // An item that timed out gives no estimate, so explain the job's time limit instead.
-  if (tried.items.some(({ error, tookMs }) => error?.name === 'TimeoutError' && tookMs >= trialItemMsMax))
+  if (
+    tried.items.some(
+      ({ error, tookMs }) => error?.name === 'TimeoutError' && tookMs >= trialItemMsMax,
+    )
+  )
     return (
       <p className="forecast sm">
-        A trial allows each item {duration(trialItemMsMax)}. <b>In the job each may take {duration(itemMsDefault)},</b> or the value of
-        “Item timeout”.
+        A trial allows each item {duration(trialItemMsMax)}.{' '}
+        <b>In the job each may take {duration(itemMsDefault)},</b> or the value of “Item timeout”.
       </p>
     );
-  const took = tried.items.filter(({ error }) => error === null).map(({ tookMs }) => Math.max(0.05, tookMs));
+  const took = tried.items
+    .filter(({ error }) => error === null)
+    .map(({ tookMs }) => Math.max(0.05, tookMs));
   if (!tried.loaded || took.length === 0 || of === null) return null;
   const expected = estimateDuration(of, took, cores);
   if (expected === null)
     return (
       <p className="forecast sm">
-        <b>No cores are available right now,</b> so all {plural(of, 'item')} would wait for a donor. On one core like this one, the job
-        would take {formatEstimate(estimateDuration(of, took, 1)!.likelyMs)}.
+        <b>No cores are available right now,</b> so all {plural(of, 'item')} would wait for a donor.
+        On one core like this one, the job would take{' '}
+        {formatEstimate(estimateDuration(of, took, 1)!.likelyMs)}.
       </p>
     );
   const [from, to] = [formatEstimate(expected.fromMs), formatEstimate(expected.toMs)];
@@ -202,7 +241,8 @@ function Forecast({ tried, of }: { tried: TrialResult; of: number | null }) {
       <b>
         All {plural(of, 'item')} would take {formatEstimate(expected.likelyMs)}
       </b>{' '}
-      on the {plural(cores, 'core')} offered now{from === to ? '' : `: between ${from} and ${to}`}, if those machines are like this one.
+      on the {plural(cores, 'core')} offered now{from === to ? '' : `: between ${from} and ${to}`},
+      if those machines are like this one.
     </p>
   );
 }

@@ -1,4 +1,5 @@
-// Picks the items of a trial: the first, middle and last, or the first three if only the start of a file is read.
+// Picks the items of a trial: the first, middle and last, or the first three if only the start of a
+// file is read.
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
 import { LineReader, linesIn, NotTextError } from '../../../text/lines.ts';
 import type { ValidatedInputs } from '../input/input-draft.ts';
@@ -20,19 +21,24 @@ interface FileHead {
 }
 export type ObjectHeadReader = (object: string) => Promise<FileHead>;
 
-/** @throws Error with a user-facing message if the file is unreadable or not text, or a generator yields nothing */
+/**
+ * @throws Error with a user-facing message if the file is unreadable or not text, or a generator
+ * yields nothing
+ */
 export async function pickTrialItems(
   inputs: ValidatedInputs,
   head: ObjectHeadReader,
   generate: (body: string) => Promise<readonly unknown[]>,
 ): Promise<TrialItems> {
-  if ('generator' in inputs) return pickTrialItems({ items: await generate(inputs.generator) }, head, generate);
+  if ('generator' in inputs)
+    return pickTrialItems({ items: await generate(inputs.generator) }, head, generate);
   if ('range' in inputs) {
     const [first, end] = inputs.range;
     const indices = firstMiddleLast(end - first);
     return { indices, values: indices.map((i) => first + i), of: end - first };
   }
-  if ('rows' in inputs) return { indices: firstMiddleLast(inputs.rows), values: inputs.sample, of: inputs.rows };
+  if ('rows' in inputs)
+    return { indices: firstMiddleLast(inputs.rows), values: inputs.sample, of: inputs.rows };
   if ('items' in inputs) {
     const indices = firstMiddleLast(inputs.items.length);
     return { indices, values: indices.map((i) => inputs.items[i]), of: inputs.items.length };
@@ -43,15 +49,27 @@ export async function pickTrialItems(
     if (chunkBytes === null) return firstLines(await readFileHead(file));
     const of = Math.ceil(file.size / chunkBytes);
     const indices = firstMiddleLast(of);
-    return { indices, values: await Promise.all(indices.map((i) => readSlice(file, i * chunkBytes, (i + 1) * chunkBytes))), of };
+    return {
+      indices,
+      values: await Promise.all(
+        indices.map((i) => readSlice(file, i * chunkBytes, (i + 1) * chunkBytes)),
+      ),
+      of,
+    };
   }
   const beginning = await head(inputs.object);
   if (chunkBytes === null) return firstLines(beginning);
   const { bytes, size } = beginning;
   // Complete chunks only, apart from a short final one.
   const of = Math.ceil(size / chunkBytes);
-  const indices = [0, 1, 2].filter((i) => i < of && Math.min(size, (i + 1) * chunkBytes) <= bytes.length);
-  return { indices, values: indices.map((i) => bytes.slice(i * chunkBytes, (i + 1) * chunkBytes)), of };
+  const indices = [0, 1, 2].filter(
+    (i) => i < of && Math.min(size, (i + 1) * chunkBytes) <= bytes.length,
+  );
+  return {
+    indices,
+    values: indices.map((i) => bytes.slice(i * chunkBytes, (i + 1) * chunkBytes)),
+    of,
+  };
 }
 
 async function readSlice(file: File, from: number, to: number): Promise<Uint8Array> {
@@ -63,7 +81,10 @@ async function readSlice(file: File, from: number, to: number): Promise<Uint8Arr
 }
 
 /** @throws Error with a user-facing message if the file cannot be read */
-export const readFileHead = async (file: File): Promise<FileHead> => ({ bytes: await readSlice(file, 0, headBytes), size: file.size });
+export const readFileHead = async (file: File): Promise<FileHead> => ({
+  bytes: await readSlice(file, 0, headBytes),
+  size: file.size,
+});
 
 /**
  * The complete lines in the head.
@@ -73,7 +94,9 @@ export function linesInHead({ bytes, size }: FileHead): string[] {
   try {
     return bytes.length < size ? new LineReader().push(bytes) : linesIn(bytes);
   } catch (error) {
-    throw error instanceof NotTextError ? new Error(`${error.message} For binary data, choose chunks instead of lines.`) : error;
+    throw error instanceof NotTextError
+      ? new Error(`${error.message} For binary data, choose chunks instead of lines.`)
+      : error;
   }
 }
 
@@ -84,8 +107,13 @@ function firstLines(beginning: FileHead): TrialItems {
     const indices = firstMiddleLast(lines.length);
     return { indices, values: indices.map((i) => lines[i]), of: lines.length };
   }
-  if (lines.length === 0) throw new Error('The first line is longer than 1 MB, which is too long for a trial.');
+  if (lines.length === 0)
+    throw new Error('The first line is longer than 1 MB, which is too long for a trial.');
   const values = lines.slice(0, 3);
   // Estimate the number of lines from the mean length of the first ones.
-  return { indices: values.map((_, i) => i), values, of: Math.round((size / bytes.length) * lines.length) };
+  return {
+    indices: values.map((_, i) => i),
+    values,
+    of: Math.round((size / bytes.length) * lines.length),
+  };
 }

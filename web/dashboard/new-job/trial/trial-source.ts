@@ -2,7 +2,11 @@
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { cellsOf, encodeRow } from '../../../kernel/lib/encoding/table-row.ts';
-import { decodeValue, encodeValue, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import {
+  decodeValue,
+  encodeValue,
+  encodeWithFiles,
+} from '../../../kernel/lib/encoding/value-codec.ts';
 import { segmentBytesMax } from '../../../kernel/limits.ts';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
@@ -18,7 +22,11 @@ export interface TrialItemResult {
   readonly index: number;
   readonly tookMs: number;
   readonly value: unknown;
-  readonly error: { readonly name: string; readonly message: string; readonly stack: string } | null;
+  readonly error: {
+    readonly name: string;
+    readonly message: string;
+    readonly stack: string;
+  } | null;
 }
 
 export interface TrialResult {
@@ -37,8 +45,15 @@ export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy'> {
 
 export interface TrialSource {
   /** Rejects with a user-facing message if the trial could not run. */
-  run(program: TrialProgram, args: unknown, indices: readonly number[], values: readonly unknown[]): Promise<TrialResult>;
-  /** The items that a generator's body yields. Rejects with a user-facing message if there are none. */
+  run(
+    program: TrialProgram,
+    args: unknown,
+    indices: readonly number[],
+    values: readonly unknown[],
+  ): Promise<TrialResult>;
+  /**
+   * The items that a generator's body yields. Rejects with a user-facing message if there are none.
+   */
   generate(body: string, args: unknown): Promise<readonly unknown[]>;
   /** The identities whose results an adaptive job would accept unconfirmed from the start. */
   trusted(): Promise<readonly string[]>;
@@ -71,7 +86,8 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     // A trial stores nothing: local files are sent with the request.
     const shared: LocalSharedFile[] = [];
     for (const { role, path, bytes, from } of files) {
-      if (from instanceof File) shared.push({ role, path, bytes, from: buffers.push(await readFileBytes(from)) - 1 });
+      if (from instanceof File)
+        shared.push({ role, path, bytes, from: buffers.push(await readFileBytes(from)) - 1 });
       else if (from !== null) shared.push({ role, path, bytes, from: objectId(from) });
     }
     const reply = await bus().ask(
@@ -121,7 +137,8 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     const { ok, message, data } = reply.value.body;
     if (!ok || data === null) throw new Error(`The input generator failed. ${message}`);
     const items = decodeValue(reply.value.buffers[data]!);
-    if (!Array.isArray(items) || items.length === 0) throw new Error('The input generator yielded no items: there is nothing to run.');
+    if (!Array.isArray(items) || items.length === 0)
+      throw new Error('The input generator yielded no items: there is nothing to run.');
     return items;
   },
 });

@@ -13,8 +13,13 @@ export class Semaphore {
   /** @throws FaultError 'overloaded' if the queue is full */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#running < this.runningMax) this.#running++;
-    else if (this.#waiting.length < this.waitingMax) await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else throw new FaultError('overloaded', 'Too many requests are queued in this tab. Try again later.');
+    else if (this.#waiting.length < this.waitingMax)
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else
+      throw new FaultError(
+        'overloaded',
+        'Too many requests are queued in this tab. Try again later.',
+      );
     try {
       return await task();
     } finally {

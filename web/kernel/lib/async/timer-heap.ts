@@ -2,7 +2,10 @@
 export interface Timer {
   readonly at: number;
   readonly order: number;
-  /** Undefined once it has run or was cancelled. A cancelled timer stays in the heap until it is due. */
+  /**
+   * Undefined once it has run or was cancelled. A cancelled timer stays in the heap until it is
+   * due.
+   */
   run: (() => void) | undefined;
 }
 

@@ -27,7 +27,10 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes `count` tokens, going into debt if necessary. Returns the ms until they are available; callers that wait that long proceed in FIFO order. */
+  /**
+   * Takes `count` tokens, going into debt if necessary. Returns the ms until they are available;
+   * callers that wait that long proceed in FIFO order.
+   */
   reserve(count = 1): number {
     this.#fill();
     this.#tokens -= count;
@@ -36,12 +39,18 @@ export class TokenBucket {
 
   #fill(): void {
     const now = this.nowMs();
-    this.#tokens = Math.min(this.rate.burst, this.#tokens + ((now - this.#at) * this.rate.perSecond) / 1_000);
+    this.#tokens = Math.min(
+      this.rate.burst,
+      this.#tokens + ((now - this.#at) * this.rate.perSecond) / 1_000,
+    );
     this.#at = now;
   }
 }
 
-/** One bucket per key, such as an address. If there are too many, the oldest is evicted and starts full again. */
+/**
+ * One bucket per key, such as an address. If there are too many, the oldest is evicted and starts
+ * full again.
+ */
 export class TokenBuckets {
   readonly #perKey = new Map<string, TokenBucket>();
 

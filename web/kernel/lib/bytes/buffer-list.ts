@@ -1,12 +1,15 @@
-// A byte sequence held as a list of buffers, which avoids copying until contiguous bytes are needed.
+// A byte sequence held as a list of buffers, which avoids copying until contiguous bytes are
+// needed.
 import { concatBytes } from './bytes.ts';
 
 export type BufferList = readonly Uint8Array[];
 
-export const totalLength = (buffers: BufferList): number => buffers.reduce((sum, { length }) => sum + length, 0);
+export const totalLength = (buffers: BufferList): number =>
+  buffers.reduce((sum, { length }) => sum + length, 0);
 
 /** The bytes in one buffer. Copies unless there is exactly one. */
-export const joinBuffers = (buffers: BufferList): Uint8Array => (buffers.length === 1 ? buffers[0]! : concatBytes(buffers));
+export const joinBuffers = (buffers: BufferList): Uint8Array =>
+  buffers.length === 1 ? buffers[0]! : concatBytes(buffers);
 
 /** The first `size` bytes, as views. */
 export function prefixOf(buffers: BufferList, size: number): Uint8Array[] {
@@ -19,17 +22,35 @@ export function prefixOf(buffers: BufferList, size: number): Uint8Array[] {
   return head;
 }
 
-/** Splits the bytes into at most `countMax` buffers, of at most `bytesMax` each if possible. They are views, unless there are so many small buffers that they have to be concatenated. */
-export function splitBuffers(buffers: BufferList, bytesMax: number, countMax: number): Uint8Array[] {
+/**
+ * Splits the bytes into at most `countMax` buffers, of at most `bytesMax` each if possible. They
+ * are views, unless there are so many small buffers that they have to be concatenated.
+ */
+export function splitBuffers(
+  buffers: BufferList,
+  bytesMax: number,
+  countMax: number,
+): Uint8Array[] {
   const views = buffers.flatMap((buffer) => cut(buffer, bytesMax));
-  return views.length <= countMax ? views : cut(joinBuffers(buffers), Math.max(bytesMax, Math.ceil(totalLength(buffers) / countMax)));
+  return views.length <= countMax
+    ? views
+    : cut(joinBuffers(buffers), Math.max(bytesMax, Math.ceil(totalLength(buffers) / countMax)));
 }
 
 const cut = (bytes: Uint8Array, bytesMax: number): Uint8Array[] =>
-  Array.from({ length: Math.ceil(bytes.length / bytesMax) }, (_, i) => bytes.subarray(i * bytesMax, (i + 1) * bytesMax));
+  Array.from({ length: Math.ceil(bytes.length / bytesMax) }, (_, i) =>
+    bytes.subarray(i * bytesMax, (i + 1) * bytesMax),
+  );
 
-/** Yields chunks of `chunkBytes` bytes, then the remainder. A chunk within one buffer is a view; any other is copied into `scratch`, which later chunks overwrite. */
-export function* fixedChunksOf(buffers: BufferList, chunkBytes: number, scratch: Uint8Array): Iterable<Uint8Array> {
+/**
+ * Yields chunks of `chunkBytes` bytes, then the remainder. A chunk within one buffer is a view; any
+ * other is copied into `scratch`, which later chunks overwrite.
+ */
+export function* fixedChunksOf(
+  buffers: BufferList,
+  chunkBytes: number,
+  scratch: Uint8Array,
+): Iterable<Uint8Array> {
   let left = totalLength(buffers);
   let at = 0;
   let from = 0;

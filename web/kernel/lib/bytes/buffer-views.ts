@@ -7,5 +7,8 @@ export const bytesIn = (data: unknown): Uint8Array | undefined =>
       : undefined;
 
 /** Whether this is a numeric typed array, as opposed to raw bytes. */
-export const isNumericArray = (value: unknown): value is ArrayBufferView & Iterable<number | bigint> =>
-  ArrayBuffer.isView(value) && !(value instanceof Uint8Array || value instanceof Uint8ClampedArray || value instanceof DataView);
+export const isNumericArray = (
+  value: unknown,
+): value is ArrayBufferView & Iterable<number | bigint> =>
+  ArrayBuffer.isView(value) &&
+  !(value instanceof Uint8Array || value instanceof Uint8ClampedArray || value instanceof DataView);

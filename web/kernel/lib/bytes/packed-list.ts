@@ -1,5 +1,6 @@
-// Several byte strings packed into one: u32 count, count x u32 end offsets (relative to the payload), payload. All little-endian. Pages of
-// item inputs have this form, so that a part can take its items out of a segment without decoding the rest.
+// Several byte strings packed into one: u32 count, count x u32 end offsets (relative to the
+// payload), payload. All little-endian. Pages of item inputs have this form, so that a part can
+// take its items out of a segment without decoding the rest.
 
 export interface Packed {
   readonly ends: Uint32Array;
@@ -40,9 +41,15 @@ export function unpack(buffer: Uint8Array): Packed | undefined {
   return last === bytes.length ? { ends, bytes } : undefined;
 }
 
-/** Items [first, end) of a packed run, with offsets that start at 0 again. The payload is a view, not a copy. */
+/**
+ * Items [first, end) of a packed run, with offsets that start at 0 again. The payload is a view,
+ * not a copy.
+ */
 export function slicePacked(packed: Packed, first: number, end: number): Packed {
   const from = first === 0 ? 0 : packed.ends[first - 1]!;
   const to = end === 0 ? 0 : packed.ends[end - 1]!;
-  return { ends: packed.ends.slice(first, end).map((value) => value - from), bytes: packed.bytes.subarray(from, to) };
+  return {
+    ends: packed.ends.slice(first, end).map((value) => value - from),
+    bytes: packed.bytes.subarray(from, to),
+  };
 }

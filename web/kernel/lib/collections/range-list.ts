@@ -1,15 +1,21 @@
-// Set operations on lists of half-open ranges. Lists are ascending and disjoint unless stated otherwise.
+// Set operations on lists of half-open ranges. Lists are ascending and disjoint unless stated
+// otherwise.
 import type { Span } from './range-map.ts';
 import { uncovered } from './uncovered-ranges.ts';
 
 export type RangeList = [first: number, end: number][];
 
-export const countItems = (ranges: readonly Span[]): number => ranges.reduce((sum, [first, end]) => sum + end - first, 0);
+export const countItems = (ranges: readonly Span[]): number =>
+  ranges.reduce((sum, [first, end]) => sum + end - first, 0);
 
 /** The smallest range that contains a non-empty list. */
-export const hull = (ranges: readonly Span[]): [number, number] => [ranges[0]![0], ranges.at(-1)![1]];
+export const hull = (ranges: readonly Span[]): [number, number] => [
+  ranges[0]![0],
+  ranges.at(-1)![1],
+];
 
-export const isAscending = (ranges: readonly Span[]): boolean => ranges.every(([first], i) => i === 0 || first >= ranges[i - 1]![1]);
+export const isAscending = (ranges: readonly Span[]): boolean =>
+  ranges.every(([first], i) => i === 0 || first >= ranges[i - 1]![1]);
 
 /** Accepts ranges in any order, and merges those that overlap or touch. */
 export function union(ranges: readonly Span[]): RangeList {
@@ -29,7 +35,8 @@ export function subtract(ranges: readonly Span[], removed: readonly Span[]): Ran
 }
 
 /** `others` may be in any order. */
-export const intersect = (ranges: readonly Span[], others: readonly Span[]): RangeList => subtract(ranges, subtract(ranges, others));
+export const intersect = (ranges: readonly Span[], others: readonly Span[]): RangeList =>
+  subtract(ranges, subtract(ranges, others));
 
 export function takeFirst(ranges: readonly Span[], items: number): RangeList {
   const taken: RangeList = [];

@@ -1,6 +1,6 @@
 // Sets and maps over half-open runs of integers, so that millions of items take only a few entries.
-// Entries are kept in order, in chunks of limited size. A change costs a binary search, the entries it touches and one chunk, but never the
-// whole map.
+// Entries are kept in order, in chunks of limited size. A change costs a binary search, the entries
+// it touches and one chunk, but never the whole map.
 
 export type Span = readonly [first: number, end: number];
 
@@ -15,7 +15,8 @@ const chunkEntriesMax = 256;
 const chunkEntries = 128;
 
 /**
- * Maps runs of integers to values. Entries are ascending and do not overlap; touching entries with the same value (by `same`) are merged.
+ * Maps runs of integers to values. Entries are ascending and do not overlap; touching entries with
+ * the same value (by `same`) are merged.
  */
 export class RangeMap<V> {
   #chunks: Entry<V>[][] = [];
@@ -28,7 +29,10 @@ export class RangeMap<V> {
     return entry !== undefined && entry.first <= at ? entry.value : undefined;
   }
 
-  /** Entries that overlap [first, end), ascending and clipped to it. Do not change the map while iterating. */
+  /**
+   * Entries that overlap [first, end), ascending and clipped to it. Do not change the map while
+   * iterating.
+   */
   *entries(first = 0, end = Number.POSITIVE_INFINITY): Generator<Entry<V>> {
     if (first >= end) return;
     let [chunk, index] = this.#locate(first);
@@ -38,16 +42,26 @@ export class RangeMap<V> {
         const entry = entries[index]!;
         if (entry.first >= end) return;
         if (entry.first >= first && entry.end <= end) yield entry;
-        else yield { first: Math.max(entry.first, first), end: Math.min(entry.end, end), value: entry.value };
+        else
+          yield {
+            first: Math.max(entry.first, first),
+            end: Math.min(entry.end, end),
+            value: entry.value,
+          };
       }
     }
   }
 
   /**
-   * Calls `change` for every run of equal value in [first, end), in ascending order and including empty runs (undefined), and stores what
-   * it returns; undefined leaves the run empty. `change` must not touch the map.
+   * Calls `change` for every run of equal value in [first, end), in ascending order and including
+   * empty runs (undefined), and stores what it returns; undefined leaves the run empty. `change`
+   * must not touch the map.
    */
-  update(first: number, end: number, change: (value: V | undefined, first: number, end: number) => V | undefined): void {
+  update(
+    first: number,
+    end: number,
+    change: (value: V | undefined, first: number, end: number) => V | undefined,
+  ): void {
     if (first >= end) return;
     const [startChunk, startIndex] = this.#locate(first);
     const out: Entry<V>[] = [];
@@ -115,7 +129,8 @@ export class RangeMap<V> {
     if (merged.length <= chunkEntriesMax) {
       if (merged.length > 0) chunks.push(merged);
     } else {
-      for (let at = 0; at < merged.length; at += chunkEntries) chunks.push(merged.slice(at, at + chunkEntries));
+      for (let at = 0; at < merged.length; at += chunkEntries)
+        chunks.push(merged.slice(at, at + chunkEntries));
     }
     const count = b - a + 1;
     if (chunks.length <= 64) this.#chunks.splice(a, count, ...chunks);

@@ -1,8 +1,14 @@
 // Finds the items that no range covers.
 type Range = readonly [first: number, end: number];
 
-/** The parts of `pieces` (ascending, not overlapping) that no range in `covers` (in any order) covers, ascending. */
-export function uncovered<P extends { readonly range: Range }>(pieces: readonly P[], covers: readonly Range[]): P[] {
+/**
+ * The parts of `pieces` (ascending, not overlapping) that no range in `covers` (in any order)
+ * covers, ascending.
+ */
+export function uncovered<P extends { readonly range: Range }>(
+  pieces: readonly P[],
+  covers: readonly Range[],
+): P[] {
   const sorted = covers.toSorted((a, b) => a[0] - b[0]);
   const open: P[] = [];
   let at = 0;
@@ -11,7 +17,8 @@ export function uncovered<P extends { readonly range: Range }>(pieces: readonly 
     let first = piece.range[0];
     const end = piece.range[1];
     while (first < end) {
-      while (at < sorted.length && sorted[at]![0] <= first) reach = Math.max(reach, sorted[at++]![1]);
+      while (at < sorted.length && sorted[at]![0] <= first)
+        reach = Math.max(reach, sorted[at++]![1]);
       if (reach > first) {
         first = Math.min(end, reach);
         continue;

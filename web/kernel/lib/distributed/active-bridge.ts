@@ -8,7 +8,13 @@ interface Pair {
 
 const key = ({ here, there }: Pair) => (here < there ? `${here}${there}` : `${there}${here}`);
 
-/** The bridge that both groups choose, from whichever side they look at it; undefined if there is none. */
+/**
+ * The bridge that both groups choose, from whichever side they look at it; undefined if there is
+ * none.
+ */
 export function activeBridgeOf<P extends Pair>(bridges: readonly P[]): P | undefined {
-  return bridges.reduce<P | undefined>((best, pair) => (best === undefined || key(pair) < key(best) ? pair : best), undefined);
+  return bridges.reduce<P | undefined>(
+    (best, pair) => (best === undefined || key(pair) < key(best) ? pair : best),
+    undefined,
+  );
 }

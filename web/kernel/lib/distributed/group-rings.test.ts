@@ -11,7 +11,9 @@ const idOf = (number: number): GroupId => {
       .replace('-', 'f')
       .padStart(8, '0')
       .slice(0, 8);
-  return groupId([1, 2, 3, 4].map((salt) => hex((number + 1) * 0x9e3779b1 * salt + salt * 0x85ebca6b)).join(''));
+  return groupId(
+    [1, 2, 3, 4].map((salt) => hex((number + 1) * 0x9e3779b1 * salt + salt * 0x85ebca6b)).join(''),
+  );
 };
 
 const reachable = (rings: GroupRings, from: GroupId): Set<GroupId> => {
@@ -55,15 +57,22 @@ describe('group rings', () => {
 
   it('change the neighbours of at most four groups when one is added', () => {
     fc.assert(
-      fc.property(fc.uniqueArray(fc.nat({ max: 500 }), { minLength: 2, maxLength: 60 }), (numbers) => {
-        const rings = new GroupRings();
-        const [last, ...others] = numbers.map(idOf);
-        for (const group of others) rings.add(group);
-        const before = new Map(others.map((group) => [group, rings.neighboursOf(group).toSorted().join(' ')]));
-        rings.add(last!);
-        const changed = others.filter((group) => rings.neighboursOf(group).toSorted().join(' ') !== before.get(group));
-        expect(changed.length).toBeLessThanOrEqual(4);
-      }),
+      fc.property(
+        fc.uniqueArray(fc.nat({ max: 500 }), { minLength: 2, maxLength: 60 }),
+        (numbers) => {
+          const rings = new GroupRings();
+          const [last, ...others] = numbers.map(idOf);
+          for (const group of others) rings.add(group);
+          const before = new Map(
+            others.map((group) => [group, rings.neighboursOf(group).toSorted().join(' ')]),
+          );
+          rings.add(last!);
+          const changed = others.filter(
+            (group) => rings.neighboursOf(group).toSorted().join(' ') !== before.get(group),
+          );
+          expect(changed.length).toBeLessThanOrEqual(4);
+        },
+      ),
       { numRuns: 60 },
     );
   });
@@ -73,7 +82,8 @@ describe('group rings', () => {
     for (let number = 0; number < 500; number++) rings.add(idOf(number));
     const distance = new Map([[idOf(0), 0]]);
     for (const [group, steps] of distance)
-      for (const next of rings.neighboursOf(group)) if (!distance.has(next)) distance.set(next, steps + 1);
+      for (const next of rings.neighboursOf(group))
+        if (!distance.has(next)) distance.set(next, steps + 1);
     expect(distance.size).toBe(500);
     expect(Math.max(...distance.values())).toBeLessThanOrEqual(14);
   });

@@ -1,8 +1,10 @@
-// Decides which groups of a network are neighbours. The groups lie on two rings, one ordered by the first half of their ids and one by the
-// second half; the two orders are as good as random to each other. A group's neighbours are the next and the previous group on both rings.
-// So a group has at most four neighbours, the relation is mutual, each ring alone connects all groups, and a group that comes or goes
-// changes the neighbours of at most four others. Two random cycles make an expander, so the farthest group is O(log groups) away (Law and
-// Siu 2003, "Distributed construction of random expanders").
+// Decides which groups of a network are neighbours. The groups lie on two rings, one ordered by the
+// first half of their ids and one by the second half; the two orders are as good as random to each
+// other. A group's neighbours are the next and the previous group on both rings. So a group has at
+// most four neighbours, the relation is mutual, each ring alone connects all groups, and a group
+// that comes or goes changes the neighbours of at most four others. Two random cycles make an
+// expander, so the farthest group is O(log groups) away (Law and Siu 2003, "Distributed
+// construction of random expanders").
 import type { GroupId, PeerId } from '../ids.ts';
 import { rankByRendezvous } from './rendezvous-hashing.ts';
 
@@ -32,7 +34,10 @@ export class GroupRings {
     }
   }
 
-  /** At most four groups, without duplicates and without `group` itself; none if `group` is not on the rings. */
+  /**
+   * At most four groups, without duplicates and without `group` itself; none if `group` is not on
+   * the rings.
+   */
   neighboursOf(group: GroupId): GroupId[] {
     const found = new Set<GroupId>();
     for (const [ring, key, idOf] of this.#ringKeys(group)) {
@@ -66,7 +71,8 @@ function lowerBound(sorted: readonly string[], key: string): number {
 }
 
 /**
- * The order in which members of either group should keep links to the other group. Everyone who knows the same members gets the same order.
+ * The order in which members of either group should keep links to the other group. Everyone who
+ * knows the same members gets the same order.
  */
 export function bridgeOrder(a: GroupId, b: GroupId, members: readonly PeerId[]): PeerId[] {
   return rankByRendezvous(a < b ? `bridge ${a} ${b}` : `bridge ${b} ${a}`, members);

@@ -3,9 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { IntervalClock } from './interval-clock.ts';
 
 type Dots = readonly (readonly [string, number])[];
-const dots: fc.Arbitrary<Dots> = fc.array(fc.tuple(fc.constantFrom('ada', 'bob', 'cyd'), fc.integer({ min: 1, max: 12 })), {
-  maxLength: 30,
-});
+const dots: fc.Arbitrary<Dots> = fc.array(
+  fc.tuple(fc.constantFrom('ada', 'bob', 'cyd'), fc.integer({ min: 1, max: 12 })),
+  {
+    maxLength: 30,
+  },
+);
 
 const clockOf = (...lists: Dots[]) => {
   const clock = new IntervalClock();
@@ -39,7 +42,9 @@ describe('an interval clock', () => {
         const [A, B] = [setOf(a), setOf(b)];
         const ahead = [...A].some((dot) => !B.has(dot));
         const behind = [...B].some((dot) => !A.has(dot));
-        expect(clockOf(a).relation(clockOf(b))).toBe(ahead ? (behind ? 'concurrent' : 'ahead') : behind ? 'behind' : 'equal');
+        expect(clockOf(a).relation(clockOf(b))).toBe(
+          ahead ? (behind ? 'concurrent' : 'ahead') : behind ? 'behind' : 'equal',
+        );
       }),
     );
   });
@@ -47,10 +52,13 @@ describe('an interval clock', () => {
   it('lists exactly what the other clock is missing', () => {
     fc.assert(
       fc.property(dots, dots, (a, b) => {
-        const told = [...clockOf(a).missingFrom(clockOf(b))].flatMap(({ actor, span: [first, end] }) =>
-          Array.from({ length: end - first }, (_, i) => `${actor}/${first + i}`),
+        const told = [...clockOf(a).missingFrom(clockOf(b))].flatMap(
+          ({ actor, span: [first, end] }) =>
+            Array.from({ length: end - first }, (_, i) => `${actor}/${first + i}`),
         );
-        expect(told.toSorted()).toEqual([...setOf(a)].filter((dot) => !setOf(b).has(dot)).toSorted());
+        expect(told.toSorted()).toEqual(
+          [...setOf(a)].filter((dot) => !setOf(b).has(dot)).toSorted(),
+        );
       }),
     );
   });

@@ -1,18 +1,24 @@
-// Vector clocks made of intervals (rule 9). For each actor they hold the numbers seen, normally one interval from 1. A lost message leaves
-// a gap, which closes when the message arrives after all.
+// Vector clocks made of intervals (rule 9). For each actor they hold the numbers seen, normally one
+// interval from 1. A lost message leaves a gap, which closes when the message arrives after all.
 import { RangeSet, type Span } from '../collections/range-map.ts';
 
 /** The form that is sent: per actor, inclusive [from, to] pairs, ascending and not touching. */
-export type ClockRecord = { readonly [actor: string]: readonly (readonly [number, number])[] | undefined };
+export type ClockRecord = {
+  readonly [actor: string]: readonly (readonly [number, number])[] | undefined;
+};
 export type ClockRelation = 'equal' | 'behind' | 'ahead' | 'concurrent';
 
 export class IntervalClock {
   readonly #held = new Map<string, RangeSet>();
 
-  /** Accepts intervals from outside that overlap or are out of order; the clock holds everything they cover. */
+  /**
+   * Accepts intervals from outside that overlap or are out of order; the clock holds everything
+   * they cover.
+   */
   static from(record: ClockRecord): IntervalClock {
     const clock = new IntervalClock();
-    for (const actor of Object.keys(record)) for (const [from, to] of record[actor] ?? []) clock.#add(actor, from, to + 1);
+    for (const actor of Object.keys(record))
+      for (const [from, to] of record[actor] ?? []) clock.#add(actor, from, to + 1);
     return clock;
   }
 
@@ -32,7 +38,8 @@ export class IntervalClock {
   }
 
   merge(other: IntervalClock): void {
-    for (const [actor, held] of other.#held) for (const [first, end] of held.spans()) this.#add(actor, first, end);
+    for (const [actor, held] of other.#held)
+      for (const [first, end] of held.spans()) this.#add(actor, first, end);
   }
 
   actors(): Iterable<string> {
@@ -52,7 +59,8 @@ export class IntervalClock {
 
   /** The largest p for which all of 1..p are held; 0 if 1 is missing. */
   prefix(actor: string): number {
-    for (const [first, end] of this.#held.get(actor)?.spans() ?? []) return first === 1 ? end - 1 : 0;
+    for (const [first, end] of this.#held.get(actor)?.spans() ?? [])
+      return first === 1 ? end - 1 : 0;
     return 0;
   }
 
@@ -86,7 +94,10 @@ export class IntervalClock {
   toRecord(actors: Iterable<string> = this.#held.keys()): Record<string, [number, number][]> {
     const record: Record<string, [number, number][]> = {};
     for (const actor of [...actors].toSorted()) {
-      record[actor] = [...(this.#held.get(actor)?.spans() ?? [])].map(([first, end]) => [first, end - 1]);
+      record[actor] = [...(this.#held.get(actor)?.spans() ?? [])].map(([first, end]) => [
+        first,
+        end - 1,
+      ]);
     }
     return record;
   }

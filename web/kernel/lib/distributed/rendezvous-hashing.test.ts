@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { hash53, orderByRendezvous, rankByRendezvous, rendezvousRank } from './rendezvous-hashing.ts';
+import {
+  hash53,
+  orderByRendezvous,
+  rankByRendezvous,
+  rendezvousRank,
+} from './rendezvous-hashing.ts';
 
 const names = Array.from({ length: 12 }, (_, i) => `member-${i}`);
 
@@ -20,7 +25,9 @@ describe('rendezvous hashing', () => {
 
   it('computes the rank of each name', () => {
     const ranked = rankByRendezvous('job', names);
-    expect(ranked.map((name) => rendezvousRank('job', name, names))).toEqual(ranked.map((_, i) => i));
+    expect(ranked.map((name) => rendezvousRank('job', name, names))).toEqual(
+      ranked.map((_, i) => i),
+    );
   });
 
   it('spreads first places evenly', () => {
@@ -39,7 +46,8 @@ describe('rendezvous hashing', () => {
 
 describe('weighted rendezvous hashing', () => {
   const weight = (name: string) => (name === 'member-0' ? 3 : name === 'member-1' ? 0 : 1);
-  const order = (key: string, nodes: readonly string[]) => orderByRendezvous(key, nodes, (name) => name, weight);
+  const order = (key: string, nodes: readonly string[]) =>
+    orderByRendezvous(key, nodes, (name) => name, weight);
 
   it('ranks a triple weight first three times as often, and a zero weight never', () => {
     const firsts = Array.from({ length: 4_000 }, (_, i) => order(`key ${i}`, names)[0]!);
@@ -49,6 +57,8 @@ describe('weighted rendezvous hashing', () => {
   });
 
   it('does not reorder the others when a node is removed', () => {
-    expect(order('object', names.slice(1))).toEqual(order('object', names).filter((name) => name !== names[0]));
+    expect(order('object', names.slice(1))).toEqual(
+      order('object', names).filter((name) => name !== names[0]),
+    );
   });
 });

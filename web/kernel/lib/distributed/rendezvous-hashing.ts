@@ -1,9 +1,14 @@
-// Rendezvous (highest random weight) hashing: all peers that know the same names rank them in the same order, and adding or removing a name does not reorder the others. The hash is not cryptographic: it spreads load, and no safety property depends on it.
+// Rendezvous (highest random weight) hashing: all peers that know the same names rank them in the
+// same order, and adding or removing a name does not reorder the others. The hash is not
+// cryptographic: it spreads load, and no safety property depends on it.
 
 /** A well-mixed 53-bit number computed from `text` (cyrb53). */
 export const hash53 = (text: string): number => hashAfter('')(text);
 
-/** hash53 of `key` followed by a text. For many texts with the same key, the key is hashed only once. */
+/**
+ * hash53 of `key` followed by a text. For many texts with the same key, the key is hashed only
+ * once.
+ */
 function hashAfter(key: string): (text: string) => number {
   let keyA = 0xdeadbeef;
   let keyB = 0x41c6ce57;
@@ -26,7 +31,10 @@ function hashAfter(key: string): (text: string) => number {
   };
 }
 
-/** `names` by descending weight for `key`. Ties are ordered by name, so that the result never depends on the order of the input. */
+/**
+ * `names` by descending weight for `key`. Ties are ordered by name, so that the result never
+ * depends on the order of the input.
+ */
 export function rankByRendezvous<T extends string>(key: string, names: readonly T[]): T[] {
   const weightOf = hashAfter(`${key}|`);
   return names
@@ -35,7 +43,10 @@ export function rankByRendezvous<T extends string>(key: string, names: readonly 
     .map(({ name }) => name);
 }
 
-/** How many of `names` outweigh `self` for `key`; 0 means that `self` is first. `self` need not be in `names`. */
+/**
+ * How many of `names` outweigh `self` for `key`; 0 means that `self` is first. `self` need not be
+ * in `names`.
+ */
 export function rendezvousRank(key: string, self: string, names: readonly string[]): number {
   const weightOf = hashAfter(`${key}|`);
   const own = weightOf(self);
@@ -49,10 +60,16 @@ export function rendezvousRank(key: string, self: string, names: readonly string
 }
 
 /**
- * `nodes` for `key`, best first. A node comes first with probability weight / sum of weights: score -w / ln h (Schindelhauer and Schomaker
- * 2005). A weight of 0 or less puts a node last. Equal scores are ordered by name.
+ * `nodes` for `key`, best first. A node comes first with probability weight / sum of weights: score
+ * -w / ln h (Schindelhauer and Schomaker 2005). A weight of 0 or less puts a node last. Equal
+ * scores are ordered by name.
  */
-export function orderByRendezvous<T>(key: string, nodes: readonly T[], nameOf: (node: T) => string, weightOf: (node: T) => number): T[] {
+export function orderByRendezvous<T>(
+  key: string,
+  nodes: readonly T[],
+  nameOf: (node: T) => string,
+  weightOf: (node: T) => number,
+): T[] {
   return nodes
     .map((node) => {
       const name = nameOf(node);

@@ -1,6 +1,10 @@
-// Parses user-supplied JSON without losing precision: an integer too large for a JavaScript number becomes a bigint.
+// Parses user-supplied JSON without losing precision: an integer too large for a JavaScript number
+// becomes a bigint.
 
-/** Matches integers of 16 digits or more. It also matches strings, so that digits inside them are skipped. */
+/**
+ * Matches integers of 16 digits or more. It also matches strings, so that digits inside them are
+ * skipped.
+ */
 const longIntegers = /"(?:[^"\\]|\\.)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 /** Prefixes a string that is to become a bigint. It will not occur by accident. */
 const mark = 'lull: a big integer, ';

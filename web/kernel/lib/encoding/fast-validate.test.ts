@@ -95,7 +95,9 @@ const samples: readonly (readonly [name: string, schema: v.GenericSchema, tree: 
 /** The result according to valibot, including its message. */
 function byLibrary(schema: v.GenericSchema, tree: unknown) {
   const parsed = v.safeParse(schema, tree);
-  return parsed.success ? { success: true, output: parsed.output } : { success: false, message: parsed.issues[0].message };
+  return parsed.success
+    ? { success: true, output: parsed.output }
+    : { success: false, message: parsed.issues[0].message };
 }
 
 describe('parsing', () => {
@@ -122,25 +124,46 @@ describe('parsing', () => {
     true,
   ];
 
-  it.each(samples)('agrees with valibot on a mutated %s, including key order', (_name, schema, tree) => {
-    fc.assert(
-      fc.property(fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.nat(oddities.length - 1)), { minLength: 1, maxLength: 3 }), (changes) => {
-        const changed = structuredClone(tree);
-        for (const [where, how, which] of changes) alter(changed, where, how, structuredClone(oddities[which]));
-        const ours = parse(schema, changed);
-        const theirs = byLibrary(schema, changed);
-        expect(ours).toEqual(theirs);
-        expect(encodeWire(ours)).toEqual(encodeWire(theirs));
-      }),
-      { numRuns: 300 },
-    );
-  });
+  it.each(samples)(
+    'agrees with valibot on a mutated %s, including key order',
+    (_name, schema, tree) => {
+      fc.assert(
+        fc.property(
+          fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.nat(oddities.length - 1)), {
+            minLength: 1,
+            maxLength: 3,
+          }),
+          (changes) => {
+            const changed = structuredClone(tree);
+            for (const [where, how, which] of changes)
+              alter(changed, where, how, structuredClone(oddities[which]));
+            const ours = parse(schema, changed);
+            const theirs = byLibrary(schema, changed);
+            expect(ours).toEqual(theirs);
+            expect(encodeWire(ours)).toEqual(encodeWire(theirs));
+          },
+        ),
+        { numRuns: 300 },
+      );
+    },
+  );
 
   it('falls back to valibot for transforms and defaults', () => {
-    expect(parse(v.object({ a: v.number() }), { a: 1, b: 2 })).toEqual({ success: true, output: { a: 1 } });
-    expect(parse(v.strictObject({ a: v.optional(v.number(), 3) }), {})).toEqual({ success: true, output: { a: 3 } });
-    expect(parse(v.pipe(v.string(), v.transform(Number)), '4')).toEqual({ success: true, output: 4 });
-    expect(parse(v.record(v.string(), v.number()), JSON.parse('{"__proto__": 1, "a": 2}'))).toEqual({ success: true, output: { a: 2 } });
+    expect(parse(v.object({ a: v.number() }), { a: 1, b: 2 })).toEqual({
+      success: true,
+      output: { a: 1 },
+    });
+    expect(parse(v.strictObject({ a: v.optional(v.number(), 3) }), {})).toEqual({
+      success: true,
+      output: { a: 3 },
+    });
+    expect(parse(v.pipe(v.string(), v.transform(Number)), '4')).toEqual({
+      success: true,
+      output: 4,
+    });
+    expect(parse(v.record(v.string(), v.number()), JSON.parse('{"__proto__": 1, "a": 2}'))).toEqual(
+      { success: true, output: { a: 2 } },
+    );
   });
 });
 

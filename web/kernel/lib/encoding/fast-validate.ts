@@ -1,15 +1,25 @@
-// Validates untrusted data against a valibot schema, with a fast path. Nearly all input is valid, so each schema is compiled once into a plain predicate, which is several times faster than valibot because it does not rebuild the value. Only input that fails the predicate goes through valibot, which decides and produces the message.
+// Validates untrusted data against a valibot schema, with a fast path. Nearly all input is valid,
+// so each schema is compiled once into a plain predicate, which is several times faster than
+// valibot because it does not rebuild the value. Only input that fails the predicate goes through
+// valibot, which decides and produces the message.
 import * as v from 'valibot';
 
-export type Parsed<T> = { readonly success: true; readonly output: T } | { readonly success: false; readonly message: string };
+export type Parsed<T> =
+  | { readonly success: true; readonly output: T }
+  | { readonly success: false; readonly message: string };
 
-/** Returns the same verdict and output as `v.safeParse`. Input that passes the fast path is returned without copying, so the caller must own it. */
+/**
+ * Returns the same verdict and output as `v.safeParse`. Input that passes the fast path is returned
+ * without copying, so the caller must own it.
+ */
 export function parse<T>(schema: v.GenericSchema<unknown, T>, input: unknown): Parsed<T> {
   let test = tests.get(schema);
   if (test === undefined) tests.set(schema, (test = testOf(schema as unknown as SchemaInternals)));
   if (test(input)) return { success: true, output: input as T };
   const parsed = v.safeParse(schema, input);
-  return parsed.success ? { success: true, output: parsed.output } : { success: false, message: parsed.issues[0].message };
+  return parsed.success
+    ? { success: true, output: parsed.output }
+    : { success: false, message: parsed.issues[0].message };
 }
 
 /** Returns true only if the schema's output equals its input, with the keys in the same order. */
@@ -41,7 +51,9 @@ const never: Test = () => false;
 function testOf(schema: SchemaInternals): Test {
   if (schema.fallback !== undefined || schema.default !== undefined) return never;
   if (schema.pipe !== undefined) {
-    const steps = schema.pipe.filter(({ kind }) => kind !== 'metadata').map((step, at) => (at === 0 ? testOf(step) : actionOf(step)));
+    const steps = schema.pipe
+      .filter(({ kind }) => kind !== 'metadata')
+      .map((step, at) => (at === 0 ? testOf(step) : actionOf(step)));
     return (input) => {
       for (const step of steps) if (!step(input)) return false;
       return true;
@@ -123,19 +135,24 @@ function arrayOf(item: Test): Test {
 }
 
 function tupleOf(items: readonly Test[]): Test {
-  return (input) => Array.isArray(input) && input.length === items.length && items.every((item, at) => item(input[at]));
+  return (input) =>
+    Array.isArray(input) &&
+    input.length === items.length &&
+    items.every((item, at) => item(input[at]));
 }
 
 const isPlain = (input: unknown): input is Readonly<Record<string, unknown>> =>
   typeof input === 'object' && input !== null && Object.getPrototypeOf(input) === Object.prototype;
 
 /** Keys that the library drops. */
-const isUnsafeKey = (key: string) => key === '__proto__' || key === 'prototype' || key === 'constructor';
+const isUnsafeKey = (key: string) =>
+  key === '__proto__' || key === 'prototype' || key === 'constructor';
 
 function recordOf(key: Test, value: Test): Test {
   return (input) => {
     if (!isPlain(input)) return false;
-    for (const name in input) if (isUnsafeKey(name) || !key(name) || !value(input[name])) return false;
+    for (const name in input)
+      if (isUnsafeKey(name) || !key(name) || !value(input[name])) return false;
     return true;
   };
 }
@@ -143,7 +160,9 @@ function recordOf(key: Test, value: Test): Test {
 function objectOf(entries: Readonly<Record<string, SchemaInternals>>): Test {
   const names = Object.keys(entries);
   const values = names.map((name) => testOf(entries[name]!));
-  const mayLack = names.map((name) => entries[name]!.type === 'optional' && entries[name]!.default === undefined);
+  const mayLack = names.map(
+    (name) => entries[name]!.type === 'optional' && entries[name]!.default === undefined,
+  );
   return (input) => {
     if (!isPlain(input)) return false;
     let at = 0;
@@ -160,8 +179,15 @@ function variantOf(key: string, options: readonly SchemaInternals[]): Test {
   const byTag = new Map<unknown, Test>();
   for (const option of options) {
     const tag = option.entries?.[key];
-    // If two options have the same tag, the library takes the first that fits; that case is left to it.
-    if (option.type !== 'strict_object' || option.pipe !== undefined || tag?.type !== 'literal' || byTag.has(tag.literal)) return never;
+    // If two options have the same tag, the library takes the first that fits; that case is left to
+    // it.
+    if (
+      option.type !== 'strict_object' ||
+      option.pipe !== undefined ||
+      tag?.type !== 'literal' ||
+      byTag.has(tag.literal)
+    )
+      return never;
     byTag.set(tag.literal, testOf(option));
   }
   return (input) => isPlain(input) && byTag.get(input[key])?.(input) === true;

@@ -1,4 +1,6 @@
-// Files and images as item values. A browser reads files asynchronously, but values are encoded synchronously, so the bytes of a file that was read or created here are cached for its lifetime. In a job's Worker, Blob and File are the classes from worker/sandbox/in-memory-blobs.ts.
+// Files and images as item values. A browser reads files asynchronously, but values are encoded
+// synchronously, so the bytes of a file that was read or created here are cached for its lifetime.
+// In a job's Worker, Blob and File are the classes from worker/sandbox/in-memory-blobs.ts.
 
 /** The part of Blob and File used here. */
 export interface FileLike {
@@ -14,7 +16,11 @@ interface FileOptions {
   readonly lastModified?: number;
 }
 declare const Blob: new (parts: readonly Uint8Array[], options: FileOptions) => FileLike;
-declare const File: new (parts: readonly Uint8Array[], name: string, options: FileOptions) => FileLike;
+declare const File: new (
+  parts: readonly Uint8Array[],
+  name: string,
+  options: FileOptions,
+) => FileLike;
 
 /** The part of ImageData used here. */
 export interface Picture {
@@ -24,28 +30,41 @@ export interface Picture {
   readonly colorSpace: string;
   readonly pixelFormat?: string;
 }
-export const isPicture = (value: unknown): value is Picture => Object.prototype.toString.call(value) === '[object ImageData]';
+export const isPicture = (value: unknown): value is Picture =>
+  Object.prototype.toString.call(value) === '[object ImageData]';
 
 const bytesOf = new WeakMap<object, Uint8Array>();
 
 export const isFile = (value: unknown): value is FileLike =>
-  typeof value === 'object' && value !== null && 'arrayBuffer' in value && /(?:Blob|File)\]$/.test(Object.prototype.toString.call(value));
+  typeof value === 'object' &&
+  value !== null &&
+  'arrayBuffer' in value &&
+  /(?:Blob|File)\]$/.test(Object.prototype.toString.call(value));
 
 /** The file's bytes; undefined if it has not been read yet. */
 export const fileBytes = (file: FileLike): Uint8Array | undefined => bytesOf.get(file);
 
-export const cacheFileBytes = (file: object, bytes: Uint8Array): void => void bytesOf.set(file, bytes);
+export const cacheFileBytes = (file: object, bytes: Uint8Array): void =>
+  void bytesOf.set(file, bytes);
 
 /** Makes a File, or a Blob if `name` is undefined. */
-export function makeFile(bytes: Uint8Array, name: string | undefined, options: FileOptions): FileLike {
+export function makeFile(
+  bytes: Uint8Array,
+  name: string | undefined,
+  options: FileOptions,
+): FileLike {
   const made = name === undefined ? new Blob([bytes], options) : new File([bytes], name, options);
   cacheFileBytes(made, bytes);
   return made;
 }
 
-/** Reads the files that have not been read yet. @throws Error when a file cannot be read, for example because it changed on disk */
+/**
+ * Reads the files that have not been read yet.
+ * @throws Error when a file cannot be read, for example because it changed on disk
+ */
 export async function readFiles(files: Iterable<FileLike>): Promise<void> {
-  for (const file of files) if (!bytesOf.has(file)) cacheFileBytes(file, new Uint8Array(await file.arrayBuffer()));
+  for (const file of files)
+    if (!bytesOf.has(file)) cacheFileBytes(file, new Uint8Array(await file.arrayBuffer()));
 }
 
 /** Every file inside a value, at any depth. */
@@ -53,7 +72,8 @@ export function filesIn(value: unknown, found: FileLike[] = []): FileLike[] {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return found;
   if (isFile(value)) found.push(value);
   else if (value instanceof Map) for (const entry of value) filesIn(entry, found);
-  else if (Array.isArray(value) || value instanceof Set) for (const inside of value as Iterable<unknown>) filesIn(inside, found);
+  else if (Array.isArray(value) || value instanceof Set)
+    for (const inside of value as Iterable<unknown>) filesIn(inside, found);
   else for (const inside of Object.values(value)) filesIn(inside, found);
   return found;
 }

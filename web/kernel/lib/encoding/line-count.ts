@@ -12,8 +12,15 @@ export interface LineScanState {
 export interface LineCount extends LineScanState {
   /** How many lines begin in these bytes. */
   readonly begun: number;
-  /** Whether this is UTF-8 without NUL bytes, with lines ending in LF or CR LF. Every donor splits such a text in the same way. */
+  /**
+   * Whether this is UTF-8 without NUL bytes, with lines ending in LF or CR LF. Every donor splits
+   * such a text in the same way.
+   */
   readonly plain: boolean;
 }
 
-export const initialLineScan: LineScanState = { atLineStart: true, afterReturn: false, unfinished: new Uint8Array() };
+export const initialLineScan: LineScanState = {
+  atLineStart: true,
+  afterReturn: false,
+  unfinished: new Uint8Array(),
+};

@@ -1,4 +1,5 @@
-// Writes and parses SOAP 1.2 envelopes. Output is pure ASCII, so that every parser reads it the same way.
+// Writes and parses SOAP 1.2 envelopes. Output is pure ASCII, so that every parser reads it the
+// same way.
 import { SaxesParser } from 'saxes';
 
 export const soapNamespace = 'http://www.w3.org/2003/05/soap-envelope';
@@ -14,14 +15,23 @@ export interface XmlElement {
   readonly text: string;
 }
 
-/** Escapes text and double-quoted attributes, including characters that parsers would normalise, such as line ends. */
-export const escapeXml = (text: string): string => text.replaceAll(/[<>&"]|[^ -~]/gu, (letter) => `&#${letter.codePointAt(0)};`);
+/**
+ * Escapes text and double-quoted attributes, including characters that parsers would normalise,
+ * such as line ends.
+ */
+export const escapeXml = (text: string): string =>
+  text.replaceAll(/[<>&"]|[^ -~]/gu, (letter) => `&#${letter.codePointAt(0)};`);
 
 export const envelope = (header: string, body: string): string =>
   `<?xml version="1.0"?><env:Envelope xmlns:env="${soapNamespace}">${header === '' ? '' : `<env:Header>${header}</env:Header>`}<env:Body>${body}</env:Body></env:Envelope>`;
 
 /** `isReceiverFault`: the sender is not to blame. `code` is a subcode in `namespace`. */
-export const soapFault = (isReceiverFault: boolean, namespace: string, code: string, message: string): string =>
+export const soapFault = (
+  isReceiverFault: boolean,
+  namespace: string,
+  code: string,
+  message: string,
+): string =>
   `<env:Fault><env:Code><env:Value>env:${isReceiverFault ? 'Receiver' : 'Sender'}</env:Value><env:Subcode><env:Value xmlns:l="${namespace}">l:${code}</env:Value></env:Subcode></env:Code><env:Reason><env:Text xml:lang="en">${escapeXml(message)}</env:Text></env:Reason></env:Fault>`;
 
 /** `namespace` is that of the document's root. */
@@ -31,16 +41,24 @@ export class VersionMismatchError extends Error {
   }
 }
 
-/** The header and body blocks. @throws Error with a message for the user if the text is not a SOAP 1.2 envelope */
-export function readEnvelope(text: string): { readonly header: readonly XmlElement[]; readonly body: readonly XmlElement[] } {
+/**
+ * The header and body blocks.
+ * @throws Error with a message for the user if the text is not a SOAP 1.2 envelope
+ */
+export function readEnvelope(text: string): {
+  readonly header: readonly XmlElement[];
+  readonly body: readonly XmlElement[];
+} {
   const root = readXml(text);
-  if (root.name !== 'Envelope' || root.namespace !== soapNamespace) throw new VersionMismatchError(root.namespace);
+  if (root.name !== 'Envelope' || root.namespace !== soapNamespace)
+    throw new VersionMismatchError(root.namespace);
   const [header, body] = ['Header', 'Body'].map((name) => child(root, name)?.children);
   if (body === undefined) throw new Error('The envelope has no body.');
   return { header: header ?? [], body };
 }
 
-export const child = (element: XmlElement, name: string): XmlElement | undefined => element.children.find((one) => one.name === name);
+export const child = (element: XmlElement, name: string): XmlElement | undefined =>
+  element.children.find((one) => one.name === name);
 
 interface MutableElement {
   name: string;
@@ -51,7 +69,9 @@ interface MutableElement {
 }
 
 function readXml(text: string): XmlElement {
-  const stack: MutableElement[] = [{ name: '', namespace: '', attributes: {}, children: [], text: '' }];
+  const stack: MutableElement[] = [
+    { name: '', namespace: '', attributes: {}, children: [], text: '' },
+  ];
   const parser = new SaxesParser<{ xmlns: true }>({ xmlns: true });
   parser.on('error', (error) => {
     throw new Error(`Invalid XML: ${error.message.replace(/^[\d:]+\s*/, '')}`);
@@ -61,8 +81,16 @@ function readXml(text: string): XmlElement {
   });
   parser.on('opentag', ({ local, uri, attributes }) => {
     if (stack.length > depthMax) throw new Error('The XML is nested too deeply.');
-    const found = Object.fromEntries(Object.values(attributes).map((one) => [one.local, one.value]));
-    const element: MutableElement = { name: local, namespace: uri, attributes: found, children: [], text: '' };
+    const found = Object.fromEntries(
+      Object.values(attributes).map((one) => [one.local, one.value]),
+    );
+    const element: MutableElement = {
+      name: local,
+      namespace: uri,
+      attributes: found,
+      children: [],
+      text: '',
+    };
     stack.at(-1)!.children.push(element);
     stack.push(element);
   });

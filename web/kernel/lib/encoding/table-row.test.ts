@@ -19,7 +19,12 @@ test('a plain MessagePack decoder, as in older tabs, reads the values alone', ()
 });
 
 test.each([1, 6, 7, 32_767])('a row of %i columns round-trips', (length) => {
-  const wide = Array.from({ length }, (_, i) => ({ column: `c${i}`, value: i, text: `+${i}`, float: false }));
+  const wide = Array.from({ length }, (_, i) => ({
+    column: `c${i}`,
+    value: i,
+    text: `+${i}`,
+    float: false,
+  }));
   expect(cellsOf(decodeItem(encodeRow(wide)))).toEqual(wide);
 });
 

@@ -23,7 +23,12 @@ it('omits undefined properties, so that defaults apply after decoding', () => {
 });
 
 it('round-trips dates, including invalid ones', () => {
-  const dates = [new Date(0), new Date(-1), new Date(8.64e15), new Date('2026-12-18T15:42:06.123Z')];
+  const dates = [
+    new Date(0),
+    new Date(-1),
+    new Date(8.64e15),
+    new Date('2026-12-18T15:42:06.123Z'),
+  ];
   expect(sent(dates)).toEqual(dates);
   expect((sent(new Date('soon')) as Date).getTime()).toBeNaN();
 });
@@ -38,12 +43,21 @@ it('round-trips edge cases of numbers and strings', () => {
 it('round-trips files once they have been read', async () => {
   const file = new File(['ant\n'], 'insects.txt', { type: 'text/plain', lastModified: 12 });
   expect(() => encodeValue([file])).toThrow('a file that has not been read');
-  const [photo, rest] = decodeValue(await encodeWithFiles([file, new Map([['b', new Blob(['bee'])]])], 100)) as [File, Map<string, Blob>];
+  const [photo, rest] = decodeValue(
+    await encodeWithFiles([file, new Map([['b', new Blob(['bee'])]])], 100),
+  ) as [File, Map<string, Blob>];
   expect(photo).toBeInstanceOf(File);
-  expect([photo.name, photo.type, photo.lastModified, await photo.text()]).toEqual(['insects.txt', 'text/plain', 12, 'ant\n']);
+  expect([photo.name, photo.type, photo.lastModified, await photo.text()]).toEqual([
+    'insects.txt',
+    'text/plain',
+    12,
+    'ant\n',
+  ]);
   expect(await rest.get('b')!.text()).toBe('bee');
   expect(sent(photo)).toEqual(photo);
-  await expect(encodeWithFiles(new Blob(['x'.repeat(101)]), 100)).rejects.toThrow('files totalling 101 bytes');
+  await expect(encodeWithFiles(new Blob(['x'.repeat(101)]), 100)).rejects.toThrow(
+    'files totalling 101 bytes',
+  );
 });
 
 it('encodes class instances by their own properties', () => {

@@ -1,9 +1,25 @@
-// Encodes item values, arguments and results as bytes, in MessagePack. It carries the plain data that structured clone carries: besides
-// JSON's types also undefined, Date, Map, Set, bigint, typed arrays, files and pictures. The sandbox's worker and the readers of results
-// use it; the kernel between them only moves the bytes.
-import { decodeTimestampExtension, Decoder, encodeTimestampExtension, Encoder, EXT_TIMESTAMP, ExtensionCodec } from '@msgpack/msgpack';
+// Encodes item values, arguments and results as bytes, in MessagePack. It carries the plain data
+// that structured clone carries: besides JSON's types also undefined, Date, Map, Set, bigint, typed
+// arrays, files and pictures. The sandbox's worker and the readers of results use it; the kernel
+// between them only moves the bytes.
+import {
+  decodeTimestampExtension,
+  Decoder,
+  encodeTimestampExtension,
+  Encoder,
+  EXT_TIMESTAMP,
+  ExtensionCodec,
+} from '@msgpack/msgpack';
 import { bytesIn } from '../bytes/buffer-views.ts';
-import { fileBytes, isFile, isPicture, makeFile, readFiles, type FileLike, type Picture } from './file-values.ts';
+import {
+  fileBytes,
+  isFile,
+  isPicture,
+  makeFile,
+  readFiles,
+  type FileLike,
+  type Picture,
+} from './file-values.ts';
 import { fromFloat16 } from '../bytes/float16.ts';
 import { encodedPythonValue, pythonBytesOf, pythonExtension } from '../python/encoded-value.ts';
 import { toJavaScript } from '../python/to-javascript.ts';
@@ -25,7 +41,8 @@ const typedArrays = [
   BigUint64Array,
 ] as const;
 
-// An invalid date (`new Date('soon')`) would arrive as the first second of 1970. So it is sent as a second beyond the range of dates.
+// An invalid date (`new Date('soon')`) would arrive as the first second of 1970. So it is sent as a
+// second beyond the range of dates.
 const invalidDate = new Uint8Array([0, 0, 0, 0, 0x7f, 0, 0, 0, 0, 0, 0, 0]);
 codec.register({
   type: EXT_TIMESTAMP,
@@ -89,24 +106,36 @@ codec.register({
   },
   decode: (data) => data.slice().buffer,
 });
-// Newer types share this extension number. A tab that does not know one of them rejects the item, as older tabs reject the whole extension.
+// Newer types share this extension number. A tab that does not know one of them rejects the item,
+// as older tabs reject the whole extension.
 codec.register({
   type: 7,
   encode: (value) => {
     const refusal = unsendableKindOf(value);
     if (refusal !== undefined) throw new TypeError(refusal);
     if (value instanceof Float16) return encodeNested(['float16', bytesIn(value)]);
-    if (isFile(value)) return encodeNested(['file', contentOf(value), value.type, value.name ?? null, value.lastModified ?? null]);
+    if (isFile(value))
+      return encodeNested([
+        'file',
+        contentOf(value),
+        value.type,
+        value.name ?? null,
+        value.lastModified ?? null,
+      ]);
     if (!isPicture(value)) return null;
     const { data, width, height, colorSpace, pixelFormat } = value;
     return encodeNested(['picture', data, width, height, { colorSpace, pixelFormat }]);
   },
   decode: (bytes) => {
     const [kind, data, ...more] = list(decodeNested(bytes));
-    if (kind === 'float16') return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
+    if (kind === 'float16')
+      return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
     if (kind === 'file') {
       const [type, name, lastModified] = more as [string, string | null, number | null];
-      return makeFile((data as Uint8Array).slice(), name ?? undefined, { type, ...(lastModified !== null && { lastModified }) });
+      return makeFile((data as Uint8Array).slice(), name ?? undefined, {
+        type,
+        ...(lastModified !== null && { lastModified }),
+      });
     }
     if (kind !== 'picture') throw new RangeError('unknown extension');
     const [width, height, settings] = more as [number, number, object];
@@ -120,12 +149,21 @@ codec.register({
 });
 
 // Node and older browsers lack Float16Array. They get the same numbers in a Float32Array.
-const Float16 = (typeof Float16Array === 'undefined' ? class None {} : Float16Array) as new (buffer: ArrayBuffer) => object;
+const Float16 = (typeof Float16Array === 'undefined' ? class None {} : Float16Array) as new (
+  buffer: ArrayBuffer,
+) => object;
 declare const Float16Array: unknown;
 const float16ArrayOf = (buffer: ArrayBuffer): object =>
-  typeof Float16Array === 'undefined' ? Float32Array.from(new Uint16Array(buffer), fromFloat16) : new Float16(buffer);
+  typeof Float16Array === 'undefined'
+    ? Float32Array.from(new Uint16Array(buffer), fromFloat16)
+    : new Float16(buffer);
 
-declare const ImageData: new (data: Uint8ClampedArray, width: number, height: number, settings: object) => Picture;
+declare const ImageData: new (
+  data: Uint8ClampedArray,
+  width: number,
+  height: number,
+  settings: object,
+) => Picture;
 
 /** Files in the value encoded last whose bytes had not been read. */
 let unread: FileLike[] = [];
@@ -135,8 +173,8 @@ function contentOf(file: FileLike): Uint8Array {
   return bytes ?? new Uint8Array(0);
 }
 
-// The library is not exact in two places: it turns -0 into 0, and it drops a byte-order mark from long texts. These classes fix both; the
-// methods they override are private in its types.
+// The library is not exact in two places: it turns -0 into 0, and it drops a byte-order mark from
+// long texts. These classes fix both; the methods they override are private in its types.
 interface EncoderInternals {
   encode(value: unknown): Uint8Array<ArrayBuffer>;
   encodeNumber(value: number): void;
@@ -159,14 +197,22 @@ class ExactDecoder extends (Decoder as unknown as new (options: object) => Decod
     const at = this.pos + headerOffset;
     const { bytes } = this;
     let marks = 0;
-    for (let i = at; i + 2 < at + byteLength && bytes[i] === 0xef && bytes[i + 1] === 0xbb && bytes[i + 2] === 0xbf; i += 3) marks++;
+    for (
+      let i = at;
+      i + 2 < at + byteLength &&
+      bytes[i] === 0xef &&
+      bytes[i + 1] === 0xbb &&
+      bytes[i + 2] === 0xbf;
+      i += 3
+    )
+      marks++;
     const text = super.decodeUtf8String(byteLength, headerOffset);
     return marks === 0 ? text : text.replace(/^\uFEFF*/, '\uFEFF'.repeat(marks));
   }
 }
 
-// MessagePack has only null. An undefined property is left out, so that defaults apply to it on arrival as they do here; in a list,
-// undefined becomes null.
+// MessagePack has only null. An undefined property is left out, so that defaults apply to it on
+// arrival as they do here; in a list, undefined becomes null.
 const options = { extensionCodec: codec, maxDepth: 100, ignoreUndefined: true } as const;
 const encoder = new ExactEncoder(options);
 const limits = {
@@ -183,7 +229,9 @@ const decoderForPython = new ExactDecoder({
   extensionCodec: {
     // A copy, since structured clone would copy the whole buffer behind a view.
     decode: (data: Uint8Array, type: number) =>
-      type === pythonExtension ? encodedPythonValue(data.slice()) : codec.decode(data, type, undefined),
+      type === pythonExtension
+        ? encodedPythonValue(data.slice())
+        : codec.decode(data, type, undefined),
   },
 });
 
@@ -196,7 +244,8 @@ const list = (value: unknown): unknown[] => {
 };
 
 /**
- * @throws TypeError that says what cannot be sent and where it is, such as "an iterator at .rows[3]", or that a file has not been read yet
+ * @throws TypeError that says what cannot be sent and where it is, such as "an iterator at
+ * .rows[3]", or that a file has not been read yet
  */
 export function encodeValue(value: unknown): Uint8Array<ArrayBuffer> {
   const bytes = encoded(value);
@@ -205,15 +254,19 @@ export function encodeValue(value: unknown): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Reads the files in the value first. @throws TypeError as encodeValue does; RangeError if the files are larger than `filesBytesMax`; Error
- * if a file cannot be read
+ * Reads the files in the value first. @throws TypeError as encodeValue does; RangeError if the
+ * files are larger than `filesBytesMax`; Error if a file cannot be read
  */
-export async function encodeWithFiles(value: unknown, filesBytesMax: number): Promise<Uint8Array<ArrayBuffer>> {
+export async function encodeWithFiles(
+  value: unknown,
+  filesBytesMax: number,
+): Promise<Uint8Array<ArrayBuffer>> {
   const bytes = encoded(value);
   if (unread.length === 0) return bytes;
   const files = unread;
   const size = files.reduce((sum, file) => sum + file.size, 0);
-  if (size > filesBytesMax) throw new RangeError(`files totalling ${size} bytes, but the limit is ${filesBytesMax}`);
+  if (size > filesBytesMax)
+    throw new RangeError(`files totalling ${size} bytes, but the limit is ${filesBytesMax}`);
   await readFiles(files);
   return encodeValue(value);
 }
@@ -225,7 +278,10 @@ function encoded(value: unknown): Uint8Array<ArrayBuffer> {
   try {
     return encoder.encode(value);
   } catch (error) {
-    throw new TypeError(unsendable(value) ?? (error instanceof Error ? error.message : String(error)), { cause: error });
+    throw new TypeError(
+      unsendable(value) ?? (error instanceof Error ? error.message : String(error)),
+      { cause: error },
+    );
   }
 }
 const undefinedBytes = new Uint8Array([0xc7, 0x00, 0x05]);
@@ -235,7 +291,10 @@ export function decodeValue(bytes: Uint8Array): unknown {
   return decoder.decode(bytes);
 }
 
-/** Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code has produced. */
+/**
+ * Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code
+ * has produced.
+ */
 export const decodeUnbounded = decodeNested;
 
 /** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */

@@ -39,7 +39,12 @@ describe('the wire codec', () => {
 
   it('encodes sizes at the format boundaries', () => {
     for (const size of [0, 15, 16, 31, 32, 255, 256, 65_535, 65_536, 100_000]) {
-      for (const value of ['a'.repeat(size), 'é'.repeat(size), new Uint8Array(size), Array.from({ length: size }, () => 1)]) {
+      for (const value of [
+        'a'.repeat(size),
+        'é'.repeat(size),
+        new Uint8Array(size),
+        Array.from({ length: size }, () => 1),
+      ]) {
         const bytes = encodeWire(value);
         expect(Buffer.compare(bytes, reference.encode.encode(value))).toBe(0);
         expect(Buffer.compare(encodeWire(decodeWire(bytes)), bytes)).toBe(0);
@@ -61,7 +66,9 @@ describe('the wire codec', () => {
     };
     expect(decodeWire(encodeWire(nested(31)))).toEqual(nested(31));
     expect(() => encodeWire(nested(32))).toThrow('Too deep');
-    expect(decodeWire(Uint8Array.from([...Array.from({ length: 100_000 }, () => 0x91), 1]))).toBeUndefined();
+    expect(
+      decodeWire(Uint8Array.from([...Array.from({ length: 100_000 }, () => 0x91), 1])),
+    ).toBeUndefined();
   });
 
   it('returns undefined for invalid input, and never throws', () => {
@@ -83,7 +90,9 @@ describe('the wire codec', () => {
     expect(decodeWire(Uint8Array.from([1, 2]))).toBeUndefined();
     expect(decodeWire(Uint8Array.from([0xd4, 1, 1]))).toBeUndefined();
     expect(decodeWire(Uint8Array.from([0xdf, 0xff, 0xff, 0xff, 0xff]))).toBeUndefined();
-    expect(decodeWire(Uint8Array.from([0x81, 0xa9, ...Buffer.from('__proto__'), 1]))).toBeUndefined();
+    expect(
+      decodeWire(Uint8Array.from([0x81, 0xa9, ...Buffer.from('__proto__'), 1])),
+    ).toBeUndefined();
   });
 
   it('returns copies of byte strings', () => {

@@ -1,4 +1,5 @@
-// The only place that encodes and decodes MessagePack for signed data and for the wire: maps with string keys, no extensions.
+// The only place that encodes and decodes MessagePack for signed data and for the wire: maps with
+// string keys, no extensions.
 import { Decoder, Encoder } from '@msgpack/msgpack';
 
 const encoding = { ignoreUndefined: true, maxDepth: 32 };
@@ -16,15 +17,22 @@ export function encodeWire(value: unknown): Uint8Array<ArrayBuffer> {
   return encoder.encode(value) as Uint8Array<ArrayBuffer>;
 }
 
-/** For values of several megabytes: the shared encoder would retain its grown buffer for the lifetime of the page. */
-export const encodeLarge = (value: unknown): Uint8Array => new Encoder(encoding).encodeSharedRef(value);
+/**
+ * For values of several megabytes: the shared encoder would retain its grown buffer for the
+ * lifetime of the page.
+ */
+export const encodeLarge = (value: unknown): Uint8Array =>
+  new Encoder(encoding).encodeSharedRef(value);
 
 /** Like encodeWire but without a copy: the bytes are valid only until the next encode. */
 export function encodeWireShared(value: unknown): Uint8Array {
   return encoder.encodeSharedRef(value);
 }
 
-/** Decodes untrusted bytes; validate the result against a schema. Undefined if they are not MessagePack. Byte strings are copies. */
+/**
+ * Decodes untrusted bytes; validate the result against a schema. Undefined if they are not
+ * MessagePack. Byte strings are copies.
+ */
 export function decodeWire(bytes: Uint8Array): unknown {
   try {
     return ownBytes(decoder.decode(bytes), 0);
@@ -33,7 +41,10 @@ export function decodeWire(bytes: Uint8Array): unknown {
   }
 }
 
-/** The decoder returns views into the message's memory. They are copied, so that a retained value does not keep the whole message alive. */
+/**
+ * The decoder returns views into the message's memory. They are copied, so that a retained value
+ * does not keep the whole message alive.
+ */
 function ownBytes(value: unknown, depth: number): unknown {
   if (depth > 32) throw new RangeError('nested too deeply');
   if (value instanceof Uint8Array) return value.slice();

@@ -1,4 +1,5 @@
-// The two finite fields the code works in. Part of the wire format: another polynomial gives other parity.
+// The two finite fields the code works in. Part of the wire format: another polynomial gives other
+// parity.
 
 export interface Field {
   /** log2 of the number of elements. */
@@ -6,12 +7,16 @@ export interface Field {
   multiply(a: number, b: number): number;
   /** @throws RangeError for 0 */
   inverse(a: number): number;
-  /** The number of ones in the bit matrix that multiplies by `a`: its cost in XORs in a binary Cauchy code. */
+  /**
+   * The number of ones in the bit matrix that multiplies by `a`: its cost in XORs in a binary
+   * Cauchy code.
+   */
   ones(a: number): number;
 }
 
 /**
- * GF(2^bits) by logarithms to the base x, which generates the multiplicative group of both polynomials used here.
+ * GF(2^bits) by logarithms to the base x, which generates the multiplicative group of both
+ * polynomials used here.
  * @param polynomial the irreducible polynomial, its highest bit included
  */
 function fieldOf(bits: 4 | 8, polynomial: number): Field {
@@ -24,10 +29,12 @@ function fieldOf(bits: 4 | 8, polynomial: number): Field {
     value <<= 1;
     if (value > order) value ^= polynomial;
   }
-  const multiply = (a: number, b: number) => (a === 0 || b === 0 ? 0 : powers[logs[a]! + logs[b]!]!);
+  const multiply = (a: number, b: number) =>
+    a === 0 || b === 0 ? 0 : powers[logs[a]! + logs[b]!]!;
   const ones = Uint8Array.from({ length: order + 1 }, (_, a) => {
     let count = 0;
-    for (let bit = 0; bit < bits; bit++) for (let rest = multiply(a, 1 << bit); rest > 0; rest >>= 1) count += rest & 1;
+    for (let bit = 0; bit < bits; bit++)
+      for (let rest = multiply(a, 1 << bit); rest > 0; rest >>= 1) count += rest & 1;
     return count;
   });
   return {

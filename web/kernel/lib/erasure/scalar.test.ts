@@ -6,7 +6,8 @@ import { equalBytes } from '../bytes/bytes.ts';
 import { encodeScalar, recoverScalar } from './scalar.ts';
 import { joinSlices, sliceBytes } from './slices.ts';
 
-const pick = (slices: readonly Uint8Array[], indexes: readonly number[]) => new Map(indexes.map((index) => [index, slices[index]!]));
+const pick = (slices: readonly Uint8Array[], indexes: readonly number[]) =>
+  new Map(indexes.map((index) => [index, slices[index]!]));
 
 describe.each([
   [1, 3],
@@ -35,14 +36,20 @@ describe.each([
 
 test('a segment of any size is recovered from any k slices', () => {
   const code = fc.tuple(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 0, max: 20 }));
-  const around = fc.tuple(fc.nat(3), fc.constantFrom(0, 1, 64, 4_096), fc.integer({ min: -1, max: 1 }));
+  const around = fc.tuple(
+    fc.nat(3),
+    fc.constantFrom(0, 1, 64, 4_096),
+    fc.integer({ min: -1, max: 1 }),
+  );
   fc.assert(
     fc.property(code, around, fc.string(), ([k, parity], [times, unit, off], seed) => {
       const n = k + parity;
       const random = seededRandom(seed);
       const segment = random.bytes(Math.max(0, times * unit * k + off));
       const slices = encodeScalar(segment, k, n);
-      expect(slices.map((slice) => slice.length)).toEqual(slices.map(() => sliceBytes(segment.length, k)));
+      expect(slices.map((slice) => slice.length)).toEqual(
+        slices.map(() => sliceBytes(segment.length, k)),
+      );
       const present = Array.from({ length: n }, (_, index) => [random.fraction(), index] as const)
         .toSorted(([a], [b]) => a - b)
         .slice(0, k)

@@ -1,4 +1,5 @@
-// The erasure code in scalar arithmetic: the fallback without WebAssembly SIMD, and the reference for testing the compiled kernels.
+// The erasure code in scalar arithmetic: the fallback without WebAssembly SIMD, and the reference
+// for testing the compiled kernels.
 import { groupBytes, dataSlices } from './slices.ts';
 import { field16, type Field } from './field.ts';
 import { checkCode, productFor, type Product, type Row } from './matrix.ts';
@@ -17,16 +18,29 @@ export function encodeScalar(segment: Uint8Array, k: number, n: number): Uint8Ar
 }
 
 /**
- * Recovers the slices at `wanted` from exactly k slices. Those already present are returned as they are.
- * @throws RangeError unless there are k slices of equal length (a multiple of 64 for k > 1) and all indexes are valid
+ * Recovers the slices at `wanted` from exactly k slices. Those already present are returned as they
+ * are.
+ * @throws RangeError unless there are k slices of equal length (a multiple of 64 for k > 1) and all
+ * indexes are valid
  */
-export function recoverScalar(slices: ReadonlyMap<number, Uint8Array>, k: number, n: number, wanted: readonly number[]): Uint8Array[] {
+export function recoverScalar(
+  slices: ReadonlyMap<number, Uint8Array>,
+  k: number,
+  n: number,
+  wanted: readonly number[],
+): Uint8Array[] {
   const { present, inputs, missing } = recoveryOf(slices, k, n, wanted);
-  const made = missing.length === 0 || k === 1 ? [] : multiplyScalar(productFor(k, n, present, missing), inputs);
+  const made =
+    missing.length === 0 || k === 1
+      ? []
+      : multiplyScalar(productFor(k, n, present, missing), inputs);
   return wanted.map((index) => slices.get(index) ?? made[missing.indexOf(index)] ?? inputs[0]!);
 }
 
-/** Validates a recovery and plans it: `present` in index order, and the distinct `wanted` indexes that are missing. */
+/**
+ * Validates a recovery and plans it: `present` in index order, and the distinct `wanted` indexes
+ * that are missing.
+ */
 export function recoveryOf(
   slices: ReadonlyMap<number, Uint8Array>,
   k: number,
@@ -46,7 +60,10 @@ export function recoveryOf(
 }
 
 /** The rows of `product` times the inputs, which are of one length, a multiple of 64. */
-export function multiplyScalar({ field, rows }: Product, inputs: readonly Uint8Array[]): Uint8Array[] {
+export function multiplyScalar(
+  { field, rows }: Product,
+  inputs: readonly Uint8Array[],
+): Uint8Array[] {
   const length = inputs[0]!.length;
   const made = new Uint8Array(rows.length * length);
   const outputs = rows.map((_, at) => made.subarray(at * length, (at + 1) * length));
@@ -61,8 +78,16 @@ const groupWords = lanes * laneWords;
 /** A block of this size from every slice fits the CPU caches together. */
 const blockWords = 64 * groupWords;
 
-/** GF(16): lane b of a group holds bit b of its elements, so that a product is XORs of lanes (lib/erasure/schedule). */
-function multiplyByLanes(field: Field, rows: readonly Row[], inputs: readonly Uint8Array[], outputs: readonly Uint8Array[]): void {
+/**
+ * GF(16): lane b of a group holds bit b of its elements, so that a product is XORs of lanes
+ * (lib/erasure/schedule).
+ */
+function multiplyByLanes(
+  field: Field,
+  rows: readonly Row[],
+  inputs: readonly Uint8Array[],
+  outputs: readonly Uint8Array[],
+): void {
   const sources = inputs.map(wordsOf);
   const targets = outputs.map(wordsOf);
   const words = sources[0]!.length;
@@ -74,14 +99,22 @@ function multiplyByLanes(field: Field, rows: readonly Row[], inputs: readonly Ui
         for (let bit = 0; bit < lanes; bit++) {
           const image = field.multiply(factor, 1 << bit);
           for (let lane = 0; lane < lanes; lane++)
-            if ((image >> lane) & 1) xorLane(target, lane * laneWords, sources[column]!, bit * laneWords, from, to);
+            if ((image >> lane) & 1)
+              xorLane(target, lane * laneWords, sources[column]!, bit * laneWords, from, to);
         }
       }
     }
   }
 }
 
-function xorLane(target: Uint32Array, lane: number, source: Uint32Array, bit: number, from: number, to: number): void {
+function xorLane(
+  target: Uint32Array,
+  lane: number,
+  source: Uint32Array,
+  bit: number,
+  from: number,
+  to: number,
+): void {
   for (let group = from; group < to; group += groupWords) {
     const t = group + lane;
     const s = group + bit;
@@ -92,14 +125,25 @@ function xorLane(target: Uint32Array, lane: number, source: Uint32Array, bit: nu
   }
 }
 
-/** The bytes as 32-bit words. Copies them if they are unaligned, as bytes from the network may be. */
+/**
+ * The bytes as 32-bit words. Copies them if they are unaligned, as bytes from the network may be.
+ */
 function wordsOf(bytes: Uint8Array): Uint32Array {
   const aligned = bytes.byteOffset % Uint32Array.BYTES_PER_ELEMENT === 0 ? bytes : bytes.slice();
-  return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / Uint32Array.BYTES_PER_ELEMENT);
+  return new Uint32Array(
+    aligned.buffer,
+    aligned.byteOffset,
+    aligned.byteLength / Uint32Array.BYTES_PER_ELEMENT,
+  );
 }
 
 /** GF(2^8): a byte is an element. */
-function multiplyByTables(field: Field, rows: readonly Row[], inputs: readonly Uint8Array[], outputs: readonly Uint8Array[]): void {
+function multiplyByTables(
+  field: Field,
+  rows: readonly Row[],
+  inputs: readonly Uint8Array[],
+  outputs: readonly Uint8Array[],
+): void {
   const table = new Uint8Array(256);
   for (const [at, row] of rows.entries()) {
     const target = outputs[at]!;

@@ -1,4 +1,7 @@
-// Compiles a matrix product into a WebAssembly SIMD kernel specialised for that matrix. The host instantiates it, copies blocks of the slices into memory slots, runs it and copies the outputs out, so the working set fits the CPU caches whatever the slice length. A module is 0.4 to 2.1 kB and takes about a millisecond to generate.
+// Compiles a matrix product into a WebAssembly SIMD kernel specialised for that matrix. The host
+// instantiates it, copies blocks of the slices into memory slots, runs it and copies the outputs
+// out, so the working set fits the CPU caches whatever the slice length. A module is 0.4 to 2.1 kB
+// and takes about a millisecond to generate.
 import { field16, type Field } from './field.ts';
 import type { Product, Row } from './matrix.ts';
 import { laneBytes, lanesPerGroup, scheduleFor, type Schedule } from './xor-schedule.ts';
@@ -6,7 +9,10 @@ import { groupBytes } from './slices.ts';
 import { loopModule, op, type Code } from './wasm-module.ts';
 
 export interface SimdKernel {
-  /** A module that imports `lull.memory` and exports `run(bytes: i32)`, which codes the first `bytes` of every slot, a multiple of 64 and not 0. */
+  /**
+   * A module that imports `lull.memory` and exports `run(bytes: i32)`, which codes the first
+   * `bytes` of every slot, a multiple of 64 and not 0.
+   */
   readonly module: Uint8Array<ArrayBuffer>;
   /** The number of input slices. The product determines the number of outputs. */
   readonly inputs: number;
@@ -22,7 +28,10 @@ export interface SimdKernel {
 /** Enough for any kernel: the tables of 128 + 127 slices, and the slots. */
 export const kernelMemoryPages = 16;
 
-/** Sixteen slots of the largest block, which fit a 512 KiB L2 cache along with the data being copied. */
+/**
+ * Sixteen slots of the largest block, which fit a 512 KiB L2 cache along with the data being
+ * copied.
+ */
 const slotsBytesMax = 272 * 1024;
 const blockBytesMin = 1_024;
 const blockBytesMax = 16 * 1024;
@@ -37,7 +46,8 @@ export function kernelFor({ field, rows }: Product): SimdKernel {
   // Padded by one group: slots a power of two apart would map to the same few L1 cache sets.
   const slotBytes = blockBytes + groupBytes;
   const layout: SlotLayout = { inputs, at: (slot) => tables.length + slot * slotBytes };
-  const module = field === field16 ? xorModule(scheduleFor(field, rows), layout) : swizzleModule(rows, layout);
+  const module =
+    field === field16 ? xorModule(scheduleFor(field, rows), layout) : swizzleModule(rows, layout);
   return { module, inputs, tables, blockBytes, firstSlot: tables.length, slotBytes };
 }
 
@@ -47,14 +57,21 @@ interface SlotLayout {
   at(slot: number): number;
 }
 
-/** Up to this many inputs stay in registers after their first use. With more, reloading is cheaper than spilling (measured). */
+/**
+ * Up to this many inputs stay in registers after their first use. With more, reloading is cheaper
+ * than spilling (measured).
+ */
 const heldSlicesMax = 4;
 
 /** GF(16): the schedule's XORs as straight-line code, each sum computed on first use. */
-function xorModule({ inputs, sums, outputs }: Schedule, layout: SlotLayout): Uint8Array<ArrayBuffer> {
+function xorModule(
+  { inputs, sums, outputs }: Schedule,
+  layout: SlotLayout,
+): Uint8Array<ArrayBuffer> {
   const held = inputs <= heldSlicesMax * lanesPerGroup;
   const made = new Set<number>();
-  const laneAt = (slot: number, lane: number) => layout.at(slot + Math.floor(lane / lanesPerGroup)) + (lane % lanesPerGroup) * laneBytes;
+  const laneAt = (slot: number, lane: number) =>
+    layout.at(slot + Math.floor(lane / lanesPerGroup)) + (lane % lanesPerGroup) * laneBytes;
   const register = (index: number): Code => {
     const input = index < inputs;
     if (input && !held) return op.load(laneAt(0, index));
@@ -67,7 +84,9 @@ function xorModule({ inputs, sums, outputs }: Schedule, layout: SlotLayout): Uin
   const body = outputs.flatMap((registers, lane) =>
     op.store(
       laneAt(layout.inputs, lane),
-      registers.flatMap((index, at) => (at === 0 ? register(index) : [...register(index), ...op.xor])),
+      registers.flatMap((index, at) =>
+        at === 0 ? register(index) : [...register(index), ...op.xor],
+      ),
     ),
   );
   return loopModule(body, groupBytes, inputs + sums.length);
@@ -87,13 +106,16 @@ function nibbleTables(field: Field, rows: readonly Row[]): Uint8Array {
   );
 }
 
-/** Outputs per pass over the inputs, and registers per output: these sums and their temporaries fit 16 registers. */
+/**
+ * Outputs per pass over the inputs, and registers per output: these sums and their temporaries fit
+ * 16 registers.
+ */
 const outputsPerPass = 4;
 const registersPerStep = 2;
 
 /**
- * GF(2^8): a product is two look-ups of nibbles, sixteen bytes at a time (Plank, Greenan and Miller, "Screaming Fast Galois Field
- * Arithmetic Using Intel SIMD Instructions", FAST 2013).
+ * GF(2^8): a product is two look-ups of nibbles, sixteen bytes at a time (Plank, Greenan and
+ * Miller, "Screaming Fast Galois Field Arithmetic Using Intel SIMD Instructions", FAST 2013).
  */
 function swizzleModule(rows: readonly Row[], layout: SlotLayout): Uint8Array<ArrayBuffer> {
   const whole = (step: number) => step;
@@ -108,7 +130,10 @@ function swizzleModule(rows: readonly Row[], layout: SlotLayout): Uint8Array<Arr
     const begun = new Set<number>();
     const add = (output: number, step: number, product: Code) => {
       const local = sum(output, step);
-      body.push(...(begun.has(local) ? [...op.get(local), ...product, ...op.xor] : product), ...op.set(local));
+      body.push(
+        ...(begun.has(local) ? [...op.get(local), ...product, ...op.xor] : product),
+        ...op.set(local),
+      );
       begun.add(local);
     };
     for (let input = 0; input < layout.inputs; input++) {
@@ -126,7 +151,12 @@ function swizzleModule(rows: readonly Row[], layout: SlotLayout): Uint8Array<Arr
           continue;
         }
         const table = ((first + output) * layout.inputs + input) * tableBytes;
-        body.push(...op.loadFixed(table), ...op.set(tableLocal), ...op.loadFixed(table + 16), ...op.set(tableLocal + 1));
+        body.push(
+          ...op.loadFixed(table),
+          ...op.set(tableLocal),
+          ...op.loadFixed(table + 16),
+          ...op.set(tableLocal + 1),
+        );
         for (const step of steps) {
           add(output, step, [...op.get(tableLocal), ...op.get(low(step)), ...op.swizzle]);
           add(output, step, [...op.get(tableLocal + 1), ...op.get(high(step)), ...op.swizzle]);
@@ -135,7 +165,16 @@ function swizzleModule(rows: readonly Row[], layout: SlotLayout): Uint8Array<Arr
     }
     for (const output of pass.keys())
       for (const step of steps)
-        body.push(...op.store(layout.at(layout.inputs + first + output) + step * laneBytes, op.get(sum(output, step))));
+        body.push(
+          ...op.store(
+            layout.at(layout.inputs + first + output) + step * laneBytes,
+            op.get(sum(output, step)),
+          ),
+        );
   }
-  return loopModule(body, registersPerStep * laneBytes, tableLocal + 2 + outputsPerPass * registersPerStep);
+  return loopModule(
+    body,
+    registersPerStep * laneBytes,
+    tableLocal + 2 + outputsPerPass * registersPerStep,
+  );
 }

@@ -1,9 +1,15 @@
 // Splits a segment into data slices, and joins them again.
 
-/** Slices are coded in groups of 64 bytes: four lanes of one SIMD register each (lib/erasure/schedule). */
+/**
+ * Slices are coded in groups of 64 bytes: four lanes of one SIMD register each
+ * (lib/erasure/schedule).
+ */
 export const groupBytes = 64;
 
-/** The length of each of the k slices of a `size`-byte segment: a multiple of `groupBytes`, or `size` itself for k = 1 (replication). */
+/**
+ * The length of each of the k slices of a `size`-byte segment: a multiple of `groupBytes`, or
+ * `size` itself for k = 1 (replication).
+ */
 export function sliceBytes(size: number, k: number): number {
   return k === 1 ? size : Math.ceil(size / k / groupBytes) * groupBytes;
 }
@@ -12,7 +18,10 @@ export function sliceBytes(size: number, k: number): number {
 export function dataSlices(segment: Uint8Array, k: number): Uint8Array[] {
   const length = sliceBytes(segment.length, k);
   return Array.from({ length: k }, (_, index) => {
-    const part = segment.subarray(Math.min(index * length, segment.length), Math.min((index + 1) * length, segment.length));
+    const part = segment.subarray(
+      Math.min(index * length, segment.length),
+      Math.min((index + 1) * length, segment.length),
+    );
     if (part.length === length) return part;
     const padded = new Uint8Array(length);
     padded.set(part);
@@ -26,7 +35,8 @@ export function dataSlices(segment: Uint8Array, k: number): Uint8Array[] {
  */
 export function joinSlices(slices: readonly Uint8Array[], size: number): Uint8Array {
   const length = sliceBytes(size, slices.length);
-  if (slices.some((slice) => slice.length !== length)) throw new RangeError(`expected slices of ${length} bytes`);
+  if (slices.some((slice) => slice.length !== length))
+    throw new RangeError(`expected slices of ${length} bytes`);
   if (slices.length === 1) return slices[0]!;
   const segment = new Uint8Array(size);
   for (const [index, slice] of slices.entries()) {

@@ -1,4 +1,5 @@
-// A minimal WebAssembly assembler for modules that run one loop over an imported memory (WebAssembly Core Specification 2.0, chapter 5).
+// A minimal WebAssembly assembler for modules that run one loop over an imported memory
+// (WebAssembly Core Specification 2.0, chapter 5).
 
 export type Code = readonly number[];
 
@@ -11,7 +12,8 @@ function unsigned(value: number): number[] {
   }
 }
 /** LEB128, signed, of a value that is not negative. */
-const signed = (value: number): number[] => (value < 0x40 ? [value] : [(value & 0x7f) | 0x80, ...signed(value >>> 7)]);
+const signed = (value: number): number[] =>
+  value < 0x40 ? [value] : [(value & 0x7f) | 0x80, ...signed(value >>> 7)];
 
 const v128 = 0x7b;
 const i32 = 0x7f;
@@ -20,7 +22,10 @@ const simd = (opcode: number) => [0xfd, ...unsigned(opcode)];
 const cursor = 1;
 const end = 0;
 
-/** The instructions the kernels are made of. Locals of a kernel are numbered from 0 and hold 16 bytes. */
+/**
+ * The instructions the kernels are made of. Locals of a kernel are numbered from 0 and hold 16
+ * bytes.
+ */
 export const op = {
   get: (local: number): Code => [0x20, ...unsigned(local + 2)],
   set: (local: number): Code => [0x21, ...unsigned(local + 2)],
@@ -30,7 +35,14 @@ export const op = {
   /** The 16 bytes at `address`, wherever the cursor is. */
   loadFixed: (address: number): Code => [0x41, 0, ...simd(0x00), 0, ...unsigned(address)],
   /** Stores what `value` leaves at the cursor plus `offset`. */
-  store: (offset: number, value: Code): Code => [0x20, cursor, ...value, ...simd(0x0b), 0, ...unsigned(offset)],
+  store: (offset: number, value: Code): Code => [
+    0x20,
+    cursor,
+    ...value,
+    ...simd(0x0b),
+    0,
+    ...unsigned(offset),
+  ],
   xor: simd(0x51) as Code,
   swizzle: simd(0x0e) as Code,
   /** The low four bits of each byte, and the high four. */
@@ -39,15 +51,39 @@ export const op = {
 } as const;
 
 const vector = (items: readonly Code[]): number[] => [...unsigned(items.length), ...items.flat()];
-const section = (id: number, content: Code): number[] => [id, ...unsigned(content.length), ...content];
-const name = (text: string): number[] => [text.length, ...Array.from(text, (letter) => letter.charCodeAt(0))];
+const section = (id: number, content: Code): number[] => [
+  id,
+  ...unsigned(content.length),
+  ...content,
+];
+const name = (text: string): number[] => [
+  text.length,
+  ...Array.from(text, (letter) => letter.charCodeAt(0)),
+];
 
 /**
- * A module that imports the memory `lull.memory` and exports `run(end)`: `body` is run with the cursor at 0, `stepBytes`, and so on while it
- * is below `end`; at least once.
+ * A module that imports the memory `lull.memory` and exports `run(end)`: `body` is run with the
+ * cursor at 0, `stepBytes`, and so on while it is below `end`; at least once.
  */
 export function loopModule(body: Code, stepBytes: number, locals: number): Uint8Array<ArrayBuffer> {
-  const loop = [0x03, 0x40, ...body, 0x20, cursor, 0x41, ...signed(stepBytes), 0x6a, 0x22, cursor, 0x20, end, 0x49, 0x0d, 0, 0x0b];
+  const loop = [
+    0x03,
+    0x40,
+    ...body,
+    0x20,
+    cursor,
+    0x41,
+    ...signed(stepBytes),
+    0x6a,
+    0x22,
+    cursor,
+    0x20,
+    end,
+    0x49,
+    0x0d,
+    0,
+    0x0b,
+  ];
   const code = [
     ...vector([
       [1, i32],

@@ -18,7 +18,12 @@ test.each([
 
 test('rejects a name that looks like a generated one', () => {
   const theirs = nameOf('ab'.repeat(32));
-  for (const text of [theirs, theirs.toUpperCase(), theirs.replace('-', ' '), ` ${theirs.replace('-', ' – ')}!`])
+  for (const text of [
+    theirs,
+    theirs.toUpperCase(),
+    theirs.replace('-', ' '),
+    ` ${theirs.replace('-', ' – ')}!`,
+  ])
     expect(sanitizeDisplayName(text)).toBe('');
   expect(sanitizeDisplayName('quiet Anna')).toBe('quiet Anna');
 });

@@ -3,7 +3,8 @@ import { groupNameOf, nameCounts, nameOf } from './generated-names.ts';
 
 const hex = (seed: number) => {
   let digits = '';
-  for (let n = seed; digits.length < 64; n = (n * 48_271 + 11) % 2_147_483_647) digits += (n & 0xff).toString(16).padStart(2, '0');
+  for (let n = seed; digits.length < 64; n = (n * 48_271 + 11) % 2_147_483_647)
+    digits += (n & 0xff).toString(16).padStart(2, '0');
   return digits.slice(0, 64);
 };
 

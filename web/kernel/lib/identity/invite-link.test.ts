@@ -1,15 +1,28 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { inviteFragment, networkTitleCharsMax, networkTitleOf, parseInvite, inviteOptionsOf } from './invite-link.ts';
+import {
+  inviteFragment,
+  networkTitleCharsMax,
+  networkTitleOf,
+  parseInvite,
+  inviteOptionsOf,
+} from './invite-link.ts';
 
 const key = 'ab'.repeat(32);
 
 test('an invite round-trips with any network name', () => {
   fc.assert(
-    fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.string({ unit: 'grapheme', maxLength: 80 }), (bytes, text) => {
-      const invite = { key: Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(''), name: networkTitleOf(text) };
-      expect(parseInvite(inviteFragment(invite))).toEqual(invite);
-    }),
+    fc.property(
+      fc.uint8Array({ minLength: 32, maxLength: 32 }),
+      fc.string({ unit: 'grapheme', maxLength: 80 }),
+      (bytes, text) => {
+        const invite = {
+          key: Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(''),
+          name: networkTitleOf(text),
+        };
+        expect(parseInvite(inviteFragment(invite))).toEqual(invite);
+      },
+    ),
   );
 });
 
@@ -17,7 +30,10 @@ test('an invite can request machines in use, and older releases still parse it',
   /** How older releases parse a link. */
   const before = /^#join=([0-9a-fA-F]{64})(?![0-9a-fA-F])(?:&name=([^&]*))?/;
   for (const name of ['', 'Class 7b', 'a&compute=in-use']) {
-    const [plain, asking] = [inviteFragment({ key, name }), inviteFragment({ key, name }, { inUse: true })];
+    const [plain, asking] = [
+      inviteFragment({ key, name }),
+      inviteFragment({ key, name }, { inUse: true }),
+    ];
     expect([inviteOptionsOf(plain).inUse, inviteOptionsOf(asking).inUse]).toEqual([false, true]);
     expect(inviteOptionsOf(`#${encodeURIComponent(asking.slice(1))}`).inUse).toBe(true);
     expect(parseInvite(asking)).toEqual({ key, name });
@@ -26,20 +42,29 @@ test('an invite can request machines in use, and older releases still parse it',
   expect(inviteOptionsOf(`#join=${key}&compute=in-use.`).inUse).toBe(true);
 });
 
-test.each(['%j is not an invite', '#', '#main', '#joined', '?join=1', `join=${key}`])('%j is no invite', (fragment) => {
-  expect(parseInvite(fragment)).toBeUndefined();
-});
-
-test.each(['#join=', `#join=${key.slice(1)}`, `#join=${key}0`, `#join=${'zz'.repeat(32)}`, '#join=&name=class'])(
-  '%s is a damaged invite',
+test.each(['%j is not an invite', '#', '#main', '#joined', '?join=1', `join=${key}`])(
+  '%j is no invite',
   (fragment) => {
-    expect(parseInvite(fragment)).toBe('damaged');
+    expect(parseInvite(fragment)).toBeUndefined();
   },
 );
 
+test.each([
+  '#join=',
+  `#join=${key.slice(1)}`,
+  `#join=${key}0`,
+  `#join=${'zz'.repeat(32)}`,
+  '#join=&name=class',
+])('%s is a damaged invite', (fragment) => {
+  expect(parseInvite(fragment)).toBe('damaged');
+});
+
 test('tolerates trailing punctuation, capitals and a broken name', () => {
   expect(parseInvite(`#join=${key}.`)).toEqual({ key, name: '' });
-  expect(parseInvite(`#join=${key.toUpperCase()}&name=a%20class&utm=1`)).toEqual({ key, name: 'a class' });
+  expect(parseInvite(`#join=${key.toUpperCase()}&name=a%20class&utm=1`)).toEqual({
+    key,
+    name: 'a class',
+  });
   expect(parseInvite(`#join=${key}&name=%E0%A4`)).toEqual({ key, name: '' });
 });
 

@@ -1,4 +1,8 @@
-// Formats and parses the invite link of a private network: `#join=<key in hex>&name=<network name>`, plus `&compute=in-use` to ask for machines that are in use. Browsers never send the fragment, so neither the server nor the next page learns the key. The URL before the fragment is the page that the invited user sees: the start page or a job's page.
+// Formats and parses the invite link of a private network:
+// `#join=<key in hex>&name=<network name>`, plus `&compute=in-use` to ask for machines that are in
+// use. Browsers never send the fragment, so neither the server nor the next page learns the key.
+// The URL before the fragment is the page that the invited user sees: the start page or a job's
+// page.
 
 /** Length of a private network's key. */
 export const networkKeyBytes = 32;
@@ -26,10 +30,18 @@ export const networkTitleCharsMax = 60;
 const head = '#join=';
 /** Comes after the name, because every release ignores unknown parameters there. */
 const inUseParameter = '&compute=in-use';
-/** The key's digits, an optional name, and then anything that a mail program took for part of the link. */
-const form = new RegExp(`^#join=([0-9a-fA-F]{${2 * networkKeyBytes}})(?![0-9a-fA-F])(?:&name=([^&]*))?`);
+/**
+ * The key's digits, an optional name, and then anything that a mail program took for part of the
+ * link.
+ */
+const form = new RegExp(
+  `^#join=([0-9a-fA-F]{${2 * networkKeyBytes}})(?![0-9a-fA-F])(?:&name=([^&]*))?`,
+);
 
-/** Undoes the extra escaping that some programs add when they forward a link. Otherwise the link would do nothing, and the user would stay in the public network without noticing. */
+/**
+ * Undoes the extra escaping that some programs add when they forward a link. Otherwise the link
+ * would do nothing, and the user would stay in the public network without noticing.
+ */
 function unescaped(fragment: string): string {
   if (!/^#join%3d/i.test(fragment)) return fragment.replace('&amp;', '&');
   try {
@@ -40,18 +52,26 @@ function unescaped(fragment: string): string {
   }
 }
 
-/** Makes a name safe to show on one line: no control characters, and none that reverse the direction of the text after it. */
+/**
+ * Makes a name safe to show on one line: no control characters, and none that reverse the direction
+ * of the text after it.
+ */
 export function networkTitleOf(text: string): string {
   const oneLine = text.replaceAll(/[\p{C}\s]+/gu, ' ').trim();
   return Array.from(oneLine).slice(0, networkTitleCharsMax).join('').trim();
 }
 
-export function inviteFragment({ key, name }: Invite, { inUse }: InviteOptions = { inUse: false }): string {
+export function inviteFragment(
+  { key, name }: Invite,
+  { inUse }: InviteOptions = { inUse: false },
+): string {
   return `${head}${key}${name === '' ? '' : `&name=${encodeURIComponent(name)}`}${inUse ? inUseParameter : ''}`;
 }
 
 /** What the link asks for, for a fragment that `parseInvite` accepts. */
-export const inviteOptionsOf = (fragment: string): InviteOptions => ({ inUse: /&compute=in-use(?![\w-])/.test(unescaped(fragment)) });
+export const inviteOptionsOf = (fragment: string): InviteOptions => ({
+  inUse: /&compute=in-use(?![\w-])/.test(unescaped(fragment)),
+});
 
 /** undefined if the fragment is not an invite; 'damaged' if it is one that was cut off. */
 export function parseInvite(fragment: string): Invite | 'damaged' | undefined {

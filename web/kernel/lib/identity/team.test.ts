@@ -20,20 +20,34 @@ test('a team link round-trips with any name and network', () => {
   );
 });
 
-test.each(['%j is not a team link', '#', '#main', `#join=${key}`, '#teams'])('%j leads to no team', (fragment) => {
-  expect(parseTeam(fragment)).toBeUndefined();
-});
-
-test.each(['#team=', `#team=${key}`, `#team=${key.slice(1)}&in=public`, `#team=${key}&in=publi`, `#team=${key}&in=${key}0`])(
-  '%s is a damaged team link',
+test.each(['%j is not a team link', '#', '#main', `#join=${key}`, '#teams'])(
+  '%j leads to no team',
   (fragment) => {
-    expect(parseTeam(fragment)).toBe('damaged');
+    expect(parseTeam(fragment)).toBeUndefined();
   },
 );
 
+test.each([
+  '#team=',
+  `#team=${key}`,
+  `#team=${key.slice(1)}&in=public`,
+  `#team=${key}&in=publi`,
+  `#team=${key}&in=${key}0`,
+])('%s is a damaged team link', (fragment) => {
+  expect(parseTeam(fragment)).toBe('damaged');
+});
+
 test('tolerates trailing punctuation and a broken name', () => {
-  expect(parseTeam(`#team=${key.toUpperCase()}&in=public.`)).toEqual({ key, network: 'public', name: '' });
-  expect(parseTeam(`#team=${key}&in=public&name=%E0%A4`)).toEqual({ key, network: 'public', name: '' });
+  expect(parseTeam(`#team=${key.toUpperCase()}&in=public.`)).toEqual({
+    key,
+    network: 'public',
+    name: '',
+  });
+  expect(parseTeam(`#team=${key}&in=public&name=%E0%A4`)).toEqual({
+    key,
+    network: 'public',
+    name: '',
+  });
 });
 
 test('a mark is deterministic, and differs for each member and each team', () => {

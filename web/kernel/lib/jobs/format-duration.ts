@@ -7,7 +7,8 @@ const units: readonly (readonly [ms: number, name: string])[] = [
 ];
 
 /**
- * Uses the largest unit that fits at least once, to one decimal: 90 minutes are '1.5 hours'. Less than a second is given in milliseconds.
+ * Uses the largest unit that fits at least once, to one decimal: 90 minutes are '1.5 hours'. Less
+ * than a second is given in milliseconds.
  */
 export function formatDurationLong(ms: number): string {
   const [unitMs, name] = units.find(([each]) => ms >= each) ?? [1, 'millisecond'];

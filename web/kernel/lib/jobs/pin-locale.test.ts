@@ -5,7 +5,10 @@ import { pinLocaleAndTimeZone } from './pin-locale.ts';
 
 function answers(expressions: readonly string[], env: Readonly<Record<string, string>>): unknown[] {
   const program = `(${pinLocaleAndTimeZone.toString()})(globalThis); console.log(JSON.stringify([${expressions.join()}]));`;
-  const { stdout, stderr } = spawnSync(process.execPath, ['-e', program], { env: { ...process.env, ...env }, encoding: 'utf8' });
+  const { stdout, stderr } = spawnSync(process.execPath, ['-e', program], {
+    env: { ...process.env, ...env },
+    encoding: 'utf8',
+  });
   if (stderr !== '') throw new Error(stderr);
   return JSON.parse(stdout) as unknown[];
 }
@@ -44,7 +47,10 @@ const right: readonly (readonly [expression: string, value: unknown])[] = [
   ['1234n.toLocaleString()', '1,234'],
   ["(1234.5).toLocaleString('de')", '1.234,5'],
   ["(1234.5).toLocaleString('xx')", '1,234.5'],
-  ["['I'.toLocaleLowerCase(), 'i'.toLocaleUpperCase([]), 'i'.toLocaleUpperCase('tr')]", ['i', 'I', 'İ']],
+  [
+    "['I'.toLocaleLowerCase(), 'i'.toLocaleUpperCase([]), 'i'.toLocaleUpperCase('tr')]",
+    ['i', 'I', 'İ'],
+  ],
   ["['ç', 'd', 'c'].sort((a, b) => a.localeCompare(b))", ['c', 'ç', 'd']],
   ["['ä', 'z'].sort((a, b) => a.localeCompare(b, 'sv'))", ['z', 'ä']],
   ['Intl.DateTimeFormat().resolvedOptions().timeZone', 'UTC'],
@@ -60,11 +66,16 @@ const right: readonly (readonly [expression: string, value: unknown])[] = [
     '[new Date() instanceof Date, new Date().constructor === Date, structuredClone(new Date()) instanceof Date, Date.length, Date.name]',
     [true, true, true, 7, 'Date'],
   ],
-  ['[Object.getPrototypeOf(Date) === Function.prototype, Math.abs(Date.now() - new Date()) < 1000]', [true, true]],
+  [
+    '[Object.getPrototypeOf(Date) === Function.prototype, Math.abs(Date.now() - new Date()) < 1000]',
+    [true, true],
+  ],
 ];
 
 it('formats dates, numbers and strings in UTC and American English, whatever the machine is set to', () => {
   const expressions = right.map(([expression]) => expression);
   const given = answers(expressions, { TZ: 'America/New_York', LC_ALL: 'tr_TR.UTF-8' });
-  expect(Object.fromEntries(expressions.map((expression, i) => [expression, given[i]]))).toEqual(Object.fromEntries(right));
+  expect(Object.fromEntries(expressions.map((expression, i) => [expression, given[i]]))).toEqual(
+    Object.fromEntries(right),
+  );
 });

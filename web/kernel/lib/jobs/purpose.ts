@@ -8,7 +8,8 @@ export const purposeLinkCharsMax = 500;
 export function isPurpose(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   const { text, link, ...rest } = value as Readonly<Record<string, unknown>>;
-  const isLink = typeof link === 'string' && link.length <= purposeLinkCharsMax && purposeLinkForm.test(link);
+  const isLink =
+    typeof link === 'string' && link.length <= purposeLinkCharsMax && purposeLinkForm.test(link);
   return (
     typeof text === 'string' &&
     text !== '' &&

@@ -21,11 +21,20 @@ const traits: Readonly<Record<Runtime, RuntimeTraits>> = {
 };
 
 /** False for a name that is not listed: a test's site has engines of its own. */
-export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean => runtime in traits && traits[runtime][trait];
+export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean =>
+  runtime in traits && traits[runtime][trait];
 
 /** JavaScript and Python that mention `checkpoint` are taken to save their state. */
 export const mentionsCheckpoint = (code: string): boolean => /\bcheckpoint\b/.test(code);
 
-/** A layer module is JavaScript in the Worker's realm, so with one a compiled program is trusted no more than JavaScript. */
-export const isIsolated = ({ runtime, modules = [] }: { readonly runtime: Runtime; readonly modules?: readonly string[] }): boolean =>
-  hasTrait(runtime, 'isolated') && modules.length === 0;
+/**
+ * A layer module is JavaScript in the Worker's realm, so with one a compiled program is trusted no
+ * more than JavaScript.
+ */
+export const isIsolated = ({
+  runtime,
+  modules = [],
+}: {
+  readonly runtime: Runtime;
+  readonly modules?: readonly string[];
+}): boolean => hasTrait(runtime, 'isolated') && modules.length === 0;

@@ -1,4 +1,5 @@
-// Validates the path of a shared file: relative to the working folder, and the same on every machine.
+// Validates the path of a shared file: relative to the working folder, and the same on every
+// machine.
 
 const charsMax = 250;
 

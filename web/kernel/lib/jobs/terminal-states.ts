@@ -3,5 +3,6 @@ interface HasState {
   readonly state: string;
 }
 
-export const wasStopped = ({ state }: HasState): boolean => state === 'failed' || state === 'cancelled';
+export const wasStopped = ({ state }: HasState): boolean =>
+  state === 'failed' || state === 'cancelled';
 export const hasEnded = (job: HasState): boolean => job.state === 'done' || wasStopped(job);

@@ -4,7 +4,10 @@ import { decodeTimestampExtension } from '@msgpack/msgpack';
 /** Creates a list. Lengths are untrusted, so the total is bounded. */
 export type Allocate = <T>(length: number, element: (index: number) => T) => T[];
 
-/** By tag. The parts are converted already. They are not validated: a wrong type throws, or garbles only its own result. */
+/**
+ * By tag. The parts are converted already. They are not validated: a wrong type throws, or garbles
+ * only its own result.
+ */
 export type Converters = Readonly<Record<string, (parts: never, allocate: Allocate) => unknown>>;
 
 export type Entry = readonly [key: unknown, value: unknown];
@@ -18,9 +21,13 @@ export function dictionary(entries: readonly Entry[]): unknown {
   return new Map(entries);
 }
 
-export const entriesOf = (value: unknown): Entry[] => (value instanceof Map ? [...value] : Object.entries(value as object));
+export const entriesOf = (value: unknown): Entry[] =>
+  value instanceof Map ? [...value] : Object.entries(value as object);
 
-/** The kernel may not name the Date constructor, which can read the clock, so dates come from the codec. Months count from 1. */
+/**
+ * The kernel may not name the Date constructor, which can read the clock, so dates come from the
+ * codec. Months count from 1.
+ */
 export function utcDay(year: number, month: number, day: number, plusMs = 0): Date {
   const date = decodeTimestampExtension(new Uint8Array(4));
   date.setTime(date.setUTCFullYear(year, month - 1, day) + plusMs);
@@ -29,6 +36,8 @@ export function utcDay(year: number, month: number, day: number, plusMs = 0): Da
 
 export const first = ([value]: readonly unknown[]): unknown => value;
 
-/** Elements of a 64-bit array are bigints, but a single Python int is a number where that is exact. */
+/**
+ * Elements of a 64-bit array are bigints, but a single Python int is a number where that is exact.
+ */
 export const scalar = (value: unknown): unknown =>
   typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value;

@@ -1,5 +1,6 @@
-// A value in the encoding of web/python/lull/_values, on its way from one Python to another. It is a plain object, so that it survives
-// structured clone, the gateway's JSON, and the boundary between separately bundled scripts.
+// A value in the encoding of web/python/lull/_values, on its way from one Python to another. It is
+// a plain object, so that it survives structured clone, the gateway's JSON, and the boundary
+// between separately bundled scripts.
 
 export const pythonExtension = 8;
 
@@ -7,7 +8,9 @@ export interface EncodedPythonValue {
   readonly 'lull:python': Uint8Array;
 }
 
-export const encodedPythonValue = (bytes: Uint8Array): EncodedPythonValue => ({ 'lull:python': bytes });
+export const encodedPythonValue = (bytes: Uint8Array): EncodedPythonValue => ({
+  'lull:python': bytes,
+});
 
 /** Undefined for any other value. */
 export function pythonBytesOf(value: unknown): Uint8Array | undefined {

@@ -1,4 +1,5 @@
-// A Date has only milliseconds, and always a time of day. One that comes from Python carries its exact text too, for CSV.
+// A Date has only milliseconds, and always a time of day. One that comes from Python carries its
+// exact text too, for CSV.
 
 /** Registered, because the SDK and the terminal are bundled separately. */
 const exactText = Symbol.for('lull:exact-date');
@@ -7,7 +8,8 @@ const withText = (date: Date, text: string | undefined): Date =>
   Object.defineProperty(date, exactText, { value: text, configurable: true });
 
 /** Null for an invalid date. */
-export const dateText = (date: Date): string | null => (Reflect.get(date, exactText) as string | undefined) ?? date.toJSON();
+export const dateText = (date: Date): string | null =>
+  (Reflect.get(date, exactText) as string | undefined) ?? date.toJSON();
 
 export const dateOnly = (date: Date): Date => withText(date, dateText(date)?.split('T')[0]);
 

@@ -1,4 +1,5 @@
-// Decodes an item for Python: Python values stay encoded, and table rows keep their column order and floats.
+// Decodes an item for Python: Python values stay encoded, and table rows keep their column order
+// and floats.
 import { cellsOf, decodeItem } from '../encoding/table-row.ts';
 import { decodeForPython } from '../encoding/value-codec.ts';
 
@@ -9,5 +10,9 @@ export interface PythonRow {
 export function decodeItemForPython(bytes: Uint8Array): unknown {
   const item = decodeItem(bytes, decodeForPython);
   const cells = cellsOf(item);
-  return cells ? ({ 'lull:row': cells.map(({ column, value, float }) => [column, value, float]) } satisfies PythonRow) : item;
+  return cells
+    ? ({
+        'lull:row': cells.map(({ column, value, float }) => [column, value, float]),
+      } satisfies PythonRow)
+    : item;
 }

@@ -26,5 +26,8 @@ export interface LockFile {
   readonly packages: Readonly<Record<string, LockedPackage>>;
 }
 
-/** The JSON body with which a site responds when it cannot send a package: retry later, or why its download failed. */
+/**
+ * The JSON body with which a site responds when it cannot send a package: retry later, or why its
+ * download failed.
+ */
 export type PackageDelay = { readonly downloading: true } | { readonly problem: string };

@@ -1,4 +1,5 @@
-// NumPy values in JavaScript: numeric arrays are typed arrays, nested in lists if they have several dimensions.
+// NumPy values in JavaScript: numeric arrays are typed arrays, nested in lists if they have several
+// dimensions.
 import { bytesIn } from '../bytes/buffer-views.ts';
 import { fromFloat16 } from '../bytes/float16.ts';
 import { entriesOf, first, scalar, utcDay, type Allocate, type Converters } from './converter.ts';
@@ -22,7 +23,8 @@ const typedArrays: Readonly<Record<string, new (buffer: ArrayBuffer) => Elements
 };
 
 /** `type` is a kind and a size in bytes, such as "f8". */
-export const typedArray = (type: string, data: unknown): Elements => new typedArrays[type]!(new Uint8Array(bytesIn(data)!).buffer);
+export const typedArray = (type: string, data: unknown): Elements =>
+  new typedArrays[type]!(new Uint8Array(bytesIn(data)!).buffer);
 
 export const numpyConverters: Converters = {
   'numpy.array': ([dtype, shape, data]: [string, number[], unknown], allocate) =>
@@ -33,7 +35,8 @@ export const numpyConverters: Converters = {
           shape,
           allocate,
         ),
-  'numpy.scalar': ([dtype, item]: [string, number | bigint]) => (/^.m8/i.test(dtype) ? timeOf(dtype.slice(1), BigInt(item)) : item),
+  'numpy.scalar': ([dtype, item]: [string, number | bigint]) =>
+    /^.m8/i.test(dtype) ? timeOf(dtype.slice(1), BigInt(item)) : item,
   'numpy.masked': ([data, mask]: [unknown, unknown], allocate) => masked(data, mask, allocate),
   'numpy.masked-constant': () => null,
   'numpy.view': first,
@@ -54,27 +57,49 @@ function elementsOf(type: string, data: unknown[] | ArrayBufferView, allocate: A
   return allocate(parts.length / 2, (at) => ({ real: parts[2 * at], imag: parts[2 * at + 1] }));
 }
 
-function nested(elements: Elements, [length, ...inner]: readonly number[], allocate: Allocate): unknown {
+function nested(
+  elements: Elements,
+  [length, ...inner]: readonly number[],
+  allocate: Allocate,
+): unknown {
   if (length === undefined) return scalar(elements[0]);
   if (inner.length === 0) return elements;
   if (inner.length > 64) throw new RangeError('too many dimensions');
   const size = elements.length / length;
-  return allocate(length, (at) => nested(elements.slice(at * size, (at + 1) * size), inner, allocate));
+  return allocate(length, (at) =>
+    nested(elements.slice(at * size, (at + 1) * size), inner, allocate),
+  );
 }
 
-function records(fields: readonly unknown[], [length, ...inner]: readonly number[], allocate: Allocate): unknown {
+function records(
+  fields: readonly unknown[],
+  [length, ...inner]: readonly number[],
+  allocate: Allocate,
+): unknown {
   if (length === undefined) return fields.map(scalar);
-  const fieldsAt = (at: number) => allocate(fields.length, (field) => (fields[field] as Elements)[at]);
+  const fieldsAt = (at: number) =>
+    allocate(fields.length, (field) => (fields[field] as Elements)[at]);
   return allocate(length, (at) => records(fieldsAt(at), inner, allocate));
 }
 
 function masked(data: unknown, mask: unknown, allocate: Allocate): unknown {
   if (!Array.isArray(data) && !ArrayBuffer.isView(data)) return mask === true ? null : scalar(data);
   const elements = data as Elements;
-  return allocate(elements.length, (at) => masked(elements[at], Array.isArray(mask) ? mask[at] : mask, allocate));
+  return allocate(elements.length, (at) =>
+    masked(elements[at], Array.isArray(mask) ? mask[at] : mask, allocate),
+  );
 }
 
-const nanosecondsPer: Readonly<Record<string, number>> = { W: 6_048e11, D: 864e11, h: 36e11, m: 6e10, s: 1e9, ms: 1e6, us: 1e3, ns: 1 };
+const nanosecondsPer: Readonly<Record<string, number>> = {
+  W: 6_048e11,
+  D: 864e11,
+  h: 36e11,
+  m: 6e10,
+  s: 1e9,
+  ms: 1e6,
+  us: 1e3,
+  ns: 1,
+};
 const notATime = -(2n ** 63n);
 
 /** A datetime64 as a Date, a timedelta64 in seconds; as text where its unit has no such meaning. */
@@ -83,7 +108,8 @@ function timeOf(type: string, count: bigint): unknown {
   const [, multiple, unit = ''] = /\[(\d*)(\w+)\]/.exec(type) ?? [];
   const units = count * BigInt(multiple || 1);
   const isDate = type.startsWith('M');
-  if (isDate && (unit === 'Y' || unit === 'M')) return dateOnly(utcDay(1970, 1 + Number(units) * (unit === 'Y' ? 12 : 1), 1));
+  if (isDate && (unit === 'Y' || unit === 'M'))
+    return dateOnly(utcDay(1970, 1 + Number(units) * (unit === 'Y' ? 12 : 1), 1));
   if (nanosecondsPer[unit] === undefined) return `${units} ${unit}`;
   const nanoseconds = units * BigInt(nanosecondsPer[unit]);
   if (!isDate) return Number(nanoseconds) / 1e9;

@@ -1,4 +1,5 @@
-// Resource usage as measured inside a sandbox. Untrusted code can reach the meter, so measurements are validated like any other input.
+// Resource usage as measured inside a sandbox. Untrusted code can reach the meter, so measurements
+// are validated like any other input.
 import type { Resource, ResourceUsage } from './resource-usage.ts';
 
 export interface FileUse {
@@ -36,7 +37,8 @@ export class FileUses {
     const name = fullPath.slice(0, pathCharsMax);
     const path = this.#byPath.size < filesNamedMax || this.#byPath.has(name) ? name : otherFiles;
     let file = this.#byPath.get(path);
-    if (file === undefined) this.#byPath.set(path, (file = { path, opened: 0, readBytes: 0, writtenBytes: 0 }));
+    if (file === undefined)
+      this.#byPath.set(path, (file = { path, opened: 0, readBytes: 0, writtenBytes: 0 }));
     return file;
   }
 
@@ -57,22 +59,27 @@ export class FileUses {
   }
 }
 
-const isAmount = (value: unknown): value is number => typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER;
+const isAmount = (value: unknown): value is number =>
+  typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER;
 const fieldsOf = (value: unknown) => Object(value) as Record<string, unknown>;
 
 /** Copies the valid measurements out of an untrusted value. */
 export function parseMeteredUsage(value: unknown): MeteredUsage {
   const { used, files } = fieldsOf(value);
   const amounts = sandboxResources.map((resource) => [resource, fieldsOf(used)[resource]] as const);
-  return { used: Object.fromEntries(amounts.filter(([, amount]) => isAmount(amount))), files: fileUsesIn(files) };
+  return {
+    used: Object.fromEntries(amounts.filter(([, amount]) => isAmount(amount))),
+    files: fileUsesIn(files),
+  };
 }
 
 export function fileUsesIn(value: unknown): FileUse[] {
   if (!Array.isArray(value)) return [];
-  return Array.from({ length: Math.min(value.length, filesNamedMax + 1) }, (_, i) => fieldsOf(value[i])).flatMap(
-    ({ path, opened, readBytes, writtenBytes }) =>
-      typeof path === 'string' && isAmount(opened) && isAmount(readBytes) && isAmount(writtenBytes)
-        ? [{ path: path.slice(0, pathCharsMax), opened, readBytes, writtenBytes }]
-        : [],
+  return Array.from({ length: Math.min(value.length, filesNamedMax + 1) }, (_, i) =>
+    fieldsOf(value[i]),
+  ).flatMap(({ path, opened, readBytes, writtenBytes }) =>
+    typeof path === 'string' && isAmount(opened) && isAmount(readBytes) && isAmount(writtenBytes)
+      ? [{ path: path.slice(0, pathCharsMax), opened, readBytes, writtenBytes }]
+      : [],
   );
 }

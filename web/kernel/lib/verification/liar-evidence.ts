@@ -1,12 +1,17 @@
-// The sequential probability ratio test that tells liars from honest donors of a flaky function (rule 14).
+// The sequential probability ratio test that tells liars from honest donors of a flaky function
+// (rule 14).
 //
-// If the function is to blame, each donor of a dispute loses it with probability 1/2 at most, whatever the rate of flakes and wherever they
-// are. A liar loses nearly all. By Ville's inequality, an honest donor's likelihood ratio ever reaches 1/p with probability p at most.
+// If the function is to blame, each donor of a dispute loses it with probability 1/2 at most,
+// whatever the rate of flakes and wherever they are. A liar loses nearly all. By Ville's
+// inequality, an honest donor's likelihood ratio ever reaches 1/p with probability p at most.
 import { falseConvictionRate } from '../../limits.ts';
 import type { IdentityId } from '../ids.ts';
 
 const liarLossRate = 0.9;
-/** Logarithms of likelihood ratios, in thousandths: sums of integers do not depend on the order of events. */
+/**
+ * Logarithms of likelihood ratios, in thousandths: sums of integers do not depend on the order of
+ * events.
+ */
 export const lossWeight = Math.floor(1_000 * Math.log(liarLossRate / 0.5));
 export const winWeight = Math.floor(1_000 * Math.log((1 - liarLossRate) / 0.5));
 export const convictionWeight = Math.ceil(-1_000 * Math.log(falseConvictionRate));
@@ -28,4 +33,6 @@ export function sumEvidence(rows: readonly Evidence[]): Evidence[] {
 
 /** A shard is too short to convict a donor, so the evidence of a job's ledgers is pooled. */
 export const convictedBy = (rows: readonly Evidence[]): IdentityId[] =>
-  sumEvidence(rows).flatMap(({ identity, weight }) => (weight >= convictionWeight ? [identity] : []));
+  sumEvidence(rows).flatMap(({ identity, weight }) =>
+    weight >= convictionWeight ? [identity] : [],
+  );

@@ -1,4 +1,5 @@
-// Fingerprints the engine's `Math` functions, whose last digit is implementation-defined. The engine's name is not enough: versions and systems differ too.
+// Fingerprints the engine's `Math` functions, whose last digit is implementation-defined. The
+// engine's name is not enough: versions and systems differ too.
 import { hash53 } from '../distributed/rendezvous-hashing.ts';
 
 const unary = [
@@ -30,7 +31,9 @@ let fingerprint: number | undefined;
 /** Equal in engines whose `Math` gives the same results for some thousand arguments. */
 export function mathFingerprint(): number {
   if (fingerprint !== undefined) return fingerprint;
-  const results = Array.from({ length: samples }, (_, n) => (n % 2 === 0 ? n / samples : n / 7)).flatMap((x) => [
+  const results = Array.from({ length: samples }, (_, n) =>
+    n % 2 === 0 ? n / samples : n / 7,
+  ).flatMap((x) => [
     ...unary.map((name) => Math[name](x)),
     ...binary.map((name) => Math[name](x, 3.7)),
   ]);

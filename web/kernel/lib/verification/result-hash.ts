@@ -3,13 +3,28 @@ import { concatBytes, hexOf } from '../bytes/bytes.ts';
 import { slicePacked, type Packed } from '../bytes/packed-list.ts';
 import type { ResultBlob } from '../jobs/result-blob.ts';
 
-/** What a `computed` event calls `resultHash`. It is a hash of hashes, so that large results need not be copied just to be hashed. */
+/**
+ * What a `computed` event calls `resultHash`. It is a hash of hashes, so that large results need
+ * not be copied just to be hashed.
+ */
 export const hashOfPacked = ({ ends, bytes }: Packed): string =>
-  hexOf(sha256(concatBytes([sha256(new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength)), sha256(bytes)])));
+  hexOf(
+    sha256(
+      concatBytes([
+        sha256(new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength)),
+        sha256(bytes),
+      ]),
+    ),
+  );
 
 /** The values of items [first, end), if the blob has them and they match the announced hash. */
-export function announcedIn(blob: ResultBlob | undefined, [first, end]: readonly [number, number], resultHash: string): Packed | undefined {
-  if (blob === undefined || first < blob.first || end > blob.first + blob.values.ends.length) return undefined;
+export function announcedIn(
+  blob: ResultBlob | undefined,
+  [first, end]: readonly [number, number],
+  resultHash: string,
+): Packed | undefined {
+  if (blob === undefined || first < blob.first || end > blob.first + blob.values.ends.length)
+    return undefined;
   const values = slicePacked(blob.values, first - blob.first, end - blob.first);
   return hashOfPacked(values) === resultHash ? values : undefined;
 }

@@ -4,13 +4,15 @@ import { pack, unpack } from '../bytes/packed-list.ts';
 import { closeDefault, roundValues } from './rounded-values.ts';
 import { encodeValue } from '../encoding/value-codec.ts';
 
-const roundedValue = (value: unknown, close = closeDefault) => roundValues(unpack(pack([encodeValue(value)]))!, close).bytes;
+const roundedValue = (value: unknown, close = closeDefault) =>
+  roundValues(unpack(pack([encodeValue(value)]))!, close).bytes;
 
 /** The same value from a browser whose arithmetic differs in the last digits. */
 function elsewhere(value: unknown): unknown {
   if (typeof value === 'number') return value * (1 + 2 ** -52);
   if (value instanceof Float64Array) return value.map((x) => x * (1 + 2 ** -52));
-  if (value instanceof Map) return new Map([...value].map(([key, inner]) => [key, elsewhere(inner)]));
+  if (value instanceof Map)
+    return new Map([...value].map(([key, inner]) => [key, elsewhere(inner)]));
   if (Array.isArray(value)) return value.map(elsewhere);
   if (typeof value === 'object' && value !== null)
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, elsewhere(inner)]));
@@ -44,16 +46,25 @@ describe('rounded values', () => {
       }),
     );
     fc.assert(
-      fc.property(fc.anything({ withTypedArray: true, withDate: true, withMap: true, withSet: true, maxDepth: 4 }), (value) => {
-        let encoded: Uint8Array;
-        try {
-          encoded = encodeValue(value);
-        } catch {
-          return;
-        }
-        const once = roundValues(unpack(pack([encoded]))!, closeDefault);
-        expect(roundValues(once, closeDefault).bytes).toEqual(once.bytes);
-      }),
+      fc.property(
+        fc.anything({
+          withTypedArray: true,
+          withDate: true,
+          withMap: true,
+          withSet: true,
+          maxDepth: 4,
+        }),
+        (value) => {
+          let encoded: Uint8Array;
+          try {
+            encoded = encodeValue(value);
+          } catch {
+            return;
+          }
+          const once = roundValues(unpack(pack([encoded]))!, closeDefault);
+          expect(roundValues(once, closeDefault).bytes).toEqual(once.bytes);
+        },
+      ),
     );
   });
 });

@@ -1,6 +1,9 @@
-// Rounds all numbers in encoded values (value-codec.ts), to compare results from browsers that differ in the last digits. It walks the bytes without decoding them, because they come from untrusted code.
+// Rounds all numbers in encoded values (value-codec.ts), to compare results from browsers that
+// differ in the last digits. It walks the bytes without decoding them, because they come from
+// untrusted code.
 //
-// Two close numbers still round differently if a boundary lies between them. That is rarer the smaller their difference is relative to `close`, and costs only one more computation.
+// Two close numbers still round differently if a boundary lies between them. That is rarer the
+// smaller their difference is relative to `close`, and costs only one more computation.
 import { slicePacked, type Packed } from '../bytes/packed-list.ts';
 import { pythonExtension } from '../python/encoded-value.ts';
 
@@ -45,7 +48,11 @@ class Rounder {
   add(value: Uint8Array): void {
     const before = this.size;
     try {
-      if (this.#value(value, new DataView(value.buffer, value.byteOffset, value.byteLength), 0, 0) === value.length) return;
+      if (
+        this.#value(value, new DataView(value.buffer, value.byteOffset, value.byteLength), 0, 0) ===
+        value.length
+      )
+        return;
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
     }
@@ -53,7 +60,10 @@ class Rounder {
     this.#copy(value);
   }
 
-  /** Copies the value that begins at `at`, with its numbers rounded, and returns where it ends. @throws RangeError if there is none */
+  /**
+   * Copies the value that begins at `at`, with its numbers rounded, and returns where it ends.
+   * @throws RangeError if there is none
+   */
   #value(bytes: Uint8Array, view: DataView, at: number, depth: number): number {
     if (depth > depthMax) throw new RangeError('nested too deeply');
     const tag = view.getUint8(at);
@@ -151,12 +161,17 @@ class Rounder {
     const kind = this.#out[from];
     const view = this.#view;
     if (kind === float32Kind)
-      for (let at = from + 1; at + 4 <= this.size; at += 4) view.setFloat32(at, this.#round(view.getFloat32(at, true)), true);
+      for (let at = from + 1; at + 4 <= this.size; at += 4)
+        view.setFloat32(at, this.#round(view.getFloat32(at, true)), true);
     if (kind === float64Kind)
-      for (let at = from + 1; at + 8 <= this.size; at += 8) view.setFloat64(at, this.#round(view.getFloat64(at, true)), true);
+      for (let at = from + 1; at + 8 <= this.size; at += 8)
+        view.setFloat64(at, this.#round(view.getFloat64(at, true)), true);
   }
 
-  /** Keeps as many leading bits as `close` needs (Veltkamp's splitting). Numbers that would overflow are unchanged. -0 becomes 0. */
+  /**
+   * Keeps as many leading bits as `close` needs (Veltkamp's splitting). Numbers that would overflow
+   * are unchanged. -0 becomes 0.
+   */
   #round(x: number): number {
     const scaled = this.#factor * x;
     const leading = scaled - (scaled - x);

@@ -5,7 +5,8 @@ import { isThreaded, programProblem, wasiFunctionNames } from './program-check.t
 const encoder = new TextEncoder();
 const text = (value: string) => [value.length, ...encoder.encode(value)];
 const section = (id: number, body: readonly number[]) => [id, ...leb(body.length), ...body];
-const leb = (value: number): number[] => (value < 128 ? [value] : [128 + (value % 128), ...leb(Math.floor(value / 128))]);
+const leb = (value: number): number[] =>
+  value < 128 ? [value] : [128 + (value % 128), ...leb(Math.floor(value / 128))];
 
 interface Made {
   readonly version?: readonly number[];
@@ -14,8 +15,16 @@ interface Made {
   readonly exports?: readonly string[];
 }
 /** A module with only these imports and exports. */
-function made({ version = [1, 0, 0, 0], imports = [], exports = ['_start', 'memory'] }: Made = {}): Uint8Array {
-  const imported = imports.flatMap(([module, name, kind = [0, 0]]) => [...text(module), ...text(name), ...kind]);
+function made({
+  version = [1, 0, 0, 0],
+  imports = [],
+  exports = ['_start', 'memory'],
+}: Made = {}): Uint8Array {
+  const imported = imports.flatMap(([module, name, kind = [0, 0]]) => [
+    ...text(module),
+    ...text(name),
+    ...kind,
+  ]);
   const exported = exports.flatMap((name) => [...text(name), 0, 0]);
   return Uint8Array.from([
     ...[0, 0x61, 0x73, 0x6d],
@@ -28,7 +37,11 @@ function made({ version = [1, 0, 0, 0], imports = [], exports = ['_start', 'memo
 
 test('accepts a program that imports all of WASI preview 1 and nothing else', () => {
   expect(programProblem(made())).toBeUndefined();
-  expect(programProblem(made({ imports: wasiFunctionNames.map((name) => ['wasi_snapshot_preview1', name]) }))).toBeUndefined();
+  expect(
+    programProblem(
+      made({ imports: wasiFunctionNames.map((name) => ['wasi_snapshot_preview1', name]) }),
+    ),
+  ).toBeUndefined();
 });
 
 test('accepts and detects a threaded program', () => {
@@ -39,7 +52,11 @@ test('accepts and detects a threaded program', () => {
       ['wasi_snapshot_preview1', 'fd_write'],
     ],
   });
-  expect([isThreaded(threads), isThreaded(made()), isThreaded(encoder.encode('not a program'))]).toEqual([true, false, false]);
+  expect([
+    isThreaded(threads),
+    isThreaded(made()),
+    isThreaded(encoder.encode('not a program')),
+  ]).toEqual([true, false, false]);
   expect(programProblem(threads)).toBeUndefined();
 });
 
@@ -76,10 +93,20 @@ test('checks the programs, output file and columns of a command line', () => {
     'The command runs "sort" and "tail", but the only programs provided are: tree.',
   );
   expect(commandProblem('tree {}; tree', { tree })).toContain('Only "|" joins programs');
-  expect(commandProblem('treee {}', { tree })).toBe('The command runs "treee", but the only programs provided are: tree.');
-  expect(commandProblem('tree {}', {})).toBe('The command runs "tree", but no program was provided.');
-  expect(commandProblem('tree {}', { tree: encoder.encode('#!/bin/sh') })).toMatch(/^tree is not a WebAssembly module/);
+  expect(commandProblem('treee {}', { tree })).toBe(
+    'The command runs "treee", but the only programs provided are: tree.',
+  );
+  expect(commandProblem('tree {}', {})).toBe(
+    'The command runs "tree", but no program was provided.',
+  );
+  expect(commandProblem('tree {}', { tree: encoder.encode('#!/bin/sh') })).toMatch(
+    /^tree is not a WebAssembly module/,
+  );
   expect(commandProblem('tree {beta}', { tree }, ['alpha', 'beta'])).toBeUndefined();
-  expect(commandProblem('tree | tree > {bta}', { tree }, ['alpha', 'beta'])).toContain('{bta}, but the columns are alpha, beta');
-  expect(commandProblem('tree {bta}', { tree }, ['alpha', 'beta'])).toContain('{bta}, but the columns are alpha, beta');
+  expect(commandProblem('tree | tree > {bta}', { tree }, ['alpha', 'beta'])).toContain(
+    '{bta}, but the columns are alpha, beta',
+  );
+  expect(commandProblem('tree {bta}', { tree }, ['alpha', 'beta'])).toContain(
+    '{bta}, but the columns are alpha, beta',
+  );
 });

@@ -1,4 +1,5 @@
-// Validates a command line against the available programs before anything is uploaded. Used by the SDK (sdk/runtimes/program-check.ts), the New job page and the CLI.
+// Validates a command line against the available programs before anything is uploaded. Used by the
+// SDK (sdk/runtimes/program-check.ts), the New job page and the CLI.
 import { columnsIn, CommandLineError, parseCommandLine, type CommandLine } from './command-line.ts';
 import { programProblem } from './program-check.ts';
 
@@ -20,9 +21,14 @@ export function commandProblem(
     throw error;
   }
   const names = Object.keys(programs);
-  const missing = new Set(command.commands.map(({ program }) => program).filter((program) => !names.includes(program)));
+  const missing = new Set(
+    command.commands.map(({ program }) => program).filter((program) => !names.includes(program)),
+  );
   if (missing.size > 0) {
-    const available = names.length === 0 ? 'no program was provided' : `the only programs provided are: ${names.join(', ')}`;
+    const available =
+      names.length === 0
+        ? 'no program was provided'
+        : `the only programs provided are: ${names.join(', ')}`;
     return `The command runs ${[...missing].map((program) => `"${program.slice(0, 100)}"`).join(' and ')}, but ${available}.`;
   }
   for (const [name, bytes] of Object.entries(programs)) {

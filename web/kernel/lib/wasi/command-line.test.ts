@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
-import { columnsIn, expandWord, parseCommandLine, withProgramNames, type ShellWord } from './command-line.ts';
+import {
+  columnsIn,
+  expandWord,
+  parseCommandLine,
+  withProgramNames,
+  type ShellWord,
+} from './command-line.ts';
 
-const text = (word: ShellWord) => expandWord(word, (column) => (column === null ? 'ITEM' : `<${column}>`));
+const text = (word: ShellWord) =>
+  expandWord(word, (column) => (column === null ? 'ITEM' : `<${column}>`));
 /** The programs' arguments, with ITEM for the item and <a> for a column `a`. */
 function given(line: string): string[] {
   const { commands, from, to } = parseCommandLine(line);
@@ -11,21 +18,37 @@ function given(line: string): string[] {
     program,
     ...args.map(text),
   ]);
-  return [...words, ...(from ? [`from ${text(from)}`] : []), ...(to ? [`${to.append ? 'append' : 'write'} ${text(to.file)}`] : [])];
+  return [
+    ...words,
+    ...(from ? [`from ${text(from)}`] : []),
+    ...(to ? [`${to.append ? 'append' : 'write'} ${text(to.file)}`] : []),
+  ];
 }
 
 test.each([
   ['fasttree -nt {}', ['fasttree', '-nt', 'ITEM']],
-  ['  sim   --beta={beta}\t-o "out/{name} 1.csv" ', ['sim', '--beta=<beta>', '-o', 'out/<name> 1.csv']],
+  [
+    '  sim   --beta={beta}\t-o "out/{name} 1.csv" ',
+    ['sim', '--beta=<beta>', '-o', 'out/<name> 1.csv'],
+  ],
   ['sim {Sepal length (cm)}', ['sim', '<Sepal length (cm)>']],
-  [`python -c 'd = {}; print("a b", {1: 2})' {}`, ['python', '-c', 'd = {}; print("a b", {1: 2})', 'ITEM']],
-  [String.raw`a b\ c "d \"e\" \n" '\n' f\{}`, ['a', 'b c', String.raw`d "e" \n`, String.raw`\n`, 'f{}']],
+  [
+    `python -c 'd = {}; print("a b", {1: 2})' {}`,
+    ['python', '-c', 'd = {}; print("a b", {1: 2})', 'ITEM'],
+  ],
+  [
+    String.raw`a b\ c "d \"e\" \n" '\n' f\{}`,
+    ['a', 'b c', String.raw`d "e" \n`, String.raw`\n`, 'f{}'],
+  ],
   [`a '' ""  x'y'"z"`, ['a', '', '', 'xyz']],
   ['LANG=C N={} a b=c', ['env LANG=C', 'env N=ITEM', 'a', 'b=c']],
   ['a \\\n  b \\\r\n c\n', ['a', 'b', 'c']],
   ['a "(x|y)*; <b> & [c]?"', ['a', '(x|y)*; <b> & [c]?']],
   ['grep x$ a{b', ['grep', 'x$', 'a{b']],
-  ['a {} | B=1 b -x|c > out/{name}.txt', ['a', 'ITEM', 'then', 'env B=1', 'b', '-x', 'then', 'c', 'write out/<name>.txt']],
+  [
+    'a {} | B=1 b -x|c > out/{name}.txt',
+    ['a', 'ITEM', 'then', 'env B=1', 'b', '-x', 'then', 'c', 'write out/<name>.txt'],
+  ],
   ['>>"my log" a<{} b 2', ['a', 'b', '2', 'from ITEM', 'append my log']],
   ['a \'|\' \\> "<" x2>y', ['a', '|', '>', '<', 'x2', 'write y']],
 ])('%s', (line, words) => {
@@ -71,7 +94,12 @@ test('detects the placeholders that a command uses', () => {
   expect(parseCommandLine("a '{}'").takesItem).toBe(false);
   expect(parseCommandLine('a b{}').takesItem).toBe(true);
   expect(parseCommandLine('a | b > {}').takesItem).toBe(true);
-  expect(columnsIn(parseCommandLine('X={x} a {} {b c} | b {d} > {e}'))).toEqual(['x', 'b c', 'd', 'e']);
+  expect(columnsIn(parseCommandLine('X={x} a {} {b c} | b {d} > {e}'))).toEqual([
+    'x',
+    'b c',
+    'd',
+    'e',
+  ]);
 });
 
 test('renames programs without changing anything else', () => {

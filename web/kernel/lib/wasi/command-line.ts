@@ -1,4 +1,7 @@
-// Parses a command line such as `fasttree -nt {} | tail -c 200 > out/end.txt` into words, as a shell does. `{}` is the item, and `{name}` the column `name` of a row. Single quotes make text literal. Syntax that needs a real shell is rejected with a specific message.
+// Parses a command line such as `fasttree -nt {} | tail -c 200 >
+// out/end.txt` into words, as a shell does. `{}` is the item, and `{name}` the column `name` of a
+// row. Single quotes make text literal. Syntax that needs a real shell is rejected with a specific
+// message.
 
 type WordPart = string | { readonly column: string | null };
 /** One word: literal text and placeholders. */
@@ -19,7 +22,10 @@ export interface CommandLine {
   readonly from: ShellWord | undefined;
   /** The file that the last command's standard output is redirected to. */
   readonly to: { readonly file: ShellWord; readonly append: boolean } | undefined;
-  /** Whether any word has a placeholder. Otherwise the first program reads the item from standard input. */
+  /**
+   * Whether any word has a placeholder. Otherwise the first program reads the item from standard
+   * input.
+   */
   readonly takesItem: boolean;
 }
 
@@ -28,20 +34,42 @@ export class CommandLineError extends Error {
 }
 
 const quoteHint = 'Use single quotes for literal text.';
-/** Unsupported syntax and its error message. With `always`, it is rejected inside double quotes too. */
-const unsupportedSyntax: readonly { readonly sign: RegExp; readonly why: string; readonly always?: true }[] = [
-  { sign: /^(?:\$\(|`)/, why: `Command substitution is not supported, because there is no shell. ${quoteHint}`, always: true },
+/**
+ * Unsupported syntax and its error message. With `always`, it is rejected inside double quotes too.
+ */
+const unsupportedSyntax: readonly {
+  readonly sign: RegExp;
+  readonly why: string;
+  readonly always?: true;
+}[] = [
+  {
+    sign: /^(?:\$\(|`)/,
+    why: `Command substitution is not supported, because there is no shell. ${quoteHint}`,
+    always: true,
+  },
   { sign: /^\$[\w{@*#?!$-]/, why: `Shell variables are not supported. ${quoteHint}`, always: true },
-  { sign: /^(?:\|\||&|;)/, why: '"||", "&" and ";" are not supported. Only "|" joins programs, piping the output of one into the next.' },
-  { sign: /^\n/, why: 'The command must be on one line. End a line with "\\" to continue on the next.' },
+  {
+    sign: /^(?:\|\||&|;)/,
+    why: '"||", "&" and ";" are not supported. Only "|" joins programs, piping the output of one into the next.',
+  },
+  {
+    sign: /^\n/,
+    why: 'The command must be on one line. End a line with "\\" to continue on the next.',
+  },
   {
     sign: /^(?:<[<>&(]|>[&|(]|>>[>&|(])/,
     why: '"<", ">" and ">>" must be followed by the name of a file. Other redirections are not supported.',
   },
   { sign: /^[()]/, why: `Parentheses (subshells) are not supported. ${quoteHint}` },
   { sign: /^[*?[]/, why: `Wildcards ("*", "?" and "[") are not supported. ${quoteHint}` },
-  { sign: /^[“”„‘’]/, why: 'The command contains curly quotes, probably from a word processor. Use straight quotes.' },
-  { sign: /^[–—]/, why: 'The command contains a long dash, probably from a word processor. Options begin with - or --.' },
+  {
+    sign: /^[“”„‘’]/,
+    why: 'The command contains curly quotes, probably from a word processor. Use straight quotes.',
+  },
+  {
+    sign: /^[–—]/,
+    why: 'The command contains a long dash, probably from a word processor. Options begin with - or --.',
+  },
 ];
 const numberedRedirectMessage =
   'A number before "<" or ">", as in 2>, is not supported. Standard error goes to the log of the item, and into its error message if it fails.';
@@ -66,26 +94,42 @@ export function parseCommandLine(line: string): CommandLine {
       }
       const { sign } = token;
       const file = tokens[++at]?.word;
-      if (file === undefined) throw new CommandLineError(`"${sign}" must be followed by the name of a file.`);
+      if (file === undefined)
+        throw new CommandLineError(`"${sign}" must be followed by the name of a file.`);
       if (sign === '<' && part === 0 && from === undefined) from = file;
-      else if (sign !== '<' && part === parts.length - 1 && to === undefined) to = { file, append: sign === '>>' };
-      else throw new CommandLineError('"<" is allowed once, with the first program, and ">" or ">>" once, with the last.');
+      else if (sign !== '<' && part === parts.length - 1 && to === undefined)
+        to = { file, append: sign === '>>' };
+      else
+        throw new CommandLineError(
+          '"<" is allowed once, with the first program, and ">" or ">>" once, with the last.',
+        );
     }
     return commandOf(words, parts.length > 1);
   });
-  const takesItem = wordsIn({ commands, from, to }).some((word) => word.some((piece) => typeof piece !== 'string'));
+  const takesItem = wordsIn({ commands, from, to }).some((word) =>
+    word.some((piece) => typeof piece !== 'string'),
+  );
   return { commands, from, to, takesItem };
 }
 
 function commandOf(tokens: readonly WordToken[], isPiped: boolean): Command {
   const words = tokens.map(({ word }) => word);
-  const first = words.findIndex((word) => !(typeof word[0] === 'string' && /^[A-Za-z_]\w*=/.test(word[0])));
+  const first = words.findIndex(
+    (word) => !(typeof word[0] === 'string' && /^[A-Za-z_]\w*=/.test(word[0])),
+  );
   const program = words[first];
   if (program === undefined)
-    throw new CommandLineError(isPiped ? '"|" needs a program on each side.' : 'The command line names no program.');
+    throw new CommandLineError(
+      isPiped ? '"|" needs a program on each side.' : 'The command line names no program.',
+    );
   if (program.length !== 1 || typeof program[0] !== 'string')
     throw new CommandLineError('The first word must be a program name, not a placeholder.');
-  return { environment: words.slice(0, first), program: program[0], args: words.slice(first + 1), place: tokens[first]! };
+  return {
+    environment: words.slice(0, first),
+    program: program[0],
+    args: words.slice(first + 1),
+    place: tokens[first]!,
+  };
 }
 
 interface WordToken {
@@ -121,17 +165,21 @@ function tokensOf(line: string): Token[] {
     const [text] = (!quoted && /^'[^']*'/.exec(rest)) || [];
     const [place] = /^\{[^{}]*\}/.exec(rest) ?? [];
     const [sign] = (!quoted && /^(?:\||<|>>?)/.exec(rest)) || [];
-    const problem = unsupportedSyntax.find((each) => (!quoted || each.always === true) && each.sign.test(rest));
+    const problem = unsupportedSyntax.find(
+      (each) => (!quoted || each.always === true) && each.sign.test(rest),
+    );
     at += (escaped ?? text ?? place ?? sign ?? letter).length;
     if (escaped !== undefined) {
       if (escaped !== '\\\n') add(escaped.slice(1));
     } else if (text !== undefined) add(text.slice(1, -1));
-    else if (letter === "'" && !quoted) throw new CommandLineError("A single quote (') is never closed.");
+    else if (letter === "'" && !quoted)
+      throw new CommandLineError("A single quote (') is never closed.");
     else if (letter === '"') {
       quoted = !quoted;
       add('');
     } else if (problem !== undefined) throw new CommandLineError(problem.why);
-    else if (word === undefined && !quoted && /^\d+[<>]/.test(rest)) throw new CommandLineError(numberedRedirectMessage);
+    else if (word === undefined && !quoted && /^\d+[<>]/.test(rest))
+      throw new CommandLineError(numberedRedirectMessage);
     else if (place !== undefined) add({ column: place === '{}' ? null : place.slice(1, -1) });
     else if (sign !== undefined) {
       endWord(before);
@@ -160,7 +208,11 @@ export function withProgramNames(line: string, nameOf: (program: string) => stri
 export const expandWord = (word: ShellWord, valueOf: (column: string | null) => string): string =>
   word.map((piece) => (typeof piece === 'string' ? piece : valueOf(piece.column))).join('');
 
-export const wordsIn = ({ commands, from, to }: Pick<CommandLine, 'commands' | 'from' | 'to'>): ShellWord[] => [
+export const wordsIn = ({
+  commands,
+  from,
+  to,
+}: Pick<CommandLine, 'commands' | 'from' | 'to'>): ShellWord[] => [
   ...commands.flatMap(({ environment, args }) => [...environment, ...args]),
   ...(from ? [from] : []),
   ...(to ? [to.file] : []),

@@ -7,11 +7,19 @@ export type Layer =
   | { readonly kind: 'map'; readonly path: string; readonly to: string }
   /** Counts opens, reads and writes, and appends the totals to the item's log. */
   | { readonly kind: 'meter' }
-  /** Records the clock values and random numbers that each program reads, as the file `recording` in the result. */
+  /**
+   * Records the clock values and random numbers that each program reads, as the file `recording` in
+   * the result.
+   */
   | { readonly kind: 'record' }
-  /** Replays a `record` layer's recording from this shared file, so that programs repeat the same run. */
+  /**
+   * Replays a `record` layer's recording from this shared file, so that programs repeat the same
+   * run.
+   */
   | { readonly kind: 'replay'; readonly recording: string }
-  /** A custom layer: the default export of the ES module in this shared file intercepts each call. */
+  /**
+   * A custom layer: the default export of the ES module in this shared file intercepts each call.
+   */
   | { readonly kind: 'module'; readonly path: string; readonly options?: LayerOptions | undefined };
 
 export type LayerOptions = Readonly<Record<string, string | number | boolean>>;

@@ -1,4 +1,7 @@
-// Checks that a file is a program that donors can run: a WebAssembly module with a `main`, built for WASI preview 1. It parses only the import and export sections, because a page may not compile. `sdk/runtimes/program-check.ts` checks before uploading, the engine (worker/engines/wasi.ts) before the first item.
+// Checks that a file is a program that donors can run: a WebAssembly module with a `main`, built
+// for WASI preview 1. It parses only the import and export sections, because a page may not
+// compile. `sdk/runtimes/program-check.ts` checks before uploading, the engine
+// (worker/engines/wasi.ts) before the first item.
 import { machineModule, stoppableSection } from './stoppable-format.ts';
 
 /** What programs may import: all of WASI preview 1. */
@@ -54,21 +57,39 @@ export type WasiFunction = (typeof wasiFunctionNames)[number];
 export const wasiModule = 'wasi_snapshot_preview1';
 
 const threadSpawn = 'wasi.thread-spawn';
-const supportedImports: ReadonlySet<string> = new Set([...wasiFunctionNames.map((name) => `${wasiModule}.${name}`), threadSpawn]);
+const supportedImports: ReadonlySet<string> = new Set([
+  ...wasiFunctionNames.map((name) => `${wasiModule}.${name}`),
+  threadSpawn,
+]);
 const functionKind = 0;
 const memoryKind = 2;
-const buildHint = 'Build it for WASI preview 1: clang with wasi-libc, Rust for wasm32-wasip1, or Go with GOOS=wasip1.';
+const buildHint =
+  'Build it for WASI preview 1: clang with wasi-libc, Rust for wasm32-wasip1, or Go with GOOS=wasip1.';
 
-/** Recognises the toolchain from the `module.name` of an unsupported import. The first match wins. */
+/**
+ * Recognises the toolchain from the `module.name` of an unsupported import. The first match wins.
+ */
 const toolchainProblems: readonly (readonly [RegExp, string])[] = [
-  [/^(?:wasix_.*|wasi_snapshot_preview1)\.sock_/, 'needs the network, which is not available in the sandbox.'],
-  [/^wasi_unstable\./, 'is built for a WASI older than preview 1. Rebuild it with a current compiler.'],
+  [
+    /^(?:wasix_.*|wasi_snapshot_preview1)\.sock_/,
+    'needs the network, which is not available in the sandbox.',
+  ],
+  [
+    /^wasi_unstable\./,
+    'is built for a WASI older than preview 1. Rebuild it with a current compiler.',
+  ],
   [
     /^(?:wbg|__wbindgen_.*|.*_bg\.js)\./,
     'is built with wasm-bindgen, for a web page. Build it as a program: cargo build --target wasm32-wasip1.',
   ],
-  [/^(?:gojs|go)\./, 'is built with GOOS=js, for a web page. Build it with GOOS=wasip1 GOARCH=wasm.'],
-  [/^env\.abort$/, 'is built with AssemblyScript, for a web page. Build it for WASI, with --use abort=.'],
+  [
+    /^(?:gojs|go)\./,
+    'is built with GOOS=js, for a web page. Build it with GOOS=wasip1 GOARCH=wasm.',
+  ],
+  [
+    /^env\.abort$/,
+    'is built with AssemblyScript, for a web page. Build it for WASI, with --use abort=.',
+  ],
   [
     /^(?:a|env)\.(?:[a-zA-Z$_]{1,2}|_?emscripten_.*|__syscall_.*|__cxa_.*|invoke_.*|_abort_js|_?_?asyncjs.*)$/,
     `is built with Emscripten, for a web page. ${buildHint}`,
@@ -81,7 +102,8 @@ export function programProblem(bytes: Uint8Array): string | undefined {
   if (read.u32() !== 0x6d_73_61_00)
     return `is not a WebAssembly module. Programs for Linux, macOS or Windows do not run in a browser. ${buildHint}`;
   const version = read.u32();
-  if (version === 0x1_00_0d) return `is a component (WASI preview 2), but only core modules are supported. ${buildHint}`;
+  if (version === 0x1_00_0d)
+    return `is a component (WASI preview 2), but only core modules are supported. ${buildHint}`;
   const exported = new Set<string>();
   while (read.at < bytes.length) {
     const section = read.byte();
@@ -93,22 +115,28 @@ export function programProblem(bytes: Uint8Array): string | undefined {
         .find((one) => one !== undefined);
       if (problem !== undefined) return problem;
     }
-    if (section === 7) for (let left = read.leb(); left > 0; left--) exported.add(exportedName(read));
+    if (section === 7)
+      for (let left = read.leb(); left > 0; left--) exported.add(exportedName(read));
     read.at = end;
   }
-  if (!exported.has('_start')) return 'is a library: it has no main function to start. Build it as a program.';
+  if (!exported.has('_start'))
+    return 'is a library: it has no main function to start. Build it as a program.';
   return exported.has('memory')
     ? undefined
     : 'does not export its memory. Build it so that it exports "memory", as compilers do by default.';
 }
 
-/** Whether it uses threads with shared memory. Pages have no shared memory, so such a program runs only in stoppable form (lib/wasi/stoppable-format.ts). */
+/**
+ * Whether it uses threads with shared memory. Pages have no shared memory, so such a program runs
+ * only in stoppable form (lib/wasi/stoppable-format.ts).
+ */
 export function isThreaded(bytes: Uint8Array): boolean {
   const read = new Reader(bytes, 8);
   while (read.at < bytes.length) {
     const section = read.byte();
     const end = read.leb() + read.at;
-    if (section === 2) return importsIn(read).some(({ name, shared }) => shared || name === threadSpawn);
+    if (section === 2)
+      return importsIn(read).some(({ name, shared }) => shared || name === threadSpawn);
     read.at = end;
   }
   return false;
@@ -155,9 +183,15 @@ function importsIn(read: Reader): Import[] {
 }
 
 function problemOf({ name, kind, shared }: Import): string | undefined {
-  if (shared || (kind === functionKind && (supportedImports.has(name) || name.startsWith(`${machineModule}.`)))) return undefined;
+  if (
+    shared ||
+    (kind === functionKind && (supportedImports.has(name) || name.startsWith(`${machineModule}.`)))
+  )
+    return undefined;
   const [, problem] = toolchainProblems.find(([form]) => form.test(name)) ?? [];
-  return problem ?? `imports "${name.slice(0, 80)}", which the sandbox does not provide. ${buildHint}`;
+  return (
+    problem ?? `imports "${name.slice(0, 80)}", which the sandbox does not provide. ${buildHint}`
+  );
 }
 
 function exportedName(read: Reader): string {

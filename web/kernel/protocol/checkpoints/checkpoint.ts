@@ -1,10 +1,18 @@
-// A checkpoint points to the saved state of an unfinished item. It is signed by the donor who computed it, and replaced by the next one. The state itself is opaque.
+// A checkpoint points to the saved state of an unfinished item. It is signed by the donor who
+// computed it, and replaced by the next one. The state itself is opaque.
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 import { checkpointChainMax } from '../../limits.ts';
 import { laneSchema } from './lane.ts';
-import { bytes, identityIdSchema, jobIdSchema, listOf, natural, objectIdSchema } from '../schemas.ts';
+import {
+  bytes,
+  identityIdSchema,
+  jobIdSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+} from '../schemas.ts';
 
 /** The media type of a state object. Members drop no other type when a checkpoint is replaced. */
 export const checkpointType = 'application/x-lull-checkpoint';
@@ -17,14 +25,24 @@ const fields = {
   step: natural,
   /** A full state, or a delta on top of `before`. */
   object: objectIdSchema,
-  /** A full state followed by deltas, in order. Only for stoppable programs: tabs that do not support them refuse it. */
+  /**
+   * A full state followed by deltas, in order. Only for stoppable programs: tabs that do not
+   * support them refuse it.
+   */
   before: v.optional(v.pipe(listOf(objectIdSchema, checkpointChainMax), v.minLength(1))),
-  /** Only in jobs checked by intervals: the step at which its author resumed another donor's state; 0 if they started the item. */
+  /**
+   * Only in jobs checked by intervals: the step at which its author resumed another donor's state;
+   * 0 if they started the item.
+   */
   since: v.optional(natural),
   /** Only in jobs with lanes. */
   lane: v.optional(laneSchema),
 };
-export const checkpointSchema = v.strictObject({ ...fields, by: identityIdSchema, signature: bytes(64) });
+export const checkpointSchema = v.strictObject({
+  ...fields,
+  by: identityIdSchema,
+  signature: bytes(64),
+});
 export type Checkpoint = v.InferOutput<typeof checkpointSchema>;
 export const newCheckpointSchema = v.strictObject(fields);
 export type NewCheckpoint = v.InferOutput<typeof newCheckpointSchema>;
@@ -60,7 +78,11 @@ export const checkpointStatement = ({
   ]);
 
 /** Two donors who begin at the same time may choose the same number. */
-export const laneKeyOf = ({ lane }: Pick<Checkpoint, 'lane'>): string => (lane === undefined ? '' : `${lane.number} ${lane.authors[0]}`);
+export const laneKeyOf = ({ lane }: Pick<Checkpoint, 'lane'>): string =>
+  lane === undefined ? '' : `${lane.number} ${lane.authors[0]}`;
 
 /** All objects that make up the item's state, in order. */
-export const objectsOf = ({ before, object }: Pick<Checkpoint, 'before' | 'object'>): ObjectId[] => [...(before ?? []), object];
+export const objectsOf = ({
+  before,
+  object,
+}: Pick<Checkpoint, 'before' | 'object'>): ObjectId[] => [...(before ?? []), object];

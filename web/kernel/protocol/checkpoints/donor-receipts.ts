@@ -1,4 +1,5 @@
-// Receipts credit the earlier donors of an item that moved: the last signed checkpoint of each donor's run. They are stored in the result object.
+// Receipts credit the earlier donors of an item that moved: the last signed checkpoint of each
+// donor's run. They are stored in the result object.
 import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
@@ -9,17 +10,35 @@ import { listOf } from '../schemas.ts';
 const receiptsMax = 256;
 export const receiptsSchema = listOf(checkpointSchema, receiptsMax);
 
-export const encodeReceipts = (receipts: readonly Checkpoint[]): string => hexOf(encodeWire(receipts.slice(0, receiptsMax)));
+export const encodeReceipts = (receipts: readonly Checkpoint[]): string =>
+  hexOf(encodeWire(receipts.slice(0, receiptsMax)));
 
 /** Their signatures are not checked yet. */
 export function decodeReceipts(text: string): Checkpoint[] {
-  const parsed = v.safeParse(receiptsSchema, /^[0-9a-f]+$/.test(text) && text.length % 2 === 0 && decodeWire(bytesOfHex(text)));
+  const parsed = v.safeParse(
+    receiptsSchema,
+    /^[0-9a-f]+$/.test(text) && text.length % 2 === 0 && decodeWire(bytesOfHex(text)),
+  );
   return parsed.success ? parsed.output : [];
 }
 
-/** The last checkpoints of the runs that lead to `head`, and `head` itself. In a checked job, others compute the same item independently. */
-export function receiptsOf(head: Checkpoint, ends: readonly Checkpoint[], isChecked: boolean): Checkpoint[] {
+/**
+ * The last checkpoints of the runs that lead to `head`, and `head` itself. In a checked job, others
+ * compute the same item independently.
+ */
+export function receiptsOf(
+  head: Checkpoint,
+  ends: readonly Checkpoint[],
+  isChecked: boolean,
+): Checkpoint[] {
   const until = head.since ?? (isChecked && head.lane === undefined ? 0 : head.step - 1);
-  const isInLane = (one: Checkpoint) => laneKeyOf(one) === laneKeyOf(head) && (head.lane?.authors.includes(one.by) ?? true);
-  return [...ends.filter((one) => one.item === head.item && one.round === head.round && one.step <= until && isInLane(one)), head];
+  const isInLane = (one: Checkpoint) =>
+    laneKeyOf(one) === laneKeyOf(head) && (head.lane?.authors.includes(one.by) ?? true);
+  return [
+    ...ends.filter(
+      (one) =>
+        one.item === head.item && one.round === head.round && one.step <= until && isInLane(one),
+    ),
+    head,
+  ];
 }

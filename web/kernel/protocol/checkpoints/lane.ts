@@ -1,4 +1,5 @@
-// One copy of a long checked item, which donors compute in turn from each other's checkpoints (rule 14).
+// One copy of a long checked item, which donors compute in turn from each other's checkpoints (rule
+// 14).
 import * as v from 'valibot';
 import { laneAuthorsMax } from '../../limits.ts';
 import { identityIdSchema, listOf, natural } from '../schemas.ts';

@@ -4,8 +4,24 @@ import { accessListSchema } from '../operator/access-list.ts';
 import { codePolicySchema } from '../operator/code-policy.ts';
 import { contract, operation } from '../contract.ts';
 import { denyEntriesMax } from '../../limits.ts';
-import { denyEntrySchema, reportReasonSchema, reportSchema, reportCharsMax, signedDenyListSchema } from '../operator/deny-list.ts';
-import { amount, empty, identityIdSchema, jobIdSchema, listOf, natural, peerIdSchema, positive, text } from '../schemas.ts';
+import {
+  denyEntrySchema,
+  reportReasonSchema,
+  reportSchema,
+  reportCharsMax,
+  signedDenyListSchema,
+} from '../operator/deny-list.ts';
+import {
+  amount,
+  empty,
+  identityIdSchema,
+  jobIdSchema,
+  listOf,
+  natural,
+  peerIdSchema,
+  positive,
+  text,
+} from '../schemas.ts';
 
 /** A list that failed validation. */
 export const refusedListSchema = v.strictObject({
@@ -19,7 +35,10 @@ export type RefusedList = v.InferOutput<typeof refusedListSchema>;
 export const refusedListsMax = 8;
 
 export const deniedSchema = v.strictObject({
-  /** Whose signature a list must have. null if the site has no operator: then nothing is denied, and reports go nowhere. */
+  /**
+   * Whose signature a list must have. null if the site has no operator: then nothing is denied, and
+   * reports go nowhere.
+   */
   operator: v.nullable(identityIdSchema),
   /** The version of the list in effect; 0 if there is none. */
   version: natural,
@@ -39,7 +58,11 @@ export type DeniedState = v.InferOutput<typeof deniedSchema>;
 
 const signedList = {
   /** The signed list, if the one here is newer than `version`. */
-  query: operation('member', v.strictObject({ version: natural }), v.strictObject({ list: v.nullable(signedDenyListSchema) })),
+  query: operation(
+    'member',
+    v.strictObject({ version: natural }),
+    v.strictObject({ list: v.nullable(signedDenyListSchema) }),
+  ),
   /** Announces the sender's version. A peer with an older one requests the list. */
   update: operation('member', v.strictObject({ version: positive }), empty),
 };
@@ -53,7 +76,11 @@ export const abuseContract = contract({
     /** Fetches all lists from the server now: the operator has just changed one. */
     lists: { update: operation('local', empty, empty) },
     reports: {
-      /** Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it to the operator as soon as the server can be reached. `sent` is false while the report is queued, and `why` gives the reason. Faults: 'refused' if the site accepts no reports. */
+      /**
+       * Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it
+       * to the operator as soon as the server can be reached. `sent` is false while the report is
+       * queued, and `why` gives the reason. Faults: 'refused' if the site accepts no reports.
+       */
       create: operation(
         'local',
         v.strictObject({

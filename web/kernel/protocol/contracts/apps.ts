@@ -14,7 +14,17 @@ import {
   signedAppSchema,
 } from '../app.ts';
 import { contract, operation } from '../contract.ts';
-import { bufferIndex, empty, hashSchema, listOf, natural, objectIdSchema, peerIdSchema, positive, text } from '../schemas.ts';
+import {
+  bufferIndex,
+  empty,
+  hashSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+  peerIdSchema,
+  positive,
+  text,
+} from '../schemas.ts';
 import { usageLineSchema, usageLinesMax } from '../usage.ts';
 
 export const appsMax = 256;
@@ -23,7 +33,10 @@ const why = text(whyCharsMax);
 
 export const warningPrefix = 'Warning: ';
 
-/** The status of an app's replicas, as reported by the primary. The later history, term and entry wins. */
+/**
+ * The status of an app's replicas, as reported by the primary. The later history, term and entry
+ * wins.
+ */
 export const standingSchema = v.strictObject({
   term: natural,
   index: natural,
@@ -33,7 +46,10 @@ export const standingSchema = v.strictObject({
   state: v.nullable(objectIdSchema),
   /** The app has been idle, and has no sandbox until the next call. */
   asleep: v.boolean(),
-  /** Why it cannot respond or be saved. With `warningPrefix` it is a warning, for which older tabs accept no field. */
+  /**
+   * Why it cannot respond or be saved. With `warningPrefix` it is a warning, for which older tabs
+   * accept no field.
+   */
   problem: v.optional(why),
 });
 export type ReplicaSetStatus = v.InferOutput<typeof standingSchema>;
@@ -47,18 +63,44 @@ export type AppAnnouncement = v.InferOutput<typeof toldAppSchema>;
 
 /** What the owner changes. New `code` makes a new version. */
 export const appChangeSchema = v.strictObject({
-  ...v.partial(v.pick(appManifestSchema, ['name', 'code', 'codeHash', 'shared', 'replicas', 'callMs', 'memoryMiB', 'args', 'access']))
-    .entries,
+  ...v.partial(
+    v.pick(appManifestSchema, [
+      'name',
+      'code',
+      'codeHash',
+      'shared',
+      'replicas',
+      'callMs',
+      'memoryMiB',
+      'args',
+      'access',
+    ]),
+  ).entries,
   allow: v.optional(appCallerSchema),
   revoke: v.optional(appCallerSchema.entries.name),
 });
 export type AppChange = v.InferOutput<typeof appChangeSchema>;
 
-/** A replica's condition. 'ready': it could take over immediately. 'busy': its user needs the machine. 'leaving': its user no longer wants the app. 'broken': the app does not run there. 'full': its log cannot grow. 'store': a store node, which votes but runs nothing. */
-const conditionSchema = v.picklist(['ready', 'starting', 'busy', 'leaving', 'broken', 'full', 'store']);
+/**
+ * A replica's condition. 'ready': it could take over immediately. 'busy': its user needs the
+ * machine. 'leaving': its user no longer wants the app. 'broken': the app does not run there.
+ * 'full': its log cannot grow. 'store': a store node, which votes but runs nothing.
+ */
+const conditionSchema = v.picklist([
+  'ready',
+  'starting',
+  'busy',
+  'leaving',
+  'broken',
+  'full',
+  'store',
+]);
 export type ReplicaCondition = v.InferOutput<typeof conditionSchema>;
 
-/** A store's log of an app. `members` is empty while the log is not in use; `state` is that of its snapshot. */
+/**
+ * A store's log of an app. `members` is empty while the log is not in use; `state` is that of its
+ * snapshot.
+ */
 const logStatusSchema = v.strictObject({
   member: peerIdSchema,
   history: natural,
@@ -73,8 +115,14 @@ export const forksMax = 16;
 const historyPositionSchema = v.strictObject({ history: natural, ...positionSchema.entries });
 export type HistoryPosition = v.InferOutput<typeof historyPositionSchema>;
 
-/** The ancestry of one history. `forks`: up to where it includes earlier ones. `ahead`: the earlier ones known to have further calls. */
-export const lineageSchema = v.strictObject({ forks: listOf(historyPositionSchema, forksMax), ahead: listOf(natural, forksMax) });
+/**
+ * The ancestry of one history. `forks`: up to where it includes earlier ones. `ahead`: the earlier
+ * ones known to have further calls.
+ */
+export const lineageSchema = v.strictObject({
+  forks: listOf(historyPositionSchema, forksMax),
+  ahead: listOf(natural, forksMax),
+});
 export type Lineage = v.InferOutput<typeof lineageSchema>;
 
 const id = hashSchema;
@@ -94,37 +142,75 @@ export const appsContract = contract({
       create: operation('local', v.strictObject({ manifest: appManifestSchema }), named),
       /** Owner only: the members delete the app. */
       delete: operation('local', named, empty),
-      /** Owner only, when most members are permanently gone: restarts from the best reachable log. */
-      replace: operation('local', v.strictObject({ app: id, fromSnapshot: v.optional(v.boolean()), history: v.optional(positive) }), empty),
+      /**
+       * Owner only, when most members are permanently gone: restarts from the best reachable log.
+       */
+      replace: operation(
+        'local',
+        v.strictObject({
+          app: id,
+          fromSnapshot: v.optional(v.boolean()),
+          history: v.optional(positive),
+        }),
+        empty,
+      ),
       /** Whether the receiver would become a keeper now. */
-      query: operation('member', v.omit(toldAppSchema, ['standing']), v.strictObject({ keeps: v.boolean() })),
+      query: operation(
+        'member',
+        v.omit(toldAppSchema, ['standing']),
+        v.strictObject({ keeps: v.boolean() }),
+      ),
       /** The sender's information about the app. */
       update: operation('member', toldAppSchema, empty),
       /** The receiver's information about the app. */
       get: operation('member', named, toldAppSchema),
-      /** Its latest manifest. Queries other peers if this tab does not know the app. Faults: 'not-found'. */
+      /**
+       * Its latest manifest. Queries other peers if this tab does not know the app. Faults:
+       * 'not-found'.
+       */
       lookup: operation('local', named, v.strictObject({ manifest: appManifestSchema })),
     },
     certificates: {
       /** The receiver's proof that it is or was a keeper of the app. Faults: 'not-found'. */
       get: operation('member', named, certificateSchema),
-      /** From the primary to a recruit, or from the owner to the primary. Replies once it is on disk. */
-      update: operation('member', v.strictObject({ app: id, certificate: certificateSchema }), empty),
+      /**
+       * From the primary to a recruit, or from the owner to the primary. Replies once it is on
+       * disk.
+       */
+      update: operation(
+        'member',
+        v.strictObject({ app: id, certificate: certificateSchema }),
+        empty,
+      ),
     },
     owned: {
-      /** Searches all groups for this identity's apps. They are in the `apps` publication when it resolves. */
+      /**
+       * Searches all groups for this identity's apps. They are in the `apps` publication when it
+       * resolves.
+       */
       lookup: operation('local', empty, empty),
       /** The caller's apps that the receiver knows. */
       query: operation('member', empty, v.strictObject({ apps: listOf(id, appsMax) })),
     },
     revisions: {
-      /** Owner only. Resolves when the change is committed. Faults: 'refused' if the app cannot accept it. */
-      create: operation('local', v.strictObject({ app: id, change: appChangeSchema }), v.strictObject({ manifest: appManifestSchema })),
+      /**
+       * Owner only. Resolves when the change is committed. Faults: 'refused' if the app cannot
+       * accept it.
+       */
+      create: operation(
+        'local',
+        v.strictObject({ app: id, change: appChangeSchema }),
+        v.strictObject({ manifest: appManifestSchema }),
+      ),
       submit: operation('member', v.strictObject({ app: id, revision: revisionSchema }), doneOrNot),
     },
     moves: {
       /** Owner only: another tab becomes the primary. */
-      create: operation('local', v.strictObject({ app: id, to: v.nullable(peerIdSchema) }), v.strictObject({ to: peerIdSchema })),
+      create: operation(
+        'local',
+        v.strictObject({ app: id, to: v.nullable(peerIdSchema) }),
+        v.strictObject({ to: peerIdSchema }),
+      ),
       /** Repeated until `to` leads. */
       submit: operation('member', v.strictObject({ app: id, to: peerIdSchema }), doneOrNot),
     },
@@ -135,14 +221,31 @@ export const appsContract = contract({
       query: operation('local', named, v.strictObject({ copies: listOf(copy, 8) })),
       /** Waits until the replica has reached the entry `from`. */
       get: operation('member', v.strictObject({ app: id, from: natural }), copy),
-      /** From the primary: the state hash at exactly the entry `index`. Faults: 'not-found' if the replica is past it, or is not running. */
-      lookup: operation('member', v.strictObject({ app: id, index: natural }), v.strictObject({ hash: hashSchema })),
-      /** From the primary: the state diverged at `index`, so the replica restarts from that snapshot. */
+      /**
+       * From the primary: the state hash at exactly the entry `index`. Faults: 'not-found' if the
+       * replica is past it, or is not running.
+       */
+      lookup: operation(
+        'member',
+        v.strictObject({ app: id, index: natural }),
+        v.strictObject({ hash: hashSchema }),
+      ),
+      /**
+       * From the primary: the state diverged at `index`, so the replica restarts from that
+       * snapshot.
+       */
       replace: operation('member', v.strictObject({ app: id, index: natural }), empty),
     },
     calls: {
-      /** Retries the call until the app responds. Faults: 'not-found'; 'unreachable' with the reason on a timeout. */
-      create: operation('local', v.strictObject({ app: id, call: bufferIndex, pass: v.optional(passSchema) }), answer),
+      /**
+       * Retries the call until the app responds. Faults: 'not-found'; 'unreachable' with the reason
+       * on a timeout.
+       */
+      create: operation(
+        'local',
+        v.strictObject({ app: id, call: bufferIndex, pass: v.optional(passSchema) }),
+        answer,
+      ),
       /** `answers` is null if the receiver cannot serve the calls; try `primary` instead. */
       submit: operation(
         'member',
@@ -151,7 +254,10 @@ export const appsContract = contract({
       ),
     },
     usage: {
-      /** The usage of its committed calls, according to the primary. Does not wake the app. Faults: as for a call. */
+      /**
+       * The usage of its committed calls, according to the primary. Does not wake the app. Faults:
+       * as for a call.
+       */
       get: operation('local', named, v.strictObject({ lines })),
       query: operation('member', named, v.strictObject({ lines: v.nullable(lines), ...redirect })),
     },
@@ -168,20 +274,33 @@ export const appsContract = contract({
         }),
         empty,
       ),
-      /** The receiving store's latest log, or that of `history`. `member`: the caller's. `legacy`: the app last ran on a release without logs on disk. */
+      /**
+       * The receiving store's latest log, or that of `history`. `member`: the caller's. `legacy`:
+       * the app last ran on a release without logs on disk.
+       */
       query: operation(
         'member',
-        v.strictObject({ app: id, member: v.optional(peerIdSchema), history: v.optional(positive) }),
+        v.strictObject({
+          app: id,
+          member: v.optional(peerIdSchema),
+          history: v.optional(positive),
+        }),
         v.strictObject({ log: v.nullable(logStatusSchema), legacy: v.boolean() }),
       ),
     },
     forks: {
       get: operation('member', v.strictObject({ app: id, history: natural }), lineageSchema),
       /** To the primary, from a tab whose log a restart has fenced off. */
-      update: operation('member', v.strictObject({ app: id, lastCall: historyPositionSchema }), empty),
+      update: operation(
+        'member',
+        v.strictObject({ app: id, lastCall: historyPositionSchema }),
+        empty,
+      ),
     },
     /** From the primary: no snapshot refers to this state any more. */
-    states: { delete: operation('member', v.strictObject({ app: id, state: objectIdSchema }), empty) },
+    states: {
+      delete: operation('member', v.strictObject({ app: id, state: objectIdSchema }), empty),
+    },
   },
   publishes: {
     apps: v.strictObject({

@@ -1,6 +1,13 @@
-// Contract of the blocks service: objects are split into segments, held by several stores, and verified on every read.
+// Contract of the blocks service: objects are split into segments, held by several stores, and
+// verified on every read.
 import * as v from 'valibot';
-import { buffersPerMessageMax, bundleObjectsMax, objectHoldersMax, segmentBytesMax, slicesPerSegmentMax } from '../../limits.ts';
+import {
+  buffersPerMessageMax,
+  bundleObjectsMax,
+  objectHoldersMax,
+  segmentBytesMax,
+  slicesPerSegmentMax,
+} from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { objectManifestSchema } from '../objects/object-manifest.ts';
 import {
@@ -39,18 +46,25 @@ const groups = listOf(groupIdSchema, 64);
 const bundled = listOf(objectIdSchema, bundleObjectsMax);
 
 /**
- * How many complete copies the stores of other identities hold: their slices divided by k, rounded down. With 0 the object cannot be read
- * without this tab. If this tab has no store, another tab of its identity counts too.
+ * How many complete copies the stores of other identities hold: their slices divided by k, rounded
+ * down. With 0 the object cannot be read without this tab. If this tab has no store, another tab of
+ * its identity counts too.
  */
 const copies = natural;
 /** The probability that a segment cannot be read when 30 % of the identities are away at once. */
 const lossEstimate = v.pipe(amount, v.maxValue(1));
 const kSchema = v.pipe(positive, v.maxValue(slicesPerSegmentMax));
-/** `held` counts identities that have slices of their own in the best coding; `online` counts those of them that respond. */
+/**
+ * `held` counts identities that have slices of their own in the best coding; `online` counts those
+ * of them that respond.
+ */
 const health = { k: positive, n: positive, held: natural, online: natural, lossEstimate };
 
 export const objectRefSchema = v.strictObject({ id: objectIdSchema, size: natural, copies });
-/** The encoded manifest; its SHA-256 is the object's id. A small one fits in a body, a large one is sent as a buffer. */
+/**
+ * The encoded manifest; its SHA-256 is the object's id. A small one fits in a body, a large one is
+ * sent as a buffer.
+ */
 const manifestBytes = bytes(manifestInlineBytesMax);
 const offeredSlice = v.strictObject({
   /** The leaf hash of the slice. With k = 1 the slice is the segment itself. */
@@ -59,7 +73,10 @@ const offeredSlice = v.strictObject({
   size: v.pipe(natural, v.maxValue(segmentBytesMax)),
   data: bufferIndex,
   owner: v.optional(identityIdSchema),
-  /** The object that it belongs to, if the receiver already has the manifest (and the re-coding, if the slice is of one). */
+  /**
+   * The object that it belongs to, if the receiver already has the manifest (and the re-coding, if
+   * the slice is of one).
+   */
   object: v.optional(objectIdSchema),
   manifest: v.optional(manifestBytes),
 });
@@ -67,11 +84,17 @@ const putSettings = {
   name: text(200),
   type: text(100),
   expires: amount,
-  /** The object's owner, if not this tab's identity. Their store is tried first, and stores it even if it does not donate. */
+  /**
+   * The object's owner, if not this tab's identity. Their store is tried first, and stores it even
+   * if it does not donate.
+   */
   owner: v.optional(identityIdSchema),
 };
 
-/** The role in which a tab is asked for a segment: any member of its group, the group's gateway, or a relay that was sent the segment. */
+/**
+ * The role in which a tab is asked for a segment: any member of its group, the group's gateway, or
+ * a relay that was sent the segment.
+ */
 const swarmRole = v.picklist(['contact', 'gateway', 'relay']);
 const referralSchema = v.strictObject({ peer: peerIdSchema, role: swarmRole });
 export type Referral = v.InferOutput<typeof referralSchema>;
@@ -82,22 +105,51 @@ export const blocksContract = contract({
   name: 'blocks',
   resources: {
     objects: {
-      /** Stores an object in one call; the buffers are its segments, in order. Resolves when every chosen store that can be reached has acknowledged. A small object is replicated, as results are, unless `coded` requests erasure coding. */
+      /**
+       * Stores an object in one call; the buffers are its segments, in order. Resolves when every
+       * chosen store that can be reached has acknowledged. A small object is replicated, as results
+       * are, unless `coded` requests erasure coding.
+       */
       insert: operation(
         'local',
-        v.strictObject({ ...putSettings, segments: listOf(bufferIndex, 64), coded: v.optional(v.boolean()) }),
+        v.strictObject({
+          ...putSettings,
+          segments: listOf(bufferIndex, 64),
+          coded: v.optional(v.boolean()),
+        }),
         objectRefSchema,
       ),
-      get: operation('local', v.strictObject({ id: objectIdSchema, shared }), v.strictObject({ manifest: objectManifestSchema })),
-      /** The object's redundancy in this group. With `abroad`, if too few hold it here, its redundancy in a remote group that can read it. For a member of an open bundle, that of the bundle. */
+      get: operation(
+        'local',
+        v.strictObject({ id: objectIdSchema, shared }),
+        v.strictObject({ manifest: objectManifestSchema }),
+      ),
+      /**
+       * The object's redundancy in this group. With `abroad`, if too few hold it here, its
+       * redundancy in a remote group that can read it. For a member of an open bundle, that of the
+       * bundle.
+       */
       lookup: operation(
         'local',
         v.strictObject({ id: objectIdSchema, abroad: v.optional(v.boolean()) }),
         v.strictObject({ copies, ...health, heldHereBytes: natural, repairing: v.boolean() }),
       ),
-      /** Deletes these objects, and refuses them for as long as this page is open. `type`: only those of this media type. */
-      drop: operation('local', v.strictObject({ ids: listOf(objectIdSchema, objectsDroppedMax), type: v.optional(text(100)) }), empty),
-      /** The objects that this tab knows, sorted by id: its own, those stored for others, or both. `named` omits those without a name, such as results. */
+      /**
+       * Deletes these objects, and refuses them for as long as this page is open. `type`: only
+       * those of this media type.
+       */
+      drop: operation(
+        'local',
+        v.strictObject({
+          ids: listOf(objectIdSchema, objectsDroppedMax),
+          type: v.optional(text(100)),
+        }),
+        empty,
+      ),
+      /**
+       * The objects that this tab knows, sorted by id: its own, those stored for others, or both.
+       * `named` omits those without a name, such as results.
+       */
       query: operation(
         'local',
         v.strictObject({
@@ -132,11 +184,22 @@ export const blocksContract = contract({
       ),
     },
     reservation: {
-      /** Reserves quota for the apps service's own data. `usedBytes` count even if they do not fit, and `grantedBytes` are then fewer. */
-      replace: operation('local', v.strictObject({ usedBytes: amount, wantedBytes: amount }), v.strictObject({ grantedBytes: amount })),
+      /**
+       * Reserves quota for the apps service's own data. `usedBytes` count even if they do not fit,
+       * and `grantedBytes` are then fewer.
+       */
+      replace: operation(
+        'local',
+        v.strictObject({ usedBytes: amount, wantedBytes: amount }),
+        v.strictObject({ grantedBytes: amount }),
+      ),
     },
     copies: {
-      /** Fetches an object from any group, and stores it in this one. For its `owner`, even if this tab stores nothing for others. A bundle is copied with the objects that it references. With `retain`, repair leaves this copy here. */
+      /**
+       * Fetches an object from any group, and stores it in this one. For its `owner`, even if this
+       * tab stores nothing for others. A bundle is copied with the objects that it references. With
+       * `retain`, repair leaves this copy here.
+       */
       create: operation(
         'local',
         v.strictObject({
@@ -149,36 +212,74 @@ export const blocksContract = contract({
       ),
     },
     backups: {
-      /** Asks this group to fetch objects from `groups` and store them, bundles with all they reference. Replies once all are durable here. Faults: 'malformed' for an invalid bundle, 'not-found', and 'refused', 'overloaded' or 'storage' if they cannot be stored. */
-      create: operation('member', v.strictObject({ ids: listOf(objectIdSchema, objectsPerBackupMax), groups }), empty),
+      /**
+       * Asks this group to fetch objects from `groups` and store them, bundles with all they
+       * reference. Replies once all are durable here. Faults: 'malformed' for an invalid bundle,
+       * 'not-found', and 'refused', 'overloaded' or 'storage' if they cannot be stored.
+       */
+      create: operation(
+        'member',
+        v.strictObject({ ids: listOf(objectIdSchema, objectsPerBackupMax), groups }),
+        empty,
+      ),
     },
     locations: {
-      /** Hints that these groups hold these objects. Reads try them before the tracker and the neighbours. */
-      update: operation('local', v.strictObject({ ids: listOf(objectIdSchema, locationsPerUpdateMax), groups }), empty),
-    },
-    /** Many small objects and an opaque header, stored as one object (protocol/objects/bundle.ts). */
-    bundles: {
-      /** Small objects are inlined, large ones referenced. Those that cannot be read are left out, and listed as `missing`. */
-      create: operation(
-        'local',
-        v.strictObject({ objects: bundled, header: bufferIndex, expires: amount, owner: putSettings.owner }),
-        v.strictObject({ id: objectIdSchema, missing: bundled }),
-      ),
       /**
-       * Fetches header and index, after which the members can be read by their own ids. The header is cached: do not change or transfer
-       * it. Faults: 'malformed' if the bundle is invalid, 'not-found' if it is out of reach.
+       * Hints that these groups hold these objects. Reads try them before the tracker and the
+       * neighbours.
        */
-      get: operation('local', v.strictObject({ id: objectIdSchema, groups }), v.strictObject({ header: bufferIndex, objects: bundled })),
-      /** Drops this store's loose copies of bundled results: only small result objects whose author is `by`. */
-      delete: operation(
+      update: operation(
         'local',
-        v.strictObject({ results: listOf(v.strictObject({ id: objectIdSchema, by: identityIdSchema }), bundleObjectsMax) }),
+        v.strictObject({ ids: listOf(objectIdSchema, locationsPerUpdateMax), groups }),
         empty,
       ),
     },
     /**
-     * For objects larger than one message: create a put, insert the segments in order, then submit. A few inserts may run at once; each
-     * waits for its stores.
+     * Many small objects and an opaque header, stored as one object (protocol/objects/bundle.ts).
+     */
+    bundles: {
+      /**
+       * Small objects are inlined, large ones referenced. Those that cannot be read are left out,
+       * and listed as `missing`.
+       */
+      create: operation(
+        'local',
+        v.strictObject({
+          objects: bundled,
+          header: bufferIndex,
+          expires: amount,
+          owner: putSettings.owner,
+        }),
+        v.strictObject({ id: objectIdSchema, missing: bundled }),
+      ),
+      /**
+       * Fetches header and index, after which the members can be read by their own ids. The header
+       * is cached: do not change or transfer it. Faults: 'malformed' if the bundle is invalid,
+       * 'not-found' if it is out of reach.
+       */
+      get: operation(
+        'local',
+        v.strictObject({ id: objectIdSchema, groups }),
+        v.strictObject({ header: bufferIndex, objects: bundled }),
+      ),
+      /**
+       * Drops this store's loose copies of bundled results: only small result objects whose author
+       * is `by`.
+       */
+      delete: operation(
+        'local',
+        v.strictObject({
+          results: listOf(
+            v.strictObject({ id: objectIdSchema, by: identityIdSchema }),
+            bundleObjectsMax,
+          ),
+        }),
+        empty,
+      ),
+    },
+    /**
+     * For objects larger than one message: create a put, insert the segments in order, then submit.
+     * A few inserts may run at once; each waits for its stores.
      */
     puts: {
       create: operation('local', v.strictObject(putSettings), v.strictObject({ put: positive })),
@@ -186,38 +287,79 @@ export const blocksContract = contract({
       submit: operation('local', v.strictObject({ put: positive }), objectRefSchema),
       delete: operation('local', v.strictObject({ put: positive }), empty),
     },
-    /** A segment's verified bytes, from any group. `pin` caches a copy here while there is space. With `lent`, the segment is the concatenation of the reply's buffers, which are shared and must not be changed or transferred. */
+    /**
+     * A segment's verified bytes, from any group. `pin` caches a copy here while there is space.
+     * With `lent`, the segment is the concatenation of the reply's buffers, which are shared and
+     * must not be changed or transferred.
+     */
     segments: {
       get: operation(
         'local',
-        v.strictObject({ object: objectIdSchema, segment: natural, pin: v.optional(v.boolean()), lent: v.optional(v.boolean()), shared }),
+        v.strictObject({
+          object: objectIdSchema,
+          segment: natural,
+          pin: v.optional(v.boolean()),
+          lent: v.optional(v.boolean()),
+          shared,
+        }),
         v.strictObject({ data: bufferIndex }),
       ),
     },
     /** For members of other groups. Reads in this group only. */
     abroad: {
-      lookup: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject({ manifest: bufferIndex })),
-      get: operation('member', v.strictObject({ object: objectIdSchema, segment: natural }), v.strictObject({ data: bufferIndex })),
-      query: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject(health)),
-    },
-    /** Code and shared files (services/blocks/read/swarm.ts). `groups` are the caller's location hints. */
-    swarm: {
-      /** From a member to its gateway. */
-      lookup: operation('member', v.strictObject({ id: objectIdSchema, groups }), v.strictObject({ manifest: bufferIndex })),
-      /** Without a referral, the buffers of the reply make up the segment. `failed`: the last referral did not deliver. */
+      lookup: operation(
+        'member',
+        v.strictObject({ id: objectIdSchema }),
+        v.strictObject({ manifest: bufferIndex }),
+      ),
       get: operation(
         'member',
-        v.strictObject({ object: objectIdSchema, segment: natural, groups, role: swarmRole, failed: v.optional(peerIdSchema) }),
+        v.strictObject({ object: objectIdSchema, segment: natural }),
+        v.strictObject({ data: bufferIndex }),
+      ),
+      query: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject(health)),
+    },
+    /**
+     * Code and shared files (services/blocks/read/swarm.ts). `groups` are the caller's location
+     * hints.
+     */
+    swarm: {
+      /** From a member to its gateway. */
+      lookup: operation(
+        'member',
+        v.strictObject({ id: objectIdSchema, groups }),
+        v.strictObject({ manifest: bufferIndex }),
+      ),
+      /**
+       * Without a referral, the buffers of the reply make up the segment. `failed`: the last
+       * referral did not deliver.
+       */
+      get: operation(
+        'member',
+        v.strictObject({
+          object: objectIdSchema,
+          segment: natural,
+          groups,
+          role: swarmRole,
+          failed: v.optional(peerIdSchema),
+        }),
         v.strictObject({ referral: v.nullable(referralSchema) }),
       ),
     },
     /** Between members. */
     manifests: {
       insert: operation('member', v.strictObject({ manifest: bufferIndex }), empty),
-      get: operation('member', v.strictObject({ id: objectIdSchema }), v.strictObject({ manifest: bufferIndex })),
+      get: operation(
+        'member',
+        v.strictObject({ id: objectIdSchema }),
+        v.strictObject({ manifest: bufferIndex }),
+      ),
     },
     slices: {
-      /** Durable before the reply. A small manifest comes with the last slice. Slices of an unknown object are stored only temporarily. */
+      /**
+       * Durable before the reply. A small manifest comes with the last slice. Slices of an unknown
+       * object are stored only temporarily.
+       */
       insert: operation('member', offeredSlice, empty),
       /** A batch of small slices. `kept` has the indexes of those that are now durable. */
       create: operation(
@@ -225,27 +367,55 @@ export const blocksContract = contract({
         v.strictObject({ slices: listOf(offeredSlice, buffersPerMessageMax) }),
         v.strictObject({ kept: listOf(natural, buffersPerMessageMax) }),
       ),
-      /** The slice is the concatenation of the reply's buffers. Each is one chunk, so the caller can store them as they arrive. */
+      /**
+       * The slice is the concatenation of the reply's buffers. Each is one chunk, so the caller can
+       * store them as they arrive.
+       */
       get: operation('member', v.strictObject({ hash: hashSchema }), empty),
-      /** Which of these slices are held here. `held` has indexes into `hashes`; `store` is null if storage is not durable. With `kept`, only those that will not be evicted before they expire: these count as copies. */
+      /**
+       * Which of these slices are held here. `held` has indexes into `hashes`; `store` is null if
+       * storage is not durable. With `kept`, only those that will not be evicted before they
+       * expire: these count as copies.
+       */
       query: operation(
         'member',
-        v.strictObject({ hashes: listOf(hashSchema, sliceQueryHashesMax), kept: v.optional(v.boolean()) }),
-        v.strictObject({ held: listOf(natural, sliceQueryHashesMax), store: v.nullable(storeIdSchema) }),
+        v.strictObject({
+          hashes: listOf(hashSchema, sliceQueryHashesMax),
+          kept: v.optional(v.boolean()),
+        }),
+        v.strictObject({
+          held: listOf(natural, sliceQueryHashesMax),
+          store: v.nullable(storeIdSchema),
+        }),
       ),
     },
-    /** The slices of an object under another k (protocol/objects/object-manifest.ts). Its manifest must be sent first. */
+    /**
+     * The slices of an object under another k (protocol/objects/object-manifest.ts). Its manifest
+     * must be sent first.
+     */
     recodings: {
-      insert: operation('member', v.strictObject({ recoding: bufferIndex, signature: bytes(64) }), empty),
+      insert: operation(
+        'member',
+        v.strictObject({ recoding: bufferIndex, signature: bytes(64) }),
+        empty,
+      ),
       get: operation(
         'member',
         v.strictObject({ object: objectIdSchema, k: kSchema }),
         v.strictObject({ recoding: bufferIndex, signature: bytes(64) }),
       ),
     },
-    /** Which slots a store has, in 256 buckets by the first byte of the object's id, compared by digests (services/blocks/holdings/slot-set.ts). */
+    /**
+     * Which slots a store has, in 256 buckets by the first byte of the object's id, compared by
+     * digests (services/blocks/holdings/slot-set.ts).
+     */
     holdings: {
-      /** `digests` is what the caller has: nothing, one digest for everything, or one for each bucket. In the last case the buckets that differ are returned in full, starting with bucket `from`. `same`: nothing differs. `next`: the bucket to continue from, with per-bucket digests. */
+      /**
+       * `digests` is what the caller has: nothing, one digest for everything, or one for each
+       * bucket. In the last case the buckets that differ are returned in full, starting with bucket
+       * `from`. `same`: nothing differs. `next`: the bucket to continue from, with per-bucket
+       * digests.
+       */
       query: operation(
         'member',
         v.strictObject({ digests: bytes(8 * 256), from: natural }),
@@ -257,12 +427,27 @@ export const blocksContract = contract({
           next: v.nullable(natural),
         }),
       ),
-      /** The changes since the last message. `digest` covers all of the store's holdings, so that a peer that missed an update can resynchronise. */
-      update: operation('member', v.strictObject({ store: storeIdSchema, added: holdings, removed: holdings, digest: bytes(8) }), empty),
+      /**
+       * The changes since the last message. `digest` covers all of the store's holdings, so that a
+       * peer that missed an update can resynchronise.
+       */
+      update: operation(
+        'member',
+        v.strictObject({
+          store: storeIdSchema,
+          added: holdings,
+          removed: holdings,
+          digest: bytes(8),
+        }),
+        empty,
+      ),
     },
   },
   publishes: {
-    /** The group to which this one copies its data because few stores are left here; null if there is none. */
+    /**
+     * The group to which this one copies its data because few stores are left here; null if there
+     * is none.
+     */
     handover: v.strictObject({ to: v.nullable(groupIdSchema) }),
     usage: v.strictObject({
       usedBytes: amount,
@@ -272,9 +457,17 @@ export const blocksContract = contract({
       problem: text(300),
       /** False if the store is in memory only. */
       durable: v.boolean(),
-      repair: v.strictObject({ waiting: natural, running: natural, doneBytes: amount, bytesPerSecond: amount }),
+      repair: v.strictObject({
+        waiting: natural,
+        running: natural,
+        doneBytes: amount,
+        bytesPerSecond: amount,
+      }),
       /** Identities that have sent corrupt data, oldest first. */
-      forgers: listOf(v.strictObject({ identity: identityIdSchema, what: text(200), at: amount }), forgersListedMax),
+      forgers: listOf(
+        v.strictObject({ identity: identityIdSchema, what: text(200), at: amount }),
+        forgersListedMax,
+      ),
     }),
   },
 });

@@ -45,9 +45,9 @@ export const trialItemsMax = 16;
 export const trialLogsMax = 200;
 
 /**
- * Result blobs, in order, one for each run of consecutive finished items in one batch of input. Each lists the failed items in it. It also
- * names the batch that its items were read from (null: the manifest's own input), so that its results stay right whatever is appended
- * meanwhile.
+ * Result blobs, in order, one for each run of consecutive finished items in one batch of input.
+ * Each lists the failed items in it. It also names the batch that its items were read from (null:
+ * the manifest's own input), so that its results stay right whatever is appended meanwhile.
  */
 const resultBlobs = listOf(
   v.strictObject({
@@ -62,7 +62,11 @@ const resultBlobs = listOf(
   1_024,
 );
 
-/** The latest state of an unfinished item, and its compute time in ms: a full state followed by deltas, in order. `before`: how many such chunks the run had before these. `inherited`: the objects that the first chunks were read from. */
+/**
+ * The latest state of an unfinished item, and its compute time in ms: a full state followed by
+ * deltas, in order. `before`: how many such chunks the run had before these. `inherited`: the
+ * objects that the first chunks were read from.
+ */
 const savedStateSchema = v.nullable(
   v.strictObject({
     item: natural,
@@ -74,7 +78,10 @@ const savedStateSchema = v.nullable(
 );
 export type SavedState = v.InferOutput<typeof savedStateSchema>;
 
-/** How a run has ended, and its results. The values are in packed result blobs (lib/jobs/result-blob.ts). */
+/**
+ * How a run has ended, and its results. The values are in packed result blobs
+ * (lib/jobs/result-blob.ts).
+ */
 export const runOutcomeSchema = v.strictObject({
   ended: v.picklist([
     'finished', // every item has an outcome
@@ -94,7 +101,10 @@ export const runOutcomeSchema = v.strictObject({
 });
 export type RunOutcome = v.InferOutput<typeof runOutcomeSchema>;
 
-/** A run that checks work instead of computing items. Each item's result is `true` if the check holds. */
+/**
+ * A run that checks work instead of computing items. Each item's result is `true` if the check
+ * holds.
+ */
 const checkSchema = v.variant('kind', [
   /** Whether the item gets from one state to the other. An empty `from` is its initial state. */
   v.strictObject({
@@ -103,7 +113,11 @@ const checkSchema = v.variant('kind', [
     to: listOf(objectIdSchema, checkpointChainMax),
   }),
   /** Whether the job's comparator considers the values of two results equal. */
-  v.strictObject({ kind: v.literal('comparison'), own: storedAnswerSchema, other: storedAnswerSchema }),
+  v.strictObject({
+    kind: v.literal('comparison'),
+    own: storedAnswerSchema,
+    other: storedAnswerSchema,
+  }),
 ]);
 export type Check = v.InferOutput<typeof checkSchema>;
 
@@ -126,7 +140,10 @@ const ownProgram = {
   /** Its shared files: each an object in the network, or bytes in an attached buffer. */
   shared: v.optional(
     listOf(
-      v.strictObject({ ...v.omit(sharedFileSchema, ['object']).entries, from: v.union([objectIdSchema, bufferIndex]) }),
+      v.strictObject({
+        ...v.omit(sharedFileSchema, ['object']).entries,
+        from: v.union([objectIdSchema, bufferIndex]),
+      }),
       sharedFilesMax,
     ),
   ),
@@ -137,7 +154,10 @@ export const executorContract = contract({
   name: 'executor',
   resources: {
     runs: {
-      /** Replies once the run has ended, however it ended. Data is fetched immediately, and the run starts when a worker is free and allowed. */
+      /**
+       * Replies once the run has ended, however it ended. Data is fetched immediately, and the run
+       * starts when a worker is free and allowed.
+       */
       submit: operation(
         'local',
         v.strictObject({
@@ -163,37 +183,82 @@ export const executorContract = contract({
         runOutcomeSchema,
       ),
       query: operation('local', empty, v.strictObject({ running: listOf(runningSchema, 256) })),
-      /** Ends a run early: no item from `end` on is started. Replies with the first item that is left, which is later than `end` if that one had already started. 'not-found' if there is no such run. */
-      update: operation('local', v.strictObject({ record: recordIdSchema, end: natural }), v.strictObject({ end: natural })),
+      /**
+       * Ends a run early: no item from `end` on is started. Replies with the first item that is
+       * left, which is later than `end` if that one had already started. 'not-found' if there is no
+       * such run.
+       */
+      update: operation(
+        'local',
+        v.strictObject({ record: recordIdSchema, end: natural }),
+        v.strictObject({ end: natural }),
+      ),
       /** Stops runs immediately. Their replies contain the finished results. */
-      delete: operation('local', v.strictObject({ records: v.nullable(listOf(recordIdSchema, 256)) }), empty),
+      delete: operation(
+        'local',
+        v.strictObject({ records: v.nullable(listOf(recordIdSchema, 256)) }),
+        empty,
+      ),
     },
-    /** Leases one of the donor's cores to the tab's apps. `create` replies once it is free; `delete` releases it, or withdraws the request. */
+    /**
+     * Leases one of the donor's cores to the tab's apps. `create` replies once it is free; `delete`
+     * releases it, or withdraws the request.
+     */
     cores: {
       create: operation('local', v.strictObject({ lease: natural }), empty),
       delete: operation('local', v.strictObject({ lease: natural }), empty),
     },
-    /** Takes the results that a run has finished so far; its own reply has the rest. 'not-found' if the run has ended. */
+    /**
+     * Takes the results that a run has finished so far; its own reply has the rest. 'not-found' if
+     * the run has ended.
+     */
     finished: {
-      delete: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ blobs: resultBlobs })),
+      delete: operation(
+        'local',
+        v.strictObject({ record: recordIdSchema }),
+        v.strictObject({ blobs: resultBlobs }),
+      ),
     },
     states: {
-      /** The running item's latest state; for a stoppable program, its current state. 'not-found' if the run has ended. */
-      get: operation('local', v.strictObject({ record: recordIdSchema }), v.strictObject({ saved: savedStateSchema })),
+      /**
+       * The running item's latest state; for a stoppable program, its current state. 'not-found' if
+       * the run has ended.
+       */
+      get: operation(
+        'local',
+        v.strictObject({ record: recordIdSchema }),
+        v.strictObject({ saved: savedStateSchema }),
+      ),
       /** Fetches the state and the programs of an item that is about to move here. */
-      create: operation('local', v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, checkpointChainMax) }), empty),
+      create: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, objects: listOf(objectIdSchema, checkpointChainMax) }),
+        empty,
+      ),
     },
-    /** Runs the user's own code outside the queue, such as a reduce step, so it needs no consent. Each buffer of `values` is a packed run (lib/bytes/packed-list.ts) of encoded values (lib/encoding/value-codec.ts), as in a result blob. The code's default function is called once, with a list of all these values in order and a task like that of an item (with `args` in it). `data` is its encoded result. */
+    /**
+     * Runs the user's own code outside the queue, such as a reduce step, so it needs no consent.
+     * Each buffer of `values` is a packed run (lib/bytes/packed-list.ts) of encoded values
+     * (lib/encoding/value-codec.ts), as in a result blob. The code's default function is called
+     * once, with a list of all these values in order and a task like that of an item (with `args`
+     * in it). `data` is its encoded result.
+     */
     evaluations: {
       submit: operation(
         'local',
-        v.strictObject({ ...ownProgram, args: v.optional(bytes(64 * 1024)), values: listOf(bufferIndex, 64), itemMs: positive }),
+        v.strictObject({
+          ...ownProgram,
+          args: v.optional(bytes(64 * 1024)),
+          values: listOf(bufferIndex, 64),
+          itemMs: positive,
+        }),
         v.strictObject({ ok: v.boolean(), message: text(2_000), data: v.nullable(bufferIndex) }),
       ),
     },
     /**
-     * Runs a few items before there is a job, exactly as a job would: by their index, with `args`, within `itemMs`. The single buffer is a
-     * packed run of their encoded values. `loaded` is false if the code could not be loaded, and `message` says why.
+     * Runs a few items before there is a job, exactly as a job would: by their index, with `args`,
+     * within `itemMs`. The single buffer is a packed run of their encoded values. `loaded` is false
+     * if the code could not be loaded, and `message` says why.
      */
     trials: {
       submit: operation(
@@ -213,7 +278,9 @@ export const executorContract = contract({
             v.strictObject({
               index: natural,
               tookMs: amount,
-              error: v.nullable(v.strictObject({ name: text(200), message: text(4_000), stack: text(20_000) })),
+              error: v.nullable(
+                v.strictObject({ name: text(200), message: text(4_000), stack: text(20_000) }),
+              ),
               data: v.nullable(bufferIndex),
             }),
             trialItemsMax,

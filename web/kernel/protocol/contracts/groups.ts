@@ -1,4 +1,5 @@
-// Contract of the groups service: the neighbouring groups, their members and load, and the bridges to them.
+// Contract of the groups service: the neighbouring groups, their members and load, and the bridges
+// to them.
 //
 //   bridges query       between a bridge and a member of the other group: each reports on its own group
 //   neighbours insert   from a bridge to its own members: forwards those reports
@@ -6,7 +7,17 @@ import * as v from 'valibot';
 import { groupPeersMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { donorStates } from '../donors/offer.ts';
-import { amount, empty, groupIdSchema, identityIdSchema, listOf, natural, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
+import {
+  amount,
+  empty,
+  groupIdSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  peerIdSchema,
+  storeIdSchema,
+  text,
+} from '../schemas.ts';
 
 /** The most neighbours of a group, including those added while the server is down. */
 export const neighboursMax = 6;
@@ -18,7 +29,11 @@ export const groupAliasesMax = 16;
 export const groupMembersMax = 2 * groupPeersMax;
 
 /** A peer of another group. The identity is unverified until the handshake of a link proves it. */
-export const outsiderSchema = v.strictObject({ peer: peerIdSchema, identity: identityIdSchema, store: v.nullable(storeIdSchema) });
+export const outsiderSchema = v.strictObject({
+  peer: peerIdSchema,
+  identity: identityIdSchema,
+  store: v.nullable(storeIdSchema),
+});
 export type RemotePeer = v.InferOutput<typeof outsiderSchema>;
 
 const detailsVersion = text(16);
@@ -27,8 +42,13 @@ const detailsVersion = text(16);
 export const groupDetailsSchema = v.strictObject({
   answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
   members: listOf(outsiderSchema, groupMembersMax),
-  /** Its neighbours and some of their members, to fall back on when one's own neighbours are gone. */
-  neighbours: listOf(v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }), neighboursMax),
+  /**
+   * Its neighbours and some of their members, to fall back on when one's own neighbours are gone.
+   */
+  neighbours: listOf(
+    v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }),
+    neighboursMax,
+  ),
 });
 export type GroupDetails = v.InferOutput<typeof groupDetailsSchema>;
 
@@ -55,7 +75,10 @@ export const loadSchema = v.strictObject({
 });
 export type GroupLoad = v.InferOutput<typeof loadSchema>;
 
-/** The displayed state of a member of another group: its donor state, unresponsive, or not reported yet. */
+/**
+ * The displayed state of a member of another group: its donor state, unresponsive, or not reported
+ * yet.
+ */
 export const memberStates = [...donorStates, 'suspect', 'unknown'] as const;
 export type MemberState = (typeof memberStates)[number];
 /** One digit for each of `details.members`, in their order: an index into `memberStates`. */
@@ -78,7 +101,10 @@ export type BridgeReport = v.InferOutput<typeof bridgeWordsSchema>;
 /** What a bridge reports to its own members about one neighbour. */
 export const neighbourNewsSchema = v.strictObject({
   group: groupIdSchema,
-  /** The neighbour's peers to which the sender has a live, authenticated link. If there are none, it cannot reach the neighbour. */
+  /**
+   * The neighbour's peers to which the sender has a live, authenticated link. If there are none, it
+   * cannot reach the neighbour.
+   */
   there: listOf(peerIdSchema, groupMembersMax),
   heardMsAgo: amount,
   load: loadSchema,
@@ -137,13 +163,16 @@ export const groupsContract = contract({
     backlog: { replace: operation('local', v.strictObject({ waiting: natural }), empty) },
     bridges: {
       /**
-       * From a bridge to a member of another group. Faults: 'conflict' if both are in the same group, 'overloaded' if it has enough
-       * neighbours.
+       * From a bridge to a member of another group. Faults: 'conflict' if both are in the same
+       * group, 'overloaded' if it has enough neighbours.
        */
       query: operation('member', bridgeWordsSchema, bridgeWordsSchema),
     },
     neighbours: {
-      /** From a bridge to the members of its own group, on changes and periodically. Fault: 'conflict' from another group. */
+      /**
+       * From a bridge to the members of its own group, on changes and periodically. Fault:
+       * 'conflict' from another group.
+       */
       insert: operation(
         'member',
         v.strictObject({
@@ -151,8 +180,16 @@ export const groupsContract = contract({
           answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
           neighbours: listOf(neighbourNewsSchema, neighboursMax),
         }),
-        /** For each reported group: which version of its details the receiver has, or `detailsFromOtherBridge`. */
-        v.strictObject({ have: listOf(v.strictObject({ group: groupIdSchema, version: detailsVersion }), neighboursMax) }),
+        /**
+         * For each reported group: which version of its details the receiver has, or
+         * `detailsFromOtherBridge`.
+         */
+        v.strictObject({
+          have: listOf(
+            v.strictObject({ group: groupIdSchema, version: detailsVersion }),
+            neighboursMax,
+          ),
+        }),
       ),
       query: operation('local', empty, groupsViewSchema),
     },

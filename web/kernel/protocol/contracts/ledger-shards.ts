@@ -16,7 +16,14 @@ import {
   rangeSchema,
   text,
 } from '../schemas.ts';
-import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, previousGroupsMax, shardSchema } from '../jobs/shard.ts';
+import {
+  deliverySchema,
+  fragmentsSchema,
+  gapsSchema,
+  homesSchema,
+  previousGroupsMax,
+  shardSchema,
+} from '../jobs/shard.ts';
 import { tabVersionSchema } from '../jobs/tab-version.ts';
 import { groupAliasesMax } from './groups.ts';
 import { reportsMax } from './shards.ts';
@@ -55,17 +62,31 @@ const rootStatusSchema = v.strictObject({
 });
 export type RootStatus = v.InferOutput<typeof rootStatusSchema>;
 
-const changeFields = { event: eventIdSchema, lease: eventIdSchema, by: peerIdSchema, at: amount, ranges: fragmentsSchema };
+const changeFields = {
+  event: eventIdSchema,
+  lease: eventIdSchema,
+  by: peerIdSchema,
+  at: amount,
+  ranges: fragmentsSchema,
+};
 const leaseChangeSchema = v.variant('kind', [
   v.strictObject({ kind: v.literal('leased'), ...changeFields, group: groupIdSchema }),
   v.strictObject({ kind: v.literal('revoked'), ...changeFields }),
-  v.strictObject({ kind: v.literal('delivered'), ...changeFields, tookMs: amount, failed: v.boolean() }),
+  v.strictObject({
+    kind: v.literal('delivered'),
+    ...changeFields,
+    tookMs: amount,
+    failed: v.boolean(),
+  }),
 ]);
 export type LeaseChange = v.InferOutput<typeof leaseChangeSchema>;
 
 export const shardResources = {
   history: {
-    /** A page of lease changes, in order of arrival. Repeat from `next` until it stops advancing. `now` is this tab's wall clock. */
+    /**
+     * A page of lease changes, in order of arrival. Repeat from `next` until it stops advancing.
+     * `now` is this tab's wall clock.
+     */
     query: operation(
       'local',
       v.strictObject({ job: jobIdSchema, from: natural }),
@@ -74,16 +95,27 @@ export const shardResources = {
   },
   leaders: {
     /** The member that coordinates a job. */
-    get: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ peer: peerIdSchema })),
+    get: operation(
+      'local',
+      v.strictObject({ job: jobIdSchema }),
+      v.strictObject({ peer: peerIdSchema }),
+    ),
     /** The group's agent for jobs that need tabs of this version. */
-    lookup: operation('local', v.strictObject({ version: tabVersionSchema }), v.strictObject({ peer: peerIdSchema })),
+    lookup: operation(
+      'local',
+      v.strictObject({ version: tabVersionSchema }),
+      v.strictObject({ peer: peerIdSchema }),
+    ),
   },
   /** The root ledger's view. */
   leases: {
     /** With `groups`, only their leases and no free items. */
     query: operation(
       'local',
-      v.strictObject({ job: jobIdSchema, groups: v.optional(listOf(groupIdSchema, groupAliasesMax)) }),
+      v.strictObject({
+        job: jobIdSchema,
+        groups: v.optional(listOf(groupIdSchema, groupAliasesMax)),
+      }),
       rootStatusSchema,
     ),
     /** Groups that had these items before, and may hold their checkpoints. */
@@ -106,26 +138,46 @@ export const shardResources = {
     query: operation(
       'local',
       v.strictObject({ job: jobIdSchema }),
-      v.strictObject({ shards: listOf(shardStatusSchema, reportsMax), homes: homesSchema, clock: clockSchema }),
+      v.strictObject({
+        shards: listOf(shardStatusSchema, reportsMax),
+        homes: homesSchema,
+        clock: clockSchema,
+      }),
     ),
-    /** Opens, shrinks or closes shards. A local call is forwarded to all members, which reply with those that are already `closed`. */
+    /**
+     * Opens, shrinks or closes shards. A local call is forwarded to all members, which reply with
+     * those that are already `closed`.
+     */
     update: operation(
       'member',
-      v.strictObject({ job: jobIdSchema, homes: homesSchema, shards: listOf(shardSchema, reportsMax) }),
+      v.strictObject({
+        job: jobIdSchema,
+        homes: homesSchema,
+        shards: listOf(shardSchema, reportsMax),
+      }),
       v.strictObject({ closed: listOf(eventIdSchema, reportsMax) }),
     ),
   },
   bundles: {
-    /** The contents of a shard's next bundle: its signed events, and for each decided range the objects that hold its values. */
+    /**
+     * The contents of a shard's next bundle: its signed events, and for each decided range the
+     * objects that hold its values.
+     */
     get: operation(
       'local',
       v.strictObject({ job: jobIdSchema, lease: eventIdSchema }),
       v.strictObject({
         header: bufferIndex,
-        spans: listOf(v.strictObject({ range: rangeSchema, results: v.array(objectIdSchema) }), exportedSpansMax),
+        spans: listOf(
+          v.strictObject({ range: rangeSchema, results: v.array(objectIdSchema) }),
+          exportedSpansMax,
+        ),
       }),
     ),
-    /** Fetches a bundle's events and folds them. Fault: 'malformed' if they do not decide the delivered ranges. */
+    /**
+     * Fetches a bundle's events and folds them. Fault: 'malformed' if they do not decide the
+     * delivered ranges.
+     */
     lookup: operation(
       'local',
       v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),

@@ -49,5 +49,9 @@ export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
 export const partsPerReplyMax = 512;
 
 /** A delivery, and the items that have their outcome from it. */
-export const countedDeliverySchema = v.strictObject({ event: eventIdSchema, group: groupIdSchema, ranges: v.array(rangeSchema) });
+export const countedDeliverySchema = v.strictObject({
+  event: eventIdSchema,
+  group: groupIdSchema,
+  ranges: v.array(rangeSchema),
+});
 export type CountedDelivery = v.InferOutput<typeof countedDeliverySchema>;

@@ -1,8 +1,22 @@
-// Contract of the ledger service: each job's signed events, replicated to every member, and the fold that yields the job's state (rules 1, 6, 9, 10, 12).
+// Contract of the ledger service: each job's signed events, replicated to every member, and the
+// fold that yields the job's state (rules 1, 6, 9, 10, 12).
 import * as v from 'valibot';
-import { actorsPerJobMax, appendsPerJobMax, eventsPerExchangeMax, exchangeBytesMax, jobsMax, knownDonorsMax } from '../../limits.ts';
+import {
+  actorsPerJobMax,
+  appendsPerJobMax,
+  eventsPerExchangeMax,
+  exchangeBytesMax,
+  jobsMax,
+  knownDonorsMax,
+} from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { aboutPart, auditStateSchema, clockSchema, eventBodySchema, signedEventSchema } from '../jobs/ledger-event.ts';
+import {
+  aboutPart,
+  auditStateSchema,
+  clockSchema,
+  eventBodySchema,
+  signedEventSchema,
+} from '../jobs/ledger-event.ts';
 import { layerSchema, layersMax } from '../jobs/layers.ts';
 import { inputBatchSchema, jobManifestSchema, signedJobSchema } from '../jobs/job-manifest.ts';
 import {
@@ -58,27 +72,41 @@ export const jobStates = ['queued', 'running', 'paused', 'done', 'failed', 'canc
 export const jobSummarySchema = v.strictObject({
   id: jobIdSchema,
   manifest: jobManifestSchema,
-  /** 'queued' until the first item is decided, then 'running'. This follows from the events alone. */
+  /**
+   * 'queued' until the first item is decided, then 'running'. This follows from the events alone.
+   */
   state: v.picklist(jobStates),
   reason: text(2_000),
   /** For an open job, the items it has so far. */
   items: natural,
   /** Whether more input may be appended. */
   open: v.boolean(),
-  /** How many batches of input there are, and the last append (null if there is none). This one changes whenever the batches do. */
+  /**
+   * How many batches of input there are, and the last append (null if there is none). This one
+   * changes whenever the batches do.
+   */
   batches: positive,
   tail: v.nullable(eventIdSchema),
   /** Items with a result, and items that have failed permanently. */
   committed: natural,
   failed: natural,
   priority: v.number(),
-  /** The group responsible for completing the job: the one in the manifest, or one that has taken over. */
+  /**
+   * The group responsible for completing the job: the one in the manifest, or one that has taken
+   * over.
+   */
   home: groupIdSchema,
   /** The job's home is another group. */
   away: v.optional(v.literal(true)),
-  /** This copy is not kept up to date, so its state and counts mean little. `finds lookup` completes it. */
+  /**
+   * This copy is not kept up to date, so its state and counts mean little. `finds lookup` completes
+   * it.
+   */
   partial: v.optional(v.literal(true)),
-  /** `active`: all work is distributed by leases. `here` counts this group's shards, and `version` changes with any lease. */
+  /**
+   * `active`: all work is distributed by leases. `here` counts this group's shards, and `version`
+   * changes with any lease.
+   */
   sharding: v.optional(v.strictObject({ active: v.boolean(), here: natural, version: natural })),
   /** This tab has used up its share of the ledger, so it must not compute the job. */
   unwritable: v.optional(v.literal(true)),
@@ -89,7 +117,9 @@ export const jobSummarySchema = v.strictObject({
   /** When the last item was decided, by its donor's clock; null before that. */
   endedAt: v.nullable(amount),
   events: natural,
-  /** Donors caught returning results that disagree with all others. They get no more of its parts. */
+  /**
+   * Donors caught returning results that disagree with all others. They get no more of its parts.
+   */
   caught: v.optional(listOf(identityIdSchema, votersMax)),
   /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
@@ -97,7 +127,8 @@ export const jobSummarySchema = v.strictObject({
 export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
 
 /** Another group's job, of which this one has no shard. */
-export const isDormant = ({ away, sharding }: JobSummary): boolean => away === true && (sharding?.here ?? 0) === 0;
+export const isDormant = ({ away, sharding }: JobSummary): boolean =>
+  away === true && (sharding?.here ?? 0) === 0;
 
 export const decidedSpanSchema = v.strictObject({
   range: rangeSchema,
@@ -109,7 +140,10 @@ export const decidedSpanSchema = v.strictObject({
   actor: peerIdSchema,
   tookMs: amount,
   accepted: v.boolean(),
-  /** The delivery that the span belongs to. The submitter accepts this event and range. With `problem`, the bundle could not be read. */
+  /**
+   * The delivery that the span belongs to. The submitter accepts this event and range. With
+   * `problem`, the bundle could not be read.
+   */
   shard: v.optional(
     v.strictObject({
       event: eventIdSchema,
@@ -131,7 +165,10 @@ export const decidedSpanSchema = v.strictObject({
       /** The items that `resultHash` covers. */
       range: rangeSchema,
       /** The other donors that agree, and their result objects. */
-      others: listOf(v.strictObject({ by: identityIdSchema, result: objectIdSchema, resultHash: hashSchema }), votersMax),
+      others: listOf(
+        v.strictObject({ by: identityIdSchema, result: objectIdSchema, resultHash: hashSchema }),
+        votersMax,
+      ),
     }),
   ),
 });
@@ -156,7 +193,8 @@ export const relationSchema = v.strictObject({
   mergedEvents: natural,
   lastMergeAt: v.nullable(amount),
   /**
-   * Earlier relations and since when each held, by the wall clock here; the latest last. Some end too quickly to be published themselves.
+   * Earlier relations and since when each held, by the wall clock here; the latest last. Some end
+   * too quickly to be published themselves.
    */
   history: listOf(v.strictObject({ relation: v.picklist(clockRelations), since: amount }), 16),
   words: text(200),
@@ -164,7 +202,10 @@ export const relationSchema = v.strictObject({
 export type ClockRelationOfJob = v.InferOutput<typeof relationSchema>;
 export const relationsMax = 512;
 
-/** Which undecided items to return: all of the job's, the same ignoring this group's shards, those that this group may run, or those that it should queue. */
+/**
+ * Which undecided items to return: all of the job's, the same ignoring this group's shards, those
+ * that this group may run, or those that it should queue.
+ */
 const lookupScopes = ['job', 'root', 'runnable', 'queueable'] as const;
 export type LookupScope = (typeof lookupScopes)[number];
 
@@ -173,7 +214,10 @@ export const foundJobsMax = 64;
 export const expiredJobsMax = 256;
 /** How many children a node of the hash tree over all jobs has: one for each hex digit. */
 export const nodeChildren = 16;
-/** How many bytes of SHA-256 are used. To find two sets of jobs with the same hash takes about 2^64 tries. */
+/**
+ * How many bytes of SHA-256 are used. To find two sets of jobs with the same hash takes about 2^64
+ * tries.
+ */
 export const hashBytesOfNode = 16;
 /** Sent by older tabs, and ignored. */
 const findFields = {
@@ -183,8 +227,8 @@ const findFields = {
 };
 
 /**
- * Events of one job, at most `eventsPerExchangeMax`. Some are as they were signed; computed ones are packed
- * (services/ledger/events/packed-events.ts).
+ * Events of one job, at most `eventsPerExchangeMax`. Some are as they were signed; computed ones
+ * are packed (services/ledger/events/packed-events.ts).
  */
 const someEvents = {
   events: listOf(signedEventSchema, eventsPerExchangeMax),
@@ -202,13 +246,23 @@ export const ledgerContract = contract({
   name: 'ledger',
   resources: {
     jobs: {
-      /** A signed manifest, from the submitter or another member. It is stored and gossiped. Replies once it is durable. */
+      /**
+       * A signed manifest, from the submitter or another member. It is stored and gossiped. Replies
+       * once it is durable.
+       */
       insert: operation('member', signedJobSchema, v.strictObject({ job: jobIdSchema })),
       query: operation('local', empty, v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) })),
       get: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
       /** The jobs of a submitter that are held here, the newest first. */
-      lookup: operation('member', v.strictObject({ submitter: identityIdSchema }), v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) })),
-      /** Signs a manifest and announces it. Like `events create`, it replies with how many other identities have acknowledged. */
+      lookup: operation(
+        'member',
+        v.strictObject({ submitter: identityIdSchema }),
+        v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),
+      ),
+      /**
+       * Signs a manifest and announces it. Like `events create`, it replies with how many other
+       * identities have acknowledged.
+       */
       create: operation(
         'local',
         v.strictObject({ manifest: jobManifestSchema }),
@@ -218,8 +272,9 @@ export const ledgerContract = contract({
     /** The details of the fold. */
     decisions: {
       /**
-       * Decided ranges from item `from` on, in ascending order, at most `max`. `by` says who ran what. For a sharded job the default
-       * fetches the bundles up to `end`; `view` 'root' gives whole deliveries instead, and 'local' only parts whose events are held here.
+       * Decided ranges from item `from` on, in ascending order, at most `max`. `by` says who ran
+       * what. For a sharded job the default fetches the bundles up to `end`; `view` 'root' gives
+       * whole deliveries instead, and 'local' only parts whose events are held here.
        */
       query: operation(
         'local',
@@ -232,7 +287,11 @@ export const ledgerContract = contract({
         }),
         v.strictObject({ spans: listOf(decidedSpanSchema, 10_000) }),
       ),
-      /** Undecided ranges from `from` on, in ascending order, at most `max`, none spanning two input batches, with the identities that have failed at them. If `end` is past an open job's current items, the future ones count as undecided. */
+      /**
+       * Undecided ranges from `from` on, in ascending order, at most `max`, none spanning two input
+       * batches, with the identities that have failed at them. If `end` is past an open job's
+       * current items, the future ones count as undecided.
+       */
       lookup: operation(
         'local',
         v.strictObject({
@@ -248,7 +307,10 @@ export const ledgerContract = contract({
               range: rangeSchema,
               round: natural,
               failedBy: listOf(identityIdSchema, 16),
-              /** Present if the range is a part that a donor has computed. Results for exactly this range are compared. */
+              /**
+               * Present if the range is a part that a donor has computed. Results for exactly this
+               * range are compared.
+               */
               said: v.optional(saidSchema),
               /** The lease under which this group computes the range. No event may span two. */
               shard: v.optional(eventIdSchema),
@@ -287,15 +349,29 @@ export const ledgerContract = contract({
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
-        v.strictObject({ people: listOf(personSchema, donorRecordsMax), evidence: evidenceSchema, findings: v.nullable(findingsSchema) }),
+        v.strictObject({
+          people: listOf(personSchema, donorRecordsMax),
+          evidence: evidenceSchema,
+          findings: v.nullable(findingsSchema),
+        }),
       ),
       get: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, identity: identityIdSchema, at: v.optional(v.strictObject(aboutPart)) }),
+        v.strictObject({
+          job: jobIdSchema,
+          identity: identityIdSchema,
+          at: v.optional(v.strictObject(aboutPart)),
+        }),
         personSchema,
       ),
-      /** Donors that this tab's own stored jobs have shown to be reliable, the most reliable first. */
-      lookup: operation('local', empty, v.strictObject({ known: listOf(identityIdSchema, knownDonorsMax) })),
+      /**
+       * Donors that this tab's own stored jobs have shown to be reliable, the most reliable first.
+       */
+      lookup: operation(
+        'local',
+        empty,
+        v.strictObject({ known: listOf(identityIdSchema, knownDonorsMax) }),
+      ),
     },
     votes: {
       /** The votes on exactly this part; null if there are none. */
@@ -304,7 +380,10 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema, ...aboutPart }),
         v.strictObject({ said: v.nullable(saidSchema), decided: v.boolean() }),
       ),
-      /** The checks that the job is waiting for, and the results that this donor has yet to compare with its own. */
+      /**
+       * The checks that the job is waiting for, and the results that this donor has yet to compare
+       * with its own.
+       */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
@@ -316,24 +395,46 @@ export const ledgerContract = contract({
         }),
       ),
     },
-    /** Picks a part that was decided by a single donor other than this one. `share` (0 to 1) selects which. */
+    /**
+     * Picks a part that was decided by a single donor other than this one. `share` (0 to 1) selects
+     * which.
+     */
     lone: {
       get: operation(
         'local',
         v.strictObject({ job: jobIdSchema, share: amount }),
-        v.strictObject({ part: v.nullable(v.strictObject({ range: rangeSchema, round: natural })) }),
+        v.strictObject({
+          part: v.nullable(v.strictObject({ range: rangeSchema, round: natural })),
+        }),
       ),
     },
     /** Team contributions to all jobs known here. */
-    teams: { query: operation('local', empty, v.strictObject({ gifts: listOf(teamGiftSchema, teamContributionsMax) })) },
+    teams: {
+      query: operation(
+        'local',
+        empty,
+        v.strictObject({ gifts: listOf(teamGiftSchema, teamContributionsMax) }),
+      ),
+    },
     ...shardResources,
     deliveries: {
       /** In the order of their items. Fetches nothing. */
-      query: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ deliveries: v.array(countedDeliverySchema) })),
-      /** Fetches and verifies a bundle, and returns what its donors' events say about `ranges`; by default, about all delivered items. */
+      query: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({ deliveries: v.array(countedDeliverySchema) }),
+      ),
+      /**
+       * Fetches and verifies a bundle, and returns what its donors' events say about `ranges`; by
+       * default, about all delivered items.
+       */
       get: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, event: eventIdSchema, ranges: v.optional(v.array(rangeSchema)) }),
+        v.strictObject({
+          job: jobIdSchema,
+          event: eventIdSchema,
+          ranges: v.optional(v.array(rangeSchema)),
+        }),
         v.strictObject({
           spans: v.array(decidedSpanSchema),
           parts: v.array(computedPartSchema),
@@ -351,7 +452,10 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema, from: natural, end: natural }),
         v.strictObject({ batches: listOf(inputBatchSchema, batchesPerReplyMax), items: natural }),
       ),
-      /** Which of these appends are in effect. If two follow the same one, only one of them is (services/ledger/fold/append-chain.ts). */
+      /**
+       * Which of these appends are in effect. If two follow the same one, only one of them is
+       * (services/ledger/fold/append-chain.ts).
+       */
       lookup: operation(
         'local',
         v.strictObject({ job: jobIdSchema, batches: listOf(eventIdSchema, appendsPerJobMax) }),
@@ -370,28 +474,54 @@ export const ledgerContract = contract({
         }),
         v.strictObject({ parts: listOf(computedPartSchema, partsPerReplyMax), next: natural }),
       ),
-      /** Numbers, signs and stores an event, and sends it to the members. Replies when `ackStoresMin` identities hold it (or all there are, including this one), or after `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the highest so far, and a new round gets its number here. An append or a close that does not follow the last append is 'refused'. For an `accepted` event, or with `acknowledged: false`, it replies once the event is durable here (if the store is), so that readers of results need not wait for other peers. */
+      /**
+       * Numbers, signs and stores an event, and sends it to the members. Replies when
+       * `ackStoresMin` identities hold it (or all there are, including this one), or after
+       * `ackWaitMs`. `acknowledged` counts other identities. A setting gets a version above the
+       * highest so far, and a new round gets its number here. An append or a close that does not
+       * follow the last append is 'refused'. For an `accepted` event, or with
+       * `acknowledged: false`, it replies once the event is durable here (if the store is), so that
+       * readers of results need not wait for other peers.
+       */
       create: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, body: eventBodySchema, acknowledged: v.optional(v.literal(false)) }),
+        v.strictObject({
+          job: jobIdSchema,
+          body: eventBodySchema,
+          acknowledged: v.optional(v.literal(false)),
+        }),
         v.strictObject({ event: eventIdSchema, acknowledged: natural }),
       ),
-      /** Events from a member. Replies once they are durable. `refused` gives reasons by index, with the packed events after the others. Fault: 'malformed'. */
+      /**
+       * Events from a member. Replies once they are durable. `refused` gives reasons by index, with
+       * the packed events after the others. Fault: 'malformed'.
+       */
       insert: operation(
         'member',
         v.strictObject({ job: jobIdSchema, ...someEvents }),
-        v.strictObject({ held: natural, refused: listOf(v.strictObject({ at: natural, why: text(200) }), eventsPerExchangeMax) }),
+        v.strictObject({
+          held: natural,
+          refused: listOf(v.strictObject({ at: natural, why: text(200) }), eventsPerExchangeMax),
+        }),
       ),
     },
     clocks: {
-      /** Anti-entropy. The reply has the events that the caller lacks (`more`: some did not fit), and the clocks here that differ, so that the caller can send what is missing here. */
+      /**
+       * Anti-entropy. The reply has the events that the caller lacks (`more`: some did not fit),
+       * and the clocks here that differ, so that the caller can send what is missing here.
+       */
       query: operation(
         'member',
         v.strictObject({
           /** XOR of the ids of all jobs and events held. */
           jobsKnown: hashSchema,
-          /** `clocks` names every job that the caller holds with `after` < id <= `until` (null: no limit). Without a window, only `same` is requested. */
-          window: v.nullable(v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) })),
+          /**
+           * `clocks` names every job that the caller holds with `after` < id <= `until` (null: no
+           * limit). Without a window, only `same` is requested.
+           */
+          window: v.nullable(
+            v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) }),
+          ),
           clocks: listOf(exchange, 256),
           /** Jobs in the window that the caller has dropped because they had expired. */
           over: listOf(jobIdSchema, expiredJobsMax),
@@ -399,7 +529,10 @@ export const ledgerContract = contract({
         v.strictObject({
           same: v.boolean(),
           more: v.boolean(),
-          /** The clocks of named jobs that differ here. For a job that is not known here, the clock is empty. */
+          /**
+           * The clocks of named jobs that differ here. For a job that is not known here, the clock
+           * is empty.
+           */
           clocks: listOf(exchange, 256),
           events: listOf(v.strictObject({ job: jobIdSchema, ...someEvents }), 64),
           /** Jobs in the window that the caller did not name. */
@@ -408,21 +541,34 @@ export const ledgerContract = contract({
           over: listOf(jobIdSchema, expiredJobsMax),
         }),
       ),
-      /** Compares one node of the hash tree: returns the next digits after `prefix` under which the two peers' jobs differ. */
+      /**
+       * Compares one node of the hash tree: returns the next digits after `prefix` under which the
+       * two peers' jobs differ.
+       */
       lookup: operation(
         'member',
         v.strictObject({
           prefix: v.pipe(v.string(), v.regex(/^[0-9a-f]{0,8}$/)),
           /** For each next digit, a hash over those jobs (services/ledger/sync/merkle-tree.ts). */
-          children: v.pipe(bytes(hashBytesOfNode * nodeChildren), v.minLength(hashBytesOfNode * nodeChildren)),
+          children: v.pipe(
+            bytes(hashBytesOfNode * nodeChildren),
+            v.minLength(hashBytesOfNode * nodeChildren),
+          ),
         }),
         v.strictObject({ unlike: listOf(v.pipe(v.string(), v.regex(/^[0-9a-f]$/)), nodeChildren) }),
       ),
     },
-    /** Searches other groups for jobs, and stores what it finds. A caller from another group gets only what is held here. */
+    /**
+     * Searches other groups for jobs, and stores what it finds. A caller from another group gets
+     * only what is held here.
+     */
     finds: {
       /** This tab follows the job from then on. Fault: 'not-found'. */
-      lookup: operation('member', v.strictObject({ job: jobIdSchema, ...findFields }), signedJobSchema),
+      lookup: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, ...findFields }),
+        signedJobSchema,
+      ),
       /** Fetches all jobs of a submitter, and returns the newest. */
       query: operation(
         'member',
@@ -431,16 +577,42 @@ export const ledgerContract = contract({
       ),
     },
     replicas: {
-      /** Synchronises a job with its home and standbys in other groups, and returns those that now have it. */
-      update: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ groups: v.array(groupIdSchema) })),
+      /**
+       * Synchronises a job with its home and standbys in other groups, and returns those that now
+       * have it.
+       */
+      update: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({ groups: v.array(groupIdSchema) }),
+      ),
       /** Synchronises a job with a store node. */
-      create: operation('local', v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: peerIdSchema }), empty),
+      create: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: peerIdSchema }),
+        empty,
+      ),
     },
-    /** The groups that this tab represents. Tabs that predate shards lack this resource, which is how they are recognised. */
-    aliases: { query: operation('member', empty, v.strictObject({ groups: listOf(groupIdSchema, groupAliasesMax) })) },
-    /** The newest manifest version that this tab reads. Tabs that predate version 4 lack this resource. */
+    /**
+     * The groups that this tab represents. Tabs that predate shards lack this resource, which is
+     * how they are recognised.
+     */
+    aliases: {
+      query: operation(
+        'member',
+        empty,
+        v.strictObject({ groups: listOf(groupIdSchema, groupAliasesMax) }),
+      ),
+    },
+    /**
+     * The newest manifest version that this tab reads. Tabs that predate version 4 lack this
+     * resource.
+     */
     versions: { get: operation('member', empty, v.strictObject({ manifest: natural })) },
-    /** Equal clocks with different digests mean that an author has signed two events with one number. Both are found and stored. */
+    /**
+     * Equal clocks with different digests mean that an author has signed two events with one
+     * number. Both are found and stored.
+     */
     forks: {
       /** Takes a digest for each author, and returns the authors whose digest differs here. */
       query: operation(
@@ -449,22 +621,34 @@ export const ledgerContract = contract({
         v.strictObject({ actors: listOf(peerIdSchema, actorsPerJobMax) }),
       ),
       /**
-       * Takes the XOR of the event ids for each number from `from` on, 32 bytes each, and returns the events held here at numbers that
-       * differ.
+       * Takes the XOR of the event ids for each number from `from` on, 32 bytes each, and returns
+       * the events held here at numbers that differ.
        */
       lookup: operation(
         'member',
-        v.strictObject({ job: jobIdSchema, actor: peerIdSchema, from: positive, digests: bytes(32 * forkNumbersMax) }),
+        v.strictObject({
+          job: jobIdSchema,
+          actor: peerIdSchema,
+          from: positive,
+          digests: bytes(32 * forkNumbersMax),
+        }),
         v.strictObject({ events: listOf(signedEventSchema, eventsPerExchangeMax) }),
       ),
     },
   },
   publishes: {
-    /** All jobs, newest first: within 20 ms when one has arrived or ended, else at most every 100 ms. */
+    /**
+     * All jobs, newest first: within 20 ms when one has arrived or ended, else at most every 100
+     * ms.
+     */
     jobs: v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
     /** The jobs that this tab exchanges with other groups, the latest first. */
     relations: v.strictObject({ relations: listOf(relationSchema, relationsMax) }),
     /** Newly decided ranges. The queue drops their records immediately. */
-    decided: v.strictObject({ job: jobIdSchema, ranges: listOf(rangeSchema, 10_000), ended: v.boolean() }),
+    decided: v.strictObject({
+      job: jobIdSchema,
+      ranges: listOf(rangeSchema, 10_000),
+      ended: v.boolean(),
+    }),
   },
 });

@@ -4,7 +4,17 @@ import { groupPeersMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { offerSchema } from '../donors/offer.ts';
 import { groupAliasesMax, contactsMax, neighboursMax } from './groups.ts';
-import { amount, empty, groupIdSchema, identityIdSchema, listOf, natural, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
+import {
+  amount,
+  empty,
+  groupIdSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  peerIdSchema,
+  storeIdSchema,
+  text,
+} from '../schemas.ts';
 
 export const memberStatuses = ['alive', 'suspect'] as const;
 
@@ -31,10 +41,15 @@ export const groupViewSchema = v.strictObject({
 });
 export type GroupView = v.InferOutput<typeof groupViewSchema>;
 
-/** The `signalingReason` of a tab that is still joining a group and does not know its members yet. */
+/**
+ * The `signalingReason` of a tab that is still joining a group and does not know its members yet.
+ */
 export const lookingForOthers = 'Looking for others.';
 
-/** A membership update, piggybacked on probes and their replies if the receiver does not have it yet. A higher `incarnation` refutes a suspicion (SWIM). */
+/**
+ * A membership update, piggybacked on probes and their replies if the receiver does not have it
+ * yet. A higher `incarnation` refutes a suspicion (SWIM).
+ */
 export const rumourSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
@@ -48,13 +63,21 @@ export type Rumour = v.InferOutput<typeof rumourSchema>;
 const gossipFields = {
   group: groupIdSchema,
   rumours: listOf(rumourSchema, 64),
-  /** Which incarnation of the receiver's offer the sender has; 0 for none. The offer is only sent again once it has changed. */
+  /**
+   * Which incarnation of the receiver's offer the sender has; 0 for none. The offer is only sent
+   * again once it has changed.
+   */
   seen: natural,
-  /** A digest of the sender's live and suspected members. If the receiver's differs, one of them requests a full sync. */
+  /**
+   * A digest of the sender's live and suspected members. If the receiver's differs, one of them
+   * requests a full sync.
+   */
   view: natural,
 };
 const gossip = v.strictObject(gossipFields);
-/** `all` requests the full member list. A new member sets it, and so does one whose view differs. */
+/**
+ * `all` requests the full member list. A new member sets it, and so does one whose view differs.
+ */
 const probe = v.strictObject({ ...gossipFields, all: v.optional(v.boolean()) });
 
 /** The directory's latest information about the neighbours of `group`. */
@@ -62,7 +85,10 @@ export const neighbourhoodSchema = v.strictObject({
   group: groupIdSchema,
   /** Groups that were merged into this one. */
   absorbed: listOf(groupIdSchema, groupAliasesMax - 1),
-  neighbours: listOf(v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }), neighboursMax),
+  neighbours: listOf(
+    v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }),
+    neighboursMax,
+  ),
 });
 
 export const membershipContract = contract({
@@ -72,16 +98,29 @@ export const membershipContract = contract({
     probes: {
       query: operation('member', probe, gossip),
       /** Asks another member to probe `target` for this tab. */
-      lookup: operation('member', v.strictObject({ target: peerIdSchema }), v.strictObject({ alive: v.boolean() })),
+      lookup: operation(
+        'member',
+        v.strictObject({ target: peerIdSchema }),
+        v.strictObject({ alive: v.boolean() }),
+      ),
     },
-    /** `delete` is a graceful leave: the member is removed immediately. `moved`: it has joined another group, so its links stay open. */
+    /**
+     * `delete` is a graceful leave: the member is removed immediately. `moved`: it has joined
+     * another group, so its links stay open.
+     */
     members: {
       query: operation('local', empty, groupViewSchema),
-      /** Replies once every member that the directory named has been contacted or found unreachable. Until then, a lookup that finds nothing in the group is inconclusive. */
+      /**
+       * Replies once every member that the directory named has been contacted or found unreachable.
+       * Until then, a lookup that finds nothing in the group is inconclusive.
+       */
       lookup: operation('local', empty, empty),
       delete: operation('member', v.strictObject({ moved: v.optional(v.literal(true)) }), empty),
     },
-    /** How many peers of the group are online, by the directory, but cannot be reached by this tab or any member it knows. */
+    /**
+     * How many peers of the group are online, by the directory, but cannot be reached by this tab
+     * or any member it knows.
+     */
     unreached: { query: operation('local', empty, v.strictObject({ peers: natural })) },
     /** This tab's offer, as set by resources. */
     offer: { replace: operation('local', offerSchema, empty) },

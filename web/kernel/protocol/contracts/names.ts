@@ -1,4 +1,6 @@
-// Contract of the names service: users' display names. Each is signed by its user, so any peer may forward it. Tabs of the first release lack this service and reply 'unknown-uri', which is harmless.
+// Contract of the names service: users' display names. Each is signed by its user, so any peer may
+// forward it. Tabs of the first release lack this service and reply 'unknown-uri', which is
+// harmless.
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { contract, operation } from '../contract.ts';
@@ -20,18 +22,30 @@ export const signedNameSchema = v.strictObject({
 });
 export type SignedName = v.InferOutput<typeof signedNameSchema>;
 
-/** What the identity signs. The network is part of it, so a name does not count in another network. */
-export const nameStatement = (network: string, { identity, name, at }: Omit<SignedName, 'signature'>): Uint8Array =>
-  encodeWire(['lull name v1', network, identity, name, at]);
+/**
+ * What the identity signs. The network is part of it, so a name does not count in another network.
+ */
+export const nameStatement = (
+  network: string,
+  { identity, name, at }: Omit<SignedName, 'signature'>,
+): Uint8Array => encodeWire(['lull name v1', network, identity, name, at]);
 
 export const namesContract = contract({
   name: 'names',
   resources: {
     own: { replace: operation('local', v.strictObject({ name: nameText, at: natural }), empty) },
-    told: { update: operation('member', v.strictObject({ names: listOf(signedNameSchema, namesPerMessageMax) }), empty) },
+    told: {
+      update: operation(
+        'member',
+        v.strictObject({ names: listOf(signedNameSchema, namesPerMessageMax) }),
+        empty,
+      ),
+    },
   },
   publishes: {
     /** Only identities that have a name. */
-    names: v.strictObject({ names: listOf(v.strictObject({ identity: identityIdSchema, name: nameText }), namesMax) }),
+    names: v.strictObject({
+      names: listOf(v.strictObject({ identity: identityIdSchema, name: nameText }), namesMax),
+    }),
   },
 });

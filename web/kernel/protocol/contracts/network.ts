@@ -1,8 +1,18 @@
-// Contract of the network manager, which carries all messages between tabs: its links, and this tab's group.
+// Contract of the network manager, which carries all messages between tabs: its links, and this
+// tab's group.
 import * as v from 'valibot';
 import { groupPeersMax, offerCharsMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { amount, empty, groupIdSchema, identityIdSchema, listOf, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
+import {
+  amount,
+  empty,
+  groupIdSchema,
+  identityIdSchema,
+  listOf,
+  peerIdSchema,
+  storeIdSchema,
+  text,
+} from '../schemas.ts';
 
 export const linkSchema = v.strictObject({
   peer: peerIdSchema,
@@ -19,7 +29,11 @@ export type LinkInfo = v.InferOutput<typeof linkSchema>;
 export const linkRoutes = ['local', 'internet', 'relay'] as const;
 export type LinkRoute = (typeof linkRoutes)[number];
 
-/** Why two tabs could not connect. 'no-stun': the site has no STUN server. 'no-udp': none responded, as when UDP is blocked. 'no-turn': NAT traversal failed and there is no TURN server. 'turn-silent': it does not respond. 'far-side': it does, so the problem is at the other end. */
+/**
+ * Why two tabs could not connect. 'no-stun': the site has no STUN server. 'no-udp': none responded,
+ * as when UDP is blocked. 'no-turn': NAT traversal failed and there is no TURN server.
+ * 'turn-silent': it does not respond. 'far-side': it does, so the problem is at the other end.
+ */
 export const obstacles = ['no-stun', 'no-udp', 'no-turn', 'turn-silent', 'far-side'] as const;
 export type Obstacle = (typeof obstacles)[number];
 
@@ -27,33 +41,60 @@ export const networkContract = contract({
   name: 'network',
   resources: {
     links: {
-      /** Dials and authenticates a peer. Replies once the link is usable, immediately if one exists. */
+      /**
+       * Dials and authenticates a peer. Replies once the link is usable, immediately if one exists.
+       */
       insert: operation('local', v.strictObject({ peer: peerIdSchema }), linkSchema),
       delete: operation('local', v.strictObject({ peer: peerIdSchema }), empty),
-      /** Links to all other peers are transient: at `linksMax`, the least recently used idle one is evicted. */
-      update: operation('local', v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }), empty),
+      /**
+       * Links to all other peers are transient: at `linksMax`, the least recently used idle one is
+       * evicted.
+       */
+      update: operation(
+        'local',
+        v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }),
+        empty,
+      ),
       /** Closes the transient links that have been idle for `foreignLinkIdleMs`. */
       drop: operation('local', empty, empty),
-      query: operation('local', empty, v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) })),
+      query: operation(
+        'local',
+        empty,
+        v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) }),
+      ),
     },
     routes: {
-      /** Null for a link whose route is unknown. `obstacle` is that of the last dial that found no route. */
+      /**
+       * Null for a link whose route is unknown. `obstacle` is that of the last dial that found no
+       * route.
+       */
       query: operation(
         'local',
         empty,
         v.strictObject({
-          routes: listOf(v.strictObject({ peer: peerIdSchema, route: v.nullable(v.picklist(linkRoutes)) }), groupPeersMax * 4),
+          routes: listOf(
+            v.strictObject({ peer: peerIdSchema, route: v.nullable(v.picklist(linkRoutes)) }),
+            groupPeersMax * 4,
+          ),
           obstacle: v.nullable(v.picklist(obstacles)),
         }),
       ),
     },
     transfers: {
-      /** For each of these peers, null if there is no link; else the ms since its last message (data counts if it sent any message in the last six seconds), and the ms since its last data (null: never). Also, over all links, the ms since the last data, and the peak rate of the last minutes in bytes per second. */
+      /**
+       * For each of these peers, null if there is no link; else the ms since its last message (data
+       * counts if it sent any message in the last six seconds), and the ms since its last data
+       * (null: never). Also, over all links, the ms since the last data, and the peak rate of the
+       * last minutes in bytes per second.
+       */
       query: operation(
         'local',
         v.strictObject({ peers: listOf(peerIdSchema, groupPeersMax * 4) }),
         v.strictObject({
-          links: listOf(v.nullable(v.strictObject({ heardMsAgo: amount, dataMsAgo: v.nullable(amount) })), groupPeersMax * 4),
+          links: listOf(
+            v.nullable(v.strictObject({ heardMsAgo: amount, dataMsAgo: v.nullable(amount) })),
+            groupPeersMax * 4,
+          ),
           dataMsAgo: v.nullable(amount),
           best: amount,
         }),
@@ -63,9 +104,19 @@ export const networkContract = contract({
     group: { replace: operation('local', v.strictObject({ group: groupIdSchema }), empty) },
     /** Signaling through members and bridges, for when the server is unavailable. */
     introductions: {
-      /** Whether this tab could forward a message to that peer, over its own link or through one neighbour. */
-      query: operation('member', v.strictObject({ peer: peerIdSchema }), v.strictObject({ reaches: v.boolean() })),
-      /** An offer from `from` to `to`. `to` answers it; any other peer forwards it, but only if it comes from `from` itself. */
+      /**
+       * Whether this tab could forward a message to that peer, over its own link or through one
+       * neighbour.
+       */
+      query: operation(
+        'member',
+        v.strictObject({ peer: peerIdSchema }),
+        v.strictObject({ reaches: v.boolean() }),
+      ),
+      /**
+       * An offer from `from` to `to`. `to` answers it; any other peer forwards it, but only if it
+       * comes from `from` itself.
+       */
       create: operation(
         'member',
         v.strictObject({ to: peerIdSchema, from: peerIdSchema, offer: text(offerCharsMax) }),
@@ -73,7 +124,10 @@ export const networkContract = contract({
       ),
     },
     clock: {
-      /** Milliseconds on this tab's monotonic clock: the smallest device that another tab can use by its URI. */
+      /**
+       * Milliseconds on this tab's monotonic clock: the smallest device that another tab can use by
+       * its URI.
+       */
       get: operation('member', empty, v.strictObject({ nowMs: amount })),
     },
   },

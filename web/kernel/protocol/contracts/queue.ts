@@ -1,4 +1,5 @@
-// Contract of the queue service: the ordered queue of parts, with holders, locks, leases and fencing numbers (rules 2 to 5, 7).
+// Contract of the queue service: the ordered queue of parts, with holders, locks, leases and
+// fencing numbers (rules 2 to 5, 7).
 import * as v from 'valibot';
 import { jobsMax, recordsPerJobMax } from '../../limits.ts';
 import { checkpointSchema, newCheckpointSchema } from '../checkpoints/checkpoint.ts';
@@ -28,7 +29,10 @@ export const claimSchema = v.strictObject({
   lineage: text(80),
   /** The highest number that its holders have granted. Each holder numbers its own grants. */
   fence: natural,
-  /** On this tab's own monotonic clock. The owner stops at this time unless the lease is renewed (rule 4). */
+  /**
+   * On this tab's own monotonic clock. The owner stops at this time unless the lease is renewed
+   * (rule 4).
+   */
   stopAt: amount,
 });
 export type Claim = v.InferOutput<typeof claimSchema>;
@@ -46,7 +50,10 @@ export type RecordView = v.InferOutput<typeof recordViewSchema>;
 
 /** A peer that this tab has caught forging a slice or a label. */
 export const forgerySchema = v.strictObject({
-  /** 'slice': a holder's slice does not belong to the record's body. 'label': a label contradicts the body; its sender is named. */
+  /**
+   * 'slice': a holder's slice does not belong to the record's body. 'label': a label contradicts
+   * the body; its sender is named.
+   */
   what: v.picklist(['slice', 'label']),
   identity: identityIdSchema,
   /** The store of the holder that forged a slice; null for a label. */
@@ -60,43 +67,79 @@ export const forgeriesMax = 64;
 
 /** The most checkpoints in one reply. */
 export const checkpointsPerReplyMax = 1_024;
-const checkpoints = v.strictObject({ checkpoints: listOf(checkpointSchema, checkpointsPerReplyMax) });
+const checkpoints = v.strictObject({
+  checkpoints: listOf(checkpointSchema, checkpointsPerReplyMax),
+});
 const itemsOfJob = v.strictObject({ job: jobIdSchema, range: rangeSchema });
 
 export const queueContract = contract({
   name: 'queue',
   resources: {
     records: {
-      /** For the steward or the submitter: appends these ranges in order, as one new lineage. Replies when a majority of the holders has them durably. */
+      /**
+       * For the steward or the submitter: appends these ranges in order, as one new lineage.
+       * Replies when a majority of the holders has them durably.
+       */
       create: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, round: natural, ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)) }),
-        v.strictObject({ lineage: text(80), acknowledged: natural, holders: listOf(storeIdSchema, 16) }),
+        v.strictObject({
+          job: jobIdSchema,
+          round: natural,
+          ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
+        }),
+        v.strictObject({
+          lineage: text(80),
+          acknowledged: natural,
+          holders: listOf(storeIdSchema, 16),
+        }),
       ),
-      /** Announces parts to a member. A holder named in them gets its slices, and stores them durably before it replies. Invalid parts are refused individually, and `why` gives the reason for the first. */
-      insert: operation('member', labelsSchema, v.strictObject({ kept: natural, refused: natural, why: text(200) })),
+      /**
+       * Announces parts to a member. A holder named in them gets its slices, and stores them
+       * durably before it replies. Invalid parts are refused individually, and `why` gives the
+       * reason for the first.
+       */
+      insert: operation(
+        'member',
+        labelsSchema,
+        v.strictObject({ kept: natural, refused: natural, why: text(200) }),
+      ),
       /** The records of a job, as this tab knows them. */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({ records: listOf(recordViewSchema, recordsPerJobMax) }),
       ),
-      /** A new member asks for the labels of unfinished jobs: the next `max` after `after`, sorted by record id, without slices. */
+      /**
+       * A new member asks for the labels of unfinished jobs: the next `max` after `after`, sorted
+       * by record id, without slices.
+       */
       lookup: operation(
         'member',
         v.strictObject({ after: v.nullable(recordIdSchema), max: positive }),
         v.strictObject({ appends: listOf(labelsSchema, recordsPerMessageMax) }),
       ),
       /** The owner is done with the record (rule 5c). Refused if the fencing number is outdated. */
-      delete: operation('member', v.strictObject({ record: recordIdSchema, fence: natural }), empty),
+      delete: operation(
+        'member',
+        v.strictObject({ record: recordIdSchema, fence: natural }),
+        empty,
+      ),
     },
     locks: {
-      /** The first half of lock-read-delete: replies with the slice, a lease and a fencing number, which are durable by then; or with the reason for a refusal. */
+      /**
+       * The first half of lock-read-delete: replies with the slice, a lease and a fencing number,
+       * which are durable by then; or with the reason for a refusal.
+       */
       create: operation(
         'member',
         v.strictObject({ record: recordIdSchema }),
         v.variant('granted', [
-          v.strictObject({ granted: v.literal(true), fence: positive, leaseMs: positive, slice: bytes(recordSliceBytesMax) }),
+          v.strictObject({
+            granted: v.literal(true),
+            fence: positive,
+            leaseMs: positive,
+            slice: bytes(recordSliceBytesMax),
+          }),
           v.strictObject({
             granted: v.literal(false),
             why: v.picklist(['leased', 'decided', 'unknown', 'ended']),
@@ -109,24 +152,34 @@ export const queueContract = contract({
       /** Renews leases. The reply lists those that are still held. */
       update: operation(
         'member',
-        v.strictObject({ locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256) }),
+        v.strictObject({
+          locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256),
+        }),
         v.strictObject({ renewed: listOf(recordIdSchema, 256) }),
       ),
       /** Releases leases. */
       delete: operation(
         'member',
-        v.strictObject({ locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256) }),
+        v.strictObject({
+          locks: listOf(v.strictObject({ record: recordIdSchema, fence: positive }), 256),
+        }),
         empty,
       ),
     },
-    /** A claimant announces what it owns, so that others claim something else. This is only advisory. */
+    /**
+     * A claimant announces what it owns, so that others claim something else. This is only
+     * advisory.
+     */
     hints: {
       update: operation(
         'member',
         v.strictObject({
           owned: listOf(recordIdSchema, 64),
           released: listOf(recordIdSchema, 64),
-          /** Records that a majority of their holders no longer has, because they are done or lost. They need not be claimed again. */
+          /**
+           * Records that a majority of their holders no longer has, because they are done or lost.
+           * They need not be claimed again.
+           */
           ended: listOf(recordIdSchema, 64),
         }),
         empty,
@@ -134,27 +187,50 @@ export const queueContract = contract({
     },
     /** Where the states of unfinished items are, for jobs whose manifest has `checkpoints`. */
     checkpoints: {
-      /** Records a checkpoint of an item that this tab has claimed and whose state it has stored. `kept`: enough identities have acknowledged it. 'conflict' if others were further and members have dropped some of these objects: send them again. */
+      /**
+       * Records a checkpoint of an item that this tab has claimed and whose state it has stored.
+       * `kept`: enough identities have acknowledged it. 'conflict' if others were further and
+       * members have dropped some of these objects: send them again.
+       */
       create: operation('local', newCheckpointSchema, v.strictObject({ kept: v.boolean() })),
       /** Durable before the reply. Refused unless the sender owns a part with the item. */
       insert: operation('member', checkpointSchema, empty),
       /** One member's checkpoints for these items. */
       query: operation('member', itemsOfJob, checkpoints),
-      /** The group's checkpoints for these items, each item's furthest first. `ends`: the last one of each donor's run. */
-      lookup: operation('local', itemsOfJob, v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints })),
+      /**
+       * The group's checkpoints for these items, each item's furthest first. `ends`: the last one
+       * of each donor's run.
+       */
+      lookup: operation(
+        'local',
+        itemsOfJob,
+        v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints }),
+      ),
     },
-    /** In a job checked by intervals: the chain of checkpoints that leads to this one. `query` asks one member, `lookup` all. */
-    trails: { query: operation('member', checkpointSchema, checkpoints), lookup: operation('local', checkpointSchema, checkpoints) },
+    /**
+     * In a job checked by intervals: the chain of checkpoints that leads to this one. `query` asks
+     * one member, `lookup` all.
+     */
+    trails: {
+      query: operation('member', checkpointSchema, checkpoints),
+      lookup: operation('local', checkpointSchema, checkpoints),
+    },
     /** This tab's own claims. The queue renews them until they are deleted. */
     claims: {
-      /** Claims the next part of `jobs`, which are in order of preference; null if none was available. `tried`: there was one, but another peer had it or was faster. */
+      /**
+       * Claims the next part of `jobs`, which are in order of preference; null if none was
+       * available. `tried`: there was one, but another peer had it or was faster.
+       */
       create: operation(
         'local',
         v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),
         v.strictObject({ claim: v.nullable(claimSchema), tried: v.boolean(), waiting: natural }),
       ),
       query: operation('local', empty, v.strictObject({ claims: listOf(claimSchema, 1_024) })),
-      /** 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it again for `avoidMs`; `heir` gets a head start. */
+      /**
+       * 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it
+       * again for `avoidMs`; `heir` gets a head start.
+       */
       delete: operation(
         'local',
         v.strictObject({

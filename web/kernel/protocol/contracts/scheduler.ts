@@ -1,4 +1,5 @@
-// Contract of the scheduler service, which picks this tab's next work and, while this tab is the steward, keeps the queue filled.
+// Contract of the scheduler service, which picks this tab's next work and, while this tab is the
+// steward, keeps the queue filled.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
 import { groupPeersMax } from '../../limits.ts';
@@ -19,7 +20,12 @@ import {
 import { jobStates } from './ledger.ts';
 
 /** The handover of stopped items' states to other peers. `ms` is the elapsed time. */
-const handOverSchema = v.strictObject({ state: v.picklist(['sending', 'done', 'failed']), ms: amount, bytes: amount, leftBytes: amount });
+const handOverSchema = v.strictObject({
+  state: v.picklist(['sending', 'done', 'failed']),
+  ms: amount,
+  bytes: amount,
+  leftBytes: amount,
+});
 export type HandoverProgress = v.InferOutput<typeof handOverSchema>;
 
 /** An item of a job with checkpoints, as the tab that computes it sees it. */
@@ -54,7 +60,13 @@ export const receiptSchema = v.strictObject({
   /** Bytes of committed results. */
   bytes: amount,
   /** How the parts ended. */
-  verdicts: v.strictObject({ finished: natural, stopped: natural, unloadable: natural, died: natural, 'no-data': natural }),
+  verdicts: v.strictObject({
+    finished: natural,
+    stopped: natural,
+    unloadable: natural,
+    died: natural,
+    'no-data': natural,
+  }),
 });
 export type Receipt = v.InferOutput<typeof receiptSchema>;
 
@@ -62,11 +74,19 @@ export const statusRunsMax = 64;
 /** What one tab is doing for a job. */
 export const standingSchema = v.strictObject({
   known: v.boolean(),
-  /** Whether the job's steward has allocated this tab to it; null if no live steward has decided. */
+  /**
+   * Whether the job's steward has allocated this tab to it; null if no live steward has decided.
+   */
   allocated: v.nullable(v.boolean()),
   claimed: natural,
-  runs: listOf(v.strictObject({ range: rangeSchema, items: natural, finished: natural, phase: text(20) }), statusRunsMax),
-  /** Why it is not working on the job: a code from job-exclusions.ts, possibly from a newer version; '' if it is working. */
+  runs: listOf(
+    v.strictObject({ range: rangeSchema, items: natural, finished: natural, phase: text(20) }),
+    statusRunsMax,
+  ),
+  /**
+   * Why it is not working on the job: a code from job-exclusions.ts, possibly from a newer version;
+   * '' if it is working.
+   */
   excludedBy: text(60),
 });
 
@@ -74,36 +94,81 @@ export const schedulerContract = contract({
   name: 'scheduler',
   resources: {
     /** The submitter requests that the first parts be appended. Replies once they are stored. */
-    jobs: { submit: operation('local', v.strictObject({ job: jobIdSchema }), v.strictObject({ parts: natural })) },
+    jobs: {
+      submit: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({ parts: natural }),
+      ),
+    },
     /** What this machine has done, the latest job first. */
-    receipts: { query: operation('local', empty, v.strictObject({ receipts: listOf(receiptSchema, receiptsMax) })) },
+    receipts: {
+      query: operation(
+        'local',
+        empty,
+        v.strictObject({ receipts: listOf(receiptSchema, receiptsMax) }),
+      ),
+    },
     /** Sets the team to which this tab contributes; null for none. */
-    team: { replace: operation('local', v.strictObject({ mark: v.nullable(teamMarkSchema) }), empty) },
-    /** A steward notifies a member which jobs it is allocated to. This is only advisory. `declined` are the jobs that the member does not run, because of its user's settings or the memory they need. */
+    team: {
+      replace: operation('local', v.strictObject({ mark: v.nullable(teamMarkSchema) }), empty),
+    },
+    /**
+     * A steward notifies a member which jobs it is allocated to. This is only advisory. `declined`
+     * are the jobs that the member does not run, because of its user's settings or the memory they
+     * need.
+     */
     allocations: {
       update: operation(
         'member',
-        v.strictObject({ jobs: listOf(v.strictObject({ job: jobIdSchema, allocated: v.boolean() }), 256) }),
+        v.strictObject({
+          jobs: listOf(v.strictObject({ job: jobIdSchema, allocated: v.boolean() }), 256),
+        }),
         v.strictObject({ declined: listOf(jobIdSchema, 256) }),
       ),
     },
     items: {
-      query: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ items: listOf(runningItemSchema, statusRunsMax) })),
-      /** The submitter requests that a running item be moved. Replies as the move begins; `left` is false if it does not run here, or saves no state. */
-      delete: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ left: v.boolean() })),
+      query: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({ items: listOf(runningItemSchema, statusRunsMax) }),
+      ),
+      /**
+       * The submitter requests that a running item be moved. Replies as the move begins; `left` is
+       * false if it does not run here, or saves no state.
+       */
+      delete: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, item: natural }),
+        v.strictObject({ left: v.boolean() }),
+      ),
     },
     /** From a tab that is moving an item, to a candidate destination. */
     moves: {
-      /** Whether it has a free worker for the job, and how long the job's items take there; null before the first. */
-      lookup: operation('member', v.strictObject({ job: jobIdSchema }), v.strictObject({ free: v.boolean(), itemMs: v.nullable(amount) })),
+      /**
+       * Whether it has a free worker for the job, and how long the job's items take there; null
+       * before the first.
+       */
+      lookup: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({ free: v.boolean(), itemMs: v.nullable(amount) }),
+      ),
       /** Asks it to prefetch the sender's latest checkpoint of the item. Replies once it has. */
-      update: operation('member', v.strictObject({ job: jobIdSchema, item: natural }), v.strictObject({ ready: v.boolean() })),
+      update: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, item: natural }),
+        v.strictObject({ ready: v.boolean() }),
+      ),
     },
     /** A job's status. */
     standings: {
       /** As the receiver sees it. */
       get: operation('member', v.strictObject({ job: jobIdSchema }), standingSchema),
-      /** Collected from all members and the ledger. `standing` is null for a member that has not replied. Fault: 'not-found'. */
+      /**
+       * Collected from all members and the ledger. `standing` is null for a member that has not
+       * replied. Fault: 'not-found'.
+       */
       query: operation(
         'member',
         v.strictObject({ job: jobIdSchema }),
@@ -114,12 +179,19 @@ export const schedulerContract = contract({
           committed: natural,
           failed: natural,
           home: groupIdSchema,
-          /** Parts in this group's queue (waiting, claimed), and undecided items that are lent, here or elsewhere. */
+          /**
+           * Parts in this group's queue (waiting, claimed), and undecided items that are lent, here
+           * or elsewhere.
+           */
           waiting: natural,
           claimed: natural,
           lentItems: natural,
           members: listOf(
-            v.strictObject({ peer: peerIdSchema, identity: identityIdSchema, standing: v.nullable(standingSchema) }),
+            v.strictObject({
+              peer: peerIdSchema,
+              identity: identityIdSchema,
+              standing: v.nullable(standingSchema),
+            }),
             2 * groupPeersMax,
           ),
         }),
@@ -143,6 +215,12 @@ export const schedulerContract = contract({
   publishes: {
     handOver: handOverSchema,
     /** This tab's contribution since it was opened, counted like its receipts. */
-    given: v.strictObject({ parts: natural, items: natural, cpuMs: amount, itemsPerSecond: amount, waitingFor: text(200) }),
+    given: v.strictObject({
+      parts: natural,
+      items: natural,
+      cpuMs: amount,
+      itemsPerSecond: amount,
+      waitingFor: text(200),
+    }),
   },
 });

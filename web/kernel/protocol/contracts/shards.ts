@@ -1,11 +1,30 @@
-// Contract of the shards service, which distributes work between groups (rule 13). Each group's agent calls any member of a job's home, which forwards to the job's coordinator.
+// Contract of the shards service, which distributes work between groups (rule 13). Each group's
+// agent calls any member of a job's home, which forwards to the job's coordinator.
 import * as v from 'valibot';
 import { eventsPerExchangeMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { clockSchema, signedEventSchema } from '../jobs/ledger-event.ts';
 import { signedJobSchema } from '../jobs/job-manifest.ts';
-import { amount, empty, eventIdSchema, groupIdSchema, identityIdSchema, jobIdSchema, listOf, natural, positive, text } from '../schemas.ts';
-import { deliverySchema, fragmentsSchema, gapsSchema, homesSchema, shardSchema, shardsPerGroupMax } from '../jobs/shard.ts';
+import {
+  amount,
+  empty,
+  eventIdSchema,
+  groupIdSchema,
+  identityIdSchema,
+  jobIdSchema,
+  listOf,
+  natural,
+  positive,
+  text,
+} from '../schemas.ts';
+import {
+  deliverySchema,
+  fragmentsSchema,
+  gapsSchema,
+  homesSchema,
+  shardSchema,
+  shardsPerGroupMax,
+} from '../jobs/shard.ts';
 import { tabVersionSchema } from '../jobs/tab-version.ts';
 import { groupAliasesMax } from './groups.ts';
 
@@ -13,7 +32,12 @@ export const offersMax = 32;
 /** A merged group has the shards of both halves. */
 export const reportsMax = 4 * shardsPerGroupMax;
 
-const jobOfferSchema = v.strictObject({ job: jobIdSchema, submitter: identityIdSchema, priority: v.number(), createdAt: amount });
+const jobOfferSchema = v.strictObject({
+  job: jobIdSchema,
+  submitter: identityIdSchema,
+  priority: v.number(),
+  createdAt: amount,
+});
 export type JobOffer = v.InferOutput<typeof jobOfferSchema>;
 const offersSchema = v.strictObject({ offers: listOf(jobOfferSchema, offersMax) });
 
@@ -57,13 +81,20 @@ export const shardsContract = contract({
   resources: {
     /** Jobs of this group that need more workers. */
     offers: {
-      /** Only those that version 3 tabs can read. Their agents would give up the group's leases of any other. */
+      /**
+       * Only those that version 3 tabs can read. Their agents would give up the group's leases of
+       * any other.
+       */
       query: operation('member', empty, offersSchema),
       /** Those that need tabs of `versionMin` or later. Version 3 tabs reply 'unknown-uri'. */
       lookup: operation('member', v.strictObject({ versionMin: tabVersionSchema }), offersSchema),
     },
     heartbeats: {
-      /** Renews the caller's leases and may add one. `clock` is that of the caller's copy of the job, or null if it has none; the reply has the manifest and settings that it lacks. Fault: 'conflict' if this group is not the job's home. */
+      /**
+       * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the
+       * job, or null if it has none; the reply has the manifest and settings that it lacks. Fault:
+       * 'conflict' if this group is not the job's home.
+       */
       update: operation(
         'member',
         v.strictObject({ heartbeat: heartbeatSchema, clock: v.nullable(clockSchema) }),
@@ -77,8 +108,15 @@ export const shardsContract = contract({
       insert: operation('member', heartbeatSchema, grantSchema),
     },
     deliveries: {
-      /** Verifies a bundle, has a second group back it up, and records it. Faults: 'malformed' if it is invalid, 'conflict'. */
-      create: operation('member', v.strictObject({ job: jobIdSchema, delivery: deliverySchema }), empty),
+      /**
+       * Verifies a bundle, has a second group back it up, and records it. Faults: 'malformed' if it
+       * is invalid, 'conflict'.
+       */
+      create: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, delivery: deliverySchema }),
+        empty,
+      ),
       /** From the member that has verified it to the coordinator. */
       insert: operation(
         'member',

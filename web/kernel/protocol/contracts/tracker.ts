@@ -1,15 +1,27 @@
-// Contract of the tracker service: which groups hold a key, whom to dial in them, and which need workers. Replies are hints: signatures and hashes decide.
+// Contract of the tracker service: which groups hold a key, whom to dial in them, and which need
+// workers. Replies are hints: signatures and hashes decide.
 import * as v from 'valibot';
 import { censusSchema } from '../signaling/census.ts';
 import { contract, operation } from '../contract.ts';
-import { empty, groupIdSchema, jobIdSchema, listOf, natural, peerIdSchema, text } from '../schemas.ts';
+import {
+  empty,
+  groupIdSchema,
+  jobIdSchema,
+  listOf,
+  natural,
+  peerIdSchema,
+  text,
+} from '../schemas.ts';
 import { contactsMax, groupMembersMax } from './groups.ts';
 import { memberSchema } from './membership.ts';
 
 /** The most groups in a lookup's reply or in a demand list. */
 export const sampledGroupsMax = 8;
 
-export const groupContactsSchema = v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) });
+export const groupContactsSchema = v.strictObject({
+  group: groupIdSchema,
+  contacts: listOf(peerIdSchema, contactsMax),
+});
 export type GroupContacts = v.InferOutput<typeof groupContactsSchema>;
 
 /** A group that wants workers. `version` changes when its set of jobs does. */
@@ -19,7 +31,13 @@ export type GroupDemand = v.InferOutput<typeof groupDemandSchema>;
 export const statusJobsMax = 50;
 
 /** `done` covers the whole job only at its `home`. */
-const runningJobSchema = v.object({ id: jobIdSchema, name: text(1_000), items: natural, done: natural, home: v.boolean() });
+const runningJobSchema = v.object({
+  id: jobIdSchema,
+  name: text(1_000),
+  items: natural,
+  done: natural,
+  home: v.boolean(),
+});
 export type RunningJob = v.InferOutput<typeof runningJobSchema>;
 
 /** A group as one of its members sees it. */
@@ -35,21 +53,36 @@ export const trackerContract = contract({
   resources: {
     keys: {
       /**
-       * Replaces the keys (`job <id>`, `jobs <identity>`, `object <id>`, `app <id>`) that the service `owner` announces for this tab's group,
-       * most important first. With `shared`, every member passes the same set, so only a few members announce each key.
+       * Replaces the keys (`job <id>`, `jobs <identity>`, `object <id>`, `app <id>`) that the
+       * service `owner` announces for this tab's group, most important first. With `shared`, every
+       * member passes the same set, so only a few members announce each key.
        */
-      replace: operation('local', v.strictObject({ owner: v.string(), keys: v.array(v.string()), shared: v.boolean() }), empty),
+      replace: operation(
+        'local',
+        v.strictObject({ owner: v.string(), keys: v.array(v.string()), shared: v.boolean() }),
+        empty,
+      ),
     },
     groups: {
-      /** A random sample of the other groups that announce `key`, announcers first among the contacts. Offline: the neighbours. */
+      /**
+       * A random sample of the other groups that announce `key`, announcers first among the
+       * contacts. Offline: the neighbours.
+       */
       lookup: operation(
         'local',
         v.strictObject({ key: v.string() }),
-        v.strictObject({ groups: listOf(groupContactsSchema, sampledGroupsMax), online: v.boolean() }),
+        v.strictObject({
+          groups: listOf(groupContactsSchema, sampledGroupsMax),
+          online: v.boolean(),
+        }),
       ),
     },
     contacts: {
-      /** A random sample of the members of `group`, or of the group it was merged into. No contacts while online means that the group is gone. Offline: a neighbour's members, or the cached reply. */
+      /**
+       * A random sample of the members of `group`, or of the group it was merged into. No contacts
+       * while online means that the group is gone. Offline: a neighbour's members, or the cached
+       * reply.
+       */
       get: operation(
         'local',
         v.strictObject({ group: groupIdSchema }),
@@ -63,14 +96,21 @@ export const trackerContract = contract({
       update: operation('local', v.strictObject({ subscribed: v.boolean() }), empty),
     },
     /** Every group of the network; null while offline. */
-    census: { get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })) },
+    census: {
+      get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })),
+    },
     /** From the ledger: the jobs that this group works on. */
-    jobs: { replace: operation('local', v.strictObject({ jobs: v.array(runningJobSchema) }), empty) },
+    jobs: {
+      replace: operation('local', v.strictObject({ jobs: v.array(runningJobSchema) }), empty),
+    },
     /** The members and running jobs of the receiver's group. */
     status: { get: operation('member', empty, groupStatusSchema) },
   },
   publishes: {
-    /** Other groups that want workers: all of them, or a rotating sample. Offline, the last list stays. */
+    /**
+     * Other groups that want workers: all of them, or a rotating sample. Offline, the last list
+     * stays.
+     */
     demand: v.strictObject({ groups: listOf(groupDemandSchema, sampledGroupsMax) }),
   },
 });

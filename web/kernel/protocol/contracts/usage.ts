@@ -1,7 +1,18 @@
-// Contract of the usage service: the resource usage of jobs and apps, and anomalies in it. Every tab computes this itself, except for the final statement of a cancelled job.
+// Contract of the usage service: the resource usage of jobs and apps, and anomalies in it. Every
+// tab computes this itself, except for the final statement of a cancelled job.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
-import { amount, bufferIndex, bytes, empty, hashSchema, identityIdSchema, jobIdSchema, natural, rangeSchema } from '../schemas.ts';
+import {
+  amount,
+  bufferIndex,
+  bytes,
+  empty,
+  hashSchema,
+  identityIdSchema,
+  jobIdSchema,
+  natural,
+  rangeSchema,
+} from '../schemas.ts';
 import { usageLineSchema } from '../usage.ts';
 import { findingsSchema } from '../jobs/votes.ts';
 import { contributorSchema, teamGiftSchema } from './ledger.ts';
@@ -11,9 +22,15 @@ export const statementSchema = v.object({
   id: hashSchema,
   name: v.string(),
   lines: v.array(usageLineSchema),
-  /** Parts whose measurements could not be fetched. Until they can, their items count as unmetered. 1 for an app that did not respond. */
+  /**
+   * Parts whose measurements could not be fetched. Until they can, their items count as unmetered.
+   * 1 for an app that did not respond.
+   */
   pending: natural,
-  /** Items that are missing from `lines` because their bundles have not been read; at least 1 while the job's ledger is incomplete. */
+  /**
+   * Items that are missing from `lines` because their bundles have not been read; at least 1 while
+   * the job's ledger is incomplete.
+   */
   unread: v.optional(natural),
   /** Set for a cancelled job's statement that its submitter has signed. */
   final: v.optional(v.literal(true)),
@@ -43,23 +60,41 @@ export type Finding = v.InferOutput<typeof findingSchema>;
 const ofJob = v.strictObject({ job: jobIdSchema });
 /** `data`: the encoded statement. */
 const signedStatementSchema = v.strictObject({ data: bufferIndex, signature: bytes(64) });
-const fileSchema = v.strictObject({ path: v.string(), opened: amount, readBytes: amount, writtenBytes: amount });
+const fileSchema = v.strictObject({
+  path: v.string(),
+  opened: amount,
+  readBytes: amount,
+  writtenBytes: amount,
+});
 
 const contributionsSchema = v.strictObject({
   contributors: v.array(contributorSchema),
   /** Who computed the delivered items, in ascending order; only the first of very many. */
-  authors: v.array(v.strictObject({ range: rangeSchema, by: identityIdSchema, outcome: v.picklist(['ok', 'failed']) })),
+  authors: v.array(
+    v.strictObject({
+      range: rangeSchema,
+      by: identityIdSchema,
+      outcome: v.picklist(['ok', 'failed']),
+    }),
+  ),
   caught: v.array(v.strictObject({ identity: identityIdSchema, again: natural })),
   checks: v.nullable(findingsSchema),
 });
 export type Contributions = v.InferOutput<typeof contributionsSchema>;
 
-const observedRunSchema = v.strictObject({ donor: identityIdSchema, range: rangeSchema, finished: natural });
+const observedRunSchema = v.strictObject({
+  donor: identityIdSchema,
+  range: rangeSchema,
+  finished: natural,
+});
 
 export const usageContract = contract({
   name: 'usage',
   resources: {
-    /** For one job or app, or for all that this store has seen. With `party`, only the measurements that concern that identity are fetched. */
+    /**
+     * For one job or app, or for all that this store has seen. With `party`, only the measurements
+     * that concern that identity are fetched.
+     */
     statements: {
       query: operation(
         'local',
@@ -67,9 +102,16 @@ export const usageContract = contract({
         v.strictObject({ statements: v.array(statementSchema) }),
       ),
     },
-    /** The final statement of a cancelled job. Older tabs reply 'unknown-uri', and keep the statement that they had. */
+    /**
+     * The final statement of a cancelled job. Older tabs reply 'unknown-uri', and keep the
+     * statement that they had.
+     */
     finals: {
-      insert: operation('member', v.strictObject({ ...ofJob.entries, ...signedStatementSchema.entries }), empty),
+      insert: operation(
+        'member',
+        v.strictObject({ ...ofJob.entries, ...signedStatementSchema.entries }),
+        empty,
+      ),
       /** Null if the member has none, or the one with the signature `held`. */
       get: operation(
         'member',
@@ -78,8 +120,17 @@ export const usageContract = contract({
       ),
     },
     /** The files that a job has used. This reads results, which statements do not. */
-    files: { query: operation('local', ofJob, v.strictObject({ files: v.array(fileSchema), pending: natural })) },
-    /** Who computed a job, in all groups. Reads bundles for up to `waitMs`; the next call continues with the `unread` items. */
+    files: {
+      query: operation(
+        'local',
+        ofJob,
+        v.strictObject({ files: v.array(fileSchema), pending: natural }),
+      ),
+    },
+    /**
+     * Who computed a job, in all groups. Reads bundles for up to `waitMs`; the next call continues
+     * with the `unread` items.
+     */
     contributions: {
       get: operation(
         'local',
@@ -97,10 +148,16 @@ export const usageContract = contract({
         v.strictObject({ findings: v.array(findingSchema) }),
       ),
       /** For an app: its items are calls, and its donors the keepers that served them. */
-      get: operation('local', v.strictObject({ app: hashSchema }), v.strictObject({ findings: v.array(findingSchema) })),
+      get: operation(
+        'local',
+        v.strictObject({ app: hashSchema }),
+        v.strictObject({ findings: v.array(findingSchema) }),
+      ),
     },
     /** Donors that are currently much slower than the others at this job. Sends no requests. */
-    suspects: { query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })) },
+    suspects: {
+      query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })),
+    },
   },
   publishes: {},
 });

@@ -1,4 +1,6 @@
-// The reasons why a machine computes less or not at all, each with a message for its own user and one for other members. A newer tab may send an unknown code, for which `remoteReasonMessage` returns a generic message.
+// The reasons why a machine computes less or not at all, each with a message for its own user and
+// one for other members. A newer tab may send an unknown code, for which `remoteReasonMessage`
+// returns a generic message.
 import { storeNodeReason } from './offer.ts';
 
 interface ReasonMessages {
@@ -6,7 +8,10 @@ interface ReasonMessages {
   readonly here: string;
   /** About another member. */
   readonly there: string;
-  /** The label that follows a count of members. Reasons may share one if the difference does not matter to a submitter. */
+  /**
+   * The label that follows a count of members. Reasons may share one if the difference does not
+   * matter to a submitter.
+   */
   readonly many: string;
 }
 
@@ -134,7 +139,10 @@ export const reasonCodes = Object.keys(messages) as readonly ReasonCode[];
 /** Codes from other peers are untrusted. */
 const isKnown = (code: string): code is ReasonCode => Object.hasOwn(messages, code);
 
-/** Reasons that exist only for the user's convenience, and that the user may override for their own job. */
+/**
+ * Reasons that exist only for the user's convenience, and that the user may override for their own
+ * job.
+ */
 const overridableReasons: ReadonlySet<string> = new Set<ReasonCode>([
   'in-use',
   'shown',
@@ -151,10 +159,17 @@ export const localReasonMessage = (code: ReasonCode): string => messages[code].h
 /** The message about another member, by the code in its offer; '' if nothing limits it. */
 export function remoteReasonMessage(code: string): string {
   if (code === '') return '';
-  if (code === storeNodeReason) return 'This store node stores jobs, files and results for every group, and does not compute.';
-  return isKnown(code) ? messages[code].there : 'This donor is waiting for a reason that this version of Lull does not recognise.';
+  if (code === storeNodeReason)
+    return 'This store node stores jobs, files and results for every group, and does not compute.';
+  return isKnown(code)
+    ? messages[code].there
+    : 'This donor is waiting for a reason that this version of Lull does not recognise.';
 }
 
 /** The label that follows a count of members: '3 members: in use by their owner'. */
 export const reasonLabel = (code: string): string =>
-  isKnown(code) ? messages[code].many : code === storeNodeReason ? 'only storing' : 'held back for another reason';
+  isKnown(code)
+    ? messages[code].many
+    : code === storeNodeReason
+      ? 'only storing'
+      : 'held back for another reason';

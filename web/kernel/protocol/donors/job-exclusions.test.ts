@@ -3,7 +3,15 @@ import { constraintsOf, formatConstraints, exclusionMessage } from './job-exclus
 import { reasonCodes, reasonLabel, remoteReasonMessage } from './idle-reasons.ts';
 
 test('counts members by reason, largest first, and merges reasons with the same label', () => {
-  const codes = ['in-use', '', 'memory-low', 'in-use-elsewhere', 'job-memory', 'in-use', 'not-chosen'];
+  const codes = [
+    'in-use',
+    '',
+    'memory-low',
+    'in-use-elsewhere',
+    'job-memory',
+    'in-use',
+    'not-chosen',
+  ];
   expect(constraintsOf(codes)).toEqual([
     { members: 3, words: 'in use by their owner' },
     { members: 2, words: 'not enough memory' },
@@ -25,6 +33,8 @@ test('machine-wide reasons use their remote message, and unknown codes are still
     expect(reasonLabel(code)).toMatch(/^[a-z]/);
   }
   expect(exclusionMessage('')).toBe('');
-  expect(constraintsOf(['of-tomorrow', 'constructor'])).toEqual([{ members: 2, words: 'held back for another reason' }]);
+  expect(constraintsOf(['of-tomorrow', 'constructor'])).toEqual([
+    { members: 2, words: 'held back for another reason' },
+  ]);
   expect(exclusionMessage('of-tomorrow')).not.toBe('');
 });

@@ -6,7 +6,10 @@ export const donorStates = ['off', 'in use', 'cooling', 'idle', 'constrained', '
 
 export const offerSchema = v.strictObject({
   state: v.picklist(donorStates),
-  /** A code from protocol/donors/idle-reasons.ts for what limits work; '' if nothing does. A newer tab may send an unknown code. */
+  /**
+   * A code from protocol/donors/idle-reasons.ts for what limits work; '' if nothing does. A newer
+   * tab may send an unknown code.
+   */
   reason: text(60),
   machine: v.strictObject({ cores: natural, memoryMiB: v.nullable(amount) }),
   sandbox: v.strictObject({
@@ -14,13 +17,18 @@ export const offerSchema = v.strictObject({
     workersRunning: natural,
     claimed: natural,
     itemsPerSecond: amount,
-    /** How long work typically runs there before it is interrupted: the median of recent idle periods. Absent until there are some. */
+    /**
+     * How long work typically runs there before it is interrupted: the median of recent idle
+     * periods. Absent until there are some.
+     */
     stretchSeconds: v.optional(natural),
   }),
   storage: v.strictObject({ keeps: v.boolean(), usedMiB: amount, allowedMiB: amount }),
 });
 export type Offer = v.InferOutput<typeof offerSchema>;
 
-/** A store node offers the state 'off' with this reason, so that no release counts it as a donor. */
+/**
+ * A store node offers the state 'off' with this reason, so that no release counts it as a donor.
+ */
 export const storeNodeReason = 'store-node';
 export const isStoreNode = (offer: Offer | null): boolean => offer?.reason === storeNodeReason;

@@ -1,4 +1,5 @@
-// A job as its submitter has signed it. The job's id is the SHA-256 of the encoded manifest (rule 1).
+// A job as its submitter has signed it. The job's id is the SHA-256 of the encoded manifest (rule
+// 1).
 import * as v from 'valibot';
 import { purposeLinkCharsMax, purposeLinkForm } from '../../lib/jobs/purpose.ts';
 import {
@@ -39,16 +40,42 @@ import {
   text,
 } from '../schemas.ts';
 
-/** Where the items' values come from. `items` and `lines` record how many items begin in each segment of the object, so that a donor running items [a, b) fetches only the segments that hold them. */
+/**
+ * Where the items' values come from. `items` and `lines` record how many items begin in each
+ * segment of the object, so that a donor running items [a, b) fetches only the segments that hold
+ * them.
+ */
 export const jobInputSchema = v.variant('kind', [
   /** Item i is the number i + offset. */
-  v.strictObject({ kind: v.literal('range'), items: natural, offset: v.pipe(v.number(), v.safeInteger()) }),
+  v.strictObject({
+    kind: v.literal('range'),
+    items: natural,
+    offset: v.pipe(v.number(), v.safeInteger()),
+  }),
   /** The segments are packed pages (lib/bytes/packed-list.ts) of encoded values. */
-  v.strictObject({ kind: v.literal('items'), object: objectIdSchema, items: natural, perSegment: listOf(natural, objectSegmentsMax) }),
-  /** Item i is line i of a UTF-8 text, without its line end. A line belongs to the segment that it begins in. */
-  v.strictObject({ kind: v.literal('lines'), object: objectIdSchema, items: natural, perSegment: listOf(natural, objectSegmentsMax) }),
+  v.strictObject({
+    kind: v.literal('items'),
+    object: objectIdSchema,
+    items: natural,
+    perSegment: listOf(natural, objectSegmentsMax),
+  }),
+  /**
+   * Item i is line i of a UTF-8 text, without its line end. A line belongs to the segment that it
+   * begins in.
+   */
+  v.strictObject({
+    kind: v.literal('lines'),
+    object: objectIdSchema,
+    items: natural,
+    perSegment: listOf(natural, objectSegmentsMax),
+  }),
   /** Item i is bytes [i * bytes, (i + 1) * bytes) of the object. */
-  v.strictObject({ kind: v.literal('chunks'), object: objectIdSchema, items: natural, bytes: positive }),
+  v.strictObject({
+    kind: v.literal('chunks'),
+    object: objectIdSchema,
+    items: natural,
+    bytes: positive,
+  }),
 ]);
 export type JobInput = v.InferOutput<typeof jobInputSchema>;
 
@@ -70,7 +97,11 @@ export type Purpose = v.InferOutput<typeof purposeSchema>;
 
 /** A file that every item of a job may read. */
 export const sharedFileSchema = v.strictObject({
-  /** 'program': a command of a compiled job; 'stoppable': the same, in stoppable form (lib/wasi/stoppable-format.ts); 'package': a Python wheel; 'data': any file that the submitter's code reads by its path. */
+  /**
+   * 'program': a command of a compiled job; 'stoppable': the same, in stoppable form
+   * (lib/wasi/stoppable-format.ts); 'package': a Python wheel; 'data': any file that the
+   * submitter's code reads by its path.
+   */
   role: v.picklist(['data', 'program', 'stoppable', 'package']),
   path: v.pipe(v.string(), v.check(isSharedPath, 'no path of a shared file')),
   object: objectIdSchema,
@@ -78,16 +109,29 @@ export const sharedFileSchema = v.strictObject({
 });
 export type SharedFile = v.InferOutput<typeof sharedFileSchema>;
 
-/** How many donors must agree on an item (rule 14). 'adaptive': two, and later one with a good record, with spot checks. 'intervals': two, of whom the second repeats only samples of the first one's work. */
-const redundancySchema = v.union([v.pipe(positive, v.maxValue(redundancyMax)), v.picklist(['adaptive', 'intervals'])]);
+/**
+ * How many donors must agree on an item (rule 14). 'adaptive': two, and later one with a good
+ * record, with spot checks. 'intervals': two, of whom the second repeats only samples of the first
+ * one's work.
+ */
+const redundancySchema = v.union([
+  v.pipe(positive, v.maxValue(redundancyMax)),
+  v.picklist(['adaptive', 'intervals']),
+]);
 
-const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.GenericSchema<unknown, number | string>>(
+const fieldsWith = <
+  R extends v.GenericSchema<unknown, string>,
+  N extends v.GenericSchema<unknown, number | string>,
+>(
   runtime: R,
   redundancy: N,
 ) => ({
   network: text(128),
   submitter: identityIdSchema,
-  /** The group in which it was submitted. That group is responsible for completing it; others run the shards that it leases to them (rule 13). */
+  /**
+   * The group in which it was submitted. That group is responsible for completing it; others run
+   * the shards that it leases to them (rule 13).
+   */
   home: groupIdSchema,
   /** 32 random hex digits, so that submitting the same thing twice makes two jobs. */
   nonce: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -109,10 +153,14 @@ const fieldsWith = <R extends v.GenericSchema<unknown, string>, N extends v.Gene
   priority: v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax)),
   failuresMax: v.pipe(natural, v.maxValue(jobItemsMax)),
   itemMs: v.pipe(positive, v.maxValue(itemMsMax)),
-  /** How much processor time all its parts together may take. A job that has used it up ends as failed. Absent: as much as it needs. */
+  /**
+   * How much processor time all its parts together may take. A job that has used it up ends as
+   * failed. Absent: as much as it needs.
+   */
   totalMs: v.optional(v.pipe(positive, v.maxValue(jobTotalMsMax))),
   /**
-   * The most that a WebAssembly memory can grow to. Donors who allow less do not run the job. Absent: `wasmMiBDefault`, on every machine.
+   * The most that a WebAssembly memory can grow to. Donors who allow less do not run the job.
+   * Absent: `wasmMiBDefault`, on every machine.
    */
   memoryMiB: v.optional(v.pipe(positive, v.maxValue(memoryMiBMax))),
 });
@@ -125,26 +173,41 @@ const version2Fields = {
   columns: v.optional(listOf(text(tableColumnCharsMax), tableColumnsMax)),
   /** Its items save their state periodically, and can resume from it on another donor. */
   checkpoints: v.optional(v.literal(true)),
-  /** The relative tolerance within which numbers count as equal. Absent: results are compared byte by byte. */
+  /**
+   * The relative tolerance within which numbers count as equal. Absent: results are compared byte
+   * by byte.
+   */
   close: v.optional(v.pipe(v.number(), v.minValue(closeMin), v.maxValue(closeMax))),
   /** An ES module that says whether two results agree: `export default (a, b, task) => boolean`. */
   comparator: v.optional(text(comparatorCharsMax)),
   /** Only tabs with this `mathFingerprint` compute the job. */
   math: v.optional(natural),
-  /** The version of rule 14. Jobs without it have no closing checks, and their seals do not cover `near`. */
+  /**
+   * The version of rule 14. Jobs without it have no closing checks, and their seals do not cover
+   * `near`.
+   */
   votes: v.optional(v.literal(2)),
-  /** With 'adaptive': donors that the submitter trusts from earlier jobs. Their results need no second vote. */
+  /**
+   * With 'adaptive': donors that the submitter trusts from earlier jobs. Their results need no
+   * second vote.
+   */
   known: v.optional(listOf(identityIdSchema, knownDonorsMax)),
   layers: v.optional(listOf(layerSchema, layersMax)),
 };
 
 const version3Fields = {
   ...version2Fields,
-  /** Replaces the job's id and creation time as the origin of its random numbers and clock. An integer is stored in decimal. */
+  /**
+   * Replaces the job's id and creation time as the origin of its random numbers and clock. An
+   * integer is stored in decimal.
+   */
   seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
 };
 
-/** Tabs refuse a manifest with an unknown version or unknown fields, and leave the job to others. So new fields, and anything that changes a donor's result, need a new version. */
+/**
+ * Tabs refuse a manifest with an unknown version or unknown fields, and leave the job to others. So
+ * new fields, and anything that changes a donor's result, need a new version.
+ */
 export const jobManifestSchema = v.variant('v', [
   v.strictObject({ v: v.literal(1), ...fieldsWith(v.literal('js'), v.literal(1)) }),
   v.strictObject({ v: v.literal(2), ...version2Fields }),
@@ -153,48 +216,74 @@ export const jobManifestSchema = v.variant('v', [
     v: v.literal(4),
     ...version3Fields,
     redundancy: v.union([redundancySchema, v.literal('audited')]),
-    /** With 'audited': the share of wrong results that the audit must detect. Absent: `wrongMaxDefault`. */
-    wrongMax: v.optional(v.pipe(v.number(), v.minValue(wrongMaxRange[0]), v.maxValue(wrongMaxRange[1]))),
+    /**
+     * With 'audited': the share of wrong results that the audit must detect. Absent:
+     * `wrongMaxDefault`.
+     */
+    wrongMax: v.optional(
+      v.pipe(v.number(), v.minValue(wrongMaxRange[0]), v.maxValue(wrongMaxRange[1])),
+    ),
   }),
 ]);
 export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
 
-/** Older tabs refuse the events of shards, so the jobs that they can read stay in their home group. */
+/**
+ * Older tabs refuse the events of shards, so the jobs that they can read stay in their home group.
+ */
 export const isShardable = (manifest: JobManifest): boolean => manifest.v >= 3;
 
-export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] => (manifest.v !== 1 ? (manifest.shared ?? []) : []);
+export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] =>
+  manifest.v !== 1 ? (manifest.shared ?? []) : [];
 
 export const isStoppableWith = (shared: readonly Pick<SharedFile, 'role'>[] = []): boolean =>
   shared.some(({ role }) => role === 'stoppable');
 
 /** Whether results are checked, by votes or by an audit. */
-export const isChecked = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean => redundancy !== 1;
+export const isChecked = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean =>
+  redundancy !== 1;
 
-export const isAudited = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean => redundancy === 'audited';
+export const isAudited = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean =>
+  redundancy === 'audited';
 
-export const wrongMaxOf = (manifest: JobManifest): number => (manifest.v === 4 ? manifest.wrongMax : undefined) ?? wrongMaxDefault;
+export const wrongMaxOf = (manifest: JobManifest): number =>
+  (manifest.v === 4 ? manifest.wrongMax : undefined) ?? wrongMaxDefault;
 
 export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number =>
   typeof redundancy === 'number' ? redundancy : redundancy === 'audited' ? 1 : 2;
 
 /** Whether donors' results are checked against each other. */
-export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean => quorumOf(manifest) > 1;
+export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean =>
+  quorumOf(manifest) > 1;
 
 /** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
 export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 && isVoted(manifest);
 
-/** Whether a long item's copies run in lanes, which any donor may resume (rule 14). With 'intervals', only once it is in doubt. */
-export const hasLanes = (manifest: JobManifest): boolean => votesByItem(manifest) && hasCheckpoints(manifest);
+/**
+ * Whether a long item's copies run in lanes, which any donor may resume (rule 14). With
+ * 'intervals', only once it is in doubt.
+ */
+export const hasLanes = (manifest: JobManifest): boolean =>
+  votesByItem(manifest) && hasCheckpoints(manifest);
 
-export type Checking = Pick<Extract<JobManifest, { v: 2 }>, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
+export type Checking = Pick<
+  Extract<JobManifest, { v: 2 }>,
+  'close' | 'comparator' | 'math' | 'votes' | 'known'
+>;
 export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1 ? manifest : {});
 
-/** What a seal commits to. It covers the rounded hash too, which could otherwise be copied from the first revealed result. */
-export const sealedHashOf = (manifest: JobManifest, answer: { readonly resultHash: string; readonly near?: string | undefined }): string =>
+/**
+ * What a seal commits to. It covers the rounded hash too, which could otherwise be copied from the
+ * first revealed result.
+ */
+export const sealedHashOf = (
+  manifest: JobManifest,
+  answer: { readonly resultHash: string; readonly near?: string | undefined },
+): string =>
   checkingOf(manifest).votes === 2 ? answer.resultHash + (answer.near ?? '') : answer.resultHash;
 
 /** Whether its items can be checkpointed at any time, without their cooperation. */
-export const isStoppable = (manifest: JobManifest): boolean => isStoppableWith(sharedFilesOf(manifest));
+export const isStoppable = (manifest: JobManifest): boolean =>
+  isStoppableWith(sharedFilesOf(manifest));
 
 /** Whether unfinished items leave checkpoints that other donors can resume from. */
 export const hasCheckpoints = (manifest: JobManifest): boolean =>
@@ -205,8 +294,12 @@ export const columnsOf = (manifest: JobManifest | undefined): readonly string[] 
   manifest?.v === 1 ? undefined : manifest?.columns;
 
 /** Undefined for a job that cannot have any. */
-export const layersOf = (manifest: JobManifest): readonly Layer[] | undefined => (manifest.v !== 1 ? manifest.layers : undefined);
+export const layersOf = (manifest: JobManifest): readonly Layer[] | undefined =>
+  manifest.v !== 1 ? manifest.layers : undefined;
 
 /** The signature covers a tag and the job's id. */
-export const signedJobSchema = v.strictObject({ bytes: bytes(jobManifestBytesMax), signature: bytes(64) });
+export const signedJobSchema = v.strictObject({
+  bytes: bytes(jobManifestBytesMax),
+  signature: bytes(64),
+});
 export type SignedJob = v.InferOutput<typeof signedJobSchema>;

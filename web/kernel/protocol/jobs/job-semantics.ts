@@ -5,11 +5,15 @@ import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { isChecked, type JobManifest } from './job-manifest.ts';
 import type { Semantics } from '../sandbox/sandbox-types.ts';
 
-/** The clock of a seeded job starts at some instant of 2025. Stored jobs depend on these constants. */
+/**
+ * The clock of a seeded job starts at some instant of 2025. Stored jobs depend on these constants.
+ */
 const seededEpochMs = 1_735_689_600_000;
 const seededEpochSpanMs = 365 * 86_400_000;
 
-type SemanticFields = Pick<JobManifest, 'v' | 'createdAt' | 'redundancy'> & { readonly seed?: string | undefined };
+type SemanticFields = Pick<JobManifest, 'v' | 'createdAt' | 'redundancy'> & {
+  readonly seed?: string | undefined;
+};
 
 const hashOf = (text: string): string => hexOf(sha256(encodeWire(text)));
 
@@ -19,10 +23,18 @@ export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics 
   const flags = { version: 3, ...(isChecked(manifest) && { checked: true as const }) } as const;
   if (manifest.seed === undefined) return { ...unseeded, ...flags };
   const seed = hashOf(`lull seed ${manifest.seed}`);
-  return { seed, epochMs: seededEpochMs + (Number.parseInt(seed.slice(-12), 16) % seededEpochSpanMs), ...flags, seeded: true };
+  return {
+    seed,
+    epochMs: seededEpochMs + (Number.parseInt(seed.slice(-12), 16) % seededEpochSpanMs),
+    ...flags,
+    seeded: true,
+  };
 }
 
-/** The reduce step runs with index 0, so it needs a seed of its own not to repeat the first item's random numbers. */
+/**
+ * The reduce step runs with index 0, so it needs a seed of its own not to repeat the first item's
+ * random numbers.
+ */
 export function reduceSemanticsOf(jobId: string, manifest: SemanticFields): Semantics {
   const semantics = semanticsOf(jobId, manifest);
   return { ...semantics, seed: hashOf(`lull reduce ${semantics.seed}`), runsOnce: true };

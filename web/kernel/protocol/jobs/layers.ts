@@ -12,7 +12,10 @@ export const moduleLayerSchema = v.strictObject({
   kind: v.literal('module'),
   path,
   options: v.optional(
-    v.pipe(v.record(text(100), v.union([text(1_000), v.pipe(v.number(), v.finite()), v.boolean()])), v.maxEntries(optionsMax)),
+    v.pipe(
+      v.record(text(100), v.union([text(1_000), v.pipe(v.number(), v.finite()), v.boolean()])),
+      v.maxEntries(optionsMax),
+    ),
   ),
 });
 

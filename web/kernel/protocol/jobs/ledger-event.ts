@@ -1,6 +1,14 @@
-// The events of a job's ledger (rules 5, 6, 9, 10): signed, complete in themselves, and foldable in any order.
+// The events of a job's ledger (rules 5, 6, 9, 10): signed, complete in themselves, and foldable in
+// any order.
 import * as v from 'valibot';
-import { actorsPerJobMax, auditExcludedMax, eventBytesMax, eventsAheadMax, priorityMax, settingsPerJobMax } from '../../limits.ts';
+import {
+  actorsPerJobMax,
+  auditExcludedMax,
+  eventBytesMax,
+  eventsAheadMax,
+  priorityMax,
+  settingsPerJobMax,
+} from '../../limits.ts';
 import {
   amount,
   bytes,
@@ -22,13 +30,24 @@ import {
 import { jobInputSchema } from './job-manifest.ts';
 import { laneSchema } from '../checkpoints/lane.ts';
 import { layerSchema, layersMax } from './layers.ts';
-import { deliverySchema, gapsSchema, homesSchema, leaseFields, shardRangesSchema } from './shard.ts';
+import {
+  deliverySchema,
+  gapsSchema,
+  homesSchema,
+  leaseFields,
+  shardRangesSchema,
+} from './shard.ts';
 
-/** How many ranges of failed items a computed event may list. With more, several events are written. */
+/**
+ * How many ranges of failed items a computed event may list. With more, several events are written.
+ */
 export const failedRangesMax = 512;
 /** How many ranges of items a loan may have. */
 const lentRangesMax = 64;
-/** How many ranges one accepted event may take. With more, several events are written, each shorter than `eventBytesMax`. */
+/**
+ * How many ranges one accepted event may take. With more, several events are written, each shorter
+ * than `eventBytesMax`.
+ */
 export const acceptedSpansMax = 512;
 
 export const sealSaltBytes = 16;
@@ -54,13 +73,14 @@ export type AuditState = v.InferOutput<typeof auditStateSchema>;
 
 export const eventBodySchema = v.variant('kind', [
   /**
-   * The items in `range` were run. `failed` lists those that threw or exceeded their limits. Values and errors are in the result object.
+   * The items in `range` were run. `failed` lists those that threw or exceeded their limits. Values
+   * and errors are in the result object.
    */
   v.strictObject({
     kind: v.literal('computed'),
     /**
-     * The batch of input that the items belong to: the event that appended it, or absent for the manifest's own input. All of `range` is in
-     * it.
+     * The batch of input that the items belong to: the event that appended it, or absent for the
+     * manifest's own input. All of `range` is in it.
      */
     part: v.optional(eventIdSchema),
     range: rangeSchema,
@@ -70,34 +90,62 @@ export const eventBodySchema = v.variant('kind', [
     record: v.nullable(recordIdSchema),
     result: objectIdSchema,
     /**
-     * SHA-256 of (SHA-256 of the end offsets, SHA-256 of the bytes) of the packed values of `range`. Equal results have equal hashes,
-     * whoever ran them.
+     * SHA-256 of (SHA-256 of the end offsets, SHA-256 of the bytes) of the packed values of
+     * `range`. Equal results have equal hashes, whoever ran them.
      */
     resultHash: hashSchema,
     tookMs: amount,
-    /** The team credited with the work. Only holders of the team's link can tell which team it is. It does not affect the fold. */
+    /**
+     * The team credited with the work. Only holders of the team's link can tell which team it is.
+     * It does not affect the fold.
+     */
     team: v.optional(teamMarkSchema),
-    /** Like `resultHash`, of values whose numbers are rounded (lib/verification/rounded-values.ts). Only in jobs with `redundancy`, as is the next one. */
+    /**
+     * Like `resultHash`, of values whose numbers are rounded (lib/verification/rounded-values.ts).
+     * Only in jobs with `redundancy`, as is the next one.
+     */
     near: v.optional(hashSchema),
-    /** Reveals the author's own `sealed` event. `seals`: those that the author knew when it revealed its result, including its own. */
-    opens: v.optional(v.strictObject({ salt: bytes(sealSaltBytes), seals: listOf(eventIdSchema, sealsNamedMax) })),
-    /** With 'intervals': the author resumed from another donor's states, and has checked only samples of them. */
+    /**
+     * Reveals the author's own `sealed` event. `seals`: those that the author knew when it revealed
+     * its result, including its own.
+     */
+    opens: v.optional(
+      v.strictObject({ salt: bytes(sealSaltBytes), seals: listOf(eventIdSchema, sealsNamedMax) }),
+    ),
+    /**
+     * With 'intervals': the author resumed from another donor's states, and has checked only
+     * samples of them.
+     */
     resumed: v.optional(v.literal(true)),
     /** Present if the author resumed from other donors' checkpoints. */
     lane: v.optional(laneSchema),
     /**
-     * Makes it a delivery (rule 13): `result` is a bundle whose signed events decide `range`, except for `gaps`. `unsteady`: the failed
-     * items on which donors could not agree.
+     * Makes it a delivery (rule 13): `result` is a bundle whose signed events decide `range`,
+     * except for `gaps`. `unsteady`: the failed items on which donors could not agree.
      */
     shard: v.optional(
-      v.strictObject({ lease: eventIdSchema, gaps: gapsSchema, groups: deliverySchema.entries.groups, unsteady: v.optional(gapsSchema) }),
+      v.strictObject({
+        lease: eventIdSchema,
+        gaps: gapsSchema,
+        groups: deliverySchema.entries.groups,
+        unsteady: v.optional(gapsSchema),
+      }),
     ),
   }),
-  /** The author has computed these items, and withholds the result until enough others have too, so that it cannot be copied. `seal`: lib/verification/result-seal.ts. */
+  /**
+   * The author has computed these items, and withholds the result until enough others have too, so
+   * that it cannot be copied. `seal`: lib/verification/result-seal.ts.
+   */
   v.strictObject({ kind: v.literal('sealed'), ...aboutPart, seal: hashSchema }),
-  /** The results for this part reach no quorum, and the author sees no other donor who could break the tie. */
+  /**
+   * The results for this part reach no quorum, and the author sees no other donor who could break
+   * the tie.
+   */
   v.strictObject({ kind: v.literal('tied'), ...aboutPart }),
-  /** Only by the submitter, whose result a quorum has contradicted: its result from a second run. The fields are those of `computed`. */
+  /**
+   * Only by the submitter, whose result a quorum has contradicted: its result from a second run.
+   * The fields are those of `computed`.
+   */
   v.strictObject({
     kind: v.literal('recomputed'),
     ...aboutPart,
@@ -105,7 +153,10 @@ export const eventBodySchema = v.variant('kind', [
     resultHash: hashSchema,
     near: v.optional(hashSchema),
   }),
-  /** The comparator's verdict on the author's own result and the one with `resultHash`. `problem`: the comparator failed. */
+  /**
+   * The comparator's verdict on the author's own result and the one with `resultHash`. `problem`:
+   * the comparator failed.
+   */
   v.strictObject({
     kind: v.literal('compared'),
     ...aboutPart,
@@ -113,7 +164,10 @@ export const eventBodySchema = v.variant('kind', [
     same: v.boolean(),
     problem: v.optional(text(problemCharsMax)),
   }),
-  /** The author has repeated one of the `intervals` (counted from 1) that `by` computed of an item, and reached the `same` state or not. */
+  /**
+   * The author has repeated one of the `intervals` (counted from 1) that `by` computed of an item,
+   * and reached the `same` state or not.
+   */
   v.strictObject({
     kind: v.literal('repeated'),
     ...aboutPart,
@@ -124,23 +178,42 @@ export const eventBodySchema = v.variant('kind', [
     same: v.boolean(),
     tookMs: amount,
   }),
-  /** The code could not be loaded here. `itemAttemptsMax` of these fail the job, but each other identity counts for at most one less than that. */
+  /**
+   * The code could not be loaded here. `itemAttemptsMax` of these fail the job, but each other
+   * identity counts for at most one less than that.
+   */
   v.strictObject({ kind: v.literal('unloadable'), message: text(2_000) }),
   /** The donor's user returned to the machine after this item had run for `ranMs`. */
   v.strictObject({ kind: v.literal('interrupted'), item: natural, round: natural, ranMs: amount }),
-  /** The submitter has accepted these results, so they never change again. `unsteady`: as failures, whatever the event says. */
+  /**
+   * The submitter has accepted these results, so they never change again. `unsteady`: as failures,
+   * whatever the event says.
+   */
   v.strictObject({
     kind: v.literal('accepted'),
-    spans: listOf(v.strictObject({ range: rangeSchema, event: eventIdSchema, unsteady: v.optional(v.literal(true)) }), acceptedSpansMax),
+    spans: listOf(
+      v.strictObject({
+        range: rangeSchema,
+        event: eventIdSchema,
+        unsteady: v.optional(v.literal(true)),
+      }),
+      acceptedSpansMax,
+    ),
   }),
   /** The home group leases a shard, or takes items of it back (rule 13). */
   v.strictObject({ kind: v.literal('leased'), ...leaseFields }),
   v.strictObject({ kind: v.literal('revoked'), lease: eventIdSchema, ranges: shardRangesSchema }),
-  /** Follows the first lease and travels with the settings, so that a copy without leases is known to be an excerpt. */
+  /**
+   * Follows the first lease and travels with the settings, so that a copy without leases is known
+   * to be an excerpt.
+   */
   v.strictObject({ kind: v.literal('sharded') }),
   /** Names the acting home and its standbys. The highest (term, event id) counts. */
   v.strictObject({ kind: v.literal('homed'), term: positive, groups: homesSchema }),
-  /** Formats 1 and 2 lent items to neighbours. Such events are kept so that clocks agree, and have no effect. */
+  /**
+   * Formats 1 and 2 lent items to neighbours. Such events are kept so that clocks agree, and have
+   * no effect.
+   */
   v.strictObject({
     kind: v.literal('lent'),
     /** In ascending order, without overlaps. */
@@ -149,7 +222,10 @@ export const eventBodySchema = v.variant('kind', [
     round: natural,
     to: groupIdSchema,
   }),
-  /** Only by the submitter. For each field the highest (version, event id) counts; a cancel is final. */
+  /**
+   * Only by the submitter. For each field the highest (version, event id) counts; a cancel is
+   * final.
+   */
   v.strictObject({
     kind: v.literal('setting'),
     version: positive,
@@ -157,12 +233,28 @@ export const eventBodySchema = v.variant('kind', [
     cancelled: v.optional(v.literal(true)),
     /** The group that is the job's home from now on, instead of the one in the manifest. */
     home: v.optional(groupIdSchema),
-    priority: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax))),
-    /** Opens this round for items: they are run again, whatever results they had (to retry or check them). The number is higher than any before and otherwise random, so that results for a round cannot be written before it is opened. */
-    round: v.optional(v.strictObject({ round: positive, ranges: listOf(rangeSchema, failedRangesMax) })),
-    /** More input for an open job, following the append `after` (null: the manifest's own input). `first` is its first item. */
-    append: v.optional(v.strictObject({ after: v.nullable(eventIdSchema), first: natural, input: jobInputSchema })),
-    /** Replaces the job's layers, also for running items. Only for a job that was submitted with `layers`. */
+    priority: v.optional(
+      v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax)),
+    ),
+    /**
+     * Opens this round for items: they are run again, whatever results they had (to retry or check
+     * them). The number is higher than any before and otherwise random, so that results for a round
+     * cannot be written before it is opened.
+     */
+    round: v.optional(
+      v.strictObject({ round: positive, ranges: listOf(rangeSchema, failedRangesMax) }),
+    ),
+    /**
+     * More input for an open job, following the append `after` (null: the manifest's own input).
+     * `first` is its first item.
+     */
+    append: v.optional(
+      v.strictObject({ after: v.nullable(eventIdSchema), first: natural, input: jobInputSchema }),
+    ),
+    /**
+     * Replaces the job's layers, also for running items. Only for a job that was submitted with
+     * `layers`.
+     */
     layers: v.optional(listOf(layerSchema, layersMax)),
     audit: v.optional(auditStateSchema),
     /** The job accepts no more input after the append `after`. */
@@ -184,13 +276,25 @@ export const eventSchema = v.strictObject({
 });
 export type LedgerEvent = v.InferOutput<typeof eventSchema>;
 
-/** The signature covers a tag, the job's id and the event's bytes. The event's id is the SHA-256 of `bytes`. */
-export const signedEventSchema = v.strictObject({ bytes: bytes(eventBytesMax), signature: bytes(64) });
+/**
+ * The signature covers a tag, the job's id and the event's bytes. The event's id is the SHA-256 of
+ * `bytes`.
+ */
+export const signedEventSchema = v.strictObject({
+  bytes: bytes(eventBytesMax),
+  signature: bytes(64),
+});
 export type SignedEvent = v.InferOutput<typeof signedEventSchema>;
 
-/** Which event numbers are held, for each author: inclusive [from, to] pairs in ascending order, without overlaps. */
+/**
+ * Which event numbers are held, for each author: inclusive [from, to] pairs in ascending order,
+ * without overlaps.
+ */
 export const clockSchema = v.pipe(
-  v.record(peerIdSchema, listOf(v.strictTuple([positive, positive]), eventsAheadMax + settingsPerJobMax)),
+  v.record(
+    peerIdSchema,
+    listOf(v.strictTuple([positive, positive]), eventsAheadMax + settingsPerJobMax),
+  ),
   v.check((clock) => Object.keys(clock).length <= actorsPerJobMax, 'too many actors'),
 );
 export type VectorClock = v.InferOutput<typeof clockSchema>;

@@ -1,7 +1,21 @@
-// A queue record (rule 2): an immutable range of items, their lineage, and their holders. It has two parts. The *label* names the items and the holders, and every member stores it. The *body* has the same content plus a salt, and is erasure-coded: holder i stores slice i. The record's id is the SHA-256 of the body, so any k slices can verify a label.
+// A queue record (rule 2): an immutable range of items, their lineage, and their holders. It has
+// two parts. The *label* names the items and the holders, and every member stores it. The *body*
+// has the same content plus a salt, and is erasure-coded: holder i stores slice i. The record's id
+// is the SHA-256 of the body, so any k slices can verify a label.
 import * as v from 'valibot';
 import { holdersMax } from '../../limits.ts';
-import { bytes, jobIdSchema, listOf, natural, positive, rangeSchema, recordIdSchema, storeIdSchema, text, type Range } from '../schemas.ts';
+import {
+  bytes,
+  jobIdSchema,
+  listOf,
+  natural,
+  positive,
+  rangeSchema,
+  recordIdSchema,
+  storeIdSchema,
+  text,
+  type Range,
+} from '../schemas.ts';
 
 export const recordSaltBytes = 16;
 /** A body has about 500 bytes. */
@@ -44,7 +58,11 @@ export const labelsSchema = v.strictObject({
   ...appendFields,
   functions: v.pipe(
     listOf(
-      v.strictObject({ record: recordIdSchema, range: rangeSchema, slice: v.nullable(bytes(recordSliceBytesMax)) }),
+      v.strictObject({
+        record: recordIdSchema,
+        range: rangeSchema,
+        slice: v.nullable(bytes(recordSliceBytesMax)),
+      }),
       recordsPerMessageMax,
     ),
     v.minLength(1),

@@ -2,7 +2,15 @@
 import * as v from 'valibot';
 import { isAscending } from '../../lib/collections/range-list.ts';
 import { jobItemsMax } from '../../limits.ts';
-import { eventIdSchema, groupIdSchema, listOf, natural, objectIdSchema, positive, rangeSchema } from '../schemas.ts';
+import {
+  eventIdSchema,
+  groupIdSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+  positive,
+  rangeSchema,
+} from '../schemas.ts';
 
 /** Ranges in one event. */
 export const shardRangesMax = 512;
@@ -15,7 +23,10 @@ export const previousGroupsMax = 4;
 const rangeList = (max: number) =>
   v.pipe(
     listOf(rangeSchema, max),
-    v.check((ranges) => isAscending(ranges) && (ranges.at(-1)?.[1] ?? 0) <= jobItemsMax, 'not an ascending list of items'),
+    v.check(
+      (ranges) => isAscending(ranges) && (ranges.at(-1)?.[1] ?? 0) <= jobItemsMax,
+      'not an ascending list of items',
+    ),
   );
 export const gapsSchema = rangeList(shardRangesMax);
 export const shardRangesSchema = v.pipe(gapsSchema, v.minLength(1));
@@ -24,7 +35,9 @@ export const fragmentsSchema = rangeList(shardFragmentsMax);
 /** The acting home, followed by its standbys in the order in which they take over. */
 export const homesSchema = v.pipe(listOf(groupIdSchema, 1 + standbysMax), v.minLength(1));
 
-/** All items of a shard are in one batch of input (`part`, as in a computed event) and one round. */
+/**
+ * All items of a shard are in one batch of input (`part`, as in a computed event) and one round.
+ */
 const scopeFields = { part: v.optional(eventIdSchema), round: natural, ranges: shardRangesSchema };
 
 export const leaseFields = {
@@ -39,7 +52,10 @@ export const leaseFields = {
 export const shardSchema = v.strictObject({
   lease: eventIdSchema,
   ...leaseFields,
-  /** Items that are neither delivered nor revoked. The set only shrinks, so copies merge by intersection. */
+  /**
+   * Items that are neither delivered nor revoked. The set only shrinks, so copies merge by
+   * intersection.
+   */
   open: fragmentsSchema,
 });
 export type Shard = v.InferOutput<typeof shardSchema>;

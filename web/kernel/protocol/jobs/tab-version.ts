@@ -1,4 +1,5 @@
-// The minimum tab version that can read a job's manifest, and so coordinate it. Tabs before version 3 take no part in sharding at all.
+// The minimum tab version that can read a job's manifest, and so coordinate it. Tabs before version
+// 3 take no part in sharding at all.
 import * as v from 'valibot';
 import type { JobManifest } from './job-manifest.ts';
 import { preloadedModulesOf } from './layer-modules.ts';
@@ -6,4 +7,5 @@ import { preloadedModulesOf } from './layer-modules.ts';
 export const tabVersionSchema = v.picklist([3, 4]);
 export type TabVersion = v.InferOutput<typeof tabVersionSchema>;
 
-export const tabVersionFor = (manifest: JobManifest): TabVersion => (manifest.v > 3 || preloadedModulesOf(manifest).length > 0 ? 4 : 3);
+export const tabVersionFor = (manifest: JobManifest): TabVersion =>
+  manifest.v > 3 || preloadedModulesOf(manifest).length > 0 ? 4 : 3;

@@ -2,7 +2,17 @@
 import * as v from 'valibot';
 import { aboutPart, problemCharsMax } from './ledger-event.ts';
 import { laneSchema } from '../checkpoints/lane.ts';
-import { amount, eventIdSchema, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, positive, text } from '../schemas.ts';
+import {
+  amount,
+  eventIdSchema,
+  hashSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+  positive,
+  text,
+} from '../schemas.ts';
 
 /** The most donors that one reply lists for a part. */
 export const votersMax = 10_000;
@@ -18,24 +28,41 @@ export const saidSchema = v.strictObject({
   settling: v.boolean(),
   /** It was split off a larger part on which donors could not agree. */
   split: v.optional(v.literal(true)),
-  /** Lanes of several authors that have reached a result. Their last authors are not among `answered`. */
+  /**
+   * Lanes of several authors that have reached a result. Their last authors are not among
+   * `answered`.
+   */
   lanes: v.optional(listOf(laneSchema, votersMax)),
 });
 export type PartVotes = v.InferOutput<typeof saidSchema>;
 
 /** A part that another donor has to compute before the job ends. */
-export const closingCheckSchema = v.strictObject({ ...aboutPart, answered: listOf(identityIdSchema, votersMax), tookMs: amount });
+export const closingCheckSchema = v.strictObject({
+  ...aboutPart,
+  answered: listOf(identityIdSchema, votersMax),
+  tookMs: amount,
+});
 export type ClosingCheck = v.InferOutput<typeof closingCheckSchema>;
 
-export const storedAnswerSchema = v.strictObject({ result: objectIdSchema, resultHash: hashSchema });
+export const storedAnswerSchema = v.strictObject({
+  result: objectIdSchema,
+  resultHash: hashSchema,
+});
 export type StoredResultRef = v.InferOutput<typeof storedAnswerSchema>;
-export const comparisonSchema = v.strictObject({ ...aboutPart, own: storedAnswerSchema, other: storedAnswerSchema });
+export const comparisonSchema = v.strictObject({
+  ...aboutPart,
+  own: storedAnswerSchema,
+  other: storedAnswerSchema,
+});
 export type Comparison = v.InferOutput<typeof comparisonSchema>;
 export const checksPerReplyMax = 64;
 
 /** What checking has cost and found in one job. */
 export const findingsSchema = v.strictObject({
-  /** Processor time of all results and repeated intervals, divided by that of computing each part once. */
+  /**
+   * Processor time of all results and repeated intervals, divided by that of computing each part
+   * once.
+   */
   price: amount,
   /** Undecided parts whose results differ. */
   disputed: natural,
@@ -44,7 +71,13 @@ export const findingsSchema = v.strictObject({
   intervals: natural,
   /** Repeated intervals that ended in another state. */
   faults: listOf(
-    v.strictObject({ item: natural, interval: positive, intervals: positive, by: identityIdSchema, foundBy: identityIdSchema }),
+    v.strictObject({
+      item: natural,
+      interval: positive,
+      intervals: positive,
+      by: identityIdSchema,
+      foundBy: identityIdSchema,
+    }),
     checksPerReplyMax,
   ),
   /** Why the job's comparator has failed; '' if it never has. */
@@ -66,5 +99,7 @@ export const personSchema = v.strictObject({
 export type DonorRecord = v.InferOutput<typeof personSchema>;
 
 /** The log-odds that a donor is lying (lib/verification/liar-evidence.ts). */
-export const evidenceSchema = v.array(v.strictObject({ identity: identityIdSchema, weight: v.number() }));
+export const evidenceSchema = v.array(
+  v.strictObject({ identity: identityIdSchema, weight: v.number() }),
+);
 export const donorRecordsMax = 10_000;

@@ -1,4 +1,5 @@
-// A bundle packs many small objects into one, like a git pack file. Its directory comes last, so that it can be written as a stream:
+// A bundle packs many small objects into one, like a git pack file. Its directory comes last, so
+// that it can be written as a stream:
 //
 //   data of the inlined objects | their manifests | header | index | u32 length of the index, little-endian
 import * as v from 'valibot';
@@ -21,7 +22,10 @@ export const bundleIndexSchema = v.strictObject({
   v: v.literal(1),
   headerBytes: upTo(bundleHeaderBytesMax),
   /** Id, length of the data, length of the manifest; in the order of their bytes. */
-  inlined: listOf(v.strictTuple([id, upTo(smallBytesMax), upTo(inlinedManifestBytesMax)]), bundleObjectsMax),
+  inlined: listOf(
+    v.strictTuple([id, upTo(smallBytesMax), upTo(inlinedManifestBytesMax)]),
+    bundleObjectsMax,
+  ),
   /** Large objects, which are stored by themselves. */
   referenced: listOf(id, bundleObjectsMax),
 });

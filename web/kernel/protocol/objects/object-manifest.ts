@@ -1,12 +1,32 @@
-// The manifest of an object, whose SHA-256 is the object's id. A re-coding describes the same segments under other erasure code parameters.
+// The manifest of an object, whose SHA-256 is the object's id. A re-coding describes the same
+// segments under other erasure code parameters.
 import * as v from 'valibot';
-import { objectHoldersMax, objectSegmentsMax, segmentBytesMax, slicesPerSegmentMax } from '../../limits.ts';
-import { amount, bytes, hashSchema, identityIdSchema, listOf, natural, objectIdSchema, positive, storeIdSchema, text } from '../schemas.ts';
+import {
+  objectHoldersMax,
+  objectSegmentsMax,
+  segmentBytesMax,
+  slicesPerSegmentMax,
+} from '../../limits.ts';
+import {
+  amount,
+  bytes,
+  hashSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+  positive,
+  storeIdSchema,
+  text,
+} from '../schemas.ts';
 
 /** The media type of a job's input items. */
 export const itemsType = 'application/x-lull-items';
 
-/** 32 bytes for each slice, in order; empty for k = 1, because then every slice is the segment itself. */
+/**
+ * 32 bytes for each slice, in order; empty for k = 1, because then every slice is the segment
+ * itself.
+ */
 const sliceHashes = bytes(32 * slicesPerSegmentMax);
 
 export const objectManifestSchema = v.strictObject({
@@ -24,7 +44,11 @@ export const objectManifestSchema = v.strictObject({
   n: v.pipe(positive, v.maxValue(slicesPerSegmentMax)),
   /** `hash` is the leaf hash of the segment (services/blocks/coding/leaf-hash.ts). */
   segments: listOf(
-    v.strictObject({ size: v.pipe(natural, v.maxValue(segmentBytesMax)), hash: hashSchema, slices: sliceHashes }),
+    v.strictObject({
+      size: v.pipe(natural, v.maxValue(segmentBytesMax)),
+      hash: hashSchema,
+      slices: sliceHashes,
+    }),
     objectSegmentsMax,
   ),
   /** When it was written: holder i keeps slice i of every segment. */
@@ -33,9 +57,9 @@ export const objectManifestSchema = v.strictObject({
 export type ObjectManifest = v.InferOutput<typeof objectManifestSchema>;
 
 /**
- * The slices of an object under another k, made by a steward because the group has grown or shrunk. The object's id stays the same. Every
- * segment restored from these slices is compared with the manifest's hash, so a false re-coding is found out, and its signature names the
- * author.
+ * The slices of an object under another k, made by a steward because the group has grown or shrunk.
+ * The object's id stays the same. Every segment restored from these slices is compared with the
+ * manifest's hash, so a false re-coding is found out, and its signature names the author.
  */
 export const recodingSchema = v.strictObject({
   v: v.literal(1),
@@ -49,4 +73,7 @@ export const recodingSchema = v.strictObject({
 export type Recoding = v.InferOutput<typeof recodingSchema>;
 
 /** Signed by `by`. The signature covers the tag `lull recoding 1` and the SHA-256 of `bytes`. */
-export const signedRecodingSchema = v.strictObject({ bytes: bytes(4 * 1024 * 1024), signature: bytes(64) });
+export const signedRecodingSchema = v.strictObject({
+  bytes: bytes(4 * 1024 * 1024),
+  signature: bytes(64),
+});

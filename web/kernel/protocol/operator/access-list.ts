@@ -1,11 +1,16 @@
-// The access list: who may submit jobs and host apps on a site. The operator signs it and tabs gossip it, like the deny list. It is separate because older tabs refuse a deny list with unknown fields.
+// The access list: who may submit jobs and host apps on a site. The operator signs it and tabs
+// gossip it, like the deny list. It is separate because older tabs refuse a deny list with unknown
+// fields.
 import * as v from 'valibot';
 import { denyEntriesMax } from '../../limits.ts';
 import { amount, identityIdSchema, listOf, positive, text } from '../schemas.ts';
 
 export const rights = ['submit', 'host'] as const;
 export type Right = (typeof rights)[number];
-export const rightLabels: Readonly<Record<Right, string>> = { submit: 'submit jobs', host: 'host apps' };
+export const rightLabels: Readonly<Record<Right, string>> = {
+  submit: 'submit jobs',
+  host: 'host apps',
+};
 
 const rightsSchema = listOf(v.picklist(rights), rights.length);
 export const contactCharsMax = 100;
@@ -18,7 +23,10 @@ export const accessListSchema = v.strictObject({
   restricted: rightsSchema,
   /** The operator's instructions for getting a credential, appended to each refusal. */
   contact: text(contactCharsMax),
-  credentials: listOf(v.strictObject({ identity: identityIdSchema, may: rightsSchema }), denyEntriesMax),
+  credentials: listOf(
+    v.strictObject({ identity: identityIdSchema, may: rightsSchema }),
+    denyEntriesMax,
+  ),
 });
 export type AccessList = v.InferOutput<typeof accessListSchema>;
 
@@ -28,15 +36,24 @@ export interface Access {
   readonly access: AccessList | null;
 }
 
-/** Why this identity lacks the right; undefined if it has it. With 'owner', the message is in the third person. */
+/**
+ * Why this identity lacks the right; undefined if it has it. With 'owner', the message is in the
+ * third person.
+ */
 export function whyNotAllowed(
   { operator, access }: Access,
   identity: string,
   right: Right,
   who: 'you' | 'owner' = 'you',
 ): string | undefined {
-  if (access === null || !access.restricted.includes(right) || identity === operator) return undefined;
-  if (access.credentials.some((credential) => credential.identity === identity && credential.may.includes(right))) return undefined;
+  if (access === null || !access.restricted.includes(right) || identity === operator)
+    return undefined;
+  if (
+    access.credentials.some(
+      (credential) => credential.identity === identity && credential.may.includes(right),
+    )
+  )
+    return undefined;
   const [needs, whose] =
     who === 'you'
       ? ['On this site you need a credential from its operator', 'Your']

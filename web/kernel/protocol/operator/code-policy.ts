@@ -1,4 +1,6 @@
-// The code policy: which code the operator has approved, and the minimum version at which an app may accept calls. It is a separate signed list because older tabs refuse the other two if they have unknown fields.
+// The code policy: which code the operator has approved, and the minimum version at which an app
+// may accept calls. It is a separate signed list because older tabs refuse the other two if they
+// have unknown fields.
 import * as v from 'valibot';
 import { modulePathsOf, type Layer } from '../../lib/wasi/layer.ts';
 import { denyEntriesMax } from '../../limits.ts';
@@ -26,19 +28,39 @@ export interface Code {
   readonly comparator?: string | undefined;
 }
 
-/** Whether the hash covers all that donors execute. It does not cover compiled programs, wheels, pickles, layer modules or a comparator. */
+/**
+ * Whether the hash covers all that donors execute. It does not cover compiled programs, wheels,
+ * pickles, layer modules or a comparator.
+ */
 export const isApprovable = ({ runtime, shared = [], layers, comparator }: Code): boolean =>
-  runtime === 'js' && comparator === undefined && modulePathsOf(layers).length === 0 && shared.every(({ role }) => role === 'data');
+  runtime === 'js' &&
+  comparator === undefined &&
+  modulePathsOf(layers).length === 0 &&
+  shared.every(({ role }) => role === 'data');
 
-export const withoutApproval = ({ approved }: CodePolicy, hash: string): Pick<CodePolicy, 'approved'> => ({
+export const withoutApproval = (
+  { approved }: CodePolicy,
+  hash: string,
+): Pick<CodePolicy, 'approved'> => ({
   approved: approved.filter((entry) => entry.hash !== hash),
 });
 
-export const withApproval = (policy: CodePolicy, hash: string, note: string): Pick<CodePolicy, 'approved'> => ({
+export const withApproval = (
+  policy: CodePolicy,
+  hash: string,
+  note: string,
+): Pick<CodePolicy, 'approved'> => ({
   approved: [...withoutApproval(policy, hash).approved, { hash, note }],
 });
 
 /** Every app begins at version 1, so that removes the requirement. */
-export const withMinimumVersion = ({ minimumVersions }: CodePolicy, app: string, version: number): Pick<CodePolicy, 'minimumVersions'> => ({
-  minimumVersions: [...minimumVersions.filter((entry) => entry.app !== app), ...(version > 1 ? [{ app, version }] : [])],
+export const withMinimumVersion = (
+  { minimumVersions }: CodePolicy,
+  app: string,
+  version: number,
+): Pick<CodePolicy, 'minimumVersions'> => ({
+  minimumVersions: [
+    ...minimumVersions.filter((entry) => entry.app !== app),
+    ...(version > 1 ? [{ app, version }] : []),
+  ],
 });

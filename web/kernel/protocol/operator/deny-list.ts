@@ -1,9 +1,19 @@
-// The operator's deny list, and donors' abuse reports. A list is signed with the operator's key, so any tab may forward it. A report is signed by its reporter.
+// The operator's deny list, and donors' abuse reports. A list is signed with the operator's key, so
+// any tab may forward it. A report is signed by its reporter.
 import * as v from 'valibot';
 import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { denyEntriesMax, denyListBytesMax, reportBytesMax } from '../../limits.ts';
-import { amount, bytes, hashSchema, identityIdSchema, jobIdSchema, listOf, positive, text } from '../schemas.ts';
+import {
+  amount,
+  bytes,
+  hashSchema,
+  identityIdSchema,
+  jobIdSchema,
+  listOf,
+  positive,
+  text,
+} from '../schemas.ts';
 
 export const deniedKinds = ['job', 'code', 'identity'] as const;
 export type DeniedKind = (typeof deniedKinds)[number];
@@ -27,7 +37,10 @@ export const denyListSchema = v.strictObject({
 });
 export type DenyList = v.InferOutput<typeof denyListSchema>;
 
-export const signedDenyListSchema = v.strictObject({ bytes: bytes(denyListBytesMax), signature: bytes(64) });
+export const signedDenyListSchema = v.strictObject({
+  bytes: bytes(denyListBytesMax),
+  signature: bytes(64),
+});
 export type SignedDenyList = v.InferOutput<typeof signedDenyListSchema>;
 
 /** What the operator's key signs. */
@@ -68,7 +81,10 @@ export const reportSchema = v.strictObject({
 export type Report = v.InferOutput<typeof reportSchema>;
 
 /** Signed by `reporter`. */
-export const signedReportSchema = v.strictObject({ bytes: bytes(reportBytesMax), signature: bytes(64) });
+export const signedReportSchema = v.strictObject({
+  bytes: bytes(reportBytesMax),
+  signature: bytes(64),
+});
 export type SignedReport = v.InferOutput<typeof signedReportSchema>;
 
 /** What the reporter's key signs. */
@@ -87,18 +103,26 @@ export function reportsByJob(reports: readonly Report[]): Report[][] {
   return [...byJob.values()].toSorted((a, b) => b.length - a.length);
 }
 
-const hexText = (bytesMax: number) => v.pipe(v.string(), v.maxLength(2 * bytesMax), v.regex(/^(?:[0-9a-f]{2})*$/));
+const hexText = (bytesMax: number) =>
+  v.pipe(v.string(), v.maxLength(2 * bytesMax), v.regex(/^(?:[0-9a-f]{2})*$/));
 const signedTextSchema = v.strictObject({
   bytes: hexText(Math.max(denyListBytesMax, reportBytesMax)),
   signature: v.pipe(hexText(64), v.length(128)),
 });
 
-/** Signed bytes as they are written to files and sent over HTTP: one line of JSON, with the bytes in hex. */
-export const signedText = (signed: { readonly bytes: Uint8Array; readonly signature: Uint8Array }): string =>
-  JSON.stringify({ bytes: hexOf(signed.bytes), signature: hexOf(signed.signature) });
+/**
+ * Signed bytes as they are written to files and sent over HTTP: one line of JSON, with the bytes in
+ * hex.
+ */
+export const signedText = (signed: {
+  readonly bytes: Uint8Array;
+  readonly signature: Uint8Array;
+}): string => JSON.stringify({ bytes: hexOf(signed.bytes), signature: hexOf(signed.signature) });
 
 /** Undefined if the text does not have this form. What the bytes mean is not checked. */
-export function parseSignedText(line: string): { readonly bytes: Uint8Array; readonly signature: Uint8Array } | undefined {
+export function parseSignedText(
+  line: string,
+): { readonly bytes: Uint8Array; readonly signature: Uint8Array } | undefined {
   let value: unknown;
   try {
     value = JSON.parse(line);
@@ -106,7 +130,9 @@ export function parseSignedText(line: string): { readonly bytes: Uint8Array; rea
     return undefined;
   }
   const parsed = v.safeParse(signedTextSchema, value);
-  return parsed.success ? { bytes: bytesOfHex(parsed.output.bytes), signature: bytesOfHex(parsed.output.signature) } : undefined;
+  return parsed.success
+    ? { bytes: bytesOfHex(parsed.output.bytes), signature: bytesOfHex(parsed.output.signature) }
+    : undefined;
 }
 
 interface Work {
@@ -139,13 +165,17 @@ export class Denied {
 
   #listed({ id, codeHash, submitter }: Work, noun: string): string | undefined {
     return (
-      this.#message('job', id, `this ${noun}`) ?? this.#message('code', codeHash, `the code of this ${noun}`) ?? this.whyIdentity(submitter)
+      this.#message('job', id, `this ${noun}`) ??
+      this.#message('code', codeHash, `the code of this ${noun}`) ??
+      this.whyIdentity(submitter)
     );
   }
 
   #message(what: DeniedKind, id: string, subject: string): string | undefined {
     const reason = this.#reasons.get(`${what} ${id}`);
-    return reason === undefined ? undefined : `The operator of this site has denied ${subject}: ${reason}`;
+    return reason === undefined
+      ? undefined
+      : `The operator of this site has denied ${subject}: ${reason}`;
   }
 }
 

@@ -1,4 +1,5 @@
-// Applies the access list and the code policy. Unlike a denial, a restriction deletes nothing: work resumes when it is lifted.
+// Applies the access list and the code policy. Unlike a denial, a restriction deletes nothing: work
+// resumes when it is lifted.
 import { whyNotAllowed, type Access, type Right } from './access-list.ts';
 import { isApprovable, type Code, type CodePolicy } from './code-policy.ts';
 
@@ -8,10 +9,15 @@ export class Restrictions {
 
   constructor(private readonly lists: Access & { readonly policy: CodePolicy | null }) {
     this.#approved = new Set(lists.policy?.approved.map(({ hash }) => hash));
-    this.#minimumVersions = new Map(lists.policy?.minimumVersions.map(({ app, version }) => [app, version]));
+    this.#minimumVersions = new Map(
+      lists.policy?.minimumVersions.map(({ app, version }) => [app, version]),
+    );
   }
 
-  /** Why a new job or app is refused, with what the operator needs to allow it; undefined if it is not. */
+  /**
+   * Why a new job or app is refused, with what the operator needs to allow it; undefined if it is
+   * not.
+   */
   whyRefused(right: Right, identity: string, code: Code): string | undefined {
     return this.#whyNot(right, identity, code, 'you');
   }
@@ -33,7 +39,9 @@ export class Restrictions {
   #whyNot(right: Right, identity: string, code: Code, who: 'you' | 'owner'): string | undefined {
     const why = whyNotAllowed(this.lists, identity, right, who);
     if (why === undefined || !isApprovable(code)) return why;
-    return this.#approved.has(code.codeHash) ? undefined : `${why} (Or have the code approved: its hash is ${code.codeHash}.)`;
+    return this.#approved.has(code.codeHash)
+      ? undefined
+      : `${why} (Or have the code approved: its hash is ${code.codeHash}.)`;
   }
 }
 

@@ -1,4 +1,5 @@
-// The lists that the operator signs. Tabs, the server and the console handle all of them in the same way.
+// The lists that the operator signs. Tabs, the server and the console handle all of them in the
+// same way.
 import * as v from 'valibot';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { accessListSchema, type AccessList } from './access-list.ts';
@@ -59,7 +60,10 @@ export const codePolicyKind: ListKind<CodePolicy> = {
 
 export const listKinds: readonly ListKind[] = [denyListKind, accessListKind, codePolicyKind];
 
-/** The console proves each request with this header: the time, a space, and its signature over `requestStatement` in hex. */
+/**
+ * The console proves each request with this header: the time, a space, and its signature over
+ * `requestStatement` in hex.
+ */
 export const proofHeader = 'lull-operator';
 export const requestStatement = (method: string, path: string, atMs: number): Uint8Array =>
   encodeWire(['lull operator request v1', method, path, atMs]);

@@ -19,24 +19,43 @@ const good = () => ({
   tookMs: Float32Array.of(0, 1),
   errors: [] as unknown[],
 });
-const results = (change: object) => ({ t: 'results', results: { ...good(), ...change }, lines: [{ index: 3, text: 'x' }] });
+const results = (change: object) => ({
+  t: 'results',
+  results: { ...good(), ...change },
+  lines: [{ index: 3, text: 'x' }],
+});
 
 test('accepts valid results from the Worker and from the relay', () => {
   expect(parseWorkerMessage(results({}), expected)).toEqual(results({}));
   const event = { type: 'results', results: good() };
-  expect(parseFrameMessage({ t: 'event', event, lines: [] }, expected)).toEqual({ t: 'event', event, lines: [] });
+  expect(parseFrameMessage({ t: 'event', event, lines: [] }, expected)).toEqual({
+    t: 'event',
+    event,
+    lines: [],
+  });
 });
 
 test('a failed item has an empty value', () => {
   const error = { index: 4, name: 'Error', message: 'no luck', stack: '' };
-  expect(parseWorkerMessage(results({ bytes: Uint8Array.of(1), ends: Uint32Array.of(1, 1), errors: [error] }), expected)).toBeDefined();
+  expect(
+    parseWorkerMessage(
+      results({ bytes: Uint8Array.of(1), ends: Uint32Array.of(1, 1), errors: [error] }),
+      expected,
+    ),
+  ).toBeDefined();
   expect(parseWorkerMessage(results({ errors: [error] }), expected)).toBeUndefined();
 });
 
 test.each<[string, object]>([
   ['start at the wrong index', { first: 4 }],
-  ['are empty', { ends: new Uint32Array(0), tookMs: new Float32Array(0), bytes: new Uint8Array(0) }],
-  ['have more items than requested', { ends: new Uint32Array(4), tookMs: new Float32Array(4), bytes: new Uint8Array(0) }],
+  [
+    'are empty',
+    { ends: new Uint32Array(0), tookMs: new Float32Array(0), bytes: new Uint8Array(0) },
+  ],
+  [
+    'have more items than requested',
+    { ends: new Uint32Array(4), tookMs: new Float32Array(4), bytes: new Uint8Array(0) },
+  ],
   ['have descending offsets', { ends: Uint32Array.of(2, 1) }],
   ['end before their bytes do', { bytes: Uint8Array.of(1, 2, 3) }],
   ['have an oversized value', { bytes: new Uint8Array(6), ends: Uint32Array.of(5, 6) }],
@@ -60,8 +79,16 @@ test('a small view does not retain its large buffer', () => {
 });
 
 test('drops unknown fields', () => {
-  const message = { t: 'log', lines: [{ index: 3, text: 'x', port: {} }], port: {}, __proto__: { more: 1 } };
-  expect(parseWorkerMessage(message, expected)).toEqual({ t: 'log', lines: [{ index: 3, text: 'x' }] });
+  const message = {
+    t: 'log',
+    lines: [{ index: 3, text: 'x', port: {} }],
+    port: {},
+    __proto__: { more: 1 },
+  };
+  expect(parseWorkerMessage(message, expected)).toEqual({
+    t: 'log',
+    lines: [{ index: 3, text: 'x' }],
+  });
 });
 
 test('the parsers never throw', () => {
@@ -70,7 +97,10 @@ test('the parsers never throw', () => {
       fc.anything({ withTypedArray: true, withNullPrototype: true, withBigInt: true }),
       fc.constantFrom('ready', 'failed', 'results', 'progress', 'log', 'event', 'pong'),
       (value, t) => {
-        for (const message of [value, { t, results: value, event: value, error: value, index: value, n: value }]) {
+        for (const message of [
+          value,
+          { t, results: value, event: value, error: value, index: value, n: value },
+        ]) {
           parseWorkerMessage(message, expected);
           parseFrameMessage(message, expected);
         }
@@ -80,9 +110,17 @@ test('the parsers never throw', () => {
 });
 
 test('a Worker can read only the shared files of its job', () => {
-  const job = { shared: [{ role: 'data' as const, path: 'map.csv', bytes: readBytesMax + 10 }], resultItemBytesMax: 8 };
-  const ask = (range: unknown, id: unknown = 1) => parseWorkerRequest({ t: 'ask', id, range, more: 'x' }, job);
-  expect(ask({ file: 0, from: 0, end: 10, extra: 1 })).toEqual({ t: 'ask', id: 1, range: { file: 0, from: 0, end: 10 } });
+  const job = {
+    shared: [{ role: 'data' as const, path: 'map.csv', bytes: readBytesMax + 10 }],
+    resultItemBytesMax: 8,
+  };
+  const ask = (range: unknown, id: unknown = 1) =>
+    parseWorkerRequest({ t: 'ask', id, range, more: 'x' }, job);
+  expect(ask({ file: 0, from: 0, end: 10, extra: 1 })).toEqual({
+    t: 'ask',
+    id: 1,
+    range: { file: 0, from: 0, end: 10 },
+  });
   expect(parseWorkerRequest({ t: 'ready' }, job)).toBeUndefined();
   for (const range of [
     undefined,
@@ -97,7 +135,9 @@ test('a Worker can read only the shared files of its job', () => {
   ])
     expect(ask(range)).toBe('wrong');
   expect(ask({ file: 0, from: 0, end: 1 }, 'x')).toBe('wrong');
-  expect(parseWorkerRequest({ t: 'ask', id: 1, range: { file: 0, from: 0, end: 1 } }, undefined)).toBe('wrong');
+  expect(
+    parseWorkerRequest({ t: 'ask', id: 1, range: { file: 0, from: 0, end: 1 } }, undefined),
+  ).toBe('wrong');
 });
 
 test('a Worker can save states only if its job has checkpoints, up to the result size limit', () => {
@@ -106,7 +146,13 @@ test('a Worker can save states only if its job has checkpoints, up to the result
   const keep = { t: 'keep', id: 1, index: 3, state };
   expect(parseWorkerRequest({ ...keep, more: 'x' }, job)).toEqual(keep);
   expect(parseWorkerRequest(keep, { resultItemBytesMax: 8 })).toBe('wrong');
-  for (const wrong of [{ state: new Uint8Array(9) }, { state: 'x' }, { index: -1 }, { index: 0.5 }, { id: '1' }])
+  for (const wrong of [
+    { state: new Uint8Array(9) },
+    { state: 'x' },
+    { index: -1 },
+    { index: 0.5 },
+    { id: '1' },
+  ])
     expect(parseWorkerRequest({ ...keep, ...wrong }, job)).toBe('wrong');
 });
 
@@ -114,16 +160,29 @@ test('accepts a saved state only if requested, for a running item, and within th
   const state = new Blob([Uint8Array.of(1)]);
   const saved = { t: 'saved', index: 3, follows: false, state };
   expect(parseSavedState({ ...saved, more: 'x' }, expected, true)).toEqual(saved);
-  expect(parseSavedState({ t: 'saved', index: 3, follows: false, state: null }, undefined, true)).toMatchObject({ state: null });
+  expect(
+    parseSavedState({ t: 'saved', index: 3, follows: false, state: null }, undefined, true),
+  ).toMatchObject({ state: null });
   expect(parseSavedState({ t: 'ready' }, expected, true)).toBeUndefined();
   expect(parseSavedState(saved, expected, false)).toBe('wrong');
   expect(parseSavedState(saved, undefined, true)).toBe('wrong');
   const large = Object.defineProperty(new Blob([]), 'size', { value: stateBytesMax + 1 });
-  for (const wrong of [{ state: large }, { state: Uint8Array.of(1) }, { state: {} }, { index: 6 }, { index: -1 }, { follows: 'x' }])
+  for (const wrong of [
+    { state: large },
+    { state: Uint8Array.of(1) },
+    { state: {} },
+    { index: 6 },
+    { index: -1 },
+    { follows: 'x' },
+  ])
     expect(parseSavedState({ ...saved, ...wrong }, expected, true)).toBe('wrong');
 });
 
 test('ignores a pause message from code that could keep computing', () => {
-  expect((['wasi', 'js', 'python'] as const).map((runtime) => isPausedMessage({ t: 'still' }, { runtime }))).toEqual([true, false, false]);
+  expect(
+    (['wasi', 'js', 'python'] as const).map((runtime) =>
+      isPausedMessage({ t: 'still' }, { runtime }),
+    ),
+  ).toEqual([true, false, false]);
   expect(isPausedMessage({ t: 'still' }, { runtime: 'wasi', modules: ['layer.js'] })).toBe(false);
 });

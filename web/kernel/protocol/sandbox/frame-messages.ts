@@ -1,4 +1,7 @@
-// The messages between the page, the relay in the sandbox frame and the untrusted Worker. Everything that the Worker posts is hostile until `parseWorkerMessage` has validated it. The page validates again what the frame forwards, because the frame shares a process with the Worker. No value is decoded here: results stay bytes.
+// The messages between the page, the relay in the sandbox frame and the untrusted Worker.
+// Everything that the Worker posts is hostile until `parseWorkerMessage` has validated it. The page
+// validates again what the frame forwards, because the frame shares a process with the Worker. No
+// value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../../lib/encoding/file-values.ts';
 import { isIsolated } from '../../lib/jobs/runtimes.ts';
 import { stateBytesMax } from '../../limits.ts';
@@ -17,12 +20,15 @@ import type {
 } from './sandbox-types.ts';
 import { parseMeteredUsage } from '../../lib/usage/sandbox-metering.ts';
 
-/** Flow control: how many result messages the Worker may have in flight. The page returns a credit for each one it has consumed. */
+/**
+ * Flow control: how many result messages the Worker may have in flight. The page returns a credit
+ * for each one it has consumed.
+ */
 export const sandboxCreditsMax = 64;
 /**
- * Finished results are sent when this much time has passed since the last ones, or this many bytes or items are waiting. If the sandbox is
- * stopped, what was not sent is computed again; but each message costs the page, the frame's process and the browser half a millisecond or
- * more.
+ * Finished results are sent when this much time has passed since the last ones, or this many bytes
+ * or items are waiting. If the sandbox is stopped, what was not sent is computed again; but each
+ * message costs the page, the frame's process and the browser half a millisecond or more.
  */
 export const flushEveryMs = 50;
 export const flushBytes = 64 * 1024;
@@ -35,7 +41,10 @@ export const errorMessageCharsMax = 1_000;
 export const errorStackCharsMax = 2_000;
 export const logCharsMax = 2_000;
 
-/** Logs and progress: how often the runtime sends them, how many lines a span may log, and the rate above which the relay reports a flood. */
+/**
+ * Logs and progress: how often the runtime sends them, how many lines a span may log, and the rate
+ * above which the relay reports a flood.
+ */
 export const logEveryMs = 100;
 export const progressEveryMs = 100;
 export const logLinesMax = 1_000;
@@ -52,20 +61,28 @@ export interface EngineFiles {
   readonly assets: Readonly<Record<string, FileLike>>;
 }
 
-/** A numbered request from the Worker: to read a range of a shared file, or to store an item's state. */
+/**
+ * A numbered request from the Worker: to read a range of a shared file, or to store an item's
+ * state.
+ */
 export type WorkerRequest =
   | { readonly t: 'ask'; readonly id: number; readonly range: FileRange }
   | { readonly t: 'keep'; readonly id: number; readonly index: number; readonly state: Uint8Array };
 export interface HostResponse {
   readonly t: 'answer';
   readonly id: number;
-  /** The requested bytes. A Blob, because sending a large buffer to another process blocks the page. */
+  /**
+   * The requested bytes. A Blob, because sending a large buffer to another process blocks the page.
+   */
   readonly file?: FileLike;
   /** The error message; '' on success. */
   readonly message: string;
 }
 
-/** The page requests the running item's state, and gets exactly one response. With `stay` the item remains paused. */
+/**
+ * The page requests the running item's state, and gets exactly one response. With `stay` the item
+ * remains paused.
+ */
 export interface SaveRequest {
   readonly t: 'save';
   readonly stay: boolean;
@@ -75,7 +92,10 @@ export interface SetLayers {
   readonly t: 'layers';
   readonly layers: readonly Layer[];
 }
-/** `state` is a Blob, because it may be as large as the program's memory. Null if there is none, or it is too large. */
+/**
+ * `state` is a Blob, because it may be as large as the program's memory. Null if there is none, or
+ * it is too large.
+ */
 export interface SavedStateMessage {
   readonly t: 'saved';
   readonly index: number;
@@ -88,11 +108,19 @@ export interface PausedMessage {
   readonly t: 'still';
 }
 
-/** Trusted only from compiled programs: JavaScript and Python share the Worker's realm, and could send it and keep computing. */
-export const isPausedMessage = (data: unknown, job: Pick<SandboxJob, 'runtime' | 'modules'> | undefined): boolean =>
-  job !== undefined && isIsolated(job) && record(data)?.['t'] === 'still';
+/**
+ * Trusted only from compiled programs: JavaScript and Python share the Worker's realm, and could
+ * send it and keep computing.
+ */
+export const isPausedMessage = (
+  data: unknown,
+  job: Pick<SandboxJob, 'runtime' | 'modules'> | undefined,
+): boolean => job !== undefined && isIsolated(job) && record(data)?.['t'] === 'still';
 
-/** The state from which the next span's first item resumes: the first `keep` chunks that the Worker already has, then these Blobs. */
+/**
+ * The state from which the next span's first item resumes: the first `keep` chunks that the Worker
+ * already has, then these Blobs.
+ */
 export interface RestoreMessage {
   readonly t: 'restore';
   readonly keep: number;
@@ -104,8 +132,16 @@ export type SentSpan = Omit<SandboxSpan, 'restored'>;
 export type HostToFrame =
   /** At most once, before 'open', whose job must be of this kind. */
   | { readonly t: 'prestart'; readonly kind: EngineKind; readonly engine: EngineFiles }
-  /** `engine`: for every runtime but JavaScript, which is built into the sandbox page. `modules`: the sources of `job.modules`. */
-  | { readonly t: 'open'; readonly job: SandboxJob; readonly engine?: EngineFiles; readonly modules?: readonly FileLike[] }
+  /**
+   * `engine`: for every runtime but JavaScript, which is built into the sandbox page. `modules`:
+   * the sources of `job.modules`.
+   */
+  | {
+      readonly t: 'open';
+      readonly job: SandboxJob;
+      readonly engine?: EngineFiles;
+      readonly modules?: readonly FileLike[];
+    }
   | HostResponse
   | SaveRequest
   | SetLayers
@@ -120,7 +156,10 @@ export type FrameToHost =
   | { readonly t: 'probe'; readonly reading: ProbeMeasurement }
   | WorkerRequest
   | SavedStateMessage
-  /** `stalledMs`: for how long the relay has seen the code loading or the current item running; 0 if nothing runs. */
+  /**
+   * `stalledMs`: for how long the relay has seen the code loading or the current item running; 0 if
+   * nothing runs.
+   */
   | { readonly t: 'pong'; readonly n: number; readonly stalledMs: number };
 
 /** An engine as the Worker can import it. */
@@ -157,7 +196,9 @@ export type WorkerToFrame =
   /** How much of the processor the Worker got between two items. */
   | { readonly t: 'probe'; readonly reading: ProbeMeasurement };
 
-/** What may come next: the first item without a result, one past the last, and the largest result. */
+/**
+ * What may come next: the first item without a result, one past the last, and the largest result.
+ */
 export interface ExpectedResults {
   readonly next: number;
   readonly end: number;
@@ -167,29 +208,47 @@ export interface ExpectedResults {
 /** The fields of a job that determine which requests its Worker may make. */
 export type RequestPermissions = Pick<SandboxJob, 'shared' | 'checkpoints' | 'resultItemBytesMax'>;
 
-/** Undefined if the message is not a request. 'wrong' if it asks for something that the job does not have. */
-export function parseWorkerRequest(data: unknown, job: RequestPermissions | undefined): WorkerRequest | 'wrong' | undefined {
+/**
+ * Undefined if the message is not a request. 'wrong' if it asks for something that the job does not
+ * have.
+ */
+export function parseWorkerRequest(
+  data: unknown,
+  job: RequestPermissions | undefined,
+): WorkerRequest | 'wrong' | undefined {
   const message = record(data);
-  if (message?.['t'] === 'keep') return (job?.checkpoints === true && parseKeep(message, job.resultItemBytesMax)) || 'wrong';
+  if (message?.['t'] === 'keep')
+    return (job?.checkpoints === true && parseKeep(message, job.resultItemBytesMax)) || 'wrong';
   if (message?.['t'] !== 'ask') return undefined;
   const shared: readonly ListedFile[] = job?.shared ?? [];
   const { id } = message;
   const range = record(message['range']);
   const { file, from, end } = range ?? {};
-  const [position, first, last] = [file, from, end].map((value) => (typeof value === 'number' && Number.isSafeInteger(value) ? value : -1));
+  const [position, first, last] = [file, from, end].map((value) =>
+    typeof value === 'number' && Number.isSafeInteger(value) ? value : -1,
+  );
   const listed = shared[position!];
   if (typeof id !== 'number' || !Number.isSafeInteger(id) || listed === undefined) return 'wrong';
-  if (first! < 0 || last! <= first! || last! > listed.bytes || last! - first! > readBytesMax) return 'wrong';
+  if (first! < 0 || last! <= first! || last! > listed.bytes || last! - first! > readBytesMax)
+    return 'wrong';
   return { t: 'ask', id, range: { file: position!, from: first!, end: last! } };
 }
 
-function parseKeep({ id, index, state }: Record<string, unknown>, bytesMax: number): WorkerRequest | undefined {
-  const areIntegers = [id, index].every((value) => Number.isSafeInteger(value) && (value as number) >= 0);
+function parseKeep(
+  { id, index, state }: Record<string, unknown>,
+  bytesMax: number,
+): WorkerRequest | undefined {
+  const areIntegers = [id, index].every(
+    (value) => Number.isSafeInteger(value) && (value as number) >= 0,
+  );
   if (!areIntegers || !(state instanceof Uint8Array) || state.length > bytesMax) return undefined;
   return { t: 'keep', id: id as number, index: index as number, state: owned(state) };
 }
 
-/** Undefined if the message is not a saved state. 'wrong' if it was not requested, is too large, or is not of an item that may be running. */
+/**
+ * Undefined if the message is not a saved state. 'wrong' if it was not requested, is too large, or
+ * is not of an item that may be running.
+ */
 export function parseSavedState(
   data: unknown,
   expected: Pick<ExpectedResults, 'end'> | undefined,
@@ -224,7 +283,12 @@ export function parseWorkerMessage(
     }
     case 'progress': {
       const { index, fraction } = message;
-      if (!isIndex(index, expected) || typeof fraction !== 'number' || !(fraction >= 0 && fraction <= 1)) return undefined;
+      if (
+        !isIndex(index, expected) ||
+        typeof fraction !== 'number' ||
+        !(fraction >= 0 && fraction <= 1)
+      )
+        return undefined;
       return { t: 'progress', index, fraction };
     }
     case 'log': {
@@ -245,7 +309,13 @@ function parseLines(value: unknown): LogLine[] | undefined {
   const lines: LogLine[] = [];
   for (let i = 0; i < value.length; i++) {
     const { index, text } = record(value[i]) ?? {};
-    if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0 || typeof text !== 'string') return undefined;
+    if (
+      typeof index !== 'number' ||
+      !Number.isSafeInteger(index) ||
+      index < 0 ||
+      typeof text !== 'string'
+    )
+      return undefined;
     lines.push({ index, text: text.slice(0, logCharsMax) });
   }
   return lines;
@@ -260,7 +330,9 @@ export function parseFrameMessage(
   if (message?.['t'] === 'up') return { t: 'up' };
   if (message?.['t'] === 'pong') {
     const { n, stalledMs } = message;
-    return typeof n === 'number' && typeof stalledMs === 'number' && stalledMs >= 0 ? { t: 'pong', n, stalledMs } : undefined;
+    return typeof n === 'number' && typeof stalledMs === 'number' && stalledMs >= 0
+      ? { t: 'pong', n, stalledMs }
+      : undefined;
   }
   if (message?.['t'] === 'probe') {
     const reading = parseProbe(message['reading']);
@@ -283,14 +355,26 @@ export function parseFrameMessage(
     case 'progress':
     case 'log': {
       const parsed = parseWorkerMessage({ ...event, t: event['type'] }, expected);
-      if (parsed?.t === 'progress') return { t: 'event', event: { type: 'progress', index: parsed.index, fraction: parsed.fraction } };
+      if (parsed?.t === 'progress')
+        return {
+          t: 'event',
+          event: { type: 'progress', index: parsed.index, fraction: parsed.fraction },
+        };
       if (parsed?.t === 'log') return { t: 'event', event: { type: 'log', lines: parsed.lines } };
       return undefined;
     }
     case 'dead': {
       const { cause, message: why } = event;
       if ((cause !== 'flood' && cause !== 'garbled') || typeof why !== 'string') return undefined;
-      return { t: 'event', event: { type: 'dead', cause, index: expected?.next ?? null, message: why.slice(0, errorMessageCharsMax) } };
+      return {
+        t: 'event',
+        event: {
+          type: 'dead',
+          cause,
+          index: expected?.next ?? null,
+          message: why.slice(0, errorMessageCharsMax),
+        },
+      };
     }
     default:
       return undefined;
@@ -306,7 +390,8 @@ function parseProbe(value: unknown): ProbeMeasurement | undefined {
   const { ranMs, lostMs, gaps } = reading;
   if (typeof ranMs !== 'number' || !(ranMs >= 0 && ranMs <= probeMsMax)) return undefined;
   if (typeof lostMs !== 'number' || !(lostMs >= 0 && lostMs <= ranMs)) return undefined;
-  if (typeof gaps !== 'number' || !Number.isSafeInteger(gaps) || gaps < 0 || gaps > ranMs) return undefined;
+  if (typeof gaps !== 'number' || !Number.isSafeInteger(gaps) || gaps < 0 || gaps > ranMs)
+    return undefined;
   return { ranMs, lostMs, gaps };
 }
 
@@ -314,14 +399,26 @@ function parseResults(value: unknown, expected: ExpectedResults): SandboxResults
   const results = record(value);
   if (results === undefined || results['first'] !== expected.next) return undefined;
   const { bytes, ends, tookMs, errors } = results;
-  if (!(bytes instanceof Uint8Array) || !(ends instanceof Uint32Array) || !(tookMs instanceof Float32Array) || !Array.isArray(errors))
+  if (
+    !(bytes instanceof Uint8Array) ||
+    !(ends instanceof Uint32Array) ||
+    !(tookMs instanceof Float32Array) ||
+    !Array.isArray(errors)
+  )
     return undefined;
   const count = ends.length;
-  if (count === 0 || count > expected.end - expected.next || tookMs.length !== count || errors.length > count) return undefined;
+  if (
+    count === 0 ||
+    count > expected.end - expected.next ||
+    tookMs.length !== count ||
+    errors.length > count
+  )
+    return undefined;
   let at = 0;
   for (let i = 0; i < count; i++) {
     const size = ends[i]! - at;
-    if (size < 0 || size > expected.resultItemBytesMax || !(tookMs[i]! >= 0 && tookMs[i]! < 1e9)) return undefined;
+    if (size < 0 || size > expected.resultItemBytesMax || !(tookMs[i]! >= 0 && tookMs[i]! < 1e9))
+      return undefined;
     at = ends[i]!;
   }
   if (at !== bytes.length) return undefined;
@@ -335,16 +432,32 @@ function parseResults(value: unknown, expected: ExpectedResults): SandboxResults
     failed.push(error);
     before = error.index;
   }
-  const metered = results['metered'] !== undefined && { metered: parseMeteredUsage(results['metered']) };
-  return { first: expected.next, bytes: owned(bytes), ends: owned(ends), tookMs: owned(tookMs), errors: failed, ...metered };
+  const metered = results['metered'] !== undefined && {
+    metered: parseMeteredUsage(results['metered']),
+  };
+  return {
+    first: expected.next,
+    bytes: owned(bytes),
+    ends: owned(ends),
+    tookMs: owned(tookMs),
+    errors: failed,
+    ...metered,
+  };
 }
 
 function parseError(value: unknown, indexMin: number, indexEnd: number): SandboxError | undefined {
   const error = record(value);
   if (error === undefined) return undefined;
   const { index, name, message, stack } = error;
-  if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < indexMin || index >= indexEnd) return undefined;
-  if (typeof name !== 'string' || typeof message !== 'string' || typeof stack !== 'string') return undefined;
+  if (
+    typeof index !== 'number' ||
+    !Number.isSafeInteger(index) ||
+    index < indexMin ||
+    index >= indexEnd
+  )
+    return undefined;
+  if (typeof name !== 'string' || typeof message !== 'string' || typeof stack !== 'string')
+    return undefined;
   return {
     index,
     name: name.slice(0, errorNameCharsMax),
@@ -353,16 +466,28 @@ function parseError(value: unknown, indexMin: number, indexEnd: number): Sandbox
   };
 }
 
-/** The array itself if it fills a plain buffer, else a copy: a small view could keep a huge or growing buffer alive. */
+/**
+ * The array itself if it fills a plain buffer, else a copy: a small view could keep a huge or
+ * growing buffer alive.
+ */
 function owned<T extends Uint8Array | Uint32Array | Float32Array>(array: T): T {
   const { buffer } = array;
   const plain =
-    buffer instanceof ArrayBuffer && buffer.byteLength === array.byteLength && (buffer as { resizable?: boolean }).resizable !== true;
+    buffer instanceof ArrayBuffer &&
+    buffer.byteLength === array.byteLength &&
+    (buffer as { resizable?: boolean }).resizable !== true;
   return plain ? array : (array.slice() as T);
 }
 
-const isIndex = (index: unknown, expected: Pick<ExpectedResults, 'end'> | undefined): index is number =>
-  typeof index === 'number' && Number.isSafeInteger(index) && expected !== undefined && index >= 0 && index < expected.end;
+const isIndex = (
+  index: unknown,
+  expected: Pick<ExpectedResults, 'end'> | undefined,
+): index is number =>
+  typeof index === 'number' &&
+  Number.isSafeInteger(index) &&
+  expected !== undefined &&
+  index >= 0 &&
+  index < expected.end;
 
 const record = (value: unknown): Record<string, unknown> | undefined =>
   typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;

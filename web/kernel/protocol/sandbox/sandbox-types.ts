@@ -1,4 +1,6 @@
-// The types exchanged between the kernel and the sandbox. Values stay encoded (lib/encoding/value-codec.ts): the host never decodes what untrusted code has produced. It only counts, limits, hashes and stores bytes.
+// The types exchanged between the kernel and the sandbox. Values stay encoded
+// (lib/encoding/value-codec.ts): the host never decodes what untrusted code has produced. It only
+// counts, limits, hashes and stores bytes.
 
 import type { Runtime } from '../../lib/jobs/runtimes.ts';
 import type { SharedFile } from '../jobs/job-manifest.ts';
@@ -19,11 +21,14 @@ export interface Semantics {
   /** 64 hex digits. Together with the item's index this is the seed of task.random(). */
   readonly seed: string;
   /**
-   * Where task.now() starts for every item, in ms since 1970. It is the same everywhere, so that a result does not depend on who computed
-   * it.
+   * Where task.now() starts for every item, in ms since 1970. It is the same everywhere, so that a
+   * result does not depend on who computed it.
    */
   readonly epochMs: number;
-  /** The manifest version. Absent for apps and for jobs of versions 1 and 2, which keep the semantics they began with. */
+  /**
+   * The manifest version. Absent for apps and for jobs of versions 1 and 2, which keep the
+   * semantics they began with.
+   */
   readonly version?: 3;
   /** Version 3 only: results are compared between donors, so everything must be deterministic. */
   readonly checked?: true;
@@ -50,7 +55,10 @@ export interface SandboxJob extends Semantics {
   readonly resultItemBytesMax: number;
   /** Whether the page wants the states that items save. */
   readonly checkpoints?: true;
-  /** The code is called repeatedly and keeps its state between calls: each item is an `AppItem` (protocol/app.ts). */
+  /**
+   * The code is called repeatedly and keeps its state between calls: each item is an `AppItem`
+   * (protocol/app.ts).
+   */
   readonly app?: true;
 }
 
@@ -68,19 +76,33 @@ export interface ProbeMeasurement {
 /** The inputs of a run of consecutive items, packed: item i is bytes[ends[i-1] .. ends[i]]. */
 export type SandboxInputs =
   | { readonly kind: 'range' }
-  | { readonly kind: 'packed'; readonly encoding: 'value' | 'text' | 'bytes'; readonly bytes: Uint8Array; readonly ends: Uint32Array };
+  | {
+      readonly kind: 'packed';
+      readonly encoding: 'value' | 'text' | 'bytes';
+      readonly bytes: Uint8Array;
+      readonly ends: Uint32Array;
+    };
 
 export interface SandboxSpan {
-  /** The index of the first item, and one past the last. In a range job, the value of an item is its index plus `offset`. */
+  /**
+   * The index of the first item, and one past the last. In a range job, the value of an item is its
+   * index plus `offset`.
+   */
   readonly first: number;
   readonly end: number;
   readonly offset: number;
   readonly inputs: SandboxInputs;
-  /** Reports every result before the next item begins, so that it is known which item has killed the sandbox. This is slower. */
+  /**
+   * Reports every result before the next item begins, so that it is known which item has killed the
+   * sandbox. This is slower.
+   */
   readonly careful: boolean;
   /** Absent: as fast as possible, and without probes. */
   readonly pace?: Pace;
-  /** The state from which the first item resumes: a full state followed by deltas. Absent: it starts from the beginning. */
+  /**
+   * The state from which the first item resumes: a full state followed by deltas. Absent: it starts
+   * from the beginning.
+   */
   readonly restored?: readonly Uint8Array[];
   /** Each result says whether this check holds. */
   readonly check?: SpanCheck;
@@ -89,7 +111,10 @@ export interface SandboxSpan {
 export type SpanCheck =
   /** The chunks of `restored` from index `to` on are the state that the item has to reach. */
   | { readonly kind: 'interval'; readonly to: number }
-  /** The code is a comparator. Each input is a pair of results, or the verdict where that is clear without it. */
+  /**
+   * The code is a comparator. Each input is a pair of results, or the verdict where that is clear
+   * without it.
+   */
   | { readonly kind: 'comparison' };
 
 /** A saved state or delta, from which an item can resume in another sandbox. */
@@ -109,8 +134,8 @@ export interface Pace {
 }
 
 /**
- * Results of consecutive items from `first` on, in order; there are ends.length of them. A failed item has an empty value, and an entry in
- * `errors`.
+ * Results of consecutive items from `first` on, in order; there are ends.length of them. A failed
+ * item has an empty value, and an entry in `errors`.
  */
 export interface SandboxResults {
   readonly first: number;
@@ -138,7 +163,10 @@ export interface LogLine {
 
 export type SandboxEvent =
   | { readonly type: 'ready' }
-  /** The code could not be loaded: it cannot be parsed, throws while loading, or has no default function. */
+  /**
+   * The code could not be loaded: it cannot be parsed, throws while loading, or has no default
+   * function.
+   */
   | { readonly type: 'failed'; readonly error: SandboxError }
   | { readonly type: 'results'; readonly results: SandboxResults }
   /** All items of the span have been reported. */
@@ -148,8 +176,9 @@ export type SandboxEvent =
   /** The code has saved the state of its item. */
   | ({ readonly type: 'checkpoint' } & SavedStateChunk)
   /**
-   * The sandbox is gone: an item exceeded its time, sent a flood of messages, or broke the protocol, or the frame died. `index` is the
-   * first item without a reported result. If the span was careful, that is the one to blame. Nothing follows.
+   * The sandbox is gone: an item exceeded its time, sent a flood of messages, or broke the
+   * protocol, or the frame died. `index` is the first item without a reported result. If the span
+   * was careful, that is the one to blame. Nothing follows.
    */
   | {
       readonly type: 'dead';

@@ -1,4 +1,5 @@
-// The protocol between a tab and the signaling server's group directory: JSON text frames on one WebSocket.
+// The protocol between a tab and the signaling server's group directory: JSON text frames on one
+// WebSocket.
 //
 //   server: challenge ->          <- join :client
 //   server: welcome ->            (then joined, left, moved, neighbours, beat as they happen)
@@ -8,19 +9,32 @@ import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import { groupPeersMax } from '../../limits.ts';
 import { groupAliasesMax, contactsMax, neighboursMax } from '../contracts/groups.ts';
-import { groupIdSchema, identityIdSchema, listOf, peerIdSchema, storeIdSchema, text } from '../schemas.ts';
+import {
+  groupIdSchema,
+  identityIdSchema,
+  listOf,
+  peerIdSchema,
+  storeIdSchema,
+  text,
+} from '../schemas.ts';
 
 export const directoryVersion = 1;
 /** The longest frame that the server sends: the welcome into a full group. */
 export const directoryFrameCharsMax = 64 * 1024;
-/** The server's heartbeat interval. A client that receives nothing for three intervals reconnects. */
+/**
+ * The server's heartbeat interval. A client that receives nothing for three intervals reconnects.
+ */
 export const directoryBeatEveryMs = 10_000;
 export const networkNameCharsMax = 128;
 
-const hexOfBytes = (count: number, name: string) => v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * count}}$`), `not a ${name}`));
+const hexOfBytes = (count: number, name: string) =>
+  v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * count}}$`), `not a ${name}`));
 const siteVersionSchema = text(64);
 
-export const directoryEntrySchema = v.strictObject({ peer: peerIdSchema, store: v.nullable(storeIdSchema) });
+export const directoryEntrySchema = v.strictObject({
+  peer: peerIdSchema,
+  store: v.nullable(storeIdSchema),
+});
 
 export const directoryJoinSchema = v.strictObject({
   type: v.literal('join'),
@@ -29,7 +43,10 @@ export const directoryJoinSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
   store: v.nullable(storeIdSchema),
-  /** The peer's current or previous group. The directory assigns it there again, and recreates the group if necessary. */
+  /**
+   * The peer's current or previous group. The directory assigns it there again, and recreates the
+   * group if necessary.
+   */
   lastGroup: v.nullable(groupIdSchema),
   /** By `identity`, with Ed25519 over `joinProofBytes`, in hex. */
   signature: hexOfBytes(64, 'signature'),
@@ -42,17 +59,33 @@ export const directoryMembersMax = 2 * groupPeersMax;
 const neighbourhoodFields = {
   /** Groups that were merged into this one, which now represents them. */
   absorbed: listOf(groupIdSchema, groupAliasesMax - 1),
-  /** Neighbouring groups and whom to dial in each, in bridge order (lib/distributed/group-rings.ts). */
-  neighbours: listOf(v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }), neighboursMax),
+  /**
+   * Neighbouring groups and whom to dial in each, in bridge order (lib/distributed/group-rings.ts).
+   */
+  neighbours: listOf(
+    v.strictObject({ group: groupIdSchema, contacts: listOf(peerIdSchema, contactsMax) }),
+    neighboursMax,
+  ),
 };
 
 /** Why the server refuses a join. 'overloaded', 'taken' and 'too-late' may be temporary. */
-export const directoryRefusals = ['version', 'malformed', 'forged', 'taken', 'overloaded', 'too-late'] as const;
+export const directoryRefusals = [
+  'version',
+  'malformed',
+  'forged',
+  'taken',
+  'overloaded',
+  'too-late',
+] as const;
 export type DirectoryRefusal = (typeof directoryRefusals)[number];
 
 export const directoryFrameSchema = v.variant('type', [
   /** `nonce` is 32 random bytes in hex, new for each socket. */
-  v.strictObject({ type: v.literal('challenge'), nonce: hexOfBytes(32, 'nonce'), siteVersion: siteVersionSchema }),
+  v.strictObject({
+    type: v.literal('challenge'),
+    nonce: hexOfBytes(32, 'nonce'),
+    siteVersion: siteVersionSchema,
+  }),
   /** `members` are those online now, without the new one. */
   v.strictObject({
     type: v.literal('welcome'),
@@ -62,8 +95,8 @@ export const directoryFrameSchema = v.variant('type', [
     ...neighbourhoodFields,
   }),
   /**
-   * The peer is in another group from now on, which was merged with the old one or is half of it. `members` does not include the peer
-   * itself.
+   * The peer is in another group from now on, which was merged with the old one or is half of it.
+   * `members` does not include the peer itself.
    */
   v.strictObject({
     type: v.literal('moved'),
@@ -73,15 +106,29 @@ export const directoryFrameSchema = v.variant('type', [
   }),
   /** Replaces the previous neighbourhood. */
   v.strictObject({ type: v.literal('neighbours'), ...neighbourhoodFields }),
-  v.strictObject({ type: v.literal('joined'), peer: peerIdSchema, store: v.nullable(storeIdSchema) }),
+  v.strictObject({
+    type: v.literal('joined'),
+    peer: peerIdSchema,
+    store: v.nullable(storeIdSchema),
+  }),
   v.strictObject({ type: v.literal('left'), peer: peerIdSchema }),
   v.strictObject({ type: v.literal('beat') }),
-  v.strictObject({ type: v.literal('refused'), code: v.picklist(directoryRefusals), message: text(300) }),
+  v.strictObject({
+    type: v.literal('refused'),
+    code: v.picklist(directoryRefusals),
+    message: text(300),
+  }),
 ]);
 export type DirectoryFrame = v.InferOutput<typeof directoryFrameSchema>;
 
-/** What the joining identity signs. The nonce prevents replay, and the tag provides domain separation. */
-export function joinProofBytes(nonce: string, join: { network: string; peer: PeerId; store: StoreId | null }): Uint8Array<ArrayBuffer> {
+/**
+ * What the joining identity signs. The nonce prevents replay, and the tag provides domain
+ * separation.
+ */
+export function joinProofBytes(
+  nonce: string,
+  join: { network: string; peer: PeerId; store: StoreId | null },
+): Uint8Array<ArrayBuffer> {
   return encodeWire(['lull directory join v1', nonce, join.network, join.peer, join.store]);
 }
 
@@ -93,10 +140,13 @@ export function introductionProofBytes(peer: PeerId): Uint8Array<ArrayBuffer> {
 const introductionTokenForm = /^([0-9a-f]{64})\.([0-9a-f]{128})$/;
 
 /** The `token` for PeerJS: who signs, and the signature over `introductionProofBytes` in hex. */
-export const introductionToken = (identity: IdentityId, signatureHex: string) => `${identity}.${signatureHex}`;
+export const introductionToken = (identity: IdentityId, signatureHex: string) =>
+  `${identity}.${signatureHex}`;
 
 /** Undefined for any other token (PeerJS generates a random one by default). */
-export function parseIntroductionToken(token: string): { identity: IdentityId; signatureHex: string } | undefined {
+export function parseIntroductionToken(
+  token: string,
+): { identity: IdentityId; signatureHex: string } | undefined {
   const match = introductionTokenForm.exec(token);
   return match === null ? undefined : { identity: match[1] as IdentityId, signatureHex: match[2]! };
 }

@@ -1,5 +1,6 @@
-// The tracker's frames. They share the directory's WebSocket, and are used only if the client asked for them in the URL and the server
-// confirmed that with a `tracker` frame before its welcome. Everything a client announces lasts as long as its socket.
+// The tracker's frames. They share the directory's WebSocket, and are used only if the client asked
+// for them in the URL and the server confirmed that with a `tracker` frame before its welcome.
+// Everything a client announces lasts as long as its socket.
 import * as v from 'valibot';
 import type { Rate } from '../../lib/async/token-bucket.ts';
 import { censusSchema, groupStatsSchema } from './census.ts';
@@ -28,7 +29,10 @@ export type Announcement = v.InferOutput<typeof announcementSchema>;
 
 const querySchema = v.variant('kind', [
   v.object({ kind: v.literal('lookup'), key: keyHashSchema }),
-  /** A group that absorbed `group` announces `successorKey`, so merges survive a restart of the server. */
+  /**
+   * A group that absorbed `group` announces `successorKey`, so merges survive a restart of the
+   * server.
+   */
   v.object({ kind: v.literal('contacts'), group: groupIdSchema, successorKey: keyHashSchema }),
   v.object({ kind: v.literal('census') }),
 ]);

@@ -20,7 +20,10 @@ export const verbs = [
 ] as const;
 export type Verb = (typeof verbs)[number];
 
-/** A buffer listed in the header. The body refers to it by `index`, and its `bytes` travel on the data plane. */
+/**
+ * A buffer listed in the header. The body refers to it by `index`, and its `bytes` travel on the
+ * data plane.
+ */
 export interface BufferRef {
   readonly index: number;
   readonly length: number;
@@ -36,7 +39,10 @@ export interface Header {
   /** 'local', or the binding that carried the message. */
   readonly binding: string;
   readonly buffers: readonly BufferRef[];
-  /** How many milliseconds the sender will still wait, when it sends this. Only durations are sent between tabs, never times of day. */
+  /**
+   * How many milliseconds the sender will still wait, when it sends this. Only durations are sent
+   * between tabs, never times of day.
+   */
   readonly deadline: number;
   /** 16 hex digits that are passed on unchanged with everything that a message causes. */
   readonly trace: string;

@@ -1,4 +1,5 @@
-// lull://<group>/<peer>/<service>[/<resource>[/...]]. `self` stands for this peer, `group` for any member that offers the service.
+// lull://<group>/<peer>/<service>[/<resource>[/...]]. `self` stands for this peer, `group` for any
+// member that offers the service.
 import { isPeerId, type Brand, type PeerId } from '../../lib/ids.ts';
 
 export type Uri = Brand<string, 'Uri'>;
@@ -38,9 +39,15 @@ function partsOf(text: string): UriParts | undefined {
 export const isServiceName = (text: string): boolean => segment.test(text);
 
 /** The `<service>[/<resource>[/...]]` part of a URI. */
-export const pathOf = (uri: Uri): string => uri.slice(uri.indexOf('/', uri.indexOf('/', 'lull://'.length) + 1) + 1);
+export const pathOf = (uri: Uri): string =>
+  uri.slice(uri.indexOf('/', uri.indexOf('/', 'lull://'.length) + 1) + 1);
 
-export function makeUri(group: string, peer: UriParts['peer'], service: string, ...path: string[]): Uri {
+export function makeUri(
+  group: string,
+  peer: UriParts['peer'],
+  service: string,
+  ...path: string[]
+): Uri {
   let uri = `lull://${group}/${peer}/${service}`;
   for (const part of path) uri += `/${part}`;
   return uri as Uri;

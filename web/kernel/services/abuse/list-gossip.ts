@@ -1,4 +1,5 @@
-// Gossips one of the operator's signed lists between tabs, so that it spreads without the server. Tabs exchange version numbers and fetch a newer list.
+// Gossips one of the operator's signed lists between tabs, so that it spreads without the server.
+// Tabs exchange version numbers and fetch a newer list.
 //
 //   on joining, and periodically   query {version} -> the list if newer; a peer that is behind queries back
 //   after accepting a new list     update {version} -> bridges, and all members unless a member sent the list
@@ -32,7 +33,9 @@ export class ListGossip {
     private readonly context: ServiceContext<typeof abuseContract>,
     private readonly resource: ListKind['resource'],
     private readonly version: () => number,
-    /** Resolves to true if the list was adopted, false if it was rejected or is the current version. */
+    /**
+     * Resolves to true if the list was adopted, false if it was rejected or is the current version.
+     */
     private readonly accept: (list: SignedDenyList, by: PeerId) => Promise<boolean>,
   ) {}
 
@@ -63,12 +66,23 @@ export class ListGossip {
     if (version > this.version()) void this.#fetchFrom(from);
   }
 
-  /** Announces the new version to everyone except `from`, the list's source (undefined: the server). */
+  /**
+   * Announces the new version to everyone except `from`, the list's source (undefined: the server).
+   */
   announce(from: PeerId | undefined): void {
     const isFromMember = this.#members.some(({ peer }) => peer === from);
-    const recipients = isFromMember ? this.#bridges : [...this.#members.map(({ peer }) => peer), ...this.#bridges];
+    const recipients = isFromMember
+      ? this.#bridges
+      : [...this.#members.map(({ peer }) => peer), ...this.#bridges];
     for (const peer of recipients)
-      if (peer !== from) void this.context.ask(abuseContract, this.resource, 'update', { version: this.version() }, { peer });
+      if (peer !== from)
+        void this.context.ask(
+          abuseContract,
+          this.resource,
+          'update',
+          { version: this.version() },
+          { peer },
+        );
   }
 
   #schedule(everyMs: number): void {
@@ -76,7 +90,10 @@ export class ListGossip {
     this.#timer?.();
     this.#timer = clock.after(everyMs * (0.75 + random.fraction() / 2), () => {
       this.#schedule(denyListRequestEveryMs);
-      const candidates = [...this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer), ...this.#bridges];
+      const candidates = [
+        ...this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+        ...this.#bridges,
+      ];
       const peer = candidates[Math.floor(random.fraction() * candidates.length)];
       if (peer !== undefined) void this.#fetchFrom(peer);
     });
@@ -84,10 +101,21 @@ export class ListGossip {
 
   async #fetchFrom(peer: PeerId): Promise<void> {
     const now = this.context.platform.clock.now();
-    if (this.#inFlight.has(peer) || this.#inFlight.size >= requestsMax || now < (this.#avoided.get(peer) ?? -Infinity)) return;
+    if (
+      this.#inFlight.has(peer) ||
+      this.#inFlight.size >= requestsMax ||
+      now < (this.#avoided.get(peer) ?? -Infinity)
+    )
+      return;
     this.#inFlight.add(peer);
     try {
-      const reply = await this.context.ask(abuseContract, this.resource, 'query', { version: this.version() }, { peer });
+      const reply = await this.context.ask(
+        abuseContract,
+        this.resource,
+        'query',
+        { version: this.version() },
+        { peer },
+      );
       const list = reply.ok ? reply.value.body.list : null;
       if (list === null) return;
       const before = this.version();

@@ -11,5 +11,7 @@ test('appends reports made before the store opened, without duplicates, and drop
   expect(decodeWire(mergedReports(undefined, kept(3)))).toEqual([report(3)]);
   expect(decodeWire(mergedReports('nonsense', kept()))).toEqual([]);
   const full = Array.from({ length: reportsWaitingMax }, (_, i) => i);
-  expect(decodeWire(mergedReports(kept(...full), kept(200)))).toEqual([...full.slice(1), 200].map(report));
+  expect(decodeWire(mergedReports(kept(...full), kept(200)))).toEqual(
+    [...full.slice(1), 200].map(report),
+  );
 });

@@ -13,13 +13,21 @@ const storedReportsSchema = listOf(signedReportSchema, reportsWaitingMax);
 
 /** The reports in a stored value; none if it cannot be read. */
 function reportsIn(stored: unknown): SignedReport[] {
-  const parsed = v.safeParse(storedReportsSchema, stored instanceof Uint8Array ? decodeWire(stored) : []);
+  const parsed = v.safeParse(
+    storedReportsSchema,
+    stored instanceof Uint8Array ? decodeWire(stored) : [],
+  );
   return parsed.success ? parsed.output : [];
 }
 
-/** Merges the reports stored under `reportsKey` with those made before the store was opened (`since`). Drops the oldest on overflow. Pure. */
+/**
+ * Merges the reports stored under `reportsKey` with those made before the store was opened
+ * (`since`). Drops the oldest on overflow. Pure.
+ */
 export function mergedReports(before: unknown, since: unknown): Uint8Array {
-  const reports = [before, since].flatMap(reportsIn).map((report) => [hexOf(report.signature), report] as const);
+  const reports = [before, since]
+    .flatMap(reportsIn)
+    .map((report) => [hexOf(report.signature), report] as const);
   return encodeWire([...new Map(reports).values()].slice(-reportsWaitingMax));
 }
 
@@ -44,7 +52,9 @@ export class ReportOutbox {
     this.#running = true;
     const stored = await this.platform.storage.get('meta', reportsKey);
     if (!this.#running) return;
-    this.#waiting = [...reportsIn(stored.ok ? stored.value : undefined), ...this.#waiting].slice(-reportsWaitingMax);
+    this.#waiting = [...reportsIn(stored.ok ? stored.value : undefined), ...this.#waiting].slice(
+      -reportsWaitingMax,
+    );
     if (this.#waiting.length > 0) this.#retryAfter(0);
   }
 
@@ -54,7 +64,10 @@ export class ReportOutbox {
     this.#timer = undefined;
   }
 
-  /** Tries to send the report immediately. @returns '' if it was delivered, else why it is still queued */
+  /**
+   * Tries to send the report immediately.
+   * @returns '' if it was delivered, else why it is still queued
+   */
   async add(report: SignedReport): Promise<string> {
     this.#waiting.push(report);
     // Drop the oldest on overflow.
@@ -64,19 +77,27 @@ export class ReportOutbox {
     return this.#waiting.includes(report) ? why || 'Earlier reports are still being sent.' : '';
   }
 
-  /** Sends the queued reports in order. @returns why the first remaining report was not delivered */
+  /**
+   * Sends the queued reports in order.
+   * @returns why the first remaining report was not delivered
+   */
   async #send(): Promise<string> {
     if (this.#sending) return 'Earlier reports are still being sent.';
     this.#sending = true;
     let why = '';
     try {
-      for (let next = this.#waiting[0]; next !== undefined && this.#running; next = this.#waiting[0]) {
+      for (
+        let next = this.#waiting[0];
+        next !== undefined && this.#running;
+        next = this.#waiting[0]
+      ) {
         const sent = await this.client.sendReport(next);
         if (!sent.ok && sent.fault.code !== 'refused') {
           why = sent.fault.message;
           break;
         }
-        if (!sent.ok) this.platform.report('warning', `A report was refused: ${sent.fault.message}`);
+        if (!sent.ok)
+          this.platform.report('warning', `A report was refused: ${sent.fault.message}`);
         const delivered = next;
         this.#waiting = this.#waiting.filter((one) => one !== delivered);
         this.#attempts = 0;
@@ -99,7 +120,10 @@ export class ReportOutbox {
   }
 
   async #persist(): Promise<void> {
-    const written = await this.platform.storage.write([{ table: 'meta', key: reportsKey, value: encodeWire(this.#waiting) }]);
-    if (!written.ok) this.platform.report('warning', 'Queued abuse reports could not be saved.', written.fault);
+    const written = await this.platform.storage.write([
+      { table: 'meta', key: reportsKey, value: encodeWire(this.#waiting) },
+    ]);
+    if (!written.ok)
+      this.platform.report('warning', 'Queued abuse reports could not be saved.', written.fault);
   }
 }

@@ -1,4 +1,6 @@
-// The abuse service: maintains the operator's signed lists and sends donors' reports to the operator. Lists come from the server or from other tabs, and only their signature is trusted. The ledger, blocks, apps and the kernel enforce them.
+// The abuse service: maintains the operator's signed lists and sends donors' reports to the
+// operator. Lists come from the server or from other tabs, and only their signature is trusted. The
+// ledger, blocks, apps and the kernel enforce them.
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
@@ -8,8 +10,18 @@ import { abuseContract, type DeniedState } from '../../protocol/contracts/abuse.
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
-import { reportStatement, type Report, type SignedDenyList } from '../../protocol/operator/deny-list.ts';
-import { accessListKind, codePolicyKind, denyListKind, type ListKind, type Versioned } from '../../protocol/operator/signed-lists.ts';
+import {
+  reportStatement,
+  type Report,
+  type SignedDenyList,
+} from '../../protocol/operator/deny-list.ts';
+import {
+  accessListKind,
+  codePolicyKind,
+  denyListKind,
+  type ListKind,
+  type Versioned,
+} from '../../protocol/operator/signed-lists.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
 import { ListGossip } from './list-gossip.ts';
 import { SignedListStore } from './signed-list-store.ts';
@@ -26,7 +38,10 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
   let running = false;
   let fetchTimer: Cancel | undefined;
 
-  const outbox = operator === undefined ? undefined : new ReportOutbox(context.platform, operator, () => publish());
+  const outbox =
+    operator === undefined
+      ? undefined
+      : new ReportOutbox(context.platform, operator, () => publish());
   const denyList = follow(denyListKind);
   const accessList = follow(accessListKind);
   const codePolicy = follow(codePolicyKind);
@@ -34,7 +49,10 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
 
   /** Keeps one list up to date, from the server and from other tabs. */
   function follow<List extends Versioned>(kind: ListKind<List>) {
-    const keeper = operator === undefined ? undefined : new SignedListStore(context.platform, operator.key, kind);
+    const keeper =
+      operator === undefined
+        ? undefined
+        : new SignedListStore(context.platform, operator.key, kind);
     const accept = async (list: SignedDenyList, by: PeerId | null) => {
       const accepted = running && (await keeper?.offer(list, by)) === true;
       publish();
@@ -44,7 +62,8 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
     /** An unreachable server is not reported: other tabs have the list too. */
     const fetch = async () => {
       const reply = await operator?.fetchList(kind);
-      if (reply?.ok === true && reply.value !== null && (await accept(reply.value, null))) gossip.announce(undefined);
+      if (reply?.ok === true && reply.value !== null && (await accept(reply.value, null)))
+        gossip.announce(undefined);
     };
     const handlers: Service<AbuseApi>['handlers']['list'] = {
       query: ({ version }, call) => {
@@ -98,13 +117,32 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
       reports: {
         create: async ({ job, manifest, reason, words, submitter: theirs }) => {
           const { submitter, name, codeHash } = manifest;
-          if (submitter === context.self.identity) throw new FaultError('refused', 'You cannot report your own job.');
+          if (submitter === context.self.identity)
+            throw new FaultError('refused', 'You cannot report your own job.');
           await blockLocally(context, theirs ? [job, submitter] : [job]);
-          if (outbox === undefined) throw new FaultError('refused', 'This site does not accept reports. The job will not run here again.');
+          if (outbox === undefined)
+            throw new FaultError(
+              'refused',
+              'This site does not accept reports. The job will not run here again.',
+            );
           const { identity: reporter, network } = context.self;
-          const report: Report = { v: 1, reporter, network, job, name, submitter, codeHash, reason, words, at: clock.wall() };
+          const report: Report = {
+            v: 1,
+            reporter,
+            network,
+            job,
+            name,
+            submitter,
+            codeHash,
+            reason,
+            words,
+            at: clock.wall(),
+          };
           const bytes = encodeWire(report);
-          const why = await outbox.add({ bytes, signature: await context.platform.signer.sign(reportStatement(bytes)) });
+          const why = await outbox.add({
+            bytes,
+            signature: await context.platform.signer.sign(reportStatement(bytes)),
+          });
           return { sent: why === '', why: why.slice(0, 300) };
         },
       },
@@ -138,7 +176,10 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
 };
 
 /** Adds these ids to the user's own block list. */
-async function blockLocally(context: ServiceContext<AbuseApi>, ids: readonly string[]): Promise<void> {
+async function blockLocally(
+  context: ServiceContext<AbuseApi>,
+  ids: readonly string[],
+): Promise<void> {
   const { limits } = unwrap(await context.ask(resourcesContract, 'state', 'get', {})).body;
   const list = [...limits.never.filter((id) => !ids.includes(id)), ...ids].slice(-neverMax);
   unwrap(await context.ask(resourcesContract, 'limits', 'update', { never: list }));

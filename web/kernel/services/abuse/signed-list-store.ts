@@ -52,17 +52,28 @@ export class SignedListStore<List extends Versioned> {
     this.#list = list;
   }
 
-  /** Offers a list from a peer (null: from the server). Returns true if it was adopted. An older or badly signed list is rejected and recorded. */
+  /**
+   * Offers a list from a peer (null: from the server). Returns true if it was adopted. An older or
+   * badly signed list is rejected and recorded.
+   */
   async offer(signed: SignedDenyList, by: PeerId | null): Promise<boolean> {
     const list = this.kind.read(signed.bytes);
     if (list === undefined) return this.#reject(by, `The data is not a valid ${this.kind.name}.`);
-    if (!(await this.#isSigned(signed))) return this.#reject(by, "The list is not signed by this site's operator.");
+    if (!(await this.#isSigned(signed)))
+      return this.#reject(by, "The list is not signed by this site's operator.");
     if (list.version === this.version) return false;
-    if (list.version < this.version) return this.#reject(by, `Version ${list.version} is older than the current version ${this.version}.`);
+    if (list.version < this.version)
+      return this.#reject(
+        by,
+        `Version ${list.version} is older than the current version ${this.version}.`,
+      );
     this.#signed = signed;
     this.#list = list;
-    const written = await this.platform.storage.write([{ table: 'meta', key: this.#key, value: encodeWire(signed) }]);
-    if (!written.ok) this.platform.report('warning', `The ${this.kind.name} could not be saved.`, written.fault);
+    const written = await this.platform.storage.write([
+      { table: 'meta', key: this.#key, value: encodeWire(signed) },
+    ]);
+    if (!written.ok)
+      this.platform.report('warning', `The ${this.kind.name} could not be saved.`, written.fault);
     return true;
   }
 
@@ -71,8 +82,13 @@ export class SignedListStore<List extends Versioned> {
   }
 
   #reject(by: PeerId | null, why: string): false {
-    this.platform.report('warning', `The ${this.kind.name} from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${why}`);
-    this.#refused = [...this.#refused, { by, why, at: this.platform.clock.wall() }].slice(-refusedListsMax);
+    this.platform.report(
+      'warning',
+      `The ${this.kind.name} from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${why}`,
+    );
+    this.#refused = [...this.#refused, { by, why, at: this.platform.clock.wall() }].slice(
+      -refusedListsMax,
+    );
     return false;
   }
 }

@@ -1,4 +1,5 @@
-// The apps service: long-lived programs, replicated across several donors with Raft. A tab can have any of three roles for each app:
+// The apps service: long-lived programs, replicated across several donors with Raft. A tab can have
+// any of three roles for each app:
 //
 //   owner    signs the app, recruits its first members and changes it (client/app-owner.ts)
 //   keeper   is a Raft member (keeper/, raft/) and applies the log to a running instance (replica/)
@@ -19,7 +20,12 @@ import { createAppClientHandlers } from './handlers/client-handlers.ts';
 import { createAppReplicationHandlers } from './handlers/replication-handlers.ts';
 import type { KeeperDeps } from './keeper/keeper.ts';
 import { KeeperManager } from './keeper/keeper-manager.ts';
-import { appMembersOf, replacedState, appWarningOf, type RegisteredApp } from './registry/registered-app.ts';
+import {
+  appMembersOf,
+  replacedState,
+  appWarningOf,
+  type RegisteredApp,
+} from './registry/registered-app.ts';
 import { AppObjects } from './snapshots/app-objects.ts';
 import { OperatorRules } from './registry/operator-rules.ts';
 import { AppOwner } from './client/app-owner.ts';
@@ -52,9 +58,12 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     if (resources === undefined) return 'busy';
     const { donating, finishing, workersAllowed, anyway, limits } = resources;
     const isWelcome =
-      owner === self.identity || (!limits.never.includes(owner) && (limits.jobs === 'all' || limits.follow.includes(owner)));
+      owner === self.identity ||
+      (!limits.never.includes(owner) && (limits.jobs === 'all' || limits.follow.includes(owner)));
     if (!donating || finishing || !isWelcome || limits.never.includes(id)) return 'leaving';
-    return workersAllowed === 0 || anyway?.alone === true || whyDenied(app) !== undefined ? 'busy' : undefined;
+    return workersAllowed === 0 || anyway?.alone === true || whyDenied(app) !== undefined
+      ? 'busy'
+      : undefined;
   };
 
   const cores = new CoreLeases(context);
@@ -72,8 +81,13 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       if (replaced !== null) void dropState(app, replaced, app.source);
     }
     // Members in other groups count as gone until they have been polled.
-    const hasNewMembers = app.standing !== null && appMembersOf(app).join() !== (before && appMembersOf(before).join());
-    if (hasNewMembers && registry.isAlive(app.standing.primary) && registry.problemOf(app) === noMajorityMessage)
+    const hasNewMembers =
+      app.standing !== null && appMembersOf(app).join() !== (before && appMembersOf(before).join());
+    if (
+      hasNewMembers &&
+      registry.isAlive(app.standing.primary) &&
+      registry.problemOf(app) === noMajorityMessage
+    )
       void registry.refresh(app);
     publish();
   };
@@ -130,10 +144,22 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   );
   const runningKeepers = keepers.running;
 
-  /** A store with a log drops a snapshot only at the request of its own leader. Snapshots that an earlier history needs are retained. */
-  const dropState = async ({ id, signed }: RegisteredApp, state: ObjectId, source: PeerId | undefined) => {
-    if (keepers.hasCurrentLog(id) && (source === undefined || source !== runningKeepers.get(id)?.primary)) return;
-    if (!(await objects.isPartOf(state, [signed.history.state, ...keepers.fencedSnapshots(id)]))) objects.drop(id, state);
+  /**
+   * A store with a log drops a snapshot only at the request of its own leader. Snapshots that an
+   * earlier history needs are retained.
+   */
+  const dropState = async (
+    { id, signed }: RegisteredApp,
+    state: ObjectId,
+    source: PeerId | undefined,
+  ) => {
+    if (
+      keepers.hasCurrentLog(id) &&
+      (source === undefined || source !== runningKeepers.get(id)?.primary)
+    )
+      return;
+    if (!(await objects.isPartOf(state, [signed.history.state, ...keepers.fencedSnapshots(id)])))
+      objects.drop(id, state);
   };
 
   const shared = { context, registry, keepers, owner, loaded: () => loaded };
@@ -152,7 +178,9 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
           if (registry.setGroupMembers(members) && registry.all.length > 0) publish();
         }),
         context.watch(groupsContract, 'view', ({ neighbours }) => {
-          registry.neighbourMembers = neighbours.filter(({ up }) => up).map(({ members }) => members.map(({ peer }) => peer));
+          registry.neighbourMembers = neighbours
+            .filter(({ up }) => up)
+            .map(({ members }) => members.map(({ peer }) => peer));
         }),
         context.watch(abuseContract, 'denied', (state) => {
           rules.update(state);

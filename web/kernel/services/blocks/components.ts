@@ -9,7 +9,12 @@ import { BundleCache } from './read/bundle-cache.ts';
 import { ObjectCopier } from './repair/object-copier.ts';
 import { ObjectReader } from './read/object-reader.ts';
 import { GroupHandover } from './repair/group-handover.ts';
-import { copiesOf, objectHealthOf, distinctHoldersOf, lossEstimate } from './holdings/object-health.ts';
+import {
+  copiesOf,
+  objectHealthOf,
+  distinctHoldersOf,
+  lossEstimate,
+} from './holdings/object-health.ts';
 import { HoldingsSync } from './holdings/holdings-sync.ts';
 import { ObjectLocator } from './read/object-locator.ts';
 import { MemberView } from './member-view.ts';
@@ -48,7 +53,10 @@ export function createBlocksComponents(
 
   const store = new SliceStore(platform, onUsageChanged);
   const members = new MemberView(context, clock, onUsageChanged);
-  const own = { store: () => ownStore, keeps: () => (state.donating || isStoreNode) && ownStore !== null };
+  const own = {
+    store: () => ownStore,
+    keeps: () => (state.donating || isStoreNode) && ownStore !== null,
+  };
   const placer = new SlicePlacer(platform, context, store, members, own);
   const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);
   const admission = createAdmission(platform, self, store, own, onOverShare);
@@ -56,14 +64,51 @@ export function createBlocksComponents(
   const remoteReader = new RemoteGroupReader(platform, context, members, locations);
   const announcer = new TrackerAnnouncer(clock, context, store, holdings);
   const scattered = new ScatteredSliceReader(platform, context, locations, holdings);
-  const reader = new ObjectReader(platform, context, store, members, holdings, remoteReader, scattered, (id) => announcer.onPinned(id));
-  const swarm = new Swarm(platform, context, store, members, holdings, locations, remoteReader, reader);
-  const handover = new GroupHandover(context, store, members, holdings, locations, () => state.mayUpload);
+  const reader = new ObjectReader(
+    platform,
+    context,
+    store,
+    members,
+    holdings,
+    remoteReader,
+    scattered,
+    (id) => announcer.onPinned(id),
+  );
+  const swarm = new Swarm(
+    platform,
+    context,
+    store,
+    members,
+    holdings,
+    locations,
+    remoteReader,
+    reader,
+  );
+  const handover = new GroupHandover(
+    context,
+    store,
+    members,
+    holdings,
+    locations,
+    () => state.mayUpload,
+  );
   const bundles = new BundleCache(platform, store, reader, locations);
-  const copier = new ObjectCopier(platform, context, reader, admission, locations, members, holdings, own);
-  const onForged = (identity: IdentityId, what: string) => members.recordForger(identity, what, clock.wall());
+  const copier = new ObjectCopier(
+    platform,
+    context,
+    reader,
+    admission,
+    locations,
+    members,
+    holdings,
+    own,
+  );
+  const onForged = (identity: IdentityId, what: string) =>
+    members.recordForger(identity, what, clock.wall());
   const isForeign = (id: ObjectId) =>
-    locations.neighbours().length > 0 && holdings.of(id).length === 0 && store.facts(id)?.by !== self.identity;
+    locations.neighbours().length > 0 &&
+    holdings.of(id).length === 0 &&
+    store.facts(id)?.by !== self.identity;
   const repair = new RepairScheduler(
     platform,
     context,
@@ -86,7 +131,10 @@ export function createBlocksComponents(
     const held = holdings.of(id);
     const health = objectHealthOf(held, k);
     const others = distinctHoldersOf(
-      held.filter(({ identity, status }) => (identity !== self.identity || ownStore === null) && status === 'alive'),
+      held.filter(
+        ({ identity, status }) =>
+          (identity !== self.identity || ownStore === null) && status === 'alive',
+      ),
       health.k,
     );
     return {

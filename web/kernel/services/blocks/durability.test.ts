@@ -1,4 +1,5 @@
-// Edge cases in which acknowledged data could be lost, or stay under-replicated until the next change.
+// Edge cases in which acknowledged data could be lost, or stay under-replicated until the next
+// change.
 import { afterEach, expect, it } from 'vitest';
 import { unwrap, failure } from '../../lib/outcome.ts';
 import { memoryStorage } from '../../memory-storage.ts';
@@ -15,7 +16,9 @@ import { loadStore } from './store/store-loading.ts';
 
 let world: World;
 afterEach(() => {
-  const bugs = world.keepers.flatMap(({ tab }) => tab.reports.filter((report) => report.startsWith('bug')));
+  const bugs = world.keepers.flatMap(({ tab }) =>
+    tab.reports.filter((report) => report.startsWith('bug')),
+  );
   if (bugs.length > 0) throw new Error(bugs.join('\n'));
 });
 
@@ -57,7 +60,9 @@ it('a put fails if its only copy cannot be made non-evictable', async () => {
     ...inner,
     // The slice is written, but the write that retains it fails.
     write: async (ops) =>
-      ops.some((op) => op.table === 'meta' && 'value' in op && lasting(op.value)) ? failure('storage', 'Aborted.') : inner.write(ops),
+      ops.some((op) => op.table === 'meta' && 'value' in op && lasting(op.value))
+        ? failure('storage', 'Aborted.')
+        : inner.write(ops),
   };
   const one = await world.add('one', { storage, donating: false });
   const two = await world.add('two');
@@ -97,10 +102,18 @@ it('a copy evicted for its own manifest is rewritten before it is acknowledged',
   unwrap(await store.storeSlice(hash, bytes, { expires, pinned: true }));
   // The cached copy fills all but a few bytes of the quota.
   store.limit(bytes.length + manifest.length - 10);
-  const kept = await store.storeSlice(hash, bytes, { expires }, [await idOfManifest(testDigest, manifest), manifest]);
+  const kept = await store.storeSlice(hash, bytes, { expires }, [
+    await idOfManifest(testDigest, manifest),
+    manifest,
+  ]);
   const again = new SliceStore({ ...platform, storage }, () => undefined);
   await again.load();
-  expect({ kept: kept.ok, objects: [...again.objects()], claimed: again.has(hash), read: await again.chunks(hash) }).toEqual({
+  expect({
+    kept: kept.ok,
+    objects: [...again.objects()],
+    claimed: again.has(hash),
+    read: await again.chunks(hash),
+  }).toEqual({
     kept: false,
     objects: [],
     claimed: false,
@@ -108,7 +121,12 @@ it('a copy evicted for its own manifest is rewritten before it is acknowledged',
   });
   // With space for both, it is stored completely.
   store.limit(bytes.length + manifest.length);
-  unwrap(await store.storeSlice(hash, bytes, { expires }, [await idOfManifest(testDigest, manifest), manifest]));
+  unwrap(
+    await store.storeSlice(hash, bytes, { expires }, [
+      await idOfManifest(testDigest, manifest),
+      manifest,
+    ]),
+  );
   const third = new SliceStore({ ...platform, storage }, () => undefined);
   await third.load();
   expect(await third.chunks(hash)).toEqual([bytes]);
@@ -120,9 +138,19 @@ it('a write by the previous page that commits during loading leaves its slice in
   const ref = await world.put(one, [bytesOf(300)]);
   const [hash] = (await slicesOf(one)) as [string];
   const inner = memoryStorage(seededRandom('reload'), { durable: true });
-  const last = [...unwrap(await one.tab.storage.entries('slices', '')).map(([key, value]) => ({ table: 'slices' as const, key, value }))];
+  const last = [
+    ...unwrap(await one.tab.storage.entries('slices', '')).map(([key, value]) => ({
+      table: 'slices' as const,
+      key,
+      value,
+    })),
+  ];
   const metas = [
-    ...unwrap(await one.tab.storage.entries('meta', 'slice/')).map(([key, value]) => ({ table: 'meta' as const, key, value })),
+    ...unwrap(await one.tab.storage.entries('meta', 'slice/')).map(([key, value]) => ({
+      table: 'meta' as const,
+      key,
+      value,
+    })),
   ];
   let reads = 0;
   const between =
@@ -142,7 +170,9 @@ it('a write by the previous page that commits during loading leaves its slice in
 it('a browser that reports no quota is not considered full until it refuses a write', async () => {
   world = new World('untold');
   const inner = memoryStorage(seededRandom('untold'), { durable: true });
-  const one = await world.add('one', { storage: { ...inner, estimate: async () => ({ usedBytes: 0, quotaBytes: 0 }) } });
+  const one = await world.add('one', {
+    storage: { ...inner, estimate: async () => ({ usedBytes: 0, quotaBytes: 0 }) },
+  });
   const ref = await world.put(one, [bytesOf(400)]);
   expect(await world.get(one, ref.id)).toEqual(bytesOf(400));
   expect(one.problem()).toBe('');

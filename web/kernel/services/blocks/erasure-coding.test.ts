@@ -6,12 +6,20 @@ import { memoryStorage } from '../../memory-storage.ts';
 import type { Storage } from '../../platform.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../protocol/objects/object-manifest.ts';
-import { BlocksCluster, bytesOf, day, slicesOf, type BlocksTab } from '../../testing/blocks-cluster.ts';
+import {
+  BlocksCluster,
+  bytesOf,
+  day,
+  slicesOf,
+  type BlocksTab,
+} from '../../testing/blocks-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 
 let world: BlocksCluster;
 afterEach(() => {
-  const bugs = world.keepers.flatMap(({ tab }) => tab.reports.filter((report) => report.startsWith('bug')));
+  const bugs = world.keepers.flatMap(({ tab }) =>
+    tab.reports.filter((report) => report.startsWith('bug')),
+  );
   if (bugs.length > 0) throw new Error(bugs.join('\n'));
 });
 
@@ -24,11 +32,18 @@ async function slotsOf(keeper: BlocksTab, { k, n, segments }: ObjectManifest): P
   const here = new Set(await slicesOf(keeper));
   const hashOf = (segment: ObjectManifest['segments'][number], index: number) =>
     k === 1 ? segment.hash : hexOf(segment.slices.subarray(32 * index, 32 * index + 32));
-  return Array.from({ length: n }, (_, index) => index).filter((index) => segments.every((segment) => here.has(hashOf(segment, index))));
+  return Array.from({ length: n }, (_, index) => index).filter((index) =>
+    segments.every((segment) => here.has(hashOf(segment, index))),
+  );
 }
 
-const read = async (keeper: BlocksTab, id: Parameters<BlocksCluster['get']>[1], expected: readonly Uint8Array[]) => {
-  for (const [index, segment] of expected.entries()) expect(Buffer.compare(await world.get(keeper, id, index), segment)).toBe(0);
+const read = async (
+  keeper: BlocksTab,
+  id: Parameters<BlocksCluster['get']>[1],
+  expected: readonly Uint8Array[],
+) => {
+  for (const [index, segment] of expected.entries())
+    expect(Buffer.compare(await world.get(keeper, id, index), segment)).toBe(0);
 };
 
 describe('a put', () => {
@@ -43,11 +58,21 @@ describe('a put', () => {
     [12, 3, 12, 12],
     [16, 4, 16, 16],
     [24, 4, 16, 16],
-  ])('in a group of %i is coded %i of %i, with one slot for each identity and %i placed and announced', async (count, k, n, placed) => {
-    for (const segments of [[some, more], [little]]) await isPlaced(segments, count, k, n, placed);
-  });
+  ])(
+    'in a group of %i is coded %i of %i, with one slot for each identity and %i placed and announced',
+    async (count, k, n, placed) => {
+      for (const segments of [[some, more], [little]])
+        await isPlaced(segments, count, k, n, placed);
+    },
+  );
 
-  const isPlaced = async (segments: readonly Uint8Array[], count: number, k: number, n: number, placed: number) => {
+  const isPlaced = async (
+    segments: readonly Uint8Array[],
+    count: number,
+    k: number,
+    n: number,
+    placed: number,
+  ) => {
     world = new BlocksCluster(`table ${count} ${segments.length}`);
     const group = await world.group(count);
     const ref = await world.put(group[0]!, segments, undefined, true);
@@ -62,12 +87,17 @@ describe('a put', () => {
       if (own.length > 0) slots.push(own[0]!);
       // For a replicated object, every slice is the segment itself.
       const named = manifest.holders.indexOf(keeper.tab.storage.store);
-      if (own.length > (k === 1 ? n : 1) || (k > 1 && named >= 0 && own[0] !== named)) wrong.push(keeper.tab.name);
+      if (own.length > (k === 1 ? n : 1) || (k > 1 && named >= 0 && own[0] !== named))
+        wrong.push(keeper.tab.name);
     }
     expect(wrong).toEqual([]);
     expect(slots).toHaveLength(placed);
     await world.clock.advance(3_000);
-    expect(await world.health(group.at(-1)!, ref.id)).toMatchObject({ k, held: placed, online: placed });
+    expect(await world.health(group.at(-1)!, ref.id)).toMatchObject({
+      k,
+      held: placed,
+      online: placed,
+    });
     await read(group.at(-1)!, ref.id, segments);
     // The uploader may leave.
     world.kill(group[0]!);
@@ -95,22 +125,41 @@ describe('a put', () => {
     const group = await world.group(7);
     const { bus } = group[0]!.tab;
     const { put } = unwrap(
-      await world.clock.finish(bus.ask(blocksContract, 'puts', 'create', { name: 'x', type: '', expires: world.clock.wall() + day })),
+      await world.clock.finish(
+        bus.ask(blocksContract, 'puts', 'create', {
+          name: 'x',
+          type: '',
+          expires: world.clock.wall() + day,
+        }),
+      ),
     ).body;
     const insert = (bytes: Uint8Array) =>
-      world.clock.finish(bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [bytes], timeoutMs: 60_000 }));
+      world.clock.finish(
+        bus.ask(
+          blocksContract,
+          'puts',
+          'insert',
+          { put, data: 0 },
+          { buffers: [bytes], timeoutMs: 60_000 },
+        ),
+      );
     unwrap(await insert(some));
     const holding: BlocksTab[] = [];
-    for (const keeper of group.slice(1)) if ((await slicesOf(keeper)).length > 0) holding.push(keeper);
+    for (const keeper of group.slice(1))
+      if ((await slicesOf(keeper)).length > 0) holding.push(keeper);
     expect(holding).toHaveLength(5);
     world.kill(holding[0]!);
     unwrap(await insert(more));
-    const ref = unwrap(await world.clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put }))).body;
+    const ref = unwrap(
+      await world.clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put })),
+    ).body;
     const manifest = await world.manifest(group[0]!, ref.id);
     const late = group.slice(1).find((keeper) => !holding.includes(keeper))!;
     expect(manifest.holders).toContain(late.tab.storage.store);
     expect(manifest.holders).not.toContain(holding[0]!.tab.storage.store);
-    expect(await slotsOf(late, manifest)).toEqual([manifest.holders.indexOf(late.tab.storage.store)]);
+    expect(await slotsOf(late, manifest)).toEqual([
+      manifest.holders.indexOf(late.tab.storage.store),
+    ]);
     for (const gone of holding.slice(1, 4)) world.kill(gone, false);
     await read(late, ref.id, [some, more]);
   });
@@ -120,17 +169,31 @@ describe('a put', () => {
     const group = await world.group(5);
     const { bus } = group[0]!.tab;
     const { put } = unwrap(
-      await world.clock.finish(bus.ask(blocksContract, 'puts', 'create', { name: 'x', type: '', expires: world.clock.wall() + day })),
+      await world.clock.finish(
+        bus.ask(blocksContract, 'puts', 'create', {
+          name: 'x',
+          type: '',
+          expires: world.clock.wall() + day,
+        }),
+      ),
     ).body;
     const segments = Array.from({ length: 9 }, (_, i) => bytesOf(66_000 + 100 * i));
     const began = world.clock.now();
     const inserts = segments.map((bytes) =>
-      bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [bytes], timeoutMs: 60_000 }),
+      bus.ask(
+        blocksContract,
+        'puts',
+        'insert',
+        { put, data: 0 },
+        { buffers: [bytes], timeoutMs: 60_000 },
+      ),
     );
     for (const answer of await world.clock.finish(Promise.all(inserts))) unwrap(answer);
     // Four at once, each a round trip of 4 ms: one after the other would take 36.
     expect(world.clock.now() - began).toBeLessThan(20);
-    const ref = unwrap(await world.clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put }))).body;
+    const ref = unwrap(
+      await world.clock.finish(bus.ask(blocksContract, 'puts', 'submit', { put })),
+    ).body;
     await read(group[4]!, ref.id, segments);
   });
 });
@@ -141,16 +204,21 @@ describe('an object of k of n', () => {
     [6, 4],
     [12, 9],
     [16, 12],
-  ])('in a group of %i is read byte for byte when any %i of its holders are gone', async (count, gone) => {
-    world = new BlocksCluster(`losses ${count}`);
-    const group = await world.group(count);
-    const reader = await world.add('reader', { donating: false });
-    const ref = await world.put(group[0]!, [some, more]);
-    const random = seededRandom(`who goes ${count}`);
-    const order = group.map((keeper) => ({ keeper, at: random.fraction() })).toSorted((a, b) => a.at - b.at);
-    for (const { keeper } of order.slice(0, gone)) world.kill(keeper, false);
-    await read(reader, ref.id, [some, more]);
-  });
+  ])(
+    'in a group of %i is read byte for byte when any %i of its holders are gone',
+    async (count, gone) => {
+      world = new BlocksCluster(`losses ${count}`);
+      const group = await world.group(count);
+      const reader = await world.add('reader', { donating: false });
+      const ref = await world.put(group[0]!, [some, more]);
+      const random = seededRandom(`who goes ${count}`);
+      const order = group
+        .map((keeper) => ({ keeper, at: random.fraction() }))
+        .toSorted((a, b) => a.at - b.at);
+      for (const { keeper } of order.slice(0, gone)) world.kill(keeper, false);
+      await read(reader, ref.id, [some, more]);
+    },
+  );
 
   it('fails with a clear message when too many holders are lost', async () => {
     world = new BlocksCluster('too many');
@@ -160,7 +228,8 @@ describe('an object of k of n', () => {
     for (const keeper of group.slice(0, 5)) world.kill(keeper, false);
     await expect(world.get(reader, ref.id)).rejects.toMatchObject({
       code: 'not-found',
-      message: 'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',
+      message:
+        'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',
     });
   });
 
@@ -185,7 +254,9 @@ describe('an object of k of n', () => {
     const recovered: number[] = [];
     const { coder } = reader.tab.platform;
     const recover = coder.recover.bind(coder);
-    Object.assign(coder, { recover: (...args: Parameters<typeof recover>) => (recovered.push(1), recover(...args)) });
+    Object.assign(coder, {
+      recover: (...args: Parameters<typeof recover>) => (recovered.push(1), recover(...args)),
+    });
     await read(reader, ref.id, [some]);
     Object.assign(coder, { recover });
     expect(reader.tab.sent.get('blocks/slices get')).toBe(2);
@@ -207,8 +278,12 @@ describe('a holder that forges slices', () => {
       const receive = tab.dispatcher.receive.bind(tab.dispatcher);
       tab.dispatcher.receive = async (message, from) => {
         const reply = await receive(message, from);
-        if (!reply.ok || !message.header.to.includes('/slices') || message.header.verb !== 'get') return reply;
-        return success({ ...reply.value, buffers: reply.value.buffers.map((buffer) => buffer.map((byte) => byte ^ 1)) });
+        if (!reply.ok || !message.header.to.includes('/slices') || message.header.verb !== 'get')
+          return reply;
+        return success({
+          ...reply.value,
+          buffers: reply.value.buffers.map((buffer) => buffer.map((byte) => byte ^ 1)),
+        });
       };
     }
     await read(reader, ref.id, [some, more]);
@@ -257,36 +332,57 @@ describe('a store', () => {
     await world.clock.advance(3_000);
     const { storage } = group[1]!.tab;
     for (const table of ['meta', 'slices', 'objects'] as const) {
-      for (const key of unwrap(await storage.keys(table, ''))) unwrap(await storage.write([{ table, key, delete: true }]));
+      for (const key of unwrap(await storage.keys(table, '')))
+        unwrap(await storage.write([{ table, key, delete: true }]));
     }
     await world.get(group[1]!, ref.id);
     await world.clock.advance(2_000);
-    expect(group[1]!.problem()).toBe('The browser has cleared the data that Lull stored here. Reload the page to keep data again.');
+    expect(group[1]!.problem()).toBe(
+      'The browser has cleared the data that Lull stored here. Reload the page to keep data again.',
+    );
     expect(await world.health(group[2]!, ref.id)).toMatchObject({ held: 2 });
     await read(group[1]!, ref.id, [some, more]);
   });
 
-  it.each(['cleared', 'closed'])('that is %s while in use is detected within a minute, even when idle', async (how) => {
-    world = new BlocksCluster('gone');
-    const inner = memoryStorage(seededRandom('gone'), { durable: true });
-    let gone = false;
-    const none = { ok: false, fault: { code: 'storage', message: 'The browser has closed the data of this site.', closed: true } } as const;
-    const storage: Storage = {
-      ...inner,
-      get: (table, key) => (!gone ? inner.get(table, key) : Promise.resolve(how === 'closed' ? none : { ok: true, value: undefined })),
-      keys: (table, prefix) => (!gone ? inner.keys(table, prefix) : Promise.resolve(how === 'closed' ? none : { ok: true, value: [] })),
-    };
-    const [one, two] = [await world.add('one', { storage }), await world.add('two')];
-    const ref = await world.put(two, [some]);
-    await world.clock.advance(3_000);
-    expect(await world.health(two, ref.id)).toMatchObject({ held: 2 });
-    gone = true;
-    await world.clock.advance(65_000);
-    expect(await world.health(two, ref.id)).toMatchObject({ held: 1 });
-    expect(one.problem()).toMatch(
-      how === 'closed' ? 'The browser has closed the data' : 'The browser has cleared the data that Lull stored here',
-    );
-  });
+  it.each(['cleared', 'closed'])(
+    'that is %s while in use is detected within a minute, even when idle',
+    async (how) => {
+      world = new BlocksCluster('gone');
+      const inner = memoryStorage(seededRandom('gone'), { durable: true });
+      let gone = false;
+      const none = {
+        ok: false,
+        fault: {
+          code: 'storage',
+          message: 'The browser has closed the data of this site.',
+          closed: true,
+        },
+      } as const;
+      const storage: Storage = {
+        ...inner,
+        get: (table, key) =>
+          !gone
+            ? inner.get(table, key)
+            : Promise.resolve(how === 'closed' ? none : { ok: true, value: undefined }),
+        keys: (table, prefix) =>
+          !gone
+            ? inner.keys(table, prefix)
+            : Promise.resolve(how === 'closed' ? none : { ok: true, value: [] }),
+      };
+      const [one, two] = [await world.add('one', { storage }), await world.add('two')];
+      const ref = await world.put(two, [some]);
+      await world.clock.advance(3_000);
+      expect(await world.health(two, ref.id)).toMatchObject({ held: 2 });
+      gone = true;
+      await world.clock.advance(65_000);
+      expect(await world.health(two, ref.id)).toMatchObject({ held: 1 });
+      expect(one.problem()).toMatch(
+        how === 'closed'
+          ? 'The browser has closed the data'
+          : 'The browser has cleared the data that Lull stored here',
+      );
+    },
+  );
 
   it('ignores a slice that was only partly written before the page closed', async () => {
     world = new BlocksCluster('half');
@@ -295,7 +391,10 @@ describe('a store', () => {
     // More than 4 MiB take several transactions; the page dies after the first.
     const dying: Storage = {
       ...inner,
-      write: (ops) => (ops.some(({ table }) => table === 'slices') && ++writes > 1 ? new Promise(() => {}) : inner.write(ops)),
+      write: (ops) =>
+        ops.some(({ table }) => table === 'slices') && ++writes > 1
+          ? new Promise(() => {})
+          : inner.write(ops),
     };
     const one = await world.add('one', { storage: dying });
     void one.tab.bus.ask(

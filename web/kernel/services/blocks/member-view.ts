@@ -1,9 +1,14 @@
-// The group's members as this service sees them: who is online, how many transfers each has, and who has sent forged bytes.
+// The group's members as this service sees them: who is online, how many transfers each has, and
+// who has sent forged bytes.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { failure, type Outcome } from '../../lib/outcome.ts';
 import { forgersListedMax } from '../../protocol/contracts/blocks.ts';
-import { membershipContract, type GroupView, type Member } from '../../protocol/contracts/membership.ts';
+import {
+  membershipContract,
+  type GroupView,
+  type Member,
+} from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { Cancel, Clock } from '../../platform.ts';
 import type { Bus } from '../../service.ts';
@@ -28,7 +33,8 @@ const hedgeSlowdownFactor = 2;
 const inboundBytesPerSecondMin = 100_000;
 
 /** The stall timeout for a transfer of `size` bytes, see network/stall-timeout.ts. @returns ms */
-export const transferMs = (size: number) => transferBaseMs + (size / transferBytesPerSecondMin) * 1_000;
+export const transferMs = (size: number) =>
+  transferBaseMs + (size / transferBytesPerSecondMin) * 1_000;
 
 /** Whether the two are equal in everything that matters for placement. */
 const hasSamePlacementState = (a: Member, b: Member) =>
@@ -57,16 +63,22 @@ export class MemberView {
     private readonly onForger: () => void = () => {},
   ) {}
 
-  /** Calls `changed` when members, links or storage consent change. The rest of an offer changes constantly and is ignored. */
+  /**
+   * Calls `changed` when members, links or storage consent change. The rest of an offer changes
+   * constantly and is ignored.
+   */
   watch(changed: () => void): Cancel {
     let previous: readonly Member[] = [];
     return this.bus.watch(membershipContract, 'view', (view: GroupView) => {
       const same =
-        previous.length === view.members.length && previous.every((member, i) => hasSamePlacementState(member, view.members[i]!));
+        previous.length === view.members.length &&
+        previous.every((member, i) => hasSamePlacementState(member, view.members[i]!));
       previous = view.members;
       this.#own = view.members.find(({ peer }) => peer === this.bus.self.peer);
       this.#members = view.members.filter(({ peer }) => peer !== this.bus.self.peer);
-      const alive = new Set(this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+      const alive = new Set(
+        this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+      );
       for (const peer of this.#waiting.keys()) if (!alive.has(peer)) this.#onSuspected(peer);
       if (!same) changed();
     });
@@ -95,7 +107,9 @@ export class MemberView {
     this.forgers.delete(identity);
     this.forgers.add(identity);
     evictOldest(this.forgers, forgersMax);
-    this.#lastForgers = [...this.#lastForgers, { identity, what: what.slice(0, 200), at }].slice(-forgersListedMax);
+    this.#lastForgers = [...this.#lastForgers, { identity, what: what.slice(0, 200), at }].slice(
+      -forgersListedMax,
+    );
     this.onForger();
   }
 
@@ -114,17 +128,34 @@ export class MemberView {
     }
   }
 
-  /** Whether to send a hedged request after `peers` have not delivered for `waitedMs`. Not while this tab's own connection is the bottleneck: both responses would share it and arrive later. So while data arrives from these peers, everything in flight gets twice the time it would take at the recent peak rate. */
+  /**
+   * Whether to send a hedged request after `peers` have not delivered for `waitedMs`. Not while
+   * this tab's own connection is the bottleneck: both responses would share it and arrive later. So
+   * while data arrives from these peers, everything in flight gets twice the time it would take at
+   * the recent peak rate.
+   */
   async mayHedge(peers: readonly PeerId[], waitedMs: number, quietMsMin: number): Promise<boolean> {
     const reply = await this.bus.ask(networkContract, 'transfers', 'query', { peers: [...peers] });
     if (!reply.ok) return true;
     const { links, dataMsAgo, best } = reply.value.body;
     // Data from a peer without a direct link arrives over a relay's link.
-    const quiet = links.every((link) => ((link === null ? dataMsAgo : link.dataMsAgo) ?? Infinity) >= quietMsMin);
-    return quiet || waitedMs >= quietMsMin + hedgeSlowdownFactor * (this.#inboundBytes / Math.max(best, inboundBytesPerSecondMin)) * 1_000;
+    const quiet = links.every(
+      (link) => ((link === null ? dataMsAgo : link.dataMsAgo) ?? Infinity) >= quietMsMin,
+    );
+    return (
+      quiet ||
+      waitedMs >=
+        quietMsMin +
+          hedgeSlowdownFactor *
+            (this.#inboundBytes / Math.max(best, inboundBytesPerSecondMin)) *
+            1_000
+    );
   }
 
-  /** A member with running transfers is suspected. On a slow connection its ack may be queued behind its data, so it gets a grace period; but a frozen tab must not block the transfers. */
+  /**
+   * A member with running transfers is suspected. On a slow connection its ack may be queued behind
+   * its data, so it gets a grace period; but a frozen tab must not block the transfers.
+   */
   #onSuspected(peer: PeerId): void {
     if (this.#suspected.has(peer)) return;
     this.#suspected.add(peer);

@@ -12,7 +12,14 @@ import { hedgedDistinct, hedgedFirst } from './read/hedged-requests.ts';
 let made = 0;
 function member(
   name: string,
-  over: { keeps?: boolean; allowedMiB?: number; usedMiB?: number; status?: Member['status']; rttMs?: number | null; store?: null } = {},
+  over: {
+    keeps?: boolean;
+    allowedMiB?: number;
+    usedMiB?: number;
+    status?: Member['status'];
+    rttMs?: number | null;
+    store?: null;
+  } = {},
 ): Member {
   const { identity } = testSigner(name);
   const { keeps = true, allowedMiB = 100, usedMiB = 0, status = 'alive', rttMs = 5 } = over;
@@ -45,22 +52,32 @@ describe('placement', () => {
       member('f'),
     ];
     const order = placementOrder('key', members, new Set([testSigner('f').identity]));
-    expect(order.map(({ identity }) => identity).toSorted()).toEqual([testSigner('a').identity, testSigner('e').identity].toSorted());
+    expect(order.map(({ identity }) => identity).toSorted()).toEqual(
+      [testSigner('a').identity, testSigner('e').identity].toSorted(),
+    );
   });
 
   it('puts the owner first, consent or not', () => {
     const owner = member('owner', { keeps: false });
     for (const key of ['1', '2', '3', '4']) {
-      expect(placementOrder(key, [member('a'), member('b'), owner], new Set(), owner.identity)[0]).toBe(owner);
-      expect(placementOrder(key, [member('a'), member('b'), owner], new Set())).not.toContain(owner);
+      expect(
+        placementOrder(key, [member('a'), member('b'), owner], new Set(), owner.identity)[0],
+      ).toBe(owner);
+      expect(placementOrder(key, [member('a'), member('b'), owner], new Set())).not.toContain(
+        owner,
+      );
     }
   });
 
   it('weights by free space: nine times the space ranks first nine times as often', () => {
-    const members = [member('big', { allowedMiB: 1_000, usedMiB: 100 }), member('small', { allowedMiB: 100 })];
-    const first = Array.from({ length: 1_000 }, (_, i) => placementOrder(`key ${i}`, members, new Set())[0]).filter(
-      (chosen) => chosen === members[0],
-    ).length;
+    const members = [
+      member('big', { allowedMiB: 1_000, usedMiB: 100 }),
+      member('small', { allowedMiB: 100 }),
+    ];
+    const first = Array.from(
+      { length: 1_000 },
+      (_, i) => placementOrder(`key ${i}`, members, new Set())[0],
+    ).filter((chosen) => chosen === members[0]).length;
     expect(first).toBeGreaterThan(860);
     expect(first).toBeLessThan(940);
   });
@@ -93,7 +110,12 @@ describe('a hedged request for one value', () => {
     const clock = new VirtualClock();
     const begun: string[] = [];
     const at = clock.now();
-    const ways = { fails: [10, undefined], slow: [10_000, 'slow'], good: [20, 'good'], unused: [0, 'unused'] } as const;
+    const ways = {
+      fails: [10, undefined],
+      slow: [10_000, 'slow'],
+      good: [20, 'good'],
+      unused: [0, 'unused'],
+    } as const;
     const first = hedgedFirst(clock, ['fails', 'slow', 'good', 'unused'] as const, 100, (way) => {
       begun.push(`${way} ${clock.now() - at}`);
       const [ms, value] = ways[way];
@@ -129,7 +151,9 @@ describe('a hedged request for one value', () => {
   it('returns undefined if there are no candidates or all fail', async () => {
     const clock = new VirtualClock();
     expect(await hedgedFirst(clock, [], 100, async () => 'never')).toBeUndefined();
-    expect(await clock.finish(hedgedFirst(clock, [1, 2, 3], 5, () => after(clock, 50, undefined)))).toBeUndefined();
+    expect(
+      await clock.finish(hedgedFirst(clock, [1, 2, 3], 5, () => after(clock, 50, undefined))),
+    ).toBeUndefined();
   });
 });
 
@@ -232,7 +256,10 @@ describe('the byte cache', () => {
     for (let i = 0; i < 10; i++) cache.put(`old ${i}`, [new Uint8Array(10)]);
     for (let i = 0; i < 8; i++) cache.put(`new ${i}`, [new Uint8Array(10)], true);
     for (let i = 0; i < 100; i++) cache.put(`read ${i}`, [new Uint8Array(10)]);
-    const kept = () => Array.from({ length: 8 }, (_, i) => cache.get(`new ${i}`)).filter((bytes) => bytes !== undefined).length;
+    const kept = () =>
+      Array.from({ length: 8 }, (_, i) => cache.get(`new ${i}`)).filter(
+        (bytes) => bytes !== undefined,
+      ).length;
     expect(kept()).toBe(8);
     for (let i = 0; i < 100; i++) cache.put(`more ${i}`, [new Uint8Array(10)]);
     expect(kept()).toBeLessThan(8);
@@ -251,7 +278,11 @@ describe('the byte cache', () => {
     cache.put('b', [Uint8Array.of(2)]);
     cache.put('a', [Uint8Array.of(3)]);
     cache.delete('b');
-    expect([cache.get('a'), cache.get('b'), cache.bytes]).toEqual([[Uint8Array.of(3)], undefined, 1]);
+    expect([cache.get('a'), cache.get('b'), cache.bytes]).toEqual([
+      [Uint8Array.of(3)],
+      undefined,
+      1,
+    ]);
   });
 
   it('evicts idle entries', () => {

@@ -4,7 +4,13 @@ import { unwrap } from '../../lib/outcome.ts';
 import { segmentBytes, stewardDelayMs } from '../../limits.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { BlocksCluster as World, bytesOf, day, slicesOf, type BlocksTab } from '../../testing/blocks-cluster.ts';
+import {
+  BlocksCluster as World,
+  bytesOf,
+  day,
+  slicesOf,
+  type BlocksTab,
+} from '../../testing/blocks-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { leafHash } from './coding/leaf-hash.ts';
 import { refutationGraceMs } from './member-view.ts';
@@ -14,7 +20,9 @@ const MiB = 1024 * 1024;
 let world: World;
 afterEach(() => {
   // Bugs are reported, not thrown, so every test checks for them.
-  const bugs = world.keepers.flatMap(({ tab }) => tab.reports.filter((report) => report.startsWith('bug')));
+  const bugs = world.keepers.flatMap(({ tab }) =>
+    tab.reports.filter((report) => report.startsWith('bug')),
+  );
   if (bugs.length > 0) throw new Error(bugs.join('\n'));
 });
 
@@ -23,21 +31,42 @@ describe('objects', () => {
     'of %i bytes are uploaded by segment and read elsewhere, byte for byte',
     async (size) => {
       world = new World(`size ${size}`);
-      const [one, , , four] = [await world.add('one'), await world.add('two'), await world.add('three'), await world.add('four')];
+      const [one, , , four] = [
+        await world.add('one'),
+        await world.add('two'),
+        await world.add('three'),
+        await world.add('four'),
+      ];
       const whole = bytesOf(size);
       const { bus } = one.tab;
       const ask = async <T>(work: Promise<T>) => world.clock.finish(work);
       const { put } = unwrap(
-        await ask(bus.ask(blocksContract, 'puts', 'create', { name: 'file', type: 'text/plain', expires: world.clock.wall() + day })),
+        await ask(
+          bus.ask(blocksContract, 'puts', 'create', {
+            name: 'file',
+            type: 'text/plain',
+            expires: world.clock.wall() + day,
+          }),
+        ),
       ).body;
       for (let at = 0; at < size; at += segmentBytes) {
         unwrap(
-          await ask(bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [whole.subarray(at, at + segmentBytes)] })),
+          await ask(
+            bus.ask(
+              blocksContract,
+              'puts',
+              'insert',
+              { put, data: 0 },
+              { buffers: [whole.subarray(at, at + segmentBytes)] },
+            ),
+          ),
         );
       }
       const ref = unwrap(await ask(bus.ask(blocksContract, 'puts', 'submit', { put }))).body;
       expect(ref).toMatchObject({ size, copies: 3 - 1 });
-      const { manifest } = unwrap(await ask(four!.tab.bus.ask(blocksContract, 'objects', 'get', { id: ref.id }))).body;
+      const { manifest } = unwrap(
+        await ask(four!.tab.bus.ask(blocksContract, 'objects', 'get', { id: ref.id })),
+      ).body;
       expect(manifest).toMatchObject({ size, name: 'file', type: 'text/plain', k: 1, n: 3 });
       expect(manifest.holders).toHaveLength(3);
       let at = 0;
@@ -55,7 +84,12 @@ describe('objects', () => {
 
   it('of one small segment cost one message a copy', async () => {
     world = new World('cheap');
-    const [one] = [await world.add('one'), await world.add('two'), await world.add('three'), await world.add('four')];
+    const [one] = [
+      await world.add('one'),
+      await world.add('two'),
+      await world.add('three'),
+      await world.add('four'),
+    ];
     one.tab.sent.clear();
     const ref = await world.put(one, [bytesOf(2_000)]);
     expect(ref.copies).toBe(2);
@@ -82,7 +116,10 @@ describe('objects', () => {
 
   it('fail with a clear message when no peer has them', async () => {
     world = new World('nobody');
-    const [one, two] = [await world.add('one', { donating: false }), await world.add('two', { donating: false })];
+    const [one, two] = [
+      await world.add('one', { donating: false }),
+      await world.add('two', { donating: false }),
+    ];
     const ref = await world.put(one, [bytesOf(10)]);
     expect(ref.copies).toBe(0);
     world.kill(one);
@@ -92,7 +129,12 @@ describe('objects', () => {
   it('are placed on the next store when a holder refuses, dies or freezes', async () => {
     world = new World('replaced');
     const one = await world.add('one', { donating: false });
-    const others = [await world.add('two'), await world.add('three'), await world.add('four'), await world.add('five')];
+    const others = [
+      await world.add('two'),
+      await world.add('three'),
+      await world.add('four'),
+      await world.add('five'),
+    ];
     others[0]!.donating = false;
     others[0]!.publishState();
     others[0]!.donating = true; // its offer, which others see, is late
@@ -131,21 +173,29 @@ describe('objects', () => {
   it.each([
     ['small', [bytesOf(300)]],
     ['large', [bytesOf(900), bytesOf(901)]],
-  ])('from a storeless tab go to the store of the same browser, which need not donate: %s', async (_, segments) => {
-    world = new World('two tabs of one browser');
-    const speaker = await world.add('speaker', { identity: 'one', donating: false });
-    const second = await world.add('second', { identity: 'one', storage: memoryStorage(seededRandom('second')), donating: false });
-    const stranger = await world.add('stranger', { donating: false });
-    const ref = await world.put(second, segments);
-    expect([ref.copies, await world.copies(second, ref.id)]).toEqual([1, 1]);
-    expect(await slicesOf(stranger)).toEqual([]);
-    world.kill(second);
-    speaker.tab.sent.clear();
-    for (const [at, bytes] of segments.entries()) expect(await world.get(speaker, ref.id, at)).toEqual(bytes);
-    expect(speaker.tab.sent.size).toBe(0);
-    // The owner's store does not count it as a copy.
-    expect(await world.copies(speaker, ref.id)).toBe(0);
-  });
+  ])(
+    'from a storeless tab go to the store of the same browser, which need not donate: %s',
+    async (_, segments) => {
+      world = new World('two tabs of one browser');
+      const speaker = await world.add('speaker', { identity: 'one', donating: false });
+      const second = await world.add('second', {
+        identity: 'one',
+        storage: memoryStorage(seededRandom('second')),
+        donating: false,
+      });
+      const stranger = await world.add('stranger', { donating: false });
+      const ref = await world.put(second, segments);
+      expect([ref.copies, await world.copies(second, ref.id)]).toEqual([1, 1]);
+      expect(await slicesOf(stranger)).toEqual([]);
+      world.kill(second);
+      speaker.tab.sent.clear();
+      for (const [at, bytes] of segments.entries())
+        expect(await world.get(speaker, ref.id, at)).toEqual(bytes);
+      expect(speaker.tab.sent.size).toBe(0);
+      // The owner's store does not count it as a copy.
+      expect(await world.copies(speaker, ref.id)).toBe(0);
+    },
+  );
 
   it('are also placed with their owner, who need not donate', async () => {
     world = new World('home');
@@ -171,27 +221,41 @@ describe('objects', () => {
 describe('reading', () => {
   it('never uses a forged slice, reports it, and tries the forger last from then on', async () => {
     world = new World('forged');
-    const keepers = [await world.add('one'), await world.add('two'), await world.add('three'), await world.add('reader')];
+    const keepers = [
+      await world.add('one'),
+      await world.add('two'),
+      await world.add('three'),
+      await world.add('reader'),
+    ];
     const reader = keepers[3]!;
     reader.donating = false;
     reader.publishState();
     world.view();
-    const refs = [await world.put(keepers[0]!, [bytesOf(1_000)]), await world.put(keepers[0]!, [bytesOf(1_001)])] as const;
+    const refs = [
+      await world.put(keepers[0]!, [bytesOf(1_000)]),
+      await world.put(keepers[0]!, [bytesOf(1_001)]),
+    ] as const;
     // Two of the three holders forge every response.
     const lying = (keeper: BlocksTab) => {
       const { dispatcher } = keeper.tab;
       const receive = dispatcher.receive.bind(dispatcher);
       dispatcher.receive = async (message, from) => {
         const reply = await receive(message, from);
-        if (!reply.ok || !message.header.to.includes('/slices') || message.header.verb !== 'get') return reply;
+        if (!reply.ok || !message.header.to.includes('/slices') || message.header.verb !== 'get')
+          return reply;
         return {
           ok: true,
-          value: { body: reply.value.body, buffers: reply.value.buffers.map((buffer) => buffer.map((byte) => byte ^ 1)) },
+          value: {
+            body: reply.value.body,
+            buffers: reply.value.buffers.map((buffer) => buffer.map((byte) => byte ^ 1)),
+          },
         };
       };
     };
     // They are equally near, so they are tried in id order: the forgers first.
-    const [first, second] = keepers.slice(0, 3).toSorted((a, b) => (a.tab.self.peer < b.tab.self.peer ? -1 : 1));
+    const [first, second] = keepers
+      .slice(0, 3)
+      .toSorted((a, b) => (a.tab.self.peer < b.tab.self.peer ? -1 : 1));
     lying(first!);
     lying(second!);
     expect(await world.get(reader, refs[0].id)).toEqual(bytesOf(1_000));
@@ -251,7 +315,10 @@ describe('reading', () => {
 
   it('pins a copy on request', async () => {
     world = new World('pin');
-    const [one, two] = [await world.add('one', { donating: false }), await world.add('two', { donating: false })];
+    const [one, two] = [
+      await world.add('one', { donating: false }),
+      await world.add('two', { donating: false }),
+    ];
     const ref = await world.put(one, [bytesOf(100)]);
     await world.get(two, ref.id, 0, true);
     expect(await slicesOf(two)).toHaveLength(1);
@@ -265,7 +332,10 @@ describe('the storage quota', () => {
     world = new World('quota');
     const one = await world.add('one', { storageMiB: 100 });
     const two = await world.add('two', { storageMiB: 1 });
-    const refs = [await world.put(two, [bytesOf(600_000)]), await world.put(one, [bytesOf(600_001)])] as const;
+    const refs = [
+      await world.put(two, [bytesOf(600_000)]),
+      await world.put(one, [bytesOf(600_001)]),
+    ] as const;
     expect(refs.map(({ copies }) => copies)).toEqual([1, 0]);
     await world.clock.advance(1_000);
     expect(two.problem()).toBe('Storage is full: Lull may use 1 MiB here.');
@@ -291,10 +361,19 @@ describe('the storage quota', () => {
     world = new World('refused');
     const broken = memoryStorage(seededRandom('broken'), { durable: true });
     const one = await world.add('one', {
-      storage: { ...broken, write: async () => ({ ok: false, fault: { code: 'storage', message: 'The browser refuses to store.' } }) },
+      storage: {
+        ...broken,
+        write: async () => ({
+          ok: false,
+          fault: { code: 'storage', message: 'The browser refuses to store.' },
+        }),
+      },
     });
     const alone = world.put(one, [bytesOf(10)]);
-    await expect(alone).rejects.toMatchObject({ code: 'storage', message: 'The browser refuses to store.' });
+    await expect(alone).rejects.toMatchObject({
+      code: 'storage',
+      message: 'The browser refuses to store.',
+    });
     const two = await world.add('two');
     const ref = await world.put(one, [bytesOf(10)]);
     expect(ref.copies).toBe(1);
@@ -337,10 +416,24 @@ describe('the storage quota', () => {
     const [one, two] = [await world.add('one'), await world.add('two')];
     const { put } = unwrap(
       await world.clock.finish(
-        one.tab.bus.ask(blocksContract, 'puts', 'create', { name: '', type: '', expires: world.clock.wall() + day }),
+        one.tab.bus.ask(blocksContract, 'puts', 'create', {
+          name: '',
+          type: '',
+          expires: world.clock.wall() + day,
+        }),
       ),
     ).body;
-    unwrap(await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [bytesOf(100)] })));
+    unwrap(
+      await world.clock.finish(
+        one.tab.bus.ask(
+          blocksContract,
+          'puts',
+          'insert',
+          { put, data: 0 },
+          { buffers: [bytesOf(100)] },
+        ),
+      ),
+    );
     world.kill(one);
     expect(await slicesOf(two)).toHaveLength(1);
     await world.clock.advance(3_600_000 + 120_000);
@@ -355,7 +448,9 @@ describe('the storage quota', () => {
     const again = await world.add('one again', { identity: 'one', storage: one.tab.storage });
     expect(await world.get(again, ref.id)).toEqual(bytesOf(100));
     const { objects } = unwrap(
-      await world.clock.finish(again.tab.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 10 })),
+      await world.clock.finish(
+        again.tab.bus.ask(blocksContract, 'objects', 'query', { of: 'all', max: 10 }),
+      ),
     ).body;
     expect(objects).toMatchObject([{ id: ref.id, heldHereBytes: 100 }]);
   });
@@ -364,10 +459,18 @@ describe('the storage quota', () => {
 describe('a failed put', () => {
   const begin = async (keeper: BlocksTab, segments: readonly Uint8Array[]) => {
     const { bus } = keeper.tab;
-    const created = bus.ask(blocksContract, 'puts', 'create', { name: '', type: '', expires: world.clock.wall() + day });
+    const created = bus.ask(blocksContract, 'puts', 'create', {
+      name: '',
+      type: '',
+      expires: world.clock.wall() + day,
+    });
     const { put } = unwrap(await world.clock.finish(created)).body;
     for (const segment of segments)
-      unwrap(await world.clock.finish(bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] })));
+      unwrap(
+        await world.clock.finish(
+          bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment] }),
+        ),
+      );
     return put;
   };
 
@@ -377,10 +480,14 @@ describe('a failed put', () => {
     const [shared, alone] = [bytesOf(100_000, 'shared'), bytesOf(100_000, 'alone')];
     const off = await begin(one, [shared, alone]);
     const other = await begin(one, [shared]);
-    unwrap(await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'delete', { put: off })));
+    unwrap(
+      await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'delete', { put: off })),
+    );
     await world.clock.advance(1_000);
     expect(await slicesOf(one)).toHaveLength(1);
-    const ref = unwrap(await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'submit', { put: other }))).body;
+    const ref = unwrap(
+      await world.clock.finish(one.tab.bus.ask(blocksContract, 'puts', 'submit', { put: other })),
+    ).body;
     expect(await world.get(one, ref.id)).toEqual(shared);
     expect(one.usedBytes()).toBeLessThan(110_000);
   });
@@ -400,7 +507,11 @@ describe('a failed put', () => {
     const large = Array.from({ length: 5 }, (_, i) => bytesOf(100_000, `large ${i}`));
     const ref = await world.put(one, large);
     expect(ref.copies).toBe(1);
-    const { objects } = unwrap(await world.clock.finish(one.tab.bus.ask(blocksContract, 'objects', 'query', { of: 'mine', max: 10 }))).body;
+    const { objects } = unwrap(
+      await world.clock.finish(
+        one.tab.bus.ask(blocksContract, 'objects', 'query', { of: 'mine', max: 10 }),
+      ),
+    ).body;
     expect(objects).toMatchObject([{ id: ref.id, heldHereBytes: 0, held: 1 }]);
     expect(await world.get(one, ref.id, 4)).toEqual(large[4]);
     expect(await world.get(two, ref.id, 0)).toEqual(large[0]);
@@ -408,24 +519,29 @@ describe('a failed put', () => {
 });
 
 describe('a tab with no storage quota', () => {
-  it.each([true, false])('uploads to and reads from other stores, donating or not (%s)', async (donating) => {
-    world = new World('no room');
-    const one = await world.add('one', { donating, storageMiB: 0 });
-    const [two] = [await world.add('two'), await world.add('three')];
-    for (const size of [100, 70_000]) {
-      const ref = await world.put(one, [bytesOf(size)]);
-      expect(ref.copies).toBe(2);
-      expect(await world.get(one, ref.id)).toEqual(bytesOf(size));
-      expect(await world.get(two!, ref.id)).toEqual(bytesOf(size));
-      expect(await world.health(one, ref.id)).toMatchObject({ held: 2, heldHereBytes: 0 });
-    }
-    expect(one.usedBytes()).toBe(0);
-  });
+  it.each([true, false])(
+    'uploads to and reads from other stores, donating or not (%s)',
+    async (donating) => {
+      world = new World('no room');
+      const one = await world.add('one', { donating, storageMiB: 0 });
+      const [two] = [await world.add('two'), await world.add('three')];
+      for (const size of [100, 70_000]) {
+        const ref = await world.put(one, [bytesOf(size)]);
+        expect(ref.copies).toBe(2);
+        expect(await world.get(one, ref.id)).toEqual(bytesOf(size));
+        expect(await world.get(two!, ref.id)).toEqual(bytesOf(size));
+        expect(await world.health(one, ref.id)).toMatchObject({ held: 2, heldHereBytes: 0 });
+      }
+      expect(one.usedBytes()).toBe(0);
+    },
+  );
 
   it('gets an error if it is alone', async () => {
     world = new World('no room, alone');
     const one = await world.add('one', { storageMiB: 0 });
-    await expect(world.put(one, [bytesOf(100)])).rejects.toThrow('Storage is full: Lull may use 0 MiB here.');
+    await expect(world.put(one, [bytesOf(100)])).rejects.toThrow(
+      'Storage is full: Lull may use 0 MiB here.',
+    );
   });
 });
 
@@ -433,11 +549,16 @@ describe('a list of objects', () => {
   it('is paged by id, separates own objects from those held for others, and tolerates concurrent changes', async () => {
     world = new World('list');
     const [one, two] = [await world.add('one'), await world.add('two')];
-    const put = async (keeper: BlocksTab, bytes: number) => (await world.put(keeper, [bytesOf(bytes)])).id;
+    const put = async (keeper: BlocksTab, bytes: number) =>
+      (await world.put(keeper, [bytesOf(bytes)])).id;
     const mine = [await put(one, 100), await put(one, 101), await put(one, 102)];
     const theirs = [await put(two, 200), await put(two, 201)];
     const page = async (of: 'mine' | 'kept' | 'all', after?: (typeof mine)[number]) => {
-      const asked = one.tab.bus.ask(blocksContract, 'objects', 'query', { of, max: 2, ...(after === undefined ? {} : { after }) });
+      const asked = one.tab.bus.ask(blocksContract, 'objects', 'query', {
+        of,
+        max: 2,
+        ...(after === undefined ? {} : { after }),
+      });
       return unwrap(await world.clock.finish(asked)).body;
     };
     const idsOf = ({ objects }: Awaited<ReturnType<typeof page>>) => objects.map(({ id }) => id);
@@ -446,14 +567,19 @@ describe('a list of objects', () => {
     expect(idsOf(first)).toEqual(sorted.slice(0, 2));
     expect(first.next).toBe(sorted[1]);
     const later = await put(one, 103);
-    expect(idsOf(await page('mine', sorted[1]))).toEqual([...mine, later].toSorted().filter((id) => id > sorted[1]!));
+    expect(idsOf(await page('mine', sorted[1]))).toEqual(
+      [...mine, later].toSorted().filter((id) => id > sorted[1]!),
+    );
     const kept = await page('kept');
     expect(idsOf(kept)).toEqual(theirs.toSorted());
     expect(kept.objects.map(({ heldHereBytes, mine: isMine }) => [heldHereBytes, isMine])).toEqual(
       theirs.toSorted().map((id) => [id === theirs[0] ? 200 : 201, false]),
     );
     expect(kept.next).toBeNull();
-    expect(await world.health(one, theirs[0]!)).toMatchObject({ heldHereBytes: 200, repairing: false });
+    expect(await world.health(one, theirs[0]!)).toMatchObject({
+      heldHereBytes: 200,
+      repairing: false,
+    });
   });
 });
 
@@ -466,13 +592,15 @@ describe('missing copies are repaired', () => {
     expect([small.copies, large.copies]).toEqual([0, 0]);
     const two = await world.add('two');
     await world.clock.until(
-      async () => (await world.copies(one, large.id)) === 1 && (await world.copies(one, small.id)) === 1,
+      async () =>
+        (await world.copies(one, large.id)) === 1 && (await world.copies(one, small.id)) === 1,
       5_000,
       'the first copies',
     );
     await world.add('three');
     await world.clock.until(
-      async () => (await world.copies(one, large.id)) === 2 && (await world.copies(one, small.id)) === 2,
+      async () =>
+        (await world.copies(one, large.id)) === 2 && (await world.copies(one, small.id)) === 2,
       10_000,
       'the second copies',
     );
@@ -500,7 +628,10 @@ describe('missing copies are repaired', () => {
     await world.clock.advance(3 * stewardDelayMs);
     const holders = (await world.holders(hash)).filter((keeper) => keeper !== dead);
     expect(holders).toHaveLength(3);
-    const pushed = keepers.reduce((sum, { tab }) => sum + (tab.sent.get('blocks/slices create') ?? 0), 0);
+    const pushed = keepers.reduce(
+      (sum, { tab }) => sum + (tab.sent.get('blocks/slices create') ?? 0),
+      0,
+    );
     expect(pushed).toBe(1);
     const reader = keepers.find((keeper) => keeper !== dead && !holders.includes(keeper))!;
     expect(await world.get(reader, ref.id)).toEqual(bytesOf(100));
@@ -552,7 +683,13 @@ describe('messages from members', () => {
     expect(await code(insert({ expires: 1 }))).toBe('refused');
     expect(await code(insert({ manifest: bytesOfHex('80') }))).toBe('malformed');
     const manifest = await world.clock.finish(
-      one.tab.bus.ask(blocksContract, 'manifests', 'insert', { manifest: 0 }, { peer, buffers: [bytesOf(40)] }),
+      one.tab.bus.ask(
+        blocksContract,
+        'manifests',
+        'insert',
+        { manifest: 0 },
+        { peer, buffers: [bytesOf(40)] },
+      ),
     );
     expect(manifest).toMatchObject({ ok: false, fault: { code: 'malformed' } });
     expect(await slicesOf(two)).toEqual([]);
@@ -560,7 +697,11 @@ describe('messages from members', () => {
 
   it('cannot fill more than the share of one identity, which is smaller for a non-donor', async () => {
     world = new World('hoarder');
-    const [hoarder, donor, other] = [await world.add('hoarder'), await world.add('donor', { storageMiB: 8 }), await world.add('other')];
+    const [hoarder, donor, other] = [
+      await world.add('hoarder'),
+      await world.add('donor', { storageMiB: 8 }),
+      await world.add('other'),
+    ];
     const watcher = await world.add('watcher', { donating: false, storageMiB: 8 });
     const insert = async (from: BlocksTab, to: BlocksTab, n: number, over: object = {}) => {
       const bytes = bytesOf(MiB, `junk ${n}`);

@@ -1,4 +1,6 @@
-// The blocks service stores content-addressed objects. An object is cut into segments, and each segment is erasure-coded into slices on several stores, any k of which restore it. This file has the lifecycle and publishes the usage.
+// The blocks service stores content-addressed objects. An object is cut into segments, and each
+// segment is erasure-coded into slices on several stores, any k of which restore it. This file has
+// the lifecycle and publishes the usage.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { storeReadMsMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
@@ -22,7 +24,10 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const isStoreNode = platform.profileRole === 'store';
 
   let running = false;
-  /** Published once, to warn a store node's operator: data that the node refuses may not last long anywhere else. */
+  /**
+   * Published once, to warn a store node's operator: data that the node refuses may not last long
+   * anywhere else.
+   */
   let refusal = '';
   let cancels: Cancel[] = [];
   let cancelUsage: Cancel | undefined;
@@ -36,7 +41,13 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       cancelUsage = undefined;
       const repairStatus = repair.status();
       const usage = store.usage();
-      context.tell(resourcesContract, 'activity', 'update', { storedBytes: usage.usedBytes }, self.peer);
+      context.tell(
+        resourcesContract,
+        'activity',
+        'update',
+        { storedBytes: usage.usedBytes },
+        self.peer,
+      );
       context.publish('usage', {
         ...usage,
         ...(refusal !== '' && { problem: refusal }),
@@ -50,12 +61,26 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
 
   const onOverShare = () => {
     if (!isStoreNode) return;
-    refusal = 'The store has refused data for lack of room: one user may fill at most three quarters of it.';
+    refusal =
+      'The store has refused data for lack of room: one user may fill at most three quarters of it.';
     publishSoon();
   };
 
   const components = createBlocksComponents(context, state, publishSoon, onOverShare);
-  const { own, store, members, uploads, holdings, admission, locations, announcer, reader, handover, bundles, repair } = components;
+  const {
+    own,
+    store,
+    members,
+    uploads,
+    holdings,
+    admission,
+    locations,
+    announcer,
+    reader,
+    handover,
+    bundles,
+    repair,
+  } = components;
 
   const sweep = () => {
     cancelSweep = clock.after(sweepEveryMs, sweep);
@@ -86,7 +111,11 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
           state.mayUpload = !donating || !reasons.some(({ code }) => code === 'upload-used');
           store.limit(limits.storageMiB * MiB);
         }),
-        context.watch(abuseContract, 'denied', ({ entries }) => void admission.deny(new Denied(entries), state.loaded)),
+        context.watch(
+          abuseContract,
+          'denied',
+          ({ entries }) => void admission.deny(new Denied(entries), state.loaded),
+        ),
         locations.watch(),
         members.watch(() => {
           if (!isLoaded) return;
@@ -105,7 +134,9 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         publishSoon();
       };
       const begun = state.loaded.then(begin);
-      begun.catch((error: unknown) => platform.report('bug', 'The store could not be read.', error));
+      begun.catch((error: unknown) =>
+        platform.report('bug', 'The store could not be read.', error),
+      );
       await waitAtMost(clock, storeReadMsMax, begun);
     },
 

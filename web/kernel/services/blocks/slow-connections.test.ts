@@ -11,14 +11,21 @@ import { StragglerTimeout } from './write/straggler-timeout.ts';
 const MiB = 1024 * 1024;
 const peer = makePeerId(testSigner('slow').identity, new Uint8Array(8));
 
-function neighbours(moved: { link: { heardMsAgo: number; dataMsAgo: number | null } | null; dataMsAgo: number | null; best: number }) {
+function neighbours(moved: {
+  link: { heardMsAgo: number; dataMsAgo: number | null } | null;
+  dataMsAgo: number | null;
+  best: number;
+}) {
   const body = { links: [moved.link], dataMsAgo: moved.dataMsAgo, best: moved.best };
   const bus = { ask: async () => success({ body, buffers: [] }) };
   return new MemberView(bus as unknown as Bus, new VirtualClock());
 }
 
 test('hedges when no data arrives, over a direct link or a relay', async () => {
-  const mayHedge = (link: { heardMsAgo: number; dataMsAgo: number | null } | null, dataMsAgo: number | null) => {
+  const mayHedge = (
+    link: { heardMsAgo: number; dataMsAgo: number | null } | null,
+    dataMsAgo: number | null,
+  ) => {
     const known = neighbours({ link, dataMsAgo, best: 1e6 });
     return known.trackInbound(MiB, () => known.mayHedge([peer], 1_500, 1_500));
   };
@@ -42,7 +49,9 @@ test('while data arrives, allows twice the time at the peak rate, assuming at le
 test('bytes that are no longer in flight do not delay hedging', async () => {
   const known = neighbours({ link: { heardMsAgo: 0, dataMsAgo: 10 }, dataMsAgo: 10, best: 1e6 });
   await known.trackInbound(400 * MiB, async () => undefined);
-  await expect(known.trackInbound(400 * MiB, () => Promise.reject(new Error('failed')))).rejects.toThrow('failed');
+  await expect(
+    known.trackInbound(400 * MiB, () => Promise.reject(new Error('failed'))),
+  ).rejects.toThrow('failed');
   expect(await known.trackInbound(MiB, () => known.mayHedge([peer], 4_000, 1_500))).toBe(true);
 });
 
@@ -56,7 +65,9 @@ test('a delivery times out after twice the time of the faster half, and the grac
   for (const delivery of [after(100), after(2_000), after(3_000), after(5_900), after(60_000)])
     void stragglers
       .race(delivery)
-      .then((outcome) => ended.push(outcome.ok ? outcome.value : `${outcome.fault.code} ${clock.now() - began}`));
+      .then((outcome) =>
+        ended.push(outcome.ok ? outcome.value : `${outcome.fault.code} ${clock.now() - began}`),
+      );
   await clock.advance(70_000);
   expect(ended).toEqual([100, 2_000, 3_000, 5_900, 'too-late 6000']);
 });
@@ -69,5 +80,8 @@ test('a lone delivery is awaited, and a failed one does not start the timeout', 
   const two = new StragglerTimeout(clock, 2, 10);
   void two.race(after(10, failure('unreachable', '')));
   const other = two.race(after(60_000, success(2)));
-  expect(await clock.finish(Promise.all([one, other]), 70_000)).toMatchObject([{ ok: true }, { ok: true }]);
+  expect(await clock.finish(Promise.all([one, other]), 70_000)).toMatchObject([
+    { ok: true },
+    { ok: true },
+  ]);
 });

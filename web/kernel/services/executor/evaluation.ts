@@ -1,4 +1,5 @@
-// Calls the user's own code once with a list of values: to reduce collected results, or to generate a job's input.
+// Calls the user's own code once with a list of values: to reduce collected results, or to generate
+// a job's input.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/bytes/packed-list.ts';
@@ -26,14 +27,18 @@ export interface EvaluationResult {
   readonly data: Uint8Array | null;
 }
 
-/** Joins the values of all packs into one encoded list, without decoding them. @throws FaultError 'malformed', 'too-large' */
+/**
+ * Joins the values of all packs into one encoded list, without decoding them.
+ * @throws FaultError 'malformed', 'too-large'
+ */
 export function listOfPacks(packs: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let count = 0;
   let size = 0;
   const parts: Uint8Array[] = [];
   for (const pack of packs) {
     const run = unpack(pack);
-    if (run === undefined) throw new FaultError('malformed', 'The values are not in the packed format.');
+    if (run === undefined)
+      throw new FaultError('malformed', 'The values are not in the packed format.');
     count += run.ends.length;
     size += run.bytes.length;
     parts.push(run.bytes);
@@ -53,10 +58,21 @@ function arrayHeader(count: number): Uint8Array {
   return Uint8Array.of(0xdd, count >>> 24, (count >> 16) & 255, (count >> 8) & 255, count & 255);
 }
 
-/** Never rejects, and always ends, because every wait inside the sandbox has a timeout. `handle` can kill it. */
-export async function evaluate(platform: Platform, request: EvaluationRequest, handle: SandboxHandle): Promise<EvaluationResult> {
+/**
+ * Never rejects, and always ends, because every wait inside the sandbox has a timeout. `handle` can
+ * kill it.
+ */
+export async function evaluate(
+  platform: Platform,
+  request: EvaluationRequest,
+  handle: SandboxHandle,
+): Promise<EvaluationResult> {
   const { own, args, list, itemMs } = request;
-  const failed = (message: string): EvaluationResult => ({ ok: false, message: message.slice(0, 2_000), data: null });
+  const failed = (message: string): EvaluationResult => ({
+    ok: false,
+    message: message.slice(0, 2_000),
+    data: null,
+  });
   return new Promise((resolve) => {
     let result: EvaluationResult | undefined;
     const end = (outcome: EvaluationResult) => {
@@ -71,12 +87,23 @@ export async function evaluate(platform: Platform, request: EvaluationRequest, h
           ready = true;
           return start?.();
         case 'failed':
-          return end(failed(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`));
+          return end(
+            failed(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`),
+          );
         case 'dead':
-          return end(failed(event.cause === 'item-time' ? `The code took longer than ${itemMs / 1000} s.` : event.message));
+          return end(
+            failed(
+              event.cause === 'item-time'
+                ? `The code took longer than ${itemMs / 1000} s.`
+                : event.message,
+            ),
+          );
         case 'results': {
           const error = event.results.errors[0];
-          result = error === undefined ? { ok: true, message: '', data: event.results.bytes } : failed(`${error.name}: ${error.message}`);
+          result =
+            error === undefined
+              ? { ok: true, message: '', data: event.results.bytes }
+              : failed(`${error.name}: ${error.message}`);
           return undefined;
         }
         case 'finished':
@@ -87,7 +114,12 @@ export async function evaluate(platform: Platform, request: EvaluationRequest, h
           return undefined;
       }
     };
-    void openLocalSandbox(platform, own, { args, itemMs, resultItemBytesMax: bufferBytesMax }, onEvent).then((opened) => {
+    void openLocalSandbox(
+      platform,
+      own,
+      { args, itemMs, resultItemBytesMax: bufferBytesMax },
+      onEvent,
+    ).then((opened) => {
       if (!opened.ok) return end(failed(opened.fault.message));
       handle.attach(opened.value);
       start = () =>
@@ -95,7 +127,12 @@ export async function evaluate(platform: Platform, request: EvaluationRequest, h
           first: 0,
           end: 1,
           offset: 0,
-          inputs: { kind: 'packed', encoding: 'value', bytes: list, ends: Uint32Array.of(list.length) },
+          inputs: {
+            kind: 'packed',
+            encoding: 'value',
+            bytes: list,
+            ends: Uint32Array.of(list.length),
+          },
           careful: true,
         });
       return ready ? start() : undefined;

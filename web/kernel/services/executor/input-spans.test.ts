@@ -4,7 +4,14 @@ import { FaultError } from '../../lib/outcome.ts';
 import { pack } from '../../lib/bytes/packed-list.ts';
 import type { JobInput } from '../../protocol/jobs/job-manifest.ts';
 import { eventId, objectId } from '../../lib/ids.ts';
-import { inputSpans, batchSpans, spanBytesMax, type InputSpan, type BatchSpan, type SegmentReader } from './input-spans.ts';
+import {
+  inputSpans,
+  batchSpans,
+  spanBytesMax,
+  type InputSpan,
+  type BatchSpan,
+  type SegmentReader,
+} from './input-spans.ts';
 
 const object = objectId('0'.repeat(64));
 const utf8 = new TextEncoder();
@@ -42,7 +49,9 @@ async function itemsOf(input: JobInput, range: readonly [number, number], reader
 }
 
 const cut = (bytes: Uint8Array, size: number) =>
-  Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) => bytes.slice(i * size, (i + 1) * size));
+  Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) =>
+    bytes.slice(i * size, (i + 1) * size),
+  );
 
 /** Counts as the submitter does: the lines that start in each segment. */
 function linesBegun(segments: readonly Uint8Array[]): number[] {
@@ -80,8 +89,14 @@ test('reads any range of lines, wherever the segment boundaries fall', async () 
         expect(perSegment.reduce((sum, n) => sum + n, 0)).toBe(count);
         const first = a % count;
         const end = first + 1 + (b % (count - first));
-        const { items } = await itemsOf({ kind: 'lines', object, items: count, perSegment }, [first, end], readerOf(segments).reader);
-        expect(items.map((item) => new TextDecoder().decode(item))).toEqual(expected.slice(first, end));
+        const { items } = await itemsOf(
+          { kind: 'lines', object, items: count, perSegment },
+          [first, end],
+          readerOf(segments).reader,
+        );
+        expect(items.map((item) => new TextDecoder().decode(item))).toEqual(
+          expected.slice(first, end),
+        );
       },
     ),
     { numRuns: 500 },
@@ -105,7 +120,9 @@ test('reads any range of chunks, wherever the segment boundaries fall', async ()
           [first, end],
           readerOf(cut(bytes, size)).reader,
         );
-        expect(items.map((item) => [...item])).toEqual(expected.slice(first, end).map((item) => [...item]));
+        expect(items.map((item) => [...item])).toEqual(
+          expected.slice(first, end).map((item) => [...item]),
+        );
       },
     ),
     { numRuns: 500 },
@@ -129,7 +146,11 @@ test('only the pages that hold the range are fetched', async () => {
 test('splits a long range into bounded spans', async () => {
   const chunk = spanBytesMax / 4;
   const segments = Array.from({ length: 10 }, () => new Uint8Array(chunk));
-  const { spans } = await itemsOf({ kind: 'chunks', object, items: 10, bytes: chunk }, [0, 10], readerOf(segments).reader);
+  const { spans } = await itemsOf(
+    { kind: 'chunks', object, items: 10, bytes: chunk },
+    [0, 10],
+    readerOf(segments).reader,
+  );
   expect(spans.map((span) => span.end - span.first)).toEqual([4, 4, 2]);
 });
 
@@ -138,10 +159,19 @@ test('a run across batches of input reads each item from its batch, and names th
   const batches = [
     { batch: null, first: 0, input: { kind: 'range' as const, items: 3, offset: 50 } },
     { batch, first: 3, input: { kind: 'lines' as const, object, items: 3, perSegment: [3] } },
-    { batch: eventId('8'.repeat(64)), first: 6, input: { kind: 'range' as const, items: 4, offset: 100 } },
+    {
+      batch: eventId('8'.repeat(64)),
+      first: 6,
+      input: { kind: 'range' as const, items: 4, offset: 100 },
+    },
   ];
   const spans: BatchSpan[] = [];
-  for await (const span of batchSpans(batches, [1, 8], () => readerOf([utf8.encode('a\nb\nc\n')]).reader)) spans.push(span);
+  for await (const span of batchSpans(
+    batches,
+    [1, 8],
+    () => readerOf([utf8.encode('a\nb\nc\n')]).reader,
+  ))
+    spans.push(span);
   expect(spans.map(({ first, end, batch: of }) => [first, end, of])).toEqual([
     [1, 3, null],
     [3, 6, batch],
@@ -149,12 +179,18 @@ test('a run across batches of input reads each item from its batch, and names th
   ]);
   // Item i is the number i + offset: 51 and 52, then 100 and 101.
   expect(
-    spans.map(({ first, offset, inputs }) => (inputs.kind === 'range' ? first + offset : new TextDecoder().decode(inputs.bytes))),
+    spans.map(({ first, offset, inputs }) =>
+      inputs.kind === 'range' ? first + offset : new TextDecoder().decode(inputs.bytes),
+    ),
   ).toEqual([51, 'abc', 100]);
 });
 
 test('a run over numbers needs no input', async () => {
-  const { spans } = await itemsOf({ kind: 'range', items: 100_000, offset: 7 }, [10, 90_000], readerOf([]).reader);
+  const { spans } = await itemsOf(
+    { kind: 'range', items: 100_000, offset: 7 },
+    [10, 90_000],
+    readerOf([]).reader,
+  );
   expect(spans.map(({ first, end, offset }) => [first, end, offset])).toEqual([
     [10, 65_546, 7],
     [65_546, 90_000, 7],
@@ -162,10 +198,26 @@ test('a run over numbers needs no input', async () => {
 });
 
 test.each<[string, JobInput, Uint8Array[]]>([
-  ['a malformed page', { kind: 'items', object, items: 2, perSegment: [2] }, [Uint8Array.of(1, 2, 3)]],
-  ['a page with the wrong item count', { kind: 'items', object, items: 2, perSegment: [2] }, [pack([Uint8Array.of(1)])]],
-  ['a text with the wrong line count', { kind: 'lines', object, items: 2, perSegment: [2] }, [utf8.encode('a\nb\nc\nd')]],
-  ['a file that is shorter than declared', { kind: 'chunks', object, items: 2, bytes: 4 }, [Uint8Array.of(1, 2)]],
+  [
+    'a malformed page',
+    { kind: 'items', object, items: 2, perSegment: [2] },
+    [Uint8Array.of(1, 2, 3)],
+  ],
+  [
+    'a page with the wrong item count',
+    { kind: 'items', object, items: 2, perSegment: [2] },
+    [pack([Uint8Array.of(1)])],
+  ],
+  [
+    'a text with the wrong line count',
+    { kind: 'lines', object, items: 2, perSegment: [2] },
+    [utf8.encode('a\nb\nc\nd')],
+  ],
+  [
+    'a file that is shorter than declared',
+    { kind: 'chunks', object, items: 2, bytes: 4 },
+    [Uint8Array.of(1, 2)],
+  ],
   ['an item past the end', { kind: 'range', items: 1, offset: 0 }, []],
 ])('rejects %s with a FaultError', async (_, input, segments) => {
   await expect(itemsOf(input, [0, 2], readerOf(segments).reader)).rejects.toThrow(FaultError);

@@ -1,4 +1,5 @@
-// Turns a range of items into the spans of bytes that a sandbox receives. Fetches only the segments that hold the range, one at a time, and retains only one span and one segment.
+// Turns a range of items into the spans of bytes that a sandbox receives. Fetches only the segments
+// that hold the range, one at a time, and retains only one span and one segment.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/bytes/packed-list.ts';
@@ -33,7 +34,10 @@ export interface BatchSpan extends InputSpan {
   readonly batch: EventId | null;
 }
 
-/** The spans of `range`, ascending, none across two batches. `batches` are ascending. @throws as `inputSpans` */
+/**
+ * The spans of `range`, ascending, none across two batches. `batches` are ascending.
+ * @throws as `inputSpans`
+ */
 export async function* batchSpans(
   batches: readonly InputBatch[],
   range: Range,
@@ -44,17 +48,39 @@ export async function* batchSpans(
     const end = Math.min(range[1], first + input.items) - first;
     if (from >= end) continue;
     for await (const span of inputSpans(input, [from, end], readerOf(input)))
-      yield { ...span, first: span.first + first, end: span.end + first, offset: span.offset - first, batch };
+      yield {
+        ...span,
+        first: span.first + first,
+        end: span.end + first,
+        offset: span.offset - first,
+        batch,
+      };
   }
 }
 
-/** The spans of `range`, ascending. @throws FaultError if the input is unavailable or does not match the manifest */
-export async function* inputSpans(input: JobInput, range: Range, reader: SegmentReader): AsyncGenerator<InputSpan, void, void> {
-  if (range[1] > input.items) throw new FaultError('malformed', `The job has ${input.items} items; there is no item ${range[1] - 1}.`);
+/**
+ * The spans of `range`, ascending.
+ * @throws FaultError if the input is unavailable or does not match the manifest
+ */
+export async function* inputSpans(
+  input: JobInput,
+  range: Range,
+  reader: SegmentReader,
+): AsyncGenerator<InputSpan, void, void> {
+  if (range[1] > input.items)
+    throw new FaultError(
+      'malformed',
+      `The job has ${input.items} items; there is no item ${range[1] - 1}.`,
+    );
   switch (input.kind) {
     case 'range':
       for (let first = range[0]; first < range[1]; first += spanItemsMax)
-        yield { first, end: Math.min(first + spanItemsMax, range[1]), offset: input.offset, inputs: { kind: 'range' } };
+        yield {
+          first,
+          end: Math.min(first + spanItemsMax, range[1]),
+          offset: input.offset,
+          inputs: { kind: 'range' },
+        };
       return;
     case 'items':
       yield* groupIntoSpans('value', range[0], pageItems(input.perSegment, range, reader));
@@ -68,7 +94,10 @@ export async function* inputSpans(input: JobInput, range: Range, reader: Segment
   }
 }
 
-/** Groups items into spans: as many as fit, at least one. The bytes are copies, not views of a segment. */
+/**
+ * Groups items into spans: as many as fit, at least one. The bytes are copies, not views of a
+ * segment.
+ */
 async function* groupIntoSpans(
   encoding: 'value' | 'text' | 'bytes',
   first: number,
@@ -92,7 +121,8 @@ async function* groupIntoSpans(
     return span;
   };
   for await (const item of items) {
-    if (parts.length > 0 && (size + item.length > spanBytesMax || parts.length >= spanItemsMax)) yield take();
+    if (parts.length > 0 && (size + item.length > spanBytesMax || parts.length >= spanItemsMax))
+      yield take();
     parts.push(item);
     size += item.length;
   }
@@ -100,7 +130,10 @@ async function* groupIntoSpans(
 }
 
 /** The segment in which item `index` begins, and how many begin in that segment before it. */
-export function locateItem(perSegment: readonly number[], index: number): { readonly segment: number; readonly within: number } {
+export function locateItem(
+  perSegment: readonly number[],
+  index: number,
+): { readonly segment: number; readonly within: number } {
   let within = index;
   for (let segment = 0; segment < perSegment.length; segment++) {
     if (within < perSegment[segment]!) return { segment, within };
@@ -141,24 +174,43 @@ async function* lineItems(
     for (let skipped = 0; skipped < within; skipped++) at = bytes.indexOf(newline, at) + 1;
     for (; item < end && within < count; item++, within++) {
       const lineEnd = bytes.indexOf(newline, at);
-      const line = lineEnd >= 0 ? bytes.subarray(at, lineEnd) : await longLine(bytes.subarray(at), segment, perSegment.length, reader);
+      const line =
+        lineEnd >= 0
+          ? bytes.subarray(at, lineEnd)
+          : await longLine(bytes.subarray(at), segment, perSegment.length, reader);
       yield line.at(-1) === carriageReturn ? line.subarray(0, -1) : line;
       at = lineEnd + 1;
     }
   }
 }
 
-/** The offset of the first line that starts in this segment: 0 if the previous segment ended with a newline. The line count decides this without that segment: every newline except a final byte starts a line here, and offset 0 may start one more. */
+/**
+ * The offset of the first line that starts in this segment: 0 if the previous segment ended with a
+ * newline. The line count decides this without that segment: every newline except a final byte
+ * starts a line here, and offset 0 may start one more.
+ */
 function firstLineStart(bytes: Uint8Array, count: number): number {
   let begun = 0;
-  for (let at = bytes.indexOf(newline); at >= 0 && at + 1 < bytes.length; at = bytes.indexOf(newline, at + 1)) begun++;
+  for (
+    let at = bytes.indexOf(newline);
+    at >= 0 && at + 1 < bytes.length;
+    at = bytes.indexOf(newline, at + 1)
+  )
+    begun++;
   if (begun === count - 1) return 0;
   if (begun === count) return bytes.indexOf(newline) + 1;
   throw inputMismatch();
 }
 
-/** Reads a line that starts with `head` at the end of its segment and continues in the next ones. */
-async function longLine(head: Uint8Array, segment: number, segments: number, reader: SegmentReader): Promise<Uint8Array> {
+/**
+ * Reads a line that starts with `head` at the end of its segment and continues in the next ones.
+ */
+async function longLine(
+  head: Uint8Array,
+  segment: number,
+  segments: number,
+  reader: SegmentReader,
+): Promise<Uint8Array> {
   const parts = [head];
   let size = head.length;
   for (let next = segment + 1; next < segments; next++) {
@@ -167,15 +219,26 @@ async function longLine(head: Uint8Array, segment: number, segments: number, rea
     const part = lineEnd < 0 ? bytes : bytes.subarray(0, lineEnd);
     parts.push(part);
     size += part.length;
-    if (size > lineBytesMax) throw new FaultError('too-large', `A line of the input is longer than ${lineBytesMax / 2 ** 20} MiB.`);
+    if (size > lineBytesMax)
+      throw new FaultError(
+        'too-large',
+        `A line of the input is longer than ${lineBytesMax / 2 ** 20} MiB.`,
+      );
     if (lineEnd >= 0) break;
   }
   return concatBytes(parts);
 }
 
-async function* chunkItems(chunkBytes: number, [first, end]: Range, reader: SegmentReader): AsyncGenerator<Uint8Array, void, void> {
+async function* chunkItems(
+  chunkBytes: number,
+  [first, end]: Range,
+  reader: SegmentReader,
+): AsyncGenerator<Uint8Array, void, void> {
   if (chunkBytes > segmentBytesMax)
-    throw new FaultError('too-large', `The chunk size exceeds the limit of ${segmentBytesMax / 2 ** 20} MiB.`);
+    throw new FaultError(
+      'too-large',
+      `The chunk size exceeds the limit of ${segmentBytesMax / 2 ** 20} MiB.`,
+    );
   const sizes = await reader.sizes();
   const size = sizes.reduce((sum, bytes) => sum + bytes, 0);
   let segment = 0;
@@ -197,4 +260,5 @@ async function* chunkItems(chunkBytes: number, [first, end]: Range, reader: Segm
   }
 }
 
-const inputMismatch = () => new FaultError('malformed', 'The input does not match the job manifest.');
+const inputMismatch = () =>
+  new FaultError('malformed', 'The input does not match the job manifest.');

@@ -12,7 +12,11 @@ const elsewhere = (item: number, step: number, of: number): RemoteItemState => (
   journey: '',
 });
 const silent = () => undefined;
-const whole = (index: number, value: number): SavedStateChunk => ({ index, state: bytes(value), follows: false });
+const whole = (index: number, value: number): SavedStateChunk => ({
+  index,
+  state: bytes(value),
+  follows: false,
+});
 /** An object is one byte: the first digit of its id. Ids that start with 9 are unavailable. */
 const fetch = async (object: string) => {
   if (object.startsWith('9')) throw new FaultError('not-found', 'Nobody has it.');
@@ -28,7 +32,12 @@ const span = (first: number, restored: Uint8Array | undefined): SandboxSpan => (
 });
 
 test('resumes from the furthest available state, then from the next, then from scratch', async () => {
-  const states = new ItemStates([elsewhere(4, 300, 9), elsewhere(4, 200, 2), elsewhere(4, 100, 1)], fetch, () => 0, silent);
+  const states = new ItemStates(
+    [elsewhere(4, 300, 9), elsewhere(4, 200, 2), elsewhere(4, 100, 1)],
+    fetch,
+    () => 0,
+    silent,
+  );
   for (const [step, state] of [
     [200, 2],
     [100, 1],
@@ -65,7 +74,10 @@ test('starts a separate span for an item with a state', async () => {
 
 test('appends increments to their full state until one is missed or a new full state arrives', () => {
   const states = new ItemStates([], fetch, () => 0, silent);
-  const changed = (index: number, value: number): SavedStateChunk => ({ ...whole(index, value), follows: true });
+  const changed = (index: number, value: number): SavedStateChunk => ({
+    ...whole(index, value),
+    follows: true,
+  });
   states.begin(span(0, undefined));
   states.save(changed(0, 1));
   expect(states.latest, 'it follows nothing').toBeUndefined();

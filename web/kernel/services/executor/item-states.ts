@@ -1,6 +1,9 @@
-// Tracks the states that a run's items resume from: those saved by other donors, and the latest one saved here by the current item. A state is opaque bytes: a full state, then any increments.
+// Tracks the states that a run's items resume from: those saved by other donors, and the latest one
+// saved here by the current item. A state is opaque bytes: a full state, then any increments.
 //
-// An item resumes from its own latest state, else from the furthest available remote one, else from scratch. If it fails after resuming, it falls back to the next of these, so no item fails because of a checkpoint.
+// An item resumes from its own latest state, else from the furthest available remote one, else from
+// scratch. If it fails after resuming, it falls back to the next of these, so no item fails because
+// of a checkpoint.
 import type { ObjectId } from '../../lib/ids.ts';
 import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { SandboxSpan, SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
@@ -61,13 +64,19 @@ export class ItemStates {
     return this.#savedAt;
   }
 
-  /** Fetches the state that `item` can resume from. Never rejects: unavailable states are skipped. */
+  /**
+   * Fetches the state that `item` can resume from. Never rejects: unavailable states are skipped.
+   */
   async load(item: number): Promise<LocalItemState | undefined> {
     while (this.#latest?.item !== item) {
       const index = this.#remote.findIndex((one) => one.item === item);
       if (index < 0) return undefined;
-      const [{ step, objects, journey, receipts = [] }] = this.#remote.splice(index, 1) as [RemoteItemState];
-      const pieces = await Promise.all(objects.map((object) => this.fetch(object))).catch(() => undefined);
+      const [{ step, objects, journey, receipts = [] }] = this.#remote.splice(index, 1) as [
+        RemoteItemState,
+      ];
+      const pieces = await Promise.all(objects.map((object) => this.fetch(object))).catch(
+        () => undefined,
+      );
       if (pieces === undefined) continue;
       this.#set({ item, step, pieces, inherited: objects });
       this.receipts.set(item, receipts);
@@ -76,11 +85,17 @@ export class ItemStates {
     return this.#latest;
   }
 
-  /** Where a span that starts at `item` must end, so that every item with a state starts its own span. */
+  /**
+   * Where a span that starts at `item` must end, so that every item with a state starts its own
+   * span.
+   */
   endFrom(item: number, end: number): number {
     const own = this.#latest?.item;
     if (own === item) return item + 1;
-    return [own ?? end, ...this.#remote.map((one) => one.item)].reduce((min, one) => (one > item && one < min ? one : min), end);
+    return [own ?? end, ...this.#remote.map((one) => one.item)].reduce(
+      (min, one) => (one > item && one < min ? one : min),
+      end,
+    );
   }
 
   begin(span: SandboxSpan): void {
@@ -116,7 +131,10 @@ export class ItemStates {
     this.#since = this.now();
   }
 
-  /** Called when the item has failed. Returns true if it had resumed from a state, which is not used again. */
+  /**
+   * Called when the item has failed. Returns true if it had resumed from a state, which is not used
+   * again.
+   */
   discardAfterFailure(item: number): boolean {
     const blamed = this.#resumedFrom?.item === item;
     if (blamed) this.receipts.delete(item);

@@ -9,7 +9,11 @@ import { forEachConcurrently } from '../../lib/async/concurrency.ts';
 import { decodeWire } from '../../lib/encoding/wire-codec.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { jobManifestSchema, type InputBatch, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import {
+  jobManifestSchema,
+  type InputBatch,
+  type JobManifest,
+} from '../../protocol/jobs/job-manifest.ts';
 import type { ObjectManifest } from '../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { WeightedLruCache } from './lru-cache.ts';
@@ -28,8 +32,14 @@ export class JobDataSource {
   readonly #jobs = new WeightedLruCache<JobId, JobManifest>(cachedJobsMax, () => 1);
   readonly #objects = new WeightedLruCache<ObjectId, ObjectManifest>(cachedObjectsMax, () => 1);
   /** Keyed by object and hash. */
-  readonly #codes = new WeightedLruCache<string, Uint8Array>(cachedCodeBytesMax, (code) => code.length);
-  readonly #segments = new WeightedLruCache<string, Uint8Array>(cachedSegmentBytesMax, (segment) => segment.length);
+  readonly #codes = new WeightedLruCache<string, Uint8Array>(
+    cachedCodeBytesMax,
+    (code) => code.length,
+  );
+  readonly #segments = new WeightedLruCache<string, Uint8Array>(
+    cachedSegmentBytesMax,
+    (segment) => segment.length,
+  );
 
   readonly #prefetched = new WeightedLruCache<ObjectId, true>(1_000, () => 1);
 
@@ -45,23 +55,43 @@ export class JobDataSource {
     });
   }
 
-  /** The input batches that `range` lies in, according to the local ledger. Not cached: an open job grows, and the winner of two concurrent appends may change. @throws FaultError, 'not-found' if some of the input has not arrived yet */
-  async batches(job: JobId, manifest: JobManifest, [from, end]: Range): Promise<readonly InputBatch[]> {
+  /**
+   * The input batches that `range` lies in, according to the local ledger. Not cached: an open job
+   * grows, and the winner of two concurrent appends may change.
+   * @throws FaultError, 'not-found' if some of the input has not arrived yet
+   */
+  async batches(
+    job: JobId,
+    manifest: JobManifest,
+    [from, end]: Range,
+  ): Promise<readonly InputBatch[]> {
     if (manifest.open !== true) return [{ batch: null, first: 0, input: manifest.input }];
-    const { batches, items } = unwrap(await this.context.ask(ledgerContract, 'batches', 'query', { job, from, end })).body;
-    if (end > items) throw new FaultError('not-found', "Some of the job's input has not reached this tab yet.");
+    const { batches, items } = unwrap(
+      await this.context.ask(ledgerContract, 'batches', 'query', { job, from, end }),
+    ).body;
+    if (end > items)
+      throw new FaultError('not-found', "Some of the job's input has not reached this tab yet.");
     return batches;
   }
 
-  /** The module's UTF-8 source. @throws FaultError, also if it does not match the job's hash, on which receipts, reports and the deny list rely */
+  /**
+   * The module's UTF-8 source.
+   * @throws FaultError, also if it does not match the job's hash, on which receipts, reports and
+   * the deny list rely
+   */
   code({ code: object, codeHash }: Pick<JobManifest, 'code' | 'codeHash'>): Promise<Uint8Array> {
     return this.#codes.get(`${object} ${codeHash}`, async () => {
       const { size, segments } = await this.#object(object, true);
       if (segments[0]?.hash !== codeHash)
-        throw new FaultError('refused', 'The code does not match the hash in the job manifest, so it was not run.');
-      if (size > codeBytesMax) throw new FaultError('too-large', `The code is larger than ${codeBytesMax / 2 ** 20} MiB.`);
+        throw new FaultError(
+          'refused',
+          'The code does not match the hash in the job manifest, so it was not run.',
+        );
+      if (size > codeBytesMax)
+        throw new FaultError('too-large', `The code is larger than ${codeBytesMax / 2 ** 20} MiB.`);
       const parts: Uint8Array[] = [];
-      for (let i = 0; i < segments.length; i++) parts.push(await this.#fetchSegment(object, i, true));
+      for (let i = 0; i < segments.length; i++)
+        parts.push(await this.#fetchSegment(object, i, true));
       return concatBytes(parts);
     });
   }
@@ -69,7 +99,8 @@ export class JobDataSource {
   /** The reader's methods throw FaultError. */
   reader(object: ObjectId): SegmentReader {
     return {
-      segment: (index) => this.#segments.get(`${object}/${index}`, () => this.#fetchSegment(object, index)),
+      segment: (index) =>
+        this.#segments.get(`${object}/${index}`, () => this.#fetchSegment(object, index)),
       sizes: async () => (await this.#object(object)).segments.map((segment) => segment.size),
     };
   }
@@ -77,17 +108,31 @@ export class JobDataSource {
   /** An item's saved state. @throws FaultError */
   async state(object: ObjectId): Promise<Uint8Array> {
     const { size, segments } = await this.#object(object);
-    if (size > stateBytesMax) throw new FaultError('too-large', 'The saved state exceeds the size limit.');
-    return concatBytes(await Promise.all(segments.map((_, index) => this.#fetchSegment(object, index))));
+    if (size > stateBytesMax)
+      throw new FaultError('too-large', 'The saved state exceeds the size limit.');
+    return concatBytes(
+      await Promise.all(segments.map((_, index) => this.#fetchSegment(object, index))),
+    );
   }
 
-  /** Every sandbox of the job reads a shared file, so a copy is pinned in this browser while there is space. */
+  /**
+   * Every sandbox of the job reads a shared file, so a copy is pinned in this browser while there
+   * is space.
+   */
   shared(object: ObjectId): SharedObject {
     const body = { object, pin: true, lent: true, shared: true };
     return {
       sizes: async () => (await this.#object(object, true)).segments.map((segment) => segment.size),
       parts: async (segment) =>
-        unwrap(await this.context.ask(blocksContract, 'segments', 'get', { ...body, segment }, { timeoutMs: slowTransferMsMax })).buffers,
+        unwrap(
+          await this.context.ask(
+            blocksContract,
+            'segments',
+            'get',
+            { ...body, segment },
+            { timeoutMs: slowTransferMsMax },
+          ),
+        ).buffers,
     };
   }
 
@@ -114,7 +159,13 @@ export class JobDataSource {
   #object(object: ObjectId, shared = false): Promise<ObjectManifest> {
     return this.#objects.get(object, async () => {
       const reply = unwrap(
-        await this.context.ask(blocksContract, 'objects', 'get', { id: object, shared }, { timeoutMs: slowTransferMsMax }),
+        await this.context.ask(
+          blocksContract,
+          'objects',
+          'get',
+          { id: object, shared },
+          { timeoutMs: slowTransferMsMax },
+        ),
       );
       return reply.body.manifest;
     });
@@ -122,10 +173,17 @@ export class JobDataSource {
 
   async #fetchSegment(object: ObjectId, segment: number, shared = false): Promise<Uint8Array> {
     const reply = unwrap(
-      await this.context.ask(blocksContract, 'segments', 'get', { object, segment, shared }, { timeoutMs: slowTransferMsMax }),
+      await this.context.ask(
+        blocksContract,
+        'segments',
+        'get',
+        { object, segment, shared },
+        { timeoutMs: slowTransferMsMax },
+      ),
     );
     const bytes = reply.buffers[reply.body.data];
-    if (bytes === undefined) throw new FaultError('malformed', 'The segment reply contains no data.');
+    if (bytes === undefined)
+      throw new FaultError('malformed', 'The segment reply contains no data.');
     return bytes;
   }
 }

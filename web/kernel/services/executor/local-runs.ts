@@ -1,4 +1,5 @@
-// Handles requests to run the user's own code outside the queue: evaluations and trials. They need no consent to donate, and no worker slot.
+// Handles requests to run the user's own code outside the queue: evaluations and trials. They need
+// no consent to donate, and no worker slot.
 import type { ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/bytes/packed-list.ts';
@@ -18,17 +19,24 @@ export interface LocalRuns {
   killAll(): void;
 }
 
-export function createLocalRuns(platform: Platform, objectOf: (object: ObjectId) => SharedObject): LocalRuns {
+export function createLocalRuns(
+  platform: Platform,
+  objectOf: (object: ObjectId) => SharedObject,
+): LocalRuns {
   const sandboxes = new Set<SandboxHandle>();
   return {
     handlers: {
       evaluations: {
         submit: async ({ args, values, itemMs, ...program }, call) => {
           if (sandboxes.size >= localRunsMax)
-            throw new FaultError('overloaded', 'This tab is already running two local tasks. Wait for one to finish.');
+            throw new FaultError(
+              'overloaded',
+              'This tab is already running two local tasks. Wait for one to finish.',
+            );
           const packs = values.map((index) => {
             const buffer = call.buffers[index];
-            if (buffer === undefined) throw new FaultError('malformed', 'A buffer of values is missing.');
+            if (buffer === undefined)
+              throw new FaultError('malformed', 'A buffer of values is missing.');
             return buffer;
           });
           const handle = new SandboxHandle();
@@ -36,10 +44,17 @@ export function createLocalRuns(platform: Platform, objectOf: (object: ObjectId)
           try {
             const { ok, message, data } = await evaluate(
               platform,
-              { own: { program, buffers: call.buffers, objectOf }, args: args ?? encodeValue(undefined), list: listOfPacks(packs), itemMs },
+              {
+                own: { program, buffers: call.buffers, objectOf },
+                args: args ?? encodeValue(undefined),
+                list: listOfPacks(packs),
+                itemMs,
+              },
               handle,
             );
-            return data === null ? { ok, message, data } : new WithBuffers({ ok, message, data: 0 }, [data]);
+            return data === null
+              ? { ok, message, data }
+              : new WithBuffers({ ok, message, data: 0 }, [data]);
           } finally {
             sandboxes.delete(handle);
           }
@@ -48,10 +63,16 @@ export function createLocalRuns(platform: Platform, objectOf: (object: ObjectId)
       trials: {
         submit: async ({ args, values, indices, itemMs, ...program }, call) => {
           if (sandboxes.size >= localRunsMax)
-            throw new FaultError('overloaded', 'This tab is already running two local tasks. Wait for one to finish.');
+            throw new FaultError(
+              'overloaded',
+              'This tab is already running two local tasks. Wait for one to finish.',
+            );
           const packed = unpack(call.buffers[values] ?? noBytes);
           if (packed === undefined || packed.ends.length !== indices.length)
-            throw new FaultError('malformed', 'The trial items must be one packed buffer with one value per index.');
+            throw new FaultError(
+              'malformed',
+              'The trial items must be one packed buffer with one value per index.',
+            );
           const handle = new SandboxHandle();
           sandboxes.add(handle);
           try {
@@ -63,7 +84,11 @@ export function createLocalRuns(platform: Platform, objectOf: (object: ObjectId)
             const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
             let next = 0;
             return new WithBuffers(
-              { ...rest, logs: [...logs], items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })) },
+              {
+                ...rest,
+                logs: [...logs],
+                items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })),
+              },
               buffers,
             );
           } finally {

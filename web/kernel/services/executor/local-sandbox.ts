@@ -4,7 +4,11 @@ import { defaultRuntime } from '../../lib/jobs/runtimes.ts';
 import type { Platform, SandboxInstance } from '../../platform.ts';
 import type { OwnProgram } from '../../protocol/contracts/executor.ts';
 import type { SandboxEvent, SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
-import { createSharedFileReader, type SharedObject, type SharedSource } from './shared-file-reader.ts';
+import {
+  createSharedFileReader,
+  type SharedObject,
+  type SharedSource,
+} from './shared-file-reader.ts';
 import type { ObjectId } from '../../lib/ids.ts';
 
 export interface LocalCode {
@@ -26,14 +30,17 @@ export function openLocalSandbox(
   const { code, runtime = defaultRuntime, shared = [] } = program;
   const sources = shared.map(({ from }): SharedSource => {
     const source = typeof from === 'number' ? buffers[from] : from;
-    if (source === undefined) throw new FaultError('malformed', 'The bytes of a shared file are missing.');
+    if (source === undefined)
+      throw new FaultError('malformed', 'The bytes of a shared file are missing.');
     return source;
   });
   const job: SandboxJob = {
     ...bounds,
     runtime,
     code,
-    ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+    ...(shared.length > 0 && {
+      shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
+    }),
     seed: '0'.repeat(64),
     epochMs: platform.clock.wall(),
     ...program.semantics,

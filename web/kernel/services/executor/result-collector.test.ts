@@ -6,13 +6,22 @@ import type { SandboxResults } from '../../protocol/sandbox/sandbox-types.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
 import { blobBytesMax, ResultCollector } from './result-collector.ts';
 
-function results(first: number, sizes: readonly number[], failed: readonly number[] = []): SandboxResults {
+function results(
+  first: number,
+  sizes: readonly number[],
+  failed: readonly number[] = [],
+): SandboxResults {
   const ends = new Uint32Array(sizes.length);
   let at = 0;
   sizes.forEach((size, i) => (ends[i] = at += failed.includes(first + i) ? 0 : size));
   const bytes = new Uint8Array(at);
   sizes.forEach((_, i) => bytes.fill((first + i) % 251, i === 0 ? 0 : ends[i - 1]!, ends[i]!));
-  const errors = failed.map((index) => ({ index, name: 'Error', message: `item ${index}`, stack: '' }));
+  const errors = failed.map((index) => ({
+    index,
+    name: 'Error',
+    message: `item ${index}`,
+    stack: '',
+  }));
   return { first, bytes, ends, tookMs: new Float32Array(sizes.length).fill(2), errors };
 }
 
@@ -67,7 +76,10 @@ test('stores logs with the results up to a limit, and never drops a result for t
 test('includes an item that was failed from outside among the others', () => {
   const collector = new ResultCollector();
   collector.add(results(0, [1]));
-  collector.fail({ index: 1, name: 'TimeoutError', message: 'The item took longer than 1 s.', stack: '' }, 1_000);
+  collector.fail(
+    { index: 1, name: 'TimeoutError', message: 'The item took longer than 1 s.', stack: '' },
+    1_000,
+  );
   collector.add(results(2, [1]));
   expect(collector.items).toBe(3);
   const [blob] = collector.finish();
@@ -90,9 +102,15 @@ test('no blob grows past its bound unless a single item does', () => {
 test('returns every item once with its own bytes, however the results are batched', () => {
   fc.assert(
     fc.property(
-      fc.array(fc.record({ gap: fc.nat({ max: 2 }), sizes: fc.array(fc.nat({ max: 5 }), { minLength: 1, maxLength: 5 }) }), {
-        maxLength: 8,
-      }),
+      fc.array(
+        fc.record({
+          gap: fc.nat({ max: 2 }),
+          sizes: fc.array(fc.nat({ max: 5 }), { minLength: 1, maxLength: 5 }),
+        }),
+        {
+          maxLength: 8,
+        },
+      ),
       (batches) => {
         const collector = new ResultCollector();
         const expected = new Map<number, number>();

@@ -1,4 +1,5 @@
-// Collects a run's results into blobs: one per sequence of consecutive items from one input batch, split where it would grow too large to transfer.
+// Collects a run's results into blobs: one per sequence of consecutive items from one input batch,
+// split where it would grow too large to transfer.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
 import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/jobs/result-blob.ts';
@@ -14,7 +15,8 @@ import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;
-const logsDroppedMessage = '(Log limit reached: some lines of this item and of others in its part were dropped.)';
+const logsDroppedMessage =
+  '(Log limit reached: some lines of this item and of others in its part were dropped.)';
 
 export interface CollectedBlob {
   readonly range: Range;
@@ -37,7 +39,10 @@ export class ResultCollector {
   #used: ResourceUsage = {};
   readonly #files = new FileUses();
   #errors: ItemError[] = [];
-  /** The logs of items whose blob is still open. Those of a rerun item are retained, because they may explain the rerun. */
+  /**
+   * The logs of items whose blob is still open. Those of a rerun item are retained, because they
+   * may explain the rerun.
+   */
   #logs: ItemLog[] = [];
   #hasDroppedLogs = false;
   #logsLeft = { lines: logsMax, chars: logBytesPerPartMax };
@@ -46,7 +51,9 @@ export class ResultCollector {
   /** Bytes of all results so far. */
   bytes = 0;
 
-  constructor(private readonly receipts: () => ReadonlyMap<number, readonly Checkpoint[]> = () => new Map()) {}
+  constructor(
+    private readonly receipts: () => ReadonlyMap<number, readonly Checkpoint[]> = () => new Map(),
+  ) {}
 
   /** Sets the input batch of the results that follow. */
   begin(batch: EventId | null): void {
@@ -66,8 +73,14 @@ export class ResultCollector {
       if (end > at) {
         this.#append(sliceResults(results, at, end), size);
         const share = (end - at) / count;
-        const inputBytes = span && inputBytesBefore(span, results.first + end) - inputBytesBefore(span, results.first + at);
-        this.#used = addUsed(addUsed(this.#used, { inputBytes }), results.metered?.used ?? {}, share);
+        const inputBytes =
+          span &&
+          inputBytesBefore(span, results.first + end) - inputBytesBefore(span, results.first + at);
+        this.#used = addUsed(
+          addUsed(this.#used, { inputBytes }),
+          results.metered?.used ?? {},
+          share,
+        );
         this.#files.add(results.metered?.files ?? [], share);
       }
       at = end;
@@ -75,11 +88,18 @@ export class ResultCollector {
     };
     for (; end < count; end++) {
       const error = failedAt.get(end);
-      const bytes = results.ends[end]! - (end === 0 ? 0 : results.ends[end - 1]!) + 8 + (error === undefined ? 0 : errorBytes(error));
+      const bytes =
+        results.ends[end]! -
+        (end === 0 ? 0 : results.ends[end - 1]!) +
+        8 +
+        (error === undefined ? 0 : errorBytes(error));
       const continues = results.first + at === this.#next && this.#results.length > 0;
       const held = continues ? this.#size : 0;
       const failures = continues ? this.#errors.length : 0;
-      if (held + size > 0 && (held + size + bytes > blobBytesMax || failures + errors + 1 > blobErrorsMax)) {
+      if (
+        held + size > 0 &&
+        (held + size + bytes > blobBytesMax || failures + errors + 1 > blobErrorsMax)
+      ) {
         close();
         this.#closeBlob();
       }
@@ -91,10 +111,19 @@ export class ResultCollector {
 
   /** Records an item that failed for a reason detected outside its code. */
   fail(error: ItemError, tookMs: number): void {
-    this.add({ first: error.index, bytes: new Uint8Array(0), ends: Uint32Array.of(0), tookMs: Float32Array.of(tookMs), errors: [error] });
+    this.add({
+      first: error.index,
+      bytes: new Uint8Array(0),
+      ends: Uint32Array.of(0),
+      tookMs: Float32Array.of(tookMs),
+      errors: [error],
+    });
   }
 
-  /** Adds a log line of a running item. Lines beyond the limit are dropped, so that logging never costs results. */
+  /**
+   * Adds a log line of a running item. Lines beyond the limit are dropped, so that logging never
+   * costs results.
+   */
   log(index: number, text: string): void {
     const left = this.#logsLeft;
     if (left.lines <= 0 || left.chars < text.length) {
@@ -143,7 +172,9 @@ export class ResultCollector {
     const values = { ends, bytes: concatBytes(this.#results.map((results) => results.bytes)) };
     const logs = this.#logs.filter(({ index }) => index >= this.#first && index < this.#next);
     this.#logs = this.#logs.filter(({ index }) => index < this.#first || index >= this.#next);
-    const receipts = [...this.receipts().values()].flat().filter((one) => one.item >= this.#first && one.item < this.#next);
+    const receipts = [...this.receipts().values()]
+      .flat()
+      .filter((one) => one.item >= this.#first && one.item < this.#next);
     const hasReceipts = receipts.length > 0;
     this.#closed.push({
       range: [this.#first, this.#next],
@@ -168,7 +199,8 @@ export class ResultCollector {
 const inputBytesBefore = ({ first, inputs }: SandboxSpan, item: number): number =>
   inputs.kind === 'range' ? 0 : (inputs.ends[item - first - 1] ?? 0);
 
-const errorBytes = (error: ItemError) => 32 + 3 * (error.name.length + error.message.length + error.stack.length);
+const errorBytes = (error: ItemError) =>
+  32 + 3 * (error.name.length + error.message.length + error.stack.length);
 
 /** Items [at, end) of a batch. */
 function sliceResults(results: SandboxResults, at: number, end: number): SandboxResults {
@@ -179,7 +211,9 @@ function sliceResults(results: SandboxResults, at: number, end: number): Sandbox
     bytes: results.bytes.subarray(from, results.ends[end - 1]!),
     ends: results.ends.slice(at, end).map((value) => value - from),
     tookMs: results.tookMs.subarray(at, end),
-    errors: results.errors.filter(({ index }) => index >= results.first + at && index < results.first + end),
+    errors: results.errors.filter(
+      ({ index }) => index >= results.first + at && index < results.first + end,
+    ),
   };
 }
 

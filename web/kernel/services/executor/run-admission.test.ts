@@ -5,11 +5,17 @@ const ticket = (id: number, alone = false): RunTicket => ({ id, alone });
 const ids = (tickets: readonly RunTicket[]) => tickets.map(({ id }) => id);
 
 test('admits runs up to the limit, in order of arrival', () => {
-  expect(ids(runsToAdmit({ allowed: 3, running: [ticket(1)], waiting: [ticket(2), ticket(3), ticket(4)] }))).toEqual([2, 3]);
+  expect(
+    ids(
+      runsToAdmit({ allowed: 3, running: [ticket(1)], waiting: [ticket(2), ticket(3), ticket(4)] }),
+    ),
+  ).toEqual([2, 3]);
 });
 
 test('admits nothing if the limit is 0', () => {
-  expect(runsToAdmit({ allowed: 0, running: [], waiting: [ticket(1), ticket(2, true)] })).toEqual([]);
+  expect(runsToAdmit({ allowed: 0, running: [], waiting: [ticket(1), ticket(2, true)] })).toEqual(
+    [],
+  );
 });
 
 test('a suspect run waits for all others to end, and is not overtaken', () => {

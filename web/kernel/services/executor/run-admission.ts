@@ -1,4 +1,6 @@
-// Decides which runs get a worker: as many as the donor allows, first come first served. A run suspected of crashing its process runs alone, because a site's frames share one process and die together. That way no run is blamed for another's memory use.
+// Decides which runs get a worker: as many as the donor allows, first come first served. A run
+// suspected of crashing its process runs alone, because a site's frames share one process and die
+// together. That way no run is blamed for another's memory use.
 
 export interface RunTicket {
   readonly id: number;
@@ -26,7 +28,10 @@ export function runsToAdmit({ allowed, running, waiting }: AdmissionState): read
   return started;
 }
 
-/** The runs that must stop now: the youngest beyond the limit, or all of them, including waiting ones, if the limit is 0. */
+/**
+ * The runs that must stop now: the youngest beyond the limit, or all of them, including waiting
+ * ones, if the limit is 0.
+ */
 export function runsToEvict({ allowed, running, waiting }: AdmissionState): readonly RunTicket[] {
   return allowed === 0 ? [...running, ...waiting] : running.slice(allowed);
 }

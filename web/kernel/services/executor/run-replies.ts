@@ -1,4 +1,5 @@
-// Converts a run's results and saved state to reply bodies, which refer to their bytes by buffer index.
+// Converts a run's results and saved state to reply bodies, which refer to their bytes by buffer
+// index.
 import type { Range } from '../../protocol/schemas.ts';
 import type { CollectedBlob } from './result-collector.ts';
 import type { LocalItemState } from './item-states.ts';

@@ -1,4 +1,7 @@
-// Runs a set of items: range by range, span by span, in as many sandboxes as it takes (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under closer supervision. After `shorten`, later items are not started, and any that the sandbox has started die with it.
+// Runs a set of items: range by range, span by span, in as many sandboxes as it takes
+// (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under
+// closer supervision. After `shorten`, later items are not started, and any that the sandbox has
+// started die with it.
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
 import { resultItemBytesMax, segmentBytesMax, sandboxCrashesMax } from '../../limits.ts';
@@ -47,10 +50,16 @@ export interface RunDeps extends Pick<WorkerSlotDeps, 'clock' | 'pool'> {
   state(object: ObjectId): Promise<Uint8Array>;
   /** Modifies the span that the sandbox receives (check-deps.ts). */
   amend?(span: SandboxSpan): SandboxSpan;
-  /** Resolves when the run may use a worker; `leave` releases the slot. Never settles once the run was stopped. */
+  /**
+   * Resolves when the run may use a worker; `leave` releases the slot. Never settles once the run
+   * was stopped.
+   */
   enter(run: Run, alone: boolean): Promise<void>;
   leave(run: Run): void;
-  /** Records that the job's code crashed a sandbox while alone in its process. Returns how often it has done so here. */
+  /**
+   * Records that the job's code crashed a sandbox while alone in its process. Returns how often it
+   * has done so here.
+   */
   recordCrash(job: JobId): number;
   /** The published status has changed. `immediately` is set when a phase began or ended. */
   changed(immediately: boolean): void;
@@ -76,7 +85,10 @@ export interface RunResult {
 type SpanEnd =
   | { readonly type: 'finished' }
   | { readonly type: 'full' }
-  /** The run was shortened and all its remaining items have an outcome, but the sandbox is still running later ones. */
+  /**
+   * The run was shortened and all its remaining items have an outcome, but the sandbox is still
+   * running later ones.
+   */
   | { readonly type: 'shortened' }
   | { readonly type: 'dead'; readonly cause: CrashCause; readonly message: string };
 
@@ -89,7 +101,9 @@ export class Run {
   #next: number;
   readonly #slot: WorkerSlot;
   #progress: number | null = null;
-  /** The earliest time that the current item can have started: with its span, or at the last result. */
+  /**
+   * The earliest time that the current item can have started: with its span, or at the last result.
+   */
   #itemSince: number | undefined;
   #interrupted: RunOutcome['interrupted'] = null;
   readonly #states: ItemStates;
@@ -150,14 +164,20 @@ export class Run {
     };
   }
 
-  /** Gives up the items from `end` on, but retains the one in progress and at least one in all. Returns the first item given up, or undefined once the run is over. */
+  /**
+   * Gives up the items from `end` on, but retains the one in progress and at least one in all.
+   * Returns the first item given up, or undefined once the run is over.
+   */
   shorten(end: number): number | undefined {
     if (this.#slot.stopped || this.#next >= this.#end) return undefined;
     this.#end = Math.min(this.#end, Math.max(end, this.#next + 1));
     return this.#end;
   }
 
-  /** Removes and returns the results so far; `result` returns the later ones. Undefined once the run is over. */
+  /**
+   * Removes and returns the results so far; `result` returns the later ones. Undefined once the run
+   * is over.
+   */
   takeFinished(): readonly CollectedBlob[] | undefined {
     return this.#slot.stopped || this.#next >= this.#end ? undefined : this.#collector.finish();
   }
@@ -180,7 +200,10 @@ export class Run {
     return this.#states.latest;
   }
 
-  /** Kills the sandbox before returning. The exception is a stoppable item, which gets a moment to suspend and save its state, so that no work is lost. */
+  /**
+   * Kills the sandbox before returning. The exception is a stoppable item, which gets a moment to
+   * suspend and save its state, so that no work is lost.
+   */
   stop(why: string): void {
     if (this.#isSuspending) return;
     const sandbox = this.#stoppable;
@@ -227,7 +250,10 @@ export class Run {
       finished: this.#collector.items,
       items: Math.max(
         this.#collector.items,
-        ranges.reduce((sum, [first, end]) => sum + Math.max(0, Math.min(end, this.#end) - first), 0),
+        ranges.reduce(
+          (sum, [first, end]) => sum + Math.max(0, Math.min(end, this.#end) - first),
+          0,
+        ),
       ),
       phase: this.#slot.phase,
       startedAgoMs: Math.max(0, this.deps.clock.now() - this.#startedAt),
@@ -255,7 +281,10 @@ export class Run {
     this.#slot.releaseSandbox();
   }
 
-  async *#spans(manifest: JobManifest, ranges: readonly Range[]): AsyncGenerator<BatchSpan, void, void> {
+  async *#spans(
+    manifest: JobManifest,
+    ranges: readonly Range[],
+  ): AsyncGenerator<BatchSpan, void, void> {
     for (const range of ranges) {
       const batches = await this.deps.batches(this.request.job, manifest, range);
       yield* batchSpans(batches, range, (input) => this.deps.reader(input));
@@ -285,7 +314,11 @@ export class Run {
       const layers = this.deps.layers(this.request.job);
       if (layers !== undefined) sandbox.setLayers(layers);
       const end = await this.#slot.unlessStopped(
-        new Promise<SpanEnd>((resolve) => sandbox.run(this.deps.amend?.(span) ?? span, (event) => this.#onEvent(event, span, resolve))),
+        new Promise<SpanEnd>((resolve) =>
+          sandbox.run(this.deps.amend?.(span) ?? span, (event) =>
+            this.#onEvent(event, span, resolve),
+          ),
+        ),
       );
       this.#itemSince = this.#stoppable = undefined;
       // `stop` is saving the state, and kills the sandbox afterwards.
@@ -295,18 +328,33 @@ export class Run {
         return;
       }
       if (end.type === 'full')
-        throw new RunEndError('stopped', 'The part reached its result size limit. The remaining items were released.');
+        throw new RunEndError(
+          'stopped',
+          'The part reached its result size limit. The remaining items were released.',
+        );
       if (end.type === 'finished') continue;
       this.#slot.killSandbox();
       const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
       if (verdict.blamed && !this.#states.discardAfterFailure(this.#next)) {
-        this.#collector.fail(blameError(end.cause, this.#next, itemMs, end.message), end.cause === 'item-time' ? itemMs : 0);
+        this.#collector.fail(
+          blameError(end.cause, this.#next, itemMs, end.message),
+          end.cause === 'item-time' ? itemMs : 0,
+        );
         this.#next++;
-        if (end.cause === 'unresponsive' && this.deps.recordCrash(this.request.job) >= sandboxCrashesMax)
-          throw new RunEndError('unloadable', `The code crashed its sandbox ${sandboxCrashesMax} times on this donor.`);
+        if (
+          end.cause === 'unresponsive' &&
+          this.deps.recordCrash(this.request.job) >= sandboxCrashesMax
+        )
+          throw new RunEndError(
+            'unloadable',
+            `The code crashed its sandbox ${sandboxCrashesMax} times on this donor.`,
+          );
       }
       if (this.#slot.recordCrash() >= crashesPerRunMax && verdict.blamed)
-        throw new RunEndError('stopped', 'Too many items crashed their sandbox. The remaining items were released.');
+        throw new RunEndError(
+          'stopped',
+          'Too many items crashed their sandbox. The remaining items were released.',
+        );
       await this.#slot.setSupervision(verdict.watch);
     }
   }
@@ -335,7 +383,8 @@ export class Run {
         this.#progress = null;
         this.deps.changed(false);
         if (this.#end < span.end && this.#next >= this.#end) resolve({ type: 'shortened' });
-        if (this.#collector.bytes > runResultBytesMax || this.#collector.blobs >= runBlobsMax) resolve({ type: 'full' });
+        if (this.#collector.bytes > runResultBytesMax || this.#collector.blobs >= runBlobsMax)
+          resolve({ type: 'full' });
         return;
       }
       case 'checkpoint':
@@ -359,7 +408,12 @@ export class Run {
   }
 }
 
-export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | string, deps: Pick<RunDeps, 'shared'>): LoadableJob {
+export function loadableOf(
+  id: JobId,
+  manifest: JobManifest,
+  code: Uint8Array | string,
+  deps: Pick<RunDeps, 'shared'>,
+): LoadableJob {
   const shared = sharedFilesOf(manifest);
   const modules = preloadedModulesOf(manifest);
   const job: LoadableJob['job'] = {
@@ -369,7 +423,9 @@ export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | 
     ...semanticsOf(id, manifest),
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
-    ...(shared.length > 0 && { shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+    ...(shared.length > 0 && {
+      shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
+    }),
     ...(modules.length > 0 && { modules }),
     resultItemBytesMax: itemResultBytesMax,
     ...(hasCheckpoints(manifest) && { checkpoints: true }),
@@ -377,17 +433,35 @@ export function loadableOf(id: JobId, manifest: JobManifest, code: Uint8Array | 
   return { job, read: deps.shared(manifest) };
 }
 
-/** Items [next, end) of a span, clipped to it. The bytes are copied, because the whole buffer is sent to the sandbox. */
-export function spanOf({ first, end: last, offset, inputs }: InputSpan, next: number, end: number, careful: boolean): SandboxSpan {
+/**
+ * Items [next, end) of a span, clipped to it. The bytes are copied, because the whole buffer is
+ * sent to the sandbox.
+ */
+export function spanOf(
+  { first, end: last, offset, inputs }: InputSpan,
+  next: number,
+  end: number,
+  careful: boolean,
+): SandboxSpan {
   const until = Math.min(end, last);
-  if (inputs.kind === 'range' || (next === first && until === last)) return { first: next, end: until, offset, inputs, careful };
+  if (inputs.kind === 'range' || (next === first && until === last))
+    return { first: next, end: until, offset, inputs, careful };
   const base = next === first ? 0 : inputs.ends[next - first - 1]!;
   const ends = inputs.ends.slice(next - first, until - first).map((value) => value - base);
-  return { first: next, end: until, offset, inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends }, careful };
+  return {
+    first: next,
+    end: until,
+    offset,
+    inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends },
+    careful,
+  };
 }
 
 /** Prefetches one value beyond the one in use. */
-function withReadAhead<T>(source: AsyncGenerator<T, void, void>): { peek(): Promise<void>; next(): Promise<T | undefined> } {
+function withReadAhead<T>(source: AsyncGenerator<T, void, void>): {
+  peek(): Promise<void>;
+  next(): Promise<T | undefined>;
+} {
   const fetch = () => {
     const pending = source.next();
     pending.catch(() => undefined);

@@ -1,4 +1,5 @@
-// Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run of the same job. It is never reused for another job.
+// Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run
+// of the same job. It is never reused for another job.
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { hasTrait } from '../../lib/jobs/runtimes.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
@@ -46,7 +47,10 @@ export interface LoadableJob {
   readonly read: NonNullable<SandboxHost['read']>;
 }
 
-/** Lets the caller of `acquire` abort: `kill` works immediately, even while the sandbox is still loading. */
+/**
+ * Lets the caller of `acquire` abort: `kill` works immediately, even while the sandbox is still
+ * loading.
+ */
 export class SandboxHandle {
   #instance: SandboxInstance | undefined;
   killed = false;
@@ -73,8 +77,15 @@ export class SandboxPool {
     private readonly onProbe: (measurement: ProbeMeasurement) => void,
   ) {}
 
-  /** Returns an idle sandbox for `key`, or opens a new one. Killing `handle` may leave the promise unsettled. */
-  async acquire(key: string, code: LoadableJob, handle: SandboxHandle): Promise<Outcome<SandboxLoadResult>> {
+  /**
+   * Returns an idle sandbox for `key`, or opens a new one. Killing `handle` may leave the promise
+   * unsettled.
+   */
+  async acquire(
+    key: string,
+    code: LoadableJob,
+    handle: SandboxHandle,
+  ): Promise<Outcome<SandboxLoadResult>> {
     const at = this.#idle.findIndex((idle) => idle.key === key);
     const idle = at >= 0 ? this.#idle.splice(at, 1)[0] : undefined;
     if (idle !== undefined) {
@@ -87,9 +98,13 @@ export class SandboxPool {
     return this.#open(key, code, handle);
   }
 
-  /** Starts an engine for a job like the latest, since one often follows another. At most once per sandbox that was opened. */
+  /**
+   * Starts an engine for a job like the latest, since one often follows another. At most once per
+   * sandbox that was opened.
+   */
   prestart(): void {
-    if (this.#latest !== undefined && hasTrait(this.#latest.runtime, 'prestarts')) this.sandbox.prestart?.(this.#latest);
+    if (this.#latest !== undefined && hasTrait(this.#latest.runtime, 'prestarts'))
+      this.sandbox.prestart?.(this.#latest);
     this.#latest = undefined;
   }
 
@@ -100,7 +115,11 @@ export class SandboxPool {
     }
   }
 
-  #open(key: string, { job, read }: LoadableJob, handle: SandboxHandle): Promise<Outcome<SandboxLoadResult>> {
+  #open(
+    key: string,
+    { job, read }: LoadableJob,
+    handle: SandboxHandle,
+  ): Promise<Outcome<SandboxLoadResult>> {
     const { runtime, memoryMiB } = job;
     this.#latest = { runtime, ...(memoryMiB !== undefined && { memoryMiB }) };
     return new Promise((resolve) => {
@@ -133,14 +152,17 @@ export class SandboxPool {
         },
         kill: () => instance?.kill(),
       };
-      void this.sandbox.open(job, { event: (event) => listen(event), probe: this.onProbe, read }).then(
-        (opened) => {
-          if (!opened.ok) return resolve(opened);
-          instance = opened.value;
-          return handle.attach(instance);
-        },
-        (error: unknown) => resolve(failure('internal', `The sandbox could not be opened: ${String(error)}`)),
-      );
+      void this.sandbox
+        .open(job, { event: (event) => listen(event), probe: this.onProbe, read })
+        .then(
+          (opened) => {
+            if (!opened.ok) return resolve(opened);
+            instance = opened.value;
+            return handle.attach(instance);
+          },
+          (error: unknown) =>
+            resolve(failure('internal', `The sandbox could not be opened: ${String(error)}`)),
+        );
     });
   }
 

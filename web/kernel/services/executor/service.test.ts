@@ -11,7 +11,11 @@ import { memoryStorage } from '../../memory-storage.ts';
 import type { Platform } from '../../platform.ts';
 import { contract } from '../../protocol/contract.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { executorContract, type RunOutcome, type Running } from '../../protocol/contracts/executor.ts';
+import {
+  executorContract,
+  type RunOutcome,
+  type Running,
+} from '../../protocol/contracts/executor.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { InputBatch, JobManifest } from '../../protocol/jobs/job-manifest.ts';
@@ -19,7 +23,11 @@ import type { Answer } from '../../protocol/transport/message.ts';
 import { SecurityManager } from '../../security-manager.ts';
 import { WithBuffers, type Service } from '../../service.ts';
 import { fakeResourceState } from '../../testing/fake-resources.ts';
-import { scriptedSandbox, type Scripted, type ScriptedOptions } from '../../testing/scripted-sandbox.ts';
+import {
+  scriptedSandbox,
+  type Scripted,
+  type ScriptedOptions,
+} from '../../testing/scripted-sandbox.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
@@ -73,7 +81,11 @@ interface World extends ScriptedOptions {
 async function setUp(world: World = {}) {
   const clock = new VirtualClock();
   const random = seededRandom('executor');
-  const sandbox = scriptedSandbox(clock, world.script ?? ((index) => ({ ms: 10, value: index * 2 })), world);
+  const sandbox = scriptedSandbox(
+    clock,
+    world.script ?? ((index) => ({ ms: 10, value: index * 2 })),
+    world,
+  );
   const unused = () => {
     throw new Error('the executor reaches for the network');
   };
@@ -85,7 +97,14 @@ async function setUp(world: World = {}) {
     coder: testCoder,
     signer,
     storage: memoryStorage(random),
-    transport: { start: unused, dial: unused, introduces: () => false, dialThrough: unused, answer: unused, stop: unused },
+    transport: {
+      start: unused,
+      dial: unused,
+      introduces: () => false,
+      dialThrough: unused,
+      answer: unused,
+      stop: unused,
+    },
     directory: { start: unused, stop: unused },
     sandbox,
     machine: { cores: 2, memoryMiB: null, watch: () => unused, visible: () => true },
@@ -99,7 +118,10 @@ async function setUp(world: World = {}) {
   };
   const dispatcher = new Dispatcher(platform, new SecurityManager(signer.identity), self);
   const fetched: string[] = [];
-  const segments: Record<string, Uint8Array[]> = { [codeObject]: [Uint8Array.of(1, 2), Uint8Array.of(3)], ...world.segments };
+  const segments: Record<string, Uint8Array[]> = {
+    [codeObject]: [Uint8Array.of(1, 2), Uint8Array.of(3)],
+    ...world.segments,
+  };
   const input = world.input ?? { kind: 'range', items: 1_000, offset: 0 };
   const signed = {
     bytes: encodeWire({
@@ -112,7 +134,9 @@ async function setUp(world: World = {}) {
   const batches: InputBatch[] = [{ batch: null, first: 0, input }, ...(world.appended ?? [])];
   register(dispatcher, ledgerContract.name, ledgerContract, {
     jobs: { get: () => signed },
-    batches: { query: () => ({ batches, items: batches.reduce((sum, { input }) => sum + input.items, 0) }) },
+    batches: {
+      query: () => ({ batches, items: batches.reduce((sum, { input }) => sum + input.items, 0) }),
+    },
   });
   register(dispatcher, blocksContract.name, blocksContract, {
     objects: {
@@ -165,8 +189,15 @@ async function setUp(world: World = {}) {
   allow(2);
   await clock.advance(0);
   const submit = (ranges: [number, number][], job = jobs.one, recordDigit = '1') =>
-    bus.ask(executorContract, 'runs', 'submit', { job, record: record(recordDigit), ranges }, { timeoutMs: 600_000 });
-  const run = async (ranges: [number, number][]) => answerOf(await clock.finish(submit(ranges), 600_000));
+    bus.ask(
+      executorContract,
+      'runs',
+      'submit',
+      { job, record: record(recordDigit), ranges },
+      { timeoutMs: 600_000 },
+    );
+  const run = async (ranges: [number, number][]) =>
+    answerOf(await clock.finish(submit(ranges), 600_000));
   return { clock, sandbox, bus, allow, submit, run, fetched, bugs, published, service };
 }
 
@@ -195,7 +226,11 @@ function answerOf(outcome: Outcome<Answer<RunOutcome>>) {
     blob.values.ends.forEach((end, i) => {
       const failed = blob.errors.find((error) => error.index === blob.first + i);
       if (failed !== undefined) errors.set(failed.index, failed.message);
-      else values.set(blob.first + i, decodeValue(blob.values.bytes.subarray(i === 0 ? 0 : blob.values.ends[i - 1]!, end)));
+      else
+        values.set(
+          blob.first + i,
+          decodeValue(blob.values.bytes.subarray(i === 0 ? 0 : blob.values.ends[i - 1]!, end)),
+        );
     });
   }
   return { ...body, values, errors };
@@ -217,11 +252,15 @@ test('returns one blob per range, with the value of every item', async () => {
     [4, 8],
     [8, 16],
   ]);
-  expect(sandbox.opened).toMatchObject([{ code: Uint8Array.of(1, 2, 3), seed: jobs.one, itemMs: 1_000 }]);
+  expect(sandbox.opened).toMatchObject([
+    { code: Uint8Array.of(1, 2, 3), seed: jobs.one, itemMs: 1_000 },
+  ]);
 });
 
 test('fails an item that throws, and continues with the others', async () => {
-  const { run } = await setUp({ script: (index) => (index === 4 ? { ms: 1, error: 'no luck' } : { ms: 1, value: index }) });
+  const { run } = await setUp({
+    script: (index) => (index === 4 ? { ms: 1, error: 'no luck' } : { ms: 1, value: index }),
+  });
   const { ended, blobs, errors } = await run([[3, 6]]);
   expect(ended).toBe('finished');
   expect(blobs[0]).toMatchObject({ range: [3, 6], failed: [[4, 5]] });
@@ -232,7 +271,9 @@ test('reads appended items from their batch, and names the batch in their result
   const batch = eventId(id('7'));
   const { run, sandbox } = await setUp({
     input: { kind: 'range', items: 4, offset: 0 },
-    appended: [{ batch, first: 4, input: { kind: 'items', object: inputObject, items: 2, perSegment: [2] } }],
+    appended: [
+      { batch, first: 4, input: { kind: 'items', object: inputObject, items: 2, perSegment: [2] } },
+    ],
     segments: { [inputObject]: [pack([encodeValue('x'), encodeValue('y')])] },
   });
   const { ended, blobs } = await run([[2, 6]]);
@@ -247,7 +288,10 @@ test('reads appended items from their batch, and names the batch in their result
     [2, 4, 'range'],
     [4, 6, 'packed'],
   ]);
-  expect(await run([[5, 7]])).toMatchObject({ ended: 'no-data', message: "Some of the job's input has not reached this tab yet." });
+  expect(await run([[5, 7]])).toMatchObject({
+    ended: 'no-data',
+    message: "Some of the job's input has not reached this tab yet.",
+  });
 });
 
 test('the input is fetched before a worker is free', async () => {
@@ -317,7 +361,9 @@ test.each<[string, World]>([
 });
 
 test('kills every sandbox immediately when the donor returns, and retains finished items', async () => {
-  const { clock, submit, sandbox, allow } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
+  const { clock, submit, sandbox, allow } = await setUp({
+    script: (index) => ({ ms: 100, value: index }),
+  });
   const run = submit([[0, 50]]);
   const waiting = [submit([[50, 60]], jobs.one, '2'), submit([[60, 70]], jobs.one, '3')];
   await clock.advance(450);
@@ -327,7 +373,10 @@ test('kills every sandbox immediately when the donor returns, and retains finish
   expect(sandbox.alive()).toBe(0);
   expect(sandbox.isWarm()).toBe(false);
   const { ended, message, values } = answerOf(await clock.finish(run, 1));
-  expect({ ended, message }).toEqual({ ended: 'stopped', message: 'Somebody is using this machine, so Lull waits.' });
+  expect({ ended, message }).toEqual({
+    ended: 'stopped',
+    message: 'Somebody is using this machine, so Lull waits.',
+  });
   expect([...values.keys()]).toEqual([0, 1, 2, 3]);
   const others = await clock.finish(Promise.all(waiting), 1);
   expect(others.map((other) => answerOf(other).ended)).toEqual(['stopped', 'stopped']);
@@ -335,7 +384,9 @@ test('kills every sandbox immediately when the donor returns, and retains finish
 });
 
 test('stops only the youngest run when the worker limit drops', async () => {
-  const { clock, submit, sandbox, allow } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
+  const { clock, submit, sandbox, allow } = await setUp({
+    script: (index) => ({ ms: 100, value: index }),
+  });
   const first = submit([[0, 10]], jobs.one, '1');
   await clock.advance(1);
   const second = submit([[10, 20]], jobs.one, '2');
@@ -355,7 +406,11 @@ test('lets running parts end while finishing, and starts no others', async () =>
   await clock.advance(100);
   allow(1, 'Finishing.', true);
   const third = submit([[40, 60]], jobs.one, '3');
-  expect(answerOf(await clock.finish(second, 1_000))).toMatchObject({ ended: 'stopped', message: 'Finishing.', blobs: [] });
+  expect(answerOf(await clock.finish(second, 1_000))).toMatchObject({
+    ended: 'stopped',
+    message: 'Finishing.',
+    blobs: [],
+  });
   expect(answerOf(await clock.finish(third, 1_000))).toMatchObject({ ended: 'stopped', blobs: [] });
   expect(answerOf(await clock.finish(first, 10_000))).toMatchObject({ ended: 'finished' });
   expect(sandbox.opened.length).toBe(1);
@@ -370,7 +425,8 @@ test('passes the pace that the donor chose to each span', async () => {
 test('returns finished results of a running part, each only once', async () => {
   const { clock, submit, bus } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
   const run = submit([[0, 6]]);
-  const taken = async () => bus.ask(executorContract, 'finished', 'delete', { record: record('1') });
+  const taken = async () =>
+    bus.ask(executorContract, 'finished', 'delete', { record: record('1') });
   expect(unwrap(await taken()).body.blobs).toEqual([]);
   await clock.advance(250);
   const early = unwrap(await taken());
@@ -387,20 +443,30 @@ test('returns finished results of a running part, each only once', async () => {
 });
 
 test('returns the finished results of a cancelled run', async () => {
-  const { clock, submit, bus, sandbox } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
+  const { clock, submit, bus, sandbox } = await setUp({
+    script: (index) => ({ ms: 100, value: index }),
+  });
   const kept = submit([[0, 4]], jobs.one, '1');
   const off = submit([[10, 20]], jobs.one, '2');
   await clock.advance(250);
   await clock.finish(bus.ask(executorContract, 'runs', 'delete', { records: [record('2')] }), 1);
   expect(sandbox.alive()).toBe(1);
-  expect(answerOf(await clock.finish(off, 1))).toMatchObject({ ended: 'stopped', blobs: [{ range: [10, 12] }] });
+  expect(answerOf(await clock.finish(off, 1))).toMatchObject({
+    ended: 'stopped',
+    blobs: [{ range: [10, 12] }],
+  });
   expect(answerOf(await clock.finish(kept)).ended).toBe('finished');
 });
 
 test('ends a shortened run at the requested item or after the current one, and reports which', async () => {
-  const { clock, submit, bus, sandbox, published } = await setUp({ script: (index) => ({ ms: 100, value: index }) });
+  const { clock, submit, bus, sandbox, published } = await setUp({
+    script: (index) => ({ ms: 100, value: index }),
+  });
   const shorten = async (digit: string, end: number) => {
-    const reply = await clock.finish(bus.ask(executorContract, 'runs', 'update', { record: record(digit), end }), 1);
+    const reply = await clock.finish(
+      bus.ask(executorContract, 'runs', 'update', { record: record(digit), end }),
+      1,
+    );
     return reply.ok ? reply.value.body.end : reply.fault.code;
   };
   const long = submit([[0, 20]], jobs.one, '1');
@@ -438,11 +504,18 @@ test('ends a shortened run at the requested item or after the current one, and r
 test('shortens a run over packed values in mid-buffer', async () => {
   const { clock, submit, bus, sandbox } = await setUp({
     input: { kind: 'items', object: inputObject, items: 8, perSegment: [8] },
-    segments: { [inputObject]: [pack(['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((text) => encodeValue(text)))] },
+    segments: {
+      [inputObject]: [
+        pack(['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((text) => encodeValue(text))),
+      ],
+    },
     script: (index) => ({ ms: 10, value: index }),
   });
   const run = submit([[0, 8]]);
-  await clock.finish(bus.ask(executorContract, 'runs', 'update', { record: record('1'), end: 3 }), 1);
+  await clock.finish(
+    bus.ask(executorContract, 'runs', 'update', { record: record('1'), end: 3 }),
+    1,
+  );
   expect([...answerOf(await clock.finish(run)).values.keys()]).toEqual([0, 1, 2]);
   const [span] = sandbox.spans;
   expect([span!.first, span!.end]).toEqual([0, 3]);
@@ -450,7 +523,10 @@ test('shortens a run over packed values in mid-buffer', async () => {
 });
 
 test('times out an endless item, and continues in a fresh sandbox', async () => {
-  const { run, sandbox } = await setUp({ script: (index) => (index === 2 ? 'hang' : { ms: 1, value: index }), itemMs: 3_000 });
+  const { run, sandbox } = await setUp({
+    script: (index) => (index === 2 ? 'hang' : { ms: 1, value: index }),
+    itemMs: 3_000,
+  });
   const { ended, values, errors } = await run([[0, 5]]);
   expect(ended).toBe('finished');
   expect([...values.keys()]).toEqual([0, 1, 3, 4]);
@@ -464,7 +540,9 @@ test('times out an endless item, and continues in a fresh sandbox', async () => 
 });
 
 test('blames an item that floods under supervision', async () => {
-  const { run } = await setUp({ script: (index) => (index === 1 ? 'flood' : { ms: 1, value: index }) });
+  const { run } = await setUp({
+    script: (index) => (index === 1 ? 'flood' : { ms: 1, value: index }),
+  });
   const { ended, errors, values } = await run([[0, 3]]);
   expect(ended).toBe('finished');
   expect([...errors.keys()]).toEqual([1]);
@@ -472,7 +550,10 @@ test('blames an item that floods under supervision', async () => {
 });
 
 test('blames an item that crashes the process, but not its neighbours', async () => {
-  const { clock, submit } = await setUp({ script: (index) => (index === 1 ? 'die' : { ms: 1_000, value: index }), itemMs: 60_000 });
+  const { clock, submit } = await setUp({
+    script: (index) => (index === 1 ? 'die' : { ms: 1_000, value: index }),
+    itemMs: 60_000,
+  });
   const bomb = submit([[0, 3]], jobs.one, '1');
   const innocent = submit([[10, 20]], jobs.one, '2');
   const [guilty, other] = await clock.finish(Promise.all([bomb, innocent]), 600_000);
@@ -482,19 +563,29 @@ test('blames an item that crashes the process, but not its neighbours', async ()
 });
 
 test('reports which item a stop interrupted, and how long it had run', async () => {
-  const { clock, bus, submit } = await setUp({ script: (index) => ({ ms: index === 2 ? 60_000 : 100, value: index }), itemMs: 120_000 });
+  const { clock, bus, submit } = await setUp({
+    script: (index) => ({ ms: index === 2 ? 60_000 : 100, value: index }),
+    itemMs: 120_000,
+  });
   const running = submit([[0, 5]], jobs.one, '1');
   await clock.advance(10_000);
   await clock.finish(bus.ask(executorContract, 'runs', 'delete', { records: null }));
   const reply = await clock.finish(running);
-  expect(reply).toMatchObject({ ok: true, value: { body: { ended: 'stopped', interrupted: { item: 2 } } } });
-  const { ranMs } = (reply as unknown as { value: { body: { interrupted: { ranMs: number } } } }).value.body.interrupted;
+  expect(reply).toMatchObject({
+    ok: true,
+    value: { body: { ended: 'stopped', interrupted: { item: 2 } } },
+  });
+  const { ranMs } = (reply as unknown as { value: { body: { interrupted: { ranMs: number } } } })
+    .value.body.interrupted;
   expect(ranMs).toBeGreaterThan(9_000);
   expect(ranMs).toBeLessThan(10_000);
 });
 
 test('gives up on code that crashes repeatedly, and returns the finished results', async () => {
-  const { run } = await setUp({ script: (index) => (index % 2 === 1 ? 'die' : { ms: 10, value: index }), itemMs: 60_000 });
+  const { run } = await setUp({
+    script: (index) => (index % 2 === 1 ? 'die' : { ms: 10, value: index }),
+    itemMs: 60_000,
+  });
   const { ended, message, values, errors } = await run([[0, 40]]);
   expect(ended).toBe('unloadable');
   expect(message).toBe('The code crashed its sandbox 3 times on this donor.');
@@ -512,7 +603,9 @@ test('ends a run early with its results so far if all items hang', async () => {
 });
 
 test('ends the run with the load error if the code cannot be loaded', async () => {
-  const { run } = await setUp({ load: () => ({ index: 0, name: 'SyntaxError', message: 'Unexpected token', stack: '' }) });
+  const { run } = await setUp({
+    load: () => ({ index: 0, name: 'SyntaxError', message: 'Unexpected token', stack: '' }),
+  });
   expect(await run([[0, 3]])).toMatchObject({
     ended: 'unloadable',
     message: 'SyntaxError: Unexpected token',
@@ -527,12 +620,19 @@ test('reports code that crashes its sandbox while loading as unloadable', async 
 
 test('reports a sandbox that cannot be opened', async () => {
   const { run } = await setUp({ openFault: 'This tab already runs 64 sandboxes.' });
-  expect(await run([[0, 3]])).toMatchObject({ ended: 'died', message: 'This tab already runs 64 sandboxes.' });
+  expect(await run([[0, 3]])).toMatchObject({
+    ended: 'died',
+    message: 'This tab already runs 64 sandboxes.',
+  });
 });
 
 test('reports a missing engine without failing any item', async () => {
   const { run } = await setUp({ noEngine: true });
-  expect(await run([[0, 3]])).toMatchObject({ ended: 'no-engine', message: 'Reload the page.', blobs: [] });
+  expect(await run([[0, 3]])).toMatchObject({
+    ended: 'no-engine',
+    message: 'Reload the page.',
+    blobs: [],
+  });
 });
 
 test('refuses code that does not match the hash in the manifest', async () => {
@@ -551,7 +651,10 @@ test('reports unavailable input, and returns the finished results', async () => 
     input: { kind: 'items', object: inputObject, items: 4, perSegment: [2, 2] },
     segments: { [inputObject]: [page] },
   });
-  expect(await run([[2, 4]])).toMatchObject({ ended: 'no-data', message: 'Nobody here has that segment.' });
+  expect(await run([[2, 4]])).toMatchObject({
+    ended: 'no-data',
+    message: 'Nobody here has that segment.',
+  });
   const both = await run([
     [0, 2],
     [2, 4],
@@ -561,12 +664,19 @@ test('reports unavailable input, and returns the finished results', async () => 
 });
 
 test('publishes progress at most five times a second, and immediately when a run starts or ends', async () => {
-  const { clock, submit, published } = await setUp({ script: (index) => ({ ms: 5, value: index }) });
+  const { clock, submit, published } = await setUp({
+    script: (index) => ({ ms: 5, value: index }),
+  });
   published.length = 0;
   await clock.finish(submit([[0, 400]]));
   expect(published.length).toBeGreaterThan(8);
   expect(published.length).toBeLessThan(18);
-  expect(published.some((running) => running[0]?.phase === 'running' && running[0].finished > 0 && running[0].items === 400)).toBe(true);
+  expect(
+    published.some(
+      (running) =>
+        running[0]?.phase === 'running' && running[0].finished > 0 && running[0].items === 400,
+    ),
+  ).toBe(true);
   expect(published.at(-1)).toEqual([]);
 });
 
@@ -575,11 +685,21 @@ test('an evaluation calls the code once with all values, without consent to dona
   allow(0);
   const buffers = [pack([encodeValue(1), encodeValue('two')]), pack([]), pack([encodeValue([3])])];
   const outcome = await clock.finish(
-    bus.ask(executorContract, 'evaluations', 'submit', { code: 'code', values: [0, 1, 2], itemMs: 1_000 }, { buffers }),
+    bus.ask(
+      executorContract,
+      'evaluations',
+      'submit',
+      { code: 'code', values: [0, 1, 2], itemMs: 1_000 },
+      { buffers },
+    ),
   );
   expect(outcome).toMatchObject({ ok: true, value: { body: { ok: true, data: 0 } } });
   const [span] = sandbox.spans;
-  expect(span!.inputs.kind === 'packed' && decodeValue(concatBytes([span!.inputs.bytes]))).toEqual([1, 'two', [3]]);
+  expect(span!.inputs.kind === 'packed' && decodeValue(concatBytes([span!.inputs.bytes]))).toEqual([
+    1,
+    'two',
+    [3],
+  ]);
   expect(sandbox.alive()).toBe(0);
 });
 
@@ -593,12 +713,18 @@ test.each<[string, World, string]>([
   ],
 ])('an evaluation reports code that %s', async (_, world, message) => {
   const { clock, bus, sandbox } = await setUp(world);
-  const outcome = await clock.finish(bus.ask(executorContract, 'evaluations', 'submit', { code: '', values: [], itemMs: 1_000 }));
+  const outcome = await clock.finish(
+    bus.ask(executorContract, 'evaluations', 'submit', { code: '', values: [], itemMs: 1_000 }),
+  );
   expect(outcome).toMatchObject({ ok: true, value: { body: { ok: false, message, data: null } } });
   expect(sandbox.alive()).toBe(0);
 });
 
-const tryOf = (bus: Awaited<ReturnType<typeof setUp>>['bus'], values: readonly unknown[], indices: readonly number[]) =>
+const tryOf = (
+  bus: Awaited<ReturnType<typeof setUp>>['bus'],
+  values: readonly unknown[],
+  indices: readonly number[],
+) =>
   bus.ask(
     executorContract,
     'trials',
@@ -609,7 +735,8 @@ const tryOf = (bus: Awaited<ReturnType<typeof setUp>>['bus'], values: readonly u
 
 test('a trial runs a few items by index without consent to donate, and reports each outcome', async () => {
   const { clock, bus, allow, sandbox } = await setUp({
-    script: (index) => (index === 7 ? { ms: 5, error: 'no luck' } : { ms: 20 + index, value: `of ${index}` }),
+    script: (index) =>
+      index === 7 ? { ms: 5, error: 'no luck' } : { ms: 20 + index, value: `of ${index}` },
   });
   allow(0);
   const outcome = await clock.finish(tryOf(bus, ['a', 'b', 'c'], [0, 7, 9]));
@@ -628,8 +755,16 @@ test('a trial runs a few items by index without consent to donate, and reports e
       },
     },
   });
-  expect(outcome.ok && outcome.value.buffers.map((bytes) => decodeValue(bytes))).toEqual(['of 0', 'of 9']);
-  expect(sandbox.spans.map(({ first, inputs }) => [first, inputs.kind === 'packed' && decodeValue(inputs.bytes)])).toEqual([
+  expect(outcome.ok && outcome.value.buffers.map((bytes) => decodeValue(bytes))).toEqual([
+    'of 0',
+    'of 9',
+  ]);
+  expect(
+    sandbox.spans.map(({ first, inputs }) => [
+      first,
+      inputs.kind === 'packed' && decodeValue(inputs.bytes),
+    ]),
+  ).toEqual([
     [0, 'a'],
     [7, 'b'],
     [9, 'c'],
@@ -659,13 +794,19 @@ test.each<[string, World, object]>([
   ],
 ])('a trial reports code that %s', async (_, world, body) => {
   const { clock, bus, sandbox } = await setUp(world);
-  expect(await clock.finish(tryOf(bus, [0, 1, 2], [0, 1, 2]))).toMatchObject({ ok: true, value: { body } });
+  expect(await clock.finish(tryOf(bus, [0, 1, 2], [0, 1, 2]))).toMatchObject({
+    ok: true,
+    value: { body },
+  });
   expect(sandbox.alive()).toBe(0);
 });
 
 test('refuses a trial whose values and indices do not match', async () => {
   const { clock, bus } = await setUp();
-  expect(await clock.finish(tryOf(bus, [1], [0, 1]))).toMatchObject({ ok: false, fault: { code: 'malformed' } });
+  expect(await clock.finish(tryOf(bus, [1], [0, 1]))).toMatchObject({
+    ok: false,
+    fault: { code: 'malformed' },
+  });
 });
 
 test('leaves no sandbox and reports no bug when the service stops', async () => {

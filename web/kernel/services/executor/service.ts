@@ -1,4 +1,5 @@
-// The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a worker that the donor allows, and stops them the moment the donor returns.
+// The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a
+// worker that the donor allows, and stops them the moment the donor returns.
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import type { Cancel } from '../../platform.ts';
@@ -39,7 +40,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       platform.sandbox,
       clock,
       () => pace,
-      (measurement) => context.tell(resourcesContract, 'probes', 'insert', measurement, context.self.peer),
+      (measurement) =>
+        context.tell(resourcesContract, 'probes', 'insert', measurement, context.self.peer),
     );
   const [pool, comparators] = [newPool(), newPool()];
   const source = new JobDataSource(context);
@@ -67,7 +69,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     const runs = [...entries.values()].map(({ run }) => run.status());
     const count = (phase: string) => runs.filter((run) => run.phase === phase).length;
     context.publish('running', { running: runs });
-    const workers = { claimed: runs.length, running: count('running'), stopping: count('stopping') };
+    const workers = {
+      claimed: runs.length,
+      running: count('running'),
+      stopping: count('stopping'),
+    };
     context.tell(resourcesContract, 'activity', 'update', { workers }, context.self.peer);
   };
   const changed = (immediately: boolean) => {
@@ -106,14 +112,18 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     waiting = waiting.filter((ticket) => ticket.id !== id);
     admit();
   };
-  /** Runs synchronously when the resource state is published: whatever must stop is dead when it returns. */
+  /**
+   * Runs synchronously when the resource state is published: whatever must stop is dead when it
+   * returns.
+   */
   const allow = (count: number, why: string) => {
     const isReduced = count < allowed;
     allowed = count;
     cores.limit(allowed, pace.shareOfTime);
     // Apps release their surplus leases themselves.
     const retained = Math.min(allowed, Math.max(1, allowed - cores.leased));
-    for (const ticket of runsToEvict({ allowed: retained, running, waiting })) entries.get(ticket.id)?.run.stop(why);
+    for (const ticket of runsToEvict({ allowed: retained, running, waiting }))
+      entries.get(ticket.id)?.run.stop(why);
     // Runs that are still fetching would only end up waiting.
     if (allowed === 0) for (const { run } of entries.values()) run.stop(why);
     if (isReduced) {
@@ -133,7 +143,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     for (const { run } of entries.values()) if (!begun.has(run.id)) run.stop(why);
   };
 
-  const runOf = (record: RecordId) => [...entries.values()].find(({ run }) => run.request.record === record)?.run;
+  const runOf = (record: RecordId) =>
+    [...entries.values()].find(({ run }) => run.request.record === record)?.run;
 
   const layersChanged = (jobs: readonly JobSummary[]) => {
     const before = new Map(layers);
@@ -141,7 +152,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     for (const job of jobs) if (job.layers !== undefined) layers.set(job.id, job.layers);
     for (const { run } of entries.values()) {
       const now = layers.get(run.request.job);
-      if (now !== undefined && JSON.stringify(now) !== JSON.stringify(before.get(run.request.job))) run.setLayers(now);
+      if (now !== undefined && JSON.stringify(now) !== JSON.stringify(before.get(run.request.job)))
+        run.setLayers(now);
     }
   };
 
@@ -176,7 +188,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     handlers: {
       runs: {
         submit: async ({ job, record, ranges, saved, check }) => {
-          if (entries.size >= runsMax) throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
+          if (entries.size >= runsMax)
+            throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
           if (allowed === 0 || isFinishing)
             return {
               ended: 'stopped',
@@ -196,15 +209,21 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           try {
             const { blobs, saved: left, ...result } = await run.result();
             const buffers = blobBuffersOf(blobs);
-            return new WithBuffers({ ...result, blobs: describeBlobs(blobs), saved: describeItemState(left, buffers.length) }, [
-              ...buffers,
-              ...(left?.pieces ?? []),
-            ]);
+            return new WithBuffers(
+              {
+                ...result,
+                blobs: describeBlobs(blobs),
+                saved: describeItemState(left, buffers.length),
+              },
+              [...buffers, ...(left?.pieces ?? [])],
+            );
           } finally {
             entries.delete(run.id);
             changed(true);
-            // Prestarting uses a core that is not accounted for, so it needs one that is idle and donated in full.
-            if (entries.size < cores.forJobs && pace.shareOfTime === 100 && !isFinishing) pool.prestart();
+            // Prestarting uses a core that is not accounted for, so it needs one that is idle and
+            // donated in full.
+            if (entries.size < cores.forJobs && pace.shareOfTime === 100 && !isFinishing)
+              pool.prestart();
           }
         },
         query: () => ({ running: [...entries.values()].map(({ run }) => run.status()) }),
@@ -216,7 +235,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         },
         delete: ({ records }) => {
           for (const { run } of entries.values()) {
-            if (records === null || records.includes(run.request.record)) run.stop('The run was cancelled.');
+            if (records === null || records.includes(run.request.record))
+              run.stop('The run was cancelled.');
           }
           return {};
         },
@@ -237,7 +257,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       },
       states: {
         create: async ({ job, objects }) => {
-          if (running.length >= allowed) throw new FaultError('refused', 'This tab has no free worker.');
+          if (running.length >= allowed)
+            throw new FaultError('refused', 'This tab has no free worker.');
           await prefetch.prefetch(job, objects);
           return {};
         },
@@ -251,13 +272,18 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       ...localRuns.handlers,
     },
     start() {
-      unwatch ??= context.watch(resourcesContract, 'state', ({ workersAllowed, finishing, reason, limits }) => {
-        pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
-        allow(workersAllowed, reason.sentence);
-        isFinishing = finishing;
-        if (finishing) stopWaiting(reason.sentence);
-        for (const { run } of entries.values()) run.stopAtCheckpoint(finishing ? reason.sentence : '');
-      });
+      unwatch ??= context.watch(
+        resourcesContract,
+        'state',
+        ({ workersAllowed, finishing, reason, limits }) => {
+          pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
+          allow(workersAllowed, reason.sentence);
+          isFinishing = finishing;
+          if (finishing) stopWaiting(reason.sentence);
+          for (const { run } of entries.values())
+            run.stopAtCheckpoint(finishing ? reason.sentence : '');
+        },
+      );
       unwatchJobs ??= context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
       publish();
     },

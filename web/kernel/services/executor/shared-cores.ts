@@ -1,6 +1,8 @@
-// Shares the donor's cores between jobs and apps. Runs may not use cores that are leased to apps, or that are cooling down to respect the donor's share of time.
+// Shares the donor's cores between jobs and apps. Runs may not use cores that are leased to apps,
+// or that are cooling down to respect the donor's share of time.
 //
-// An app gets the next free core, and after a grace period takes one from the youngest run. Apps and jobs alternate on the last core.
+// An app gets the next free core, and after a grace period takes one from the youngest run. Apps
+// and jobs alternate on the last core.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Cancel, Clock } from '../../platform.ts';
@@ -102,7 +104,10 @@ export class SharedCores {
       }
       const isLastRun = running.length === 1 && this.#cooldowns.length === 0;
       if ((isLastRun && this.#leases.size > 0) || this.#leases.size >= this.#allowed) break;
-      const at = request.at + ((graceMs * 100) / this.#shareOfTime) * 2 ** (isLastRun ? (this.#backoff.get(running[0]!) ?? 0) : 0);
+      const at =
+        request.at +
+        ((graceMs * 100) / this.#shareOfTime) *
+          2 ** (isLastRun ? (this.#backoff.get(running[0]!) ?? 0) : 0);
       if (at > now) dueAt = at;
       else if (this.#cooldowns.length > 0 && running.length + this.#leases.size < this.#allowed) {
         this.#grant(this.#cooldowns.shift()! - now);
@@ -111,7 +116,8 @@ export class SharedCores {
       break;
     }
     dueAt = Math.min(dueAt, ...this.#cooldowns);
-    this.#timer = dueAt === Infinity ? undefined : this.clock.after(dueAt - now, () => this.runs.changed());
+    this.#timer =
+      dueAt === Infinity ? undefined : this.clock.after(dueAt - now, () => this.runs.changed());
   }
 
   stop(): void {

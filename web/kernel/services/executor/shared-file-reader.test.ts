@@ -22,14 +22,29 @@ function reader(missing = -1) {
 
 test('fetches only the segments that hold the range', async () => {
   const { fetched, read } = reader();
-  expect(await read({ file: 0, from: 2, end: 5 })).toEqual({ ok: true, value: [Uint8Array.of(2), Uint8Array.of(3), Uint8Array.of(4)] });
+  expect(await read({ file: 0, from: 2, end: 5 })).toEqual({
+    ok: true,
+    value: [Uint8Array.of(2), Uint8Array.of(3), Uint8Array.of(4)],
+  });
   expect(fetched).toEqual([0, 1]);
   expect(await read({ file: 0, from: 6, end: 7 })).toEqual({ ok: true, value: [Uint8Array.of(6)] });
-  expect(await read({ file: 1, from: 1, end: 3 })).toEqual({ ok: true, value: [Uint8Array.of(8, 7)] });
+  expect(await read({ file: 1, from: 1, end: 3 })).toEqual({
+    ok: true,
+    value: [Uint8Array.of(8, 7)],
+  });
 });
 
 test('returns a fault for an unavailable file instead of throwing', async () => {
-  expect(await reader(1).read({ file: 0, from: 0, end: 7 })).toMatchObject({ ok: false, fault: { code: 'not-found' } });
-  expect(await reader().read({ file: 0, from: 0, end: 8 })).toMatchObject({ ok: false, fault: { code: 'malformed' } });
-  expect(await reader().read({ file: 2, from: 0, end: 1 })).toMatchObject({ ok: false, fault: { code: 'not-found' } });
+  expect(await reader(1).read({ file: 0, from: 0, end: 7 })).toMatchObject({
+    ok: false,
+    fault: { code: 'not-found' },
+  });
+  expect(await reader().read({ file: 0, from: 0, end: 8 })).toMatchObject({
+    ok: false,
+    fault: { code: 'malformed' },
+  });
+  expect(await reader().read({ file: 2, from: 0, end: 1 })).toMatchObject({
+    ok: false,
+    fault: { code: 'not-found' },
+  });
 });

@@ -3,7 +3,10 @@ import type { ObjectId } from '../../lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import type { SandboxHost } from '../../platform.ts';
 
-/** A stored file. Its bytes are shared between readers and must not be modified. Both methods reject with FaultError. */
+/**
+ * A stored file. Its bytes are shared between readers and must not be modified. Both methods reject
+ * with FaultError.
+ */
 export interface SharedObject {
   /** The size of each segment, in order. */
   sizes(): Promise<readonly number[]>;
@@ -16,7 +19,10 @@ export type SharedSource = ObjectId | Uint8Array;
 
 /** `sources` has one entry per shared file, in manifest order. */
 export const createSharedFileReader =
-  (sources: readonly SharedSource[], objectOf: (object: ObjectId) => SharedObject): NonNullable<SandboxHost['read']> =>
+  (
+    sources: readonly SharedSource[],
+    objectOf: (object: ObjectId) => SharedObject,
+  ): NonNullable<SandboxHost['read']> =>
   async ({ file, from, end }): Promise<Outcome<readonly Uint8Array[]>> => {
     const source = sources[file];
     if (source === undefined) return failure('not-found', 'The job has no such shared file.');
@@ -24,13 +30,18 @@ export const createSharedFileReader =
     try {
       return success(await partsOf(objectOf(source), from, end));
     } catch (error) {
-      if (error instanceof FaultError) return failure(error.code, `A shared file of the job is unavailable. ${error.message}`);
+      if (error instanceof FaultError)
+        return failure(error.code, `A shared file of the job is unavailable. ${error.message}`);
       throw error;
     }
   };
 
 /** @throws FaultError */
-async function partsOf(object: SharedObject, from: number, end: number): Promise<readonly Uint8Array[]> {
+async function partsOf(
+  object: SharedObject,
+  from: number,
+  end: number,
+): Promise<readonly Uint8Array[]> {
   const found: Uint8Array[] = [];
   let at = 0;
   for (const [segment, size] of (await object.sizes()).entries()) {
@@ -44,6 +55,7 @@ async function partsOf(object: SharedObject, from: number, end: number): Promise
     }
     at += size;
   }
-  if (at < end) throw new FaultError('malformed', 'The file is shorter than the job manifest declares.');
+  if (at < end)
+    throw new FaultError('malformed', 'The file is shorter than the job manifest declares.');
   return found;
 }

@@ -1,4 +1,5 @@
-// Runs a few items of the user's own code before it is submitted, and reports their results, timings and logs.
+// Runs a few items of the user's own code before it is submitted, and reports their results,
+// timings and logs.
 import { FaultError } from '../../lib/outcome.ts';
 import type { Packed } from '../../lib/bytes/packed-list.ts';
 import type { Platform } from '../../platform.ts';
@@ -20,7 +21,11 @@ export interface TrialRequest {
 export interface TrialRunItem {
   readonly index: number;
   readonly tookMs: number;
-  readonly error: { readonly name: string; readonly message: string; readonly stack: string } | null;
+  readonly error: {
+    readonly name: string;
+    readonly message: string;
+    readonly stack: string;
+  } | null;
   /** The encoded value; null where it failed. */
   readonly data: Uint8Array | null;
 }
@@ -36,10 +41,15 @@ export interface TrialRunResult {
 }
 
 /**
- * Runs the items in order in one sandbox. Always ends, because every wait inside the sandbox has a timeout. `handle` can kill it.
+ * Runs the items in order in one sandbox. Always ends, because every wait inside the sandbox has a
+ * timeout. `handle` can kill it.
  * @throws FaultError if no sandbox can be opened
  */
-export function runTrial(platform: Platform, request: TrialRequest, handle: SandboxHandle): Promise<TrialRunResult> {
+export function runTrial(
+  platform: Platform,
+  request: TrialRequest,
+  handle: SandboxHandle,
+): Promise<TrialRunResult> {
   const { clock } = platform;
   const { indices, itemMs } = request;
   return new Promise((resolve, reject) => {
@@ -64,10 +74,16 @@ export function runTrial(platform: Platform, request: TrialRequest, handle: Sand
         case 'dead': {
           if (!ready) return end(false, event.message);
           const [name, message] =
-            event.cause === 'item-time' ? ['TimeoutError', `The item took longer than ${itemMs / 1000} s.`] : ['Error', event.message];
+            event.cause === 'item-time'
+              ? ['TimeoutError', `The item took longer than ${itemMs / 1000} s.`]
+              : ['Error', event.message];
           const index = indices[items.length];
-          if (index !== undefined) items.push({ index, tookMs: itemMs, error: { name, message, stack: '' }, data: null });
-          return end(true, items.length < indices.length ? 'The remaining items were not run.' : '');
+          if (index !== undefined)
+            items.push({ index, tookMs: itemMs, error: { name, message, stack: '' }, data: null });
+          return end(
+            true,
+            items.length < indices.length ? 'The remaining items were not run.' : '',
+          );
         }
         case 'results': {
           const { results } = event;
@@ -78,7 +94,11 @@ export function runTrial(platform: Platform, request: TrialRequest, handle: Sand
             error:
               error === undefined
                 ? null
-                : { name: error.name.slice(0, 200), message: error.message.slice(0, 4_000), stack: error.stack.slice(0, 20_000) },
+                : {
+                    name: error.name.slice(0, 200),
+                    message: error.message.slice(0, 4_000),
+                    stack: error.stack.slice(0, 20_000),
+                  },
             data: error === undefined ? results.bytes : null,
           });
           return undefined;
@@ -106,7 +126,12 @@ export function runTrial(platform: Platform, request: TrialRequest, handle: Sand
           first: indices[position]!,
           end: indices[position]! + 1,
           offset: 0,
-          inputs: { kind: 'packed', encoding: 'value', bytes: value, ends: Uint32Array.of(value.length) },
+          inputs: {
+            kind: 'packed',
+            encoding: 'value',
+            bytes: value,
+            ends: Uint32Array.of(value.length),
+          },
           careful: true,
         });
       };

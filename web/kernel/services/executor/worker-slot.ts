@@ -1,4 +1,6 @@
-// A run's hold on a worker: waits until the donor allows one, keeps a sandbox with the job's code loaded, and releases both when stopped. It knows nothing of what happens in the sandbox (run.ts), so any kind of run can use it.
+// A run's hold on a worker: waits until the donor allows one, keeps a sandbox with the job's code
+// loaded, and releases both when stopped. It knows nothing of what happens in the sandbox (run.ts),
+// so any kind of run can use it.
 //
 //   fetching --enter--> waiting --a worker is free--> running --leave--> over
 //      stop() in any state: the sandbox is dead when it returns
@@ -6,7 +8,12 @@ import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
 import type { Supervision } from './crash-blame.ts';
-import { SandboxHandle, type LoadableJob, type LoadedSandbox, type SandboxPool } from './sandbox-pool.ts';
+import {
+  SandboxHandle,
+  type LoadableJob,
+  type LoadedSandbox,
+  type SandboxPool,
+} from './sandbox-pool.ts';
 
 /** Ends a run early, with what it has. */
 export class RunEndError extends Error {
@@ -21,7 +28,10 @@ export class RunEndError extends Error {
 export interface WorkerSlotDeps {
   readonly clock: Clock;
   readonly pool: SandboxPool;
-  /** Resolves when a worker may be used; `leave` releases it. Never settles once the run was stopped. */
+  /**
+   * Resolves when a worker may be used; `leave` releases it. Never settles once the run was
+   * stopped.
+   */
   enter(alone: boolean): Promise<void>;
   leave(): void;
   /** The run has begun another phase. */
@@ -88,18 +98,26 @@ export class WorkerSlot {
   }
 
   leave(): void {
-    if (this.#enteredAt !== undefined) this.#workerMs += Math.max(0, this.deps.clock.now() - this.#enteredAt);
+    if (this.#enteredAt !== undefined)
+      this.#workerMs += Math.max(0, this.deps.clock.now() - this.#enteredAt);
     this.#enteredAt = undefined;
     this.deps.leave();
   }
 
-  /** The current sandbox, or a new one with the code loaded. @throws RunEndError if the code cannot be loaded or no sandbox can be opened */
+  /**
+   * The current sandbox, or a new one with the code loaded.
+   * @throws RunEndError if the code cannot be loaded or no sandbox can be opened
+   */
   async sandbox(code: LoadableJob): Promise<LoadedSandbox> {
     while (this.#sandbox === undefined) {
       const handle = new SandboxHandle();
       this.#handle = handle;
       const taken = await this.unlessStopped(this.deps.pool.acquire(this.job, code, handle));
-      if (!taken.ok) throw new RunEndError(taken.fault.code === 'not-found' ? 'no-engine' : 'died', taken.fault.message);
+      if (!taken.ok)
+        throw new RunEndError(
+          taken.fault.code === 'not-found' ? 'no-engine' : 'died',
+          taken.fault.message,
+        );
       const loaded = taken.value;
       switch (loaded.state) {
         case 'ready':
@@ -111,7 +129,10 @@ export class WorkerSlot {
         case 'died':
           handle.kill();
           if (this.recordCrash() >= 2 && this.#supervision.alone)
-            throw new RunEndError('unloadable', `The code crashes its sandbox while loading. ${loaded.message}`);
+            throw new RunEndError(
+              'unloadable',
+              `The code crashes its sandbox while loading. ${loaded.message}`,
+            );
           await this.setSupervision({ careful: true, alone: true });
       }
     }
@@ -123,7 +144,10 @@ export class WorkerSlot {
     return ++this.#crashes;
   }
 
-  /** `alone` means in a process without this tab's other sandboxes, so the run has to queue for a worker again. */
+  /**
+   * `alone` means in a process without this tab's other sandboxes, so the run has to queue for a
+   * worker again.
+   */
   async setSupervision(watch: Supervision): Promise<void> {
     const moves = watch.alone && !this.#supervision.alone;
     this.#supervision = watch;

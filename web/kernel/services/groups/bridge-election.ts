@@ -1,4 +1,6 @@
-// Elects the bridges to a neighbour and chooses whom they dial. Pure. Members with the same view decide alike (rule 8): the first in rendezvous order are the bridges, and if one does not connect in time, the next becomes a bridge too.
+// Elects the bridges to a neighbour and chooses whom they dial. Pure. Members with the same view
+// decide alike (rule 8): the first in rendezvous order are the bridges, and if one does not connect
+// in time, the next becomes a bridge too.
 import type { PeerId } from '../../lib/ids.ts';
 import { bridgeGraceMs, bridgesPerNeighbour } from '../../limits.ts';
 
@@ -6,8 +8,16 @@ import { bridgeGraceMs, bridgesPerNeighbour } from '../../limits.ts';
 export class BridgeElection {
   readonly #since = new Map<PeerId, number>();
 
-  /** Whether `self` is a bridge: fewer than `bridgesPerNeighbour` members before it in `order` are active or within their grace period. Records when each was first seen inactive. */
-  elects(self: PeerId, order: readonly PeerId[], isActive: (peer: PeerId) => boolean, now: number): boolean {
+  /**
+   * Whether `self` is a bridge: fewer than `bridgesPerNeighbour` members before it in `order` are
+   * active or within their grace period. Records when each was first seen inactive.
+   */
+  elects(
+    self: PeerId,
+    order: readonly PeerId[],
+    isActive: (peer: PeerId) => boolean,
+    now: number,
+  ): boolean {
     for (const peer of this.#since.keys()) if (!order.includes(peer)) this.#since.delete(peer);
     let covered = 0;
     for (const peer of order) {
@@ -37,8 +47,15 @@ export interface RemoteCandidates {
   readonly backedOff: ReadonlySet<PeerId>;
 }
 
-/** Chooses the remote peer for the bridge of rank `rank` (0 is the first): an already linked peer, else the counterpart of the same rank, else the next. Peers used by another bridge come last, so that two bridges do not end at one tab. Undefined if none is available. */
-export function chooseRemotePeer(rank: number, { order, taken, linked, backedOff }: RemoteCandidates): PeerId | undefined {
+/**
+ * Chooses the remote peer for the bridge of rank `rank` (0 is the first): an already linked peer,
+ * else the counterpart of the same rank, else the next. Peers used by another bridge come last, so
+ * that two bridges do not end at one tab. Undefined if none is available.
+ */
+export function chooseRemotePeer(
+  rank: number,
+  { order, taken, linked, backedOff }: RemoteCandidates,
+): PeerId | undefined {
   const available = order.filter((peer) => !backedOff.has(peer));
   const counterpart = order[rank % Math.max(1, order.length)];
   const preferences: ((peer: PeerId) => boolean)[] = [

@@ -1,5 +1,11 @@
-// Computes and applies deltas between versions of a group's details, which change often but only slightly. Pure.
-import { groupMembersMax, type DetailsChange, type GroupDetails, type RemotePeer } from '../../protocol/contracts/groups.ts';
+// Computes and applies deltas between versions of a group's details, which change often but only
+// slightly. Pure.
+import {
+  groupMembersMax,
+  type DetailsChange,
+  type GroupDetails,
+  type RemotePeer,
+} from '../../protocol/contracts/groups.ts';
 
 /** The delta from `of`, which has version `version`, to `now`. */
 export function diffDetails(version: string, of: GroupDetails, now: GroupDetails): DetailsChange {
@@ -14,8 +20,15 @@ export function diffDetails(version: string, of: GroupDetails, now: GroupDetails
   };
 }
 
-/** Applies a delta to `details`, which must be its base version. Sorts members by id, as their own group does. Undefined if the result exceeds the group size, so that a chain of deltas cannot grow without bound. */
-export function applyDetailsChange({ gone, came, answersFor, neighbours }: DetailsChange, details: GroupDetails): GroupDetails | undefined {
+/**
+ * Applies a delta to `details`, which must be its base version. Sorts members by id, as their own
+ * group does. Undefined if the result exceeds the group size, so that a chain of deltas cannot grow
+ * without bound.
+ */
+export function applyDetailsChange(
+  { gone, came, answersFor, neighbours }: DetailsChange,
+  details: GroupDetails,
+): GroupDetails | undefined {
   const members = new Map(details.members.map((member) => [member.peer, member]));
   for (const peer of gone) members.delete(peer);
   for (const member of came) members.set(member.peer, member);
@@ -27,5 +40,6 @@ export function applyDetailsChange({ gone, came, answersFor, neighbours }: Detai
   };
 }
 
-const isSame = (a: RemotePeer | undefined, b: RemotePeer) => a !== undefined && a.identity === b.identity && a.store === b.store;
+const isSame = (a: RemotePeer | undefined, b: RemotePeer) =>
+  a !== undefined && a.identity === b.identity && a.store === b.store;
 const isSameJson = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);

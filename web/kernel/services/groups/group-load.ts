@@ -1,9 +1,13 @@
-// Summarises a group's load for its neighbours: spare workers, waiting parts and each member's state.
+// Summarises a group's load for its neighbours: spare workers, waiting parts and each member's
+// state.
 import { memberStates, type GroupLoad, type MemberState } from '../../protocol/contracts/groups.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 
 /** `spareWorkers` counts the workers that members allow but that are idle. */
-export function groupLoadOf(members: readonly Pick<Member, 'status' | 'offer'>[], waitingFunctions: number): GroupLoad {
+export function groupLoadOf(
+  members: readonly Pick<Member, 'status' | 'offer'>[],
+  waitingFunctions: number,
+): GroupLoad {
   let spareWorkers = 0;
   for (const { status, offer } of members) {
     if (status !== 'alive' || offer === null) continue;
@@ -19,6 +23,11 @@ export const loadMagnitudes = ({ spareWorkers, waitingFunctions }: GroupLoad): r
 
 /** One digit for each member. */
 export const encodeMemberStates = (members: readonly Pick<Member, 'status' | 'offer'>[]): string =>
-  members.map(({ status, offer }) => memberStates.indexOf(status === 'suspect' ? 'suspect' : (offer?.state ?? 'unknown'))).join('');
+  members
+    .map(({ status, offer }) =>
+      memberStates.indexOf(status === 'suspect' ? 'suspect' : (offer?.state ?? 'unknown')),
+    )
+    .join('');
 
-export const decodeMemberStates = (text: string): MemberState[] => Array.from(text, (digit) => memberStates[Number(digit)] ?? 'unknown');
+export const decodeMemberStates = (text: string): MemberState[] =>
+  Array.from(text, (digit) => memberStates[Number(digit)] ?? 'unknown');

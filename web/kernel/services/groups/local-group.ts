@@ -1,7 +1,14 @@
-// The state of this tab's own group that the components of the groups service share, and its description for neighbours.
+// The state of this tab's own group that the components of the groups service share, and its
+// description for neighbours.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { neighbourUpdateEveryMs } from '../../limits.ts';
-import { contactsMax, type groupsContract, type BridgeReport, type GroupDetails, type GroupLoad } from '../../protocol/contracts/groups.ts';
+import {
+  contactsMax,
+  type groupsContract,
+  type BridgeReport,
+  type GroupDetails,
+  type GroupLoad,
+} from '../../protocol/contracts/groups.ts';
 import type { GroupView } from '../../protocol/contracts/membership.ts';
 import type { LinkInfo } from '../../protocol/contracts/network.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -20,7 +27,10 @@ export class LocalGroup {
   settledAt = 0;
   neighbours: NeighbourTable;
   readonly aliases: GroupAliases;
-  #contacts: { readonly list: GroupDetails['neighbours']; readonly at: number } = { list: [], at: -Infinity };
+  #contacts: { readonly list: GroupDetails['neighbours']; readonly at: number } = {
+    list: [],
+    at: -Infinity,
+  };
 
   constructor(private readonly context: ServiceContext<typeof groupsContract>) {
     this.id = context.self.group();
@@ -36,7 +46,10 @@ export class LocalGroup {
     return groupLoadOf(this.members, this.waitingFunctions);
   }
 
-  /** The bridge message for `to`, a neighbour's member that has version `has` of this group's details. */
+  /**
+   * The bridge message for `to`, a neighbour's member that has version `has` of this group's
+   * details.
+   */
   bridgeMessage(to: PeerId, entry: NeighbourEntry, has: string | null): BridgeReport {
     const members = this.members.toSorted((a, b) => (a.peer < b.peer ? -1 : 1));
     const details: GroupDetails = {
@@ -56,13 +69,18 @@ export class LocalGroup {
     };
   }
 
-  /** This group's neighbours and whom to dial there, for groups that lack neighbours. Cached for a while, so that the details do not get a new version each time. */
+  /**
+   * This group's neighbours and whom to dial there, for groups that lack neighbours. Cached for a
+   * while, so that the details do not get a new version each time.
+   */
   #neighbourContacts(): GroupDetails['neighbours'] {
     const now = this.context.platform.clock.now();
     const { neighbours } = this;
     const cached = this.#contacts;
     const groups = [...neighbours.entries.keys()];
-    const isSame = cached.list.length === groups.length && cached.list.every(({ group }, at) => group === groups[at]);
+    const isSame =
+      cached.list.length === groups.length &&
+      cached.list.every(({ group }, at) => group === groups[at]);
     if (!isSame || now - cached.at >= neighbourUpdateEveryMs) {
       const list = [...neighbours.entries.values()].map((entry) => ({
         group: entry.group,

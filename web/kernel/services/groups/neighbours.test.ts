@@ -1,7 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { bridgeOrder } from '../../lib/distributed/group-rings.ts';
 import { groupId, makePeerId, type GroupId, type PeerId } from '../../lib/ids.ts';
-import { bridgeGraceMs, bridgeLostMs, neighbourEvictAfterMs, neighbourUpdateEveryMs } from '../../limits.ts';
+import {
+  bridgeGraceMs,
+  bridgeLostMs,
+  neighbourEvictAfterMs,
+  neighbourUpdateEveryMs,
+} from '../../limits.ts';
 import {
   detailsFromOtherBridge,
   groupMembersMax,
@@ -17,13 +22,19 @@ import { groupLoadOf } from './group-load.ts';
 import { adoptAfterMs, NeighbourTable, detailsVersionOf } from './neighbour-table.ts';
 
 const peersOf = (name: string, count: number) =>
-  Array.from({ length: count }, (_, i) => makePeerId(testSigner(`${name} ${i}`).identity, new Uint8Array(8)));
+  Array.from({ length: count }, (_, i) =>
+    makePeerId(testSigner(`${name} ${i}`).identity, new Uint8Array(8)),
+  );
 const group = (digit: string): GroupId => groupId(digit.repeat(32));
 const [home, north, south] = [group('a'), group('b'), group('c')];
 const here = peersOf('here', 5);
 const there = peersOf('there', 5);
 const nowhere = { spareWorkers: 0, waitingFunctions: 0 };
-const detailsOf = (of: GroupId, peers: readonly PeerId[], more: Partial<GroupDetails> = {}): GroupDetails => ({
+const detailsOf = (
+  of: GroupId,
+  peers: readonly PeerId[],
+  more: Partial<GroupDetails> = {},
+): GroupDetails => ({
   answersFor: [of],
   members: peers.map((peer) => ({ peer, identity: testSigner('any').identity, store: null })),
   neighbours: [],
@@ -54,7 +65,12 @@ describe('bridge election', () => {
   it('elects the first two; the next replaces one that does not connect in time, and yields when it does', () => {
     const seen = new Map([third, fourth].map((peer) => [peer, new BridgeElection()]));
     const elects = (self: PeerId, working: readonly PeerId[], now: number) =>
-      (seen.get(self) ?? new BridgeElection()).elects(self, here, (peer) => working.includes(peer), now);
+      (seen.get(self) ?? new BridgeElection()).elects(
+        self,
+        here,
+        (peer) => working.includes(peer),
+        now,
+      );
     expect([first, second, third].map((peer) => elects(peer, [], 0))).toEqual([true, true, false]);
     expect(elects(third, [second], bridgeGraceMs - 1)).toBe(false);
     expect(elects(third, [second], bridgeGraceMs)).toBe(true);
@@ -68,12 +84,19 @@ describe('bridge election', () => {
   });
 
   it('prefers a linked peer, then the counterpart, then the next, and avoids peers of other bridges', () => {
-    const far = { order: there, taken: new Set<PeerId>(), linked: new Set<PeerId>(), backedOff: new Set<PeerId>() };
+    const far = {
+      order: there,
+      taken: new Set<PeerId>(),
+      linked: new Set<PeerId>(),
+      backedOff: new Set<PeerId>(),
+    };
     expect(chooseRemotePeer(1, far)).toBe(there[1]);
     expect(chooseRemotePeer(1, { ...far, linked: new Set([there[3]!]) })).toBe(there[3]);
     expect(chooseRemotePeer(1, { ...far, backedOff: new Set([there[1]!]) })).toBe(there[0]);
     expect(chooseRemotePeer(0, { ...far, taken: new Set([there[0]!]) })).toBe(there[1]);
-    expect(chooseRemotePeer(0, { ...far, order: there.slice(0, 1), taken: new Set([there[0]!]) })).toBe(there[0]);
+    expect(
+      chooseRemotePeer(0, { ...far, order: there.slice(0, 1), taken: new Set([there[0]!]) }),
+    ).toBe(there[0]);
     expect(chooseRemotePeer(0, { ...far, backedOff: new Set(there) })).toBeUndefined();
     expect(chooseRemotePeer(1, { ...far, order: [] })).toBeUndefined();
   });
@@ -110,19 +133,28 @@ describe('the neighbour table', () => {
   it('marks a neighbour up while a direct link or a bridge reaches it, and retains its details when down', () => {
     const mine = book();
     mine.onDirectoryList([{ group: north, contacts: there.slice(0, 2) }], 0);
-    expect(mine.view(0)).toMatchObject([{ group: north, up: false, heardMsAgo: null, members: [] }]);
+    expect(mine.view(0)).toMatchObject([
+      { group: north, up: false, heardMsAgo: null, members: [] },
+    ]);
     expect(mine.onBridgeMessage(there[0]!, words(north, honest), 100, 5)).toBe(true);
     // A relayed peer is not a bridge of this tab.
     expect(mine.view(100)).toMatchObject([{ up: false }]);
     mine.setLinks(new Set([there[0]!]));
-    expect(mine.view(100)).toMatchObject([{ up: true, bridges: [{ here: self, there: there[0], since: 5 }] }]);
+    expect(mine.view(100)).toMatchObject([
+      { up: true, bridges: [{ here: self, there: there[0], since: 5 }] },
+    ]);
     expect(mine.view(100 + bridgeLostMs)).toMatchObject([{ up: false, bridges: [] }]);
     const bridge = order.find((peer) => peer !== self)!;
     mine.onMemberReport(bridge, [news(north, [there[1]!], honest)], 20_000, 9);
     const [neighbour] = mine.view(20_000);
-    expect(neighbour).toMatchObject({ up: true, bridges: [{ here: bridge, there: there[1], since: 9 }] });
+    expect(neighbour).toMatchObject({
+      up: true,
+      bridges: [{ here: bridge, there: there[1], since: 9 }],
+    });
     expect(neighbour!.members).toHaveLength(there.length);
-    expect(mine.view(20_000 + 3 * neighbourUpdateEveryMs)).toMatchObject([{ up: false, members: honest.members }]);
+    expect(mine.view(20_000 + 3 * neighbourUpdateEveryMs)).toMatchObject([
+      { up: false, members: honest.members },
+    ]);
     // A suspected member is not a bridge.
     mine.setOwnGroup(
       home,
@@ -172,15 +204,24 @@ describe('the neighbour table', () => {
     const inOrder = (peers: readonly PeerId[]) => detailsOf(north, peers.toSorted());
     const first = inOrder(there);
     const newcomer = peersOf('newcomer', 1)[0]!;
-    const second = { ...inOrder([...there.slice(1), newcomer]), neighbours: [{ group: south, contacts: [newcomer] }] };
+    const second = {
+      ...inOrder([...there.slice(1), newcomer]),
+      neighbours: [{ group: south, contacts: [newcomer] }],
+    };
     bridge.onBridgeMessage(there[0]!, words(north, first), 0, 0);
     member.onMemberReport(teller, [news(north, [there[0]!], first)], 0, 0);
     expect(bridge.changeSince(north, undefined, detailsVersionOf(first))).toBeUndefined();
     bridge.onBridgeMessage(there[0]!, words(north, second), 10, 0);
     const change = bridge.changeSince(north, detailsVersionOf(first), detailsVersionOf(second))!;
     // The details may have changed since the report was built.
-    expect(bridge.changeSince(north, detailsVersionOf(first), detailsVersionOf(first))).toBeUndefined();
-    expect(change).toMatchObject({ gone: [there[0]], came: [{ peer: newcomer }], answersFor: null });
+    expect(
+      bridge.changeSince(north, detailsVersionOf(first), detailsVersionOf(first)),
+    ).toBeUndefined();
+    expect(change).toMatchObject({
+      gone: [there[0]],
+      came: [{ peer: newcomer }],
+      answersFor: null,
+    });
     const changed = { ...news(north, [there[0]!], second), details: null, change };
     // A delta to another version is ignored, and the reply shows that.
     const other = book();
@@ -191,11 +232,17 @@ describe('the neighbour table', () => {
       peers: there.slice(0, 2).toSorted(),
     });
     member.onMemberReport(teller, [changed], 20, 0);
-    expect(member.entries.get(north)).toMatchObject({ version: detailsVersionOf(second), details: second });
+    expect(member.entries.get(north)).toMatchObject({
+      version: detailsVersionOf(second),
+      details: second,
+    });
     expect(detailsVersionOf(member.entries.get(north)!.details!)).toBe(detailsVersionOf(second));
     // The version is too old, so the full details are sent.
-    for (let i = 2; i < 6; i++) bridge.onBridgeMessage(there[0]!, words(north, inOrder(there.slice(0, i - 1))), 20 + i, 0);
-    expect(bridge.changeSince(north, detailsVersionOf(first), bridge.entries.get(north)!.version!)).toBeUndefined();
+    for (let i = 2; i < 6; i++)
+      bridge.onBridgeMessage(there[0]!, words(north, inOrder(there.slice(0, i - 1))), 20 + i, 0);
+    expect(
+      bridge.changeSince(north, detailsVersionOf(first), bridge.entries.get(north)!.version!),
+    ).toBeUndefined();
   });
 
   it('rejects deltas that exceed the group size', () => {
@@ -206,7 +253,12 @@ describe('the neighbour table', () => {
     for (let i = 0; i < 4; i++) {
       const came = detailsOf(north, peersOf(`made up ${i}`, 24)).members;
       const change = { of, gone: [], came: [...came], answersFor: null, neighbours: null };
-      mine.onMemberReport(teller, [{ ...news(north, there, honest), version: `${i}`, details: null, change }], i, 0);
+      mine.onMemberReport(
+        teller,
+        [{ ...news(north, there, honest), version: `${i}`, details: null, change }],
+        i,
+        0,
+      );
       of = mine.entries.get(north)!.version!;
     }
     expect(mine.entries.get(north)!.peers.length).toBeLessThanOrEqual(groupMembersMax);
@@ -223,20 +275,30 @@ describe('the neighbour table', () => {
     mine.onMemberReport(one, [said], 0, 0);
     mine.onMemberReport(two, [{ ...otherwise, details: null }], 0, 0);
     expect(mine.versionsFor(one, [said], 0)).toEqual([{ group: north, version: said.version }]);
-    expect(mine.versionsFor(two, [otherwise], 0)).toEqual([{ group: north, version: detailsFromOtherBridge }]);
+    expect(mine.versionsFor(two, [otherwise], 0)).toEqual([
+      { group: north, version: detailsFromOtherBridge },
+    ]);
     const later = 3 * neighbourUpdateEveryMs;
-    expect(mine.versionsFor(two, [otherwise], later)).toEqual([{ group: north, version: said.version }]);
+    expect(mine.versionsFor(two, [otherwise], later)).toEqual([
+      { group: north, version: said.version },
+    ]);
     mine.onMemberReport(two, [otherwise], later, 0);
-    expect(mine.versionsFor(one, [said], later)).toEqual([{ group: north, version: detailsFromOtherBridge }]);
+    expect(mine.versionsFor(one, [said], later)).toEqual([
+      { group: north, version: detailsFromOtherBridge },
+    ]);
     expect(mine.entries.get(north)!.version).toBe(otherwise.version);
   });
 
   it('admits few unlisted groups, and always listed ones', () => {
     const mine = book();
     const made = Array.from({ length: 40 }, (_, i) => groupId(i.toString(16).padStart(32, '0')));
-    const taken = made.filter((of, i) => mine.onBridgeMessage(peersOf(`liar ${i}`, 1)[0]!, words(of, detailsOf(of, [])), 0, 0));
+    const taken = made.filter((of, i) =>
+      mine.onBridgeMessage(peersOf(`liar ${i}`, 1)[0]!, words(of, detailsOf(of, [])), 0, 0),
+    );
     expect(taken).toHaveLength(2);
-    const named = Array.from({ length: neighboursMax }, (_, i) => groupId(i.toString(16).padStart(32, 'e')));
+    const named = Array.from({ length: neighboursMax }, (_, i) =>
+      groupId(i.toString(16).padStart(32, 'e')),
+    );
     mine.onDirectoryList(
       named.map((of) => ({ group: of, contacts: [] })),
       1,
@@ -249,7 +311,9 @@ describe('the neighbour table', () => {
 
   it('adopts neighbours of neighbours only while too few are reachable', () => {
     const mine = book();
-    const far = detailsOf(north, there, { neighbours: [{ group: south, contacts: there.slice(0, 1) }] });
+    const far = detailsOf(north, there, {
+      neighbours: [{ group: south, contacts: there.slice(0, 1) }],
+    });
     mine.onDirectoryList([{ group: north, contacts: there }], 0);
     mine.setLinks(new Set([there[0]!]));
     mine.onBridgeMessage(there[0]!, words(north, far), 0, 0);

@@ -1,9 +1,15 @@
-// The groups service: maintains this tab's bridges to neighbouring groups, and publishes the view of those groups. neighbour-table.ts and bridge-election.ts make the decisions; bridge-connector.ts and neighbour-reporter.ts carry them out.
+// The groups service: maintains this tab's bridges to neighbouring groups, and publishes the view
+// of those groups. neighbour-table.ts and bridge-election.ts make the decisions;
+// bridge-connector.ts and neighbour-reporter.ts carry them out.
 import { isHex32, type GroupId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { bridgeHeartbeatMs } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
-import { groupAliasesMax, groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
+import {
+  groupAliasesMax,
+  groupsContract,
+  type GroupsView,
+} from '../../protocol/contracts/groups.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { PublicationOf } from '../../protocol/contract.ts';
@@ -41,11 +47,17 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
 
   const view = (): GroupsView => {
     const now = clock.now();
-    return { group: local.id, answersFor: local.aliases.list(now), load: local.load, neighbours: local.neighbours.view(now) };
+    return {
+      group: local.id,
+      answersFor: local.aliases.list(now),
+      load: local.load,
+      neighbours: local.neighbours.view(now),
+    };
   };
 
   /** Changes whenever the view does, ignoring times and exact loads. */
-  const fingerprint = (now: number) => `${local.aliases.list(now).join(' ')}|${local.neighbours.fingerprint(now)}`;
+  const fingerprint = (now: number) =>
+    `${local.aliases.list(now).join(' ')}|${local.neighbours.fingerprint(now)}`;
 
   const publish = () => {
     cancelView?.();
@@ -58,7 +70,8 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
 
   /** Schedules a publication, at most one every `viewEveryMs`. */
   const changed = () => {
-    if (local.running) cancelView ??= clock.after(Math.max(0, publishedAt + viewEveryMs - clock.now()), publish);
+    if (local.running)
+      cancelView ??= clock.after(Math.max(0, publishedAt + viewEveryMs - clock.now()), publish);
   };
 
   /** Minor changes, such as exact loads, are published periodically. */
@@ -75,13 +88,16 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     reporter.tick();
     pinLinks();
     // Silences and loads change without any message.
-    if (now - publishedAt >= bridgeHeartbeatMs || fingerprint(now) !== publishedFingerprint) changed();
+    if (now - publishedAt >= bridgeHeartbeatMs || fingerprint(now) !== publishedFingerprint)
+      changed();
   };
 
   const pinLinks = () => {
     const pinned = {
       members: [...local.memberPeers],
-      bridgeEnds: [...local.neighbours.sessions.keys()].filter((peer) => local.neighbours.isLive(peer, clock.now())),
+      bridgeEnds: [...local.neighbours.sessions.keys()].filter((peer) =>
+        local.neighbours.isLive(peer, clock.now()),
+      ),
     };
     const text = JSON.stringify(pinned);
     if (text !== lastPinned) void context.ask(networkContract, 'links', 'update', pinned);
@@ -96,7 +112,8 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   const persistAliases = () => {
     const value = { group: local.id, absorbed: [...local.aliases.confirmed] };
     void platform.storage.write([{ table: 'meta', key: metaKey, value }]).then((outcome) => {
-      if (!outcome.ok) platform.report('warning', 'The list of merged groups could not be saved.', outcome.fault);
+      if (!outcome.ok)
+        platform.report('warning', 'The list of merged groups could not be saved.', outcome.fault);
     });
   };
 
@@ -104,7 +121,8 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   const applyDirectoryList = () => {
     if (neighbourhood?.group !== local.id) return;
     const before = storedAliases?.group === local.id ? storedAliases.absorbed : [];
-    if (local.aliases.mergeAbsorbed(local.id, [...before, ...neighbourhood.absorbed])) persistAliases();
+    if (local.aliases.mergeAbsorbed(local.id, [...before, ...neighbourhood.absorbed]))
+      persistAliases();
     local.neighbours.onDirectoryList(neighbourhood.neighbours, clock.now());
     changed();
   };
@@ -121,13 +139,17 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       local.memberPeers,
       alive.map(({ peer }) => peer),
     );
-    // Loads change all the time, so only a change in their order of magnitude is published immediately.
+    // Loads change all the time, so only a change in their order of magnitude is published
+    // immediately.
     const load = loadMagnitudes(local.load).join();
     const hasLoadChanged = load !== lastLoad;
     lastLoad = load;
     if (!moved) return isNew || hasLoadChanged ? changed() : undefined;
     local.settledAt = clock.now() + settleMs;
-    local.aliases.mergeAbsorbed(local.id, storedAliases?.group === local.id ? storedAliases.absorbed : []);
+    local.aliases.mergeAbsorbed(
+      local.id,
+      storedAliases?.group === local.id ? storedAliases.absorbed : [],
+    );
     connector.onGroupChange();
     reporter.onGroupChange();
     applyDirectoryList();
@@ -148,7 +170,10 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
         query: (theirs, call) => {
           if (!local.running) throw new FaultError('refused', 'This tab is leaving.');
           if (call.local || theirs.group === local.id || local.isMember(call.from))
-            throw new FaultError('conflict', 'A bridge cannot connect two members of the same group.');
+            throw new FaultError(
+              'conflict',
+              'A bridge cannot connect two members of the same group.',
+            );
           const isNew = !local.neighbours.sessions.has(call.from);
           if (!local.neighbours.onBridgeMessage(call.from, theirs, clock.now(), clock.wall()))
             throw new FaultError('overloaded', 'This group has reached its neighbour limit.');
@@ -160,7 +185,8 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       neighbours: {
         insert: ({ group: theirs, answersFor: groups, neighbours }, call) => {
           if (!local.running) throw new FaultError('refused', 'This tab is leaving.');
-          if (theirs !== local.id || !local.isMember(call.from)) throw new FaultError('conflict', 'This tab is in another group.');
+          if (theirs !== local.id || !local.isMember(call.from))
+            throw new FaultError('conflict', 'This tab is in another group.');
           local.aliases.onGossip(call.from, groups, clock.now());
           local.neighbours.onMemberReport(call.from, neighbours, clock.now(), clock.wall());
           changedIfNew();
@@ -212,9 +238,12 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
 };
 
 function parseStoredAliases(value: unknown): { group: GroupId; absorbed: GroupId[] } | undefined {
-  if (typeof value !== 'object' || value === null || !('group' in value) || !('absorbed' in value)) return undefined;
+  if (typeof value !== 'object' || value === null || !('group' in value) || !('absorbed' in value))
+    return undefined;
   const { group, absorbed } = value;
   if (typeof group !== 'string' || !isHex32(group) || !Array.isArray(absorbed)) return undefined;
-  const ids = absorbed.filter((id): id is GroupId => typeof id === 'string' && isHex32(id)).slice(-(groupAliasesMax - 1));
+  const ids = absorbed
+    .filter((id): id is GroupId => typeof id === 'string' && isHex32(id))
+    .slice(-(groupAliasesMax - 1));
   return { group: group as GroupId, absorbed: ids };
 }

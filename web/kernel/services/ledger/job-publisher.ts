@@ -1,4 +1,5 @@
-// Publishes ledger changes to subscribers: decisions immediately, new and ended jobs after a short delay, and progress at most every `jobsPublishEveryMs`.
+// Publishes ledger changes to subscribers: decisions immediately, new and ended jobs after a short
+// delay, and progress at most every `jobsPublishEveryMs`.
 import type { JobId } from '../../lib/ids.ts';
 import { jobsPublishEveryMs } from '../../limits.ts';
 import type { Cancel, Platform } from '../../platform.ts';
@@ -11,7 +12,10 @@ import type { JobLog } from './storage/job-log.ts';
 
 /** How many ranges one publication may have, by the contract. */
 const rangesMax = 10_000;
-/** A new or ended job is urgent, but changes are still batched, and a long list is published less often. */
+/**
+ * A new or ended job is urgent, but changes are still batched, and a long list is published less
+ * often.
+ */
 const urgentEveryMs = (jobs: number) => Math.min(jobsPublishEveryMs, Math.max(20, jobs / 20));
 /** While items are being decided, the rate changes even if nothing else does. */
 const rateEveryMs = 1_000;
@@ -40,7 +44,9 @@ export class JobPublisher {
     if (isNew) this.#order = undefined;
     const { ended } = log;
     for (let at = 0; at < decided.length || (endedNow && at === 0); at += rangesMax) {
-      const ranges = decided.slice(at, at + rangesMax).map(([first, end]): [number, number] => [first, end]);
+      const ranges = decided
+        .slice(at, at + rangesMax)
+        .map(([first, end]): [number, number] => [first, end]);
       this.context.publish('decided', { job: log.id, ranges, ended });
     }
     this.#schedule(isNew || endedNow ? urgentEveryMs(this.store.size) : jobsPublishEveryMs);
@@ -63,8 +69,11 @@ export class JobPublisher {
     }
     this.#changed.clear();
     if (this.#order?.length !== this.#summaries.size) {
-      const newestFirst = (a: JobSummary, b: JobSummary) => b.manifest.createdAt - a.manifest.createdAt || (a.id < b.id ? -1 : 1);
-      this.#order = [...this.#summaries.values()].toSorted(newestFirst).map((summary) => summary.id);
+      const newestFirst = (a: JobSummary, b: JobSummary) =>
+        b.manifest.createdAt - a.manifest.createdAt || (a.id < b.id ? -1 : 1);
+      this.#order = [...this.#summaries.values()]
+        .toSorted(newestFirst)
+        .map((summary) => summary.id);
     }
     return this.#order.map((id) => this.#summaries.get(id)!);
   }
@@ -81,7 +90,10 @@ export class JobPublisher {
     this.#schedule(0);
   }
 
-  /** Publishes `everyMs` after the last publication, or immediately if that has passed. Never postpones a scheduled one. */
+  /**
+   * Publishes `everyMs` after the last publication, or immediately if that has passed. Never
+   * postpones a scheduled one.
+   */
   #schedule(everyMs: number): void {
     const nowMs = this.platform.clock.now();
     const dueMs = Math.max(nowMs, this.#lastMs + everyMs);
@@ -93,15 +105,32 @@ export class JobPublisher {
       this.#lastMs = this.platform.clock.now();
       const jobs = this.jobs();
       this.context.publish('jobs', { jobs });
-      this.context.tell(trackerContract, 'jobs', 'replace', { jobs: jobs.flatMap(asRunning) }, this.context.self.peer);
+      this.context.tell(
+        trackerContract,
+        'jobs',
+        'replace',
+        { jobs: jobs.flatMap(asRunning) },
+        this.context.self.peer,
+      );
       if (jobs.some((job) => job.ratePerSecond > 0)) this.#schedule(rateEveryMs);
     });
   }
 }
 
-function asRunning({ id, manifest, state, items, committed, failed, away, partial, sharding }: JobSummary): RunningJob[] {
+function asRunning({
+  id,
+  manifest,
+  state,
+  items,
+  committed,
+  failed,
+  away,
+  partial,
+  sharding,
+}: JobSummary): RunningJob[] {
   const home = !away && !partial;
-  const runsHere = (state === 'queued' || state === 'running') && (home || (sharding?.here ?? 0) > 0);
+  const runsHere =
+    (state === 'queued' || state === 'running') && (home || (sharding?.here ?? 0) > 0);
   return runsHere ? [{ id, name: manifest.name, items, done: committed + failed, home }] : [];
 }
 
@@ -110,7 +139,9 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
   const failure = log.denial ?? (fold.ended ? undefined : log.limitReached);
   const suspension = log.ended ? undefined : log.suspension;
   const quotaReason =
-    !log.ended && log.hasExhaustedDonor ? "A donor has used up its share of the job's ledger, so others must finish it." : '';
+    !log.ended && log.hasExhaustedDonor
+      ? "A donor has used up its share of the job's ledger, so others must finish it."
+      : '';
   return {
     id: log.id,
     manifest: log.manifest,

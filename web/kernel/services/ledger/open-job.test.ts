@@ -6,7 +6,15 @@ import { actorsPerIdentityMax, jobsPublishEveryMs } from '../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
 import { LedgerCluster, type LedgerTab } from '../../testing/ledger-cluster.ts';
-import { computed, eventOf, manifestOf, someActor, someEvent, someIdentity, someJob } from '../../testing/fake-jobs.ts';
+import {
+  computed,
+  eventOf,
+  manifestOf,
+  someActor,
+  someEvent,
+  someIdentity,
+  someJob,
+} from '../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { JobLog } from './storage/job-log.ts';
 import { IdentityQuotas } from './storage/identity-quotas.ts';
@@ -19,7 +27,12 @@ const append = (after: EventId | null, first: number, items: number): EventBody 
 });
 
 /** The event's id, or why it was not written. */
-async function write(group: LedgerCluster, tab: LedgerTab, job: JobId, body: EventBody): Promise<string> {
+async function write(
+  group: LedgerCluster,
+  tab: LedgerTab,
+  job: JobId,
+  body: EventBody,
+): Promise<string> {
   const outcome = await group.clock.finish(group.write(tab, job, body));
   return outcome.ok ? outcome.value.body.event : outcome.fault.message;
 }
@@ -34,14 +47,22 @@ describe('an open job in the ledger', () => {
     const first = (await write(group, ada!, job, append(null, 10, 5))) as EventId;
     const second = (await write(group, ada!, job, append(first, 15, 5))) as EventId;
     await group.clock.advance(20);
-    expect(await group.summary(bob!, job)).toMatchObject({ items: 20, open: true, batches: 3, tail: second, state: 'queued' });
+    expect(await group.summary(bob!, job)).toMatchObject({
+      items: 20,
+      open: true,
+      batches: 3,
+      tail: second,
+      state: 'queued',
+    });
     expect((await batchesOf(bob!, job)).map(({ batch, first: at }) => [batch, at])).toEqual([
       [null, 0],
       [first, 10],
       [second, 15],
     ]);
     expect((await batchesOf(bob!, job, 9, 11)).map(({ batch }) => batch)).toEqual([null, first]);
-    expect(unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body).toMatchObject({
+    expect(
+      unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body,
+    ).toMatchObject({
       items: 20,
       open: true,
       tail: second,
@@ -58,15 +79,25 @@ describe('an open job in the ledger', () => {
     const job = await group.createJob(ada!, 10, { open: true });
     const part = (await write(group, ada!, job, append(null, 10, 5))) as EventId;
     await group.clock.advance(20);
-    expect(await write(group, ada!, job, append(null, 10, 5))).toBe('Other input was appended to the job first.');
-    expect(await write(group, bob!, job, append(part, 15, 5))).toBe("Only the job's submitter may do this.");
-    expect(await write(group, ada!, job, append(part, 10, 5))).toBe('The input does not begin where the one before it ends.');
-    expect(await write(group, ada!, job, append(part, 15, 0))).toBe('The input is empty: there is nothing to run.');
+    expect(await write(group, ada!, job, append(null, 10, 5))).toBe(
+      'Other input was appended to the job first.',
+    );
+    expect(await write(group, bob!, job, append(part, 15, 5))).toBe(
+      "Only the job's submitter may do this.",
+    );
+    expect(await write(group, ada!, job, append(part, 10, 5))).toBe(
+      'The input does not begin where the one before it ends.',
+    );
+    expect(await write(group, ada!, job, append(part, 15, 0))).toBe(
+      'The input is empty: there is nothing to run.',
+    );
     await write(group, ada!, job, { kind: 'setting', version: 1, close: { after: part } });
     expect(await write(group, ada!, job, append(part, 15, 5))).toBe('The job is closed.');
     const closed = await group.createJob(ada!, 10);
     expect(await write(group, ada!, closed, append(null, 10, 5))).toBe('The job is closed.');
-    expect(await write(group, ada!, closed, computed([0, 1], { part: someEvent(1) }))).toBe('The event refers to items outside the job.');
+    expect(await write(group, ada!, closed, computed([0, 1], { part: someEvent(1) }))).toBe(
+      'The event refers to items outside the job.',
+    );
     await group.stop();
   });
 
@@ -82,8 +113,11 @@ describe('an open job in the ledger', () => {
     await group.clock.until(() => group.agree([job]), 30_000, 'all agree');
     const summaries = await Promise.all([one!, two!, bob!].map((tab) => group.summary(tab, job)));
     const winner = a < b ? a : b;
-    for (const summary of summaries) expect(summary).toMatchObject({ tail: winner, items: a < b ? 15 : 17, batches: 2 });
-    const { counting } = unwrap(await one!.bus.ask(ledgerContract, 'batches', 'lookup', { job, batches: [a, b] })).body;
+    for (const summary of summaries)
+      expect(summary).toMatchObject({ tail: winner, items: a < b ? 15 : 17, batches: 2 });
+    const { counting } = unwrap(
+      await one!.bus.ask(ledgerContract, 'batches', 'lookup', { job, batches: [a, b] }),
+    ).body;
     expect(counting).toEqual([winner]);
     await group.stop();
   });
@@ -107,11 +141,18 @@ describe('the settings of a job', () => {
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 4);
     await write(group, bob!, job, computed([0, 4]));
-    for (let round = 1; round <= 64; round++) await write(group, bob!, job, computed([0, 4], { round }));
+    for (let round = 1; round <= 64; round++)
+      await write(group, bob!, job, computed([0, 4], { round }));
     expect((await group.summary(ada!, job))?.state).toBe('done');
-    await write(group, ada!, job, { kind: 'setting', version: 1, round: { round: 1, ranges: [[1, 2]] } });
+    await write(group, ada!, job, {
+      kind: 'setting',
+      version: 1,
+      round: { round: 1, ranges: [[1, 2]] },
+    });
     await group.clock.advance(20);
-    const { undecided } = unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'lookup', { job, from: 0, max: 9 })).body;
+    const { undecided } = unwrap(
+      await bob!.bus.ask(ledgerContract, 'decisions', 'lookup', { job, from: 0, max: 9 }),
+    ).body;
     expect(undecided.map(({ range }) => range)).toEqual([[1, 2]]);
     expect(undecided[0]!.round).toBeGreaterThan(64);
     await write(group, bob!, job, computed([1, 2], { round: undecided[0]!.round }));
@@ -125,7 +166,11 @@ describe('the settings of a job', () => {
     const job = await group.createJob(ada!, 4);
     await group.clock.advance(1_000);
     let seen: JobSummary | undefined;
-    bob!.bus.watch(ledgerContract, 'jobs', ({ jobs }) => (seen = jobs.find(({ id }) => id === job)));
+    bob!.bus.watch(
+      ledgerContract,
+      'jobs',
+      ({ jobs }) => (seen = jobs.find(({ id }) => id === job)),
+    );
     await write(group, ada!, job, { kind: 'setting', version: 1, priority: 7 });
     await group.clock.advance(jobsPublishEveryMs + 20);
     expect(seen?.priority).toBe(7);
@@ -135,7 +180,11 @@ describe('the settings of a job', () => {
 
 describe('ledger quotas', () => {
   const logOf = () =>
-    new JobLog({ id: someJob, manifest: manifestOf(10), signed: { bytes: new Uint8Array(1), signature: new Uint8Array(64) } });
+    new JobLog({
+      id: someJob,
+      manifest: manifestOf(10),
+      signed: { bytes: new Uint8Array(1), signature: new Uint8Array(64) },
+    });
   const from = (identity: number, tab: number) => ({
     ...eventOf(computed([0, 1]), someIdentity(identity)),
     actor: someActor(someIdentity(identity), tab),
@@ -146,13 +195,22 @@ describe('ledger quotas', () => {
     for (let tab = 0; tab < actorsPerIdentityMax; tab++)
       for (const by of [0, 1]) {
         const event = from(by, tab);
-        log.add({ id: someEvent(2 * tab + by), event, signed: { bytes: encodeWire(event), signature: new Uint8Array(64) } });
+        log.add({
+          id: someEvent(2 * tab + by),
+          event,
+          signed: { bytes: encodeWire(event), signature: new Uint8Array(64) },
+        });
       }
     const another = (by: number) => {
       const identity = someIdentity(by);
-      return { ...from(by, 0), actor: `${identity.slice(0, 32)}-ffffffffffffffff` as ReturnType<typeof someActor> };
+      return {
+        ...from(by, 0),
+        actor: `${identity.slice(0, 32)}-ffffffffffffffff` as ReturnType<typeof someActor>,
+      };
     };
-    expect(log.rejectionOf(another(1))).toBe(`A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`);
+    expect(log.rejectionOf(another(1))).toBe(
+      `A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`,
+    );
     expect(log.rejectionOf(another(2))).toBeUndefined();
     expect(log.rejectionOf(another(0))).toBeUndefined();
     const bytes = new Map(log.bytesByIdentity());
@@ -162,7 +220,10 @@ describe('ledger quotas', () => {
   it('are released when events are dropped', () => {
     const shares = new IdentityQuotas(100);
     shares.charge(someIdentity(1), 80);
-    expect([shares.fits(someIdentity(1), 21), shares.fits(someIdentity(2), 100)]).toEqual([false, true]);
+    expect([shares.fits(someIdentity(1), 21), shares.fits(someIdentity(2), 100)]).toEqual([
+      false,
+      true,
+    ]);
     shares.charge(someIdentity(1), -80);
     expect(shares.fits(someIdentity(1), 100)).toBe(true);
   });

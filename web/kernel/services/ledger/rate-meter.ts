@@ -22,7 +22,8 @@ export class ItemRateMeter {
     if (this.#firstMs === undefined) return 0;
     this.#advance(nowMs);
     const total = this.#counts.reduce((sum, count) => sum + count, 0);
-    // At the start, only the time that has passed counts; but with less than a second the figure would be meaningless.
+    // At the start, only the time that has passed counts; but with less than a second the figure
+    // would be meaningless.
     const overMs = Math.min(this.#bucketMs * buckets, Math.max(1_000, nowMs - this.#firstMs));
     return (total * 1_000) / overMs;
   }

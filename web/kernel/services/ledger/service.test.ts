@@ -19,7 +19,8 @@ import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { verifyJob, signEvent, signJob } from './events/signatures.ts';
 
 const cluster = (seed: string) => new LedgerCluster(new VirtualClock(), seed);
-const insertsOf = (group: LedgerCluster) => group.sent.filter((sent) => sent.what === 'events insert');
+const insertsOf = (group: LedgerCluster) =>
+  group.sent.filter((sent) => sent.what === 'events insert');
 const cancel: EventBody = { kind: 'setting', version: 1, cancelled: true };
 
 async function written(
@@ -33,13 +34,22 @@ async function written(
 
 /** An event signed by `tab` with an arbitrary number, as a misbehaving tab would send. */
 async function forged(tab: LedgerTab, job: JobId, n: number, body: EventBody, actor = tab.peer) {
-  const event = { v: 1, job, actor, n, identity: tab.platform.signer.identity, at: 0, body } as const;
+  const event = {
+    v: 1,
+    job,
+    actor,
+    n,
+    identity: tab.platform.signer.identity,
+    at: 0,
+    body,
+  } as const;
   return unwrap(await signEvent(tab.platform, event));
 }
 
 /** Makes the tab's storage reject all further writes. */
 function fill(tab: LedgerTab): void {
-  (tab.storage as { write: Storage['write'] }).write = () => Promise.resolve(failure('storage', 'The disk is full.'));
+  (tab.storage as { write: Storage['write'] }).write = () =>
+    Promise.resolve(failure('storage', 'The disk is full.'));
 }
 
 describe('a ledger', () => {
@@ -47,17 +57,32 @@ describe('a ledger', () => {
     const group = cluster('jobs');
     const tabs = await group.of('ada', 'bob', 'cyd', 'dan');
     const manifest = manifestOf(10, { submitter: tabs[0]!.platform.signer.identity });
-    const created = unwrap(await group.clock.finish(tabs[0]!.bus.ask(ledgerContract, 'jobs', 'create', { manifest })));
+    const created = unwrap(
+      await group.clock.finish(tabs[0]!.bus.ask(ledgerContract, 'jobs', 'create', { manifest })),
+    );
     expect(created.body.acknowledged).toBeGreaterThanOrEqual(2);
     await group.clock.advance(20);
     for (const tab of tabs) {
-      expect(await group.summary(tab, created.body.job)).toMatchObject({ state: 'queued', items: 10, committed: 0, endedAt: null });
+      expect(await group.summary(tab, created.body.job)).toMatchObject({
+        state: 'queued',
+        items: 10,
+        committed: 0,
+        endedAt: null,
+      });
       expect(unwrap(await tab.storage.get('jobs', created.body.job))).toBeInstanceOf(Uint8Array);
     }
     const other = await group.clock.finish(
-      tabs[1]!.bus.ask(ledgerContract, 'jobs', 'get', { job: created.body.job }, { peer: tabs[2]!.peer }),
+      tabs[1]!.bus.ask(
+        ledgerContract,
+        'jobs',
+        'get',
+        { job: created.body.job },
+        { peer: tabs[2]!.peer },
+      ),
     );
-    expect(unwrap(await verifyJob(tabs[1]!.platform, unwrap(other).body)).id).toBe(created.body.job);
+    expect(unwrap(await verifyJob(tabs[1]!.platform, unwrap(other).body)).id).toBe(
+      created.body.job,
+    );
     await group.stop();
   });
 
@@ -126,7 +151,11 @@ describe('a ledger', () => {
     const group = cluster('batch');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 300);
-    await group.clock.finish(Promise.all(Array.from({ length: 100 }, (_, i) => group.write(bob!, job, computed([3 * i, 3 * i + 3])))));
+    await group.clock.finish(
+      Promise.all(
+        Array.from({ length: 100 }, (_, i) => group.write(bob!, job, computed([3 * i, 3 * i + 3]))),
+      ),
+    );
     expect(insertsOf(group)).toHaveLength(1);
     expect((await group.summary(ada!, job))?.state).toBe('done');
     const detail = unwrap(await ada!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
@@ -146,7 +175,9 @@ describe('a ledger', () => {
     expect((await group.summary(bob!, job))?.committed).toBe(0);
     (bob!.storage as { write: Storage['write'] }).write = write;
     await written(group, bob!, job, computed([5, 10]));
-    expect(unwrap(await ada!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body.clock).toEqual({ [bob!.peer]: [[1, 1]] });
+    expect(
+      unwrap(await ada!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body.clock,
+    ).toEqual({ [bob!.peer]: [[1, 1]] });
     await group.stop();
   });
 
@@ -158,7 +189,10 @@ describe('a ledger', () => {
     fill(cyd!);
     expect((await written(group, bob!, job, computed([0, 10]))).acknowledged).toBe(1);
     const answer = await group.clock.finish(
-      cyd!.bus.ask(ledgerContract, 'events', 'insert', { job, events: [(await forged(bob!, job, 2, computed([0, 1]))).signed] }),
+      cyd!.bus.ask(ledgerContract, 'events', 'insert', {
+        job,
+        events: [(await forged(bob!, job, 2, computed([0, 1]))).signed],
+      }),
     );
     expect(answer).toMatchObject({ ok: false, fault: { code: 'storage' } });
     expect((await group.summary(cyd!, job))?.committed).toBe(0);
@@ -174,11 +208,17 @@ describe('a ledger', () => {
     await written(group, ada!, job, computed([0, 5]));
     await group.leave(ada!);
     const again = await group.add('ada', ada!.storage);
-    expect(await group.summary(again, job)).toMatchObject({ state: 'running', committed: 5, events: 1 });
+    expect(await group.summary(again, job)).toMatchObject({
+      state: 'running',
+      committed: 5,
+      events: 1,
+    });
     await written(group, again, job, computed([5, 10]));
     const detail = unwrap(await again.bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
     expect(detail.clock).toEqual({ [ada!.peer]: [[1, 1]], [again.peer]: [[1, 1]] });
-    expect(detail.contributors).toEqual([{ identity: ada!.platform.signer.identity, items: 10, parts: 2, tookMs: 20 }]);
+    expect(detail.contributors).toEqual([
+      { identity: ada!.platform.signer.identity, items: 10, parts: 2, tookMs: 20 },
+    ]);
     await group.stop();
   });
 
@@ -204,13 +244,21 @@ describe('a ledger', () => {
     const jobs: JobId[] = [];
     for (let i = 0; i < 5; i++) jobs.push(await group.createJob(ada!, 4_000));
     await group.clock.finish(
-      Promise.all(Array.from({ length: 2_000 }, (_, i) => group.write(ada!, jobs[0]!, computed([2 * i, 2 * i + 2])))),
+      Promise.all(
+        Array.from({ length: 2_000 }, (_, i) =>
+          group.write(ada!, jobs[0]!, computed([2 * i, 2 * i + 2])),
+        ),
+      ),
     );
     await written(group, ada!, jobs[1]!, { kind: 'setting', version: 1, paused: true });
     const late = await group.add('cyd');
     await group.publishMembers();
     await group.clock.until(() => group.agree(jobs), 5_000);
-    expect(await group.summary(late, jobs[0]!)).toMatchObject({ state: 'done', committed: 4_000, events: 2_000 });
+    expect(await group.summary(late, jobs[0]!)).toMatchObject({
+      state: 'done',
+      committed: 4_000,
+      events: 2_000,
+    });
     expect((await group.summary(late, jobs[1]!))?.state).toBe('paused');
     await group.stop();
   });
@@ -220,16 +268,36 @@ describe('a ledger', () => {
     const [ada, bob] = await group.of('ada', 'bob');
     const jobs: JobId[] = [];
     for (let i = 0; i < jobsInFlightPerIdentityMax; i++) jobs.push(await group.createJob(ada!, 1));
-    const sentence = 'A submitter can have at most 700 active jobs. Wait for some to finish, or cancel some.';
+    const sentence =
+      'A submitter can have at most 700 active jobs. Wait for some to finish, or cancel some.';
     await expect(group.createJob(ada!, 1)).rejects.toThrow(sentence);
     await group.clock.until(() => group.agree(jobs.slice(-3)), 30_000);
-    const manifest = manifestOf(1, { submitter: ada!.platform.signer.identity, nonce: 'f'.repeat(32), createdAt: 0, expires: 3_600_000 });
+    const manifest = manifestOf(1, {
+      submitter: ada!.platform.signer.identity,
+      nonce: 'f'.repeat(32),
+      createdAt: 0,
+      expires: 3_600_000,
+    });
     const { signed } = unwrap(
-      await signJob(ada!.platform, { ...manifest, createdAt: group.clock.wall(), expires: group.clock.wall() + 3_600_000 }),
+      await signJob(ada!.platform, {
+        ...manifest,
+        createdAt: group.clock.wall(),
+        expires: group.clock.wall() + 3_600_000,
+      }),
     );
-    const insisted = () => group.clock.finish(ada!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: bob!.peer }));
-    expect(await insisted()).toMatchObject({ ok: false, fault: { code: 'overloaded', message: sentence } });
-    unwrap(await group.clock.finish(group.write(ada!, jobs[0]!, { kind: 'setting', version: 1, cancelled: true })));
+    const insisted = () =>
+      group.clock.finish(
+        ada!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: bob!.peer }),
+      );
+    expect(await insisted()).toMatchObject({
+      ok: false,
+      fault: { code: 'overloaded', message: sentence },
+    });
+    unwrap(
+      await group.clock.finish(
+        group.write(ada!, jobs[0]!, { kind: 'setting', version: 1, cancelled: true }),
+      ),
+    );
     await group.clock.advance(100);
     expect(await insisted()).toMatchObject({ ok: true });
     await group.stop();
@@ -250,14 +318,19 @@ describe('a ledger', () => {
   it('sends only one short periodic request when all ledgers are equal, however many jobs they hold', async () => {
     const group = cluster('quiet');
     const [ada] = await group.of('ada', 'bob', 'cyd');
-    for (let n = 0; n < 40; n++) await written(group, ada!, await group.createJob(ada!, 10), computed([0, 10]));
+    for (let n = 0; n < 40; n++)
+      await written(group, ada!, await group.createJob(ada!, 10), computed([0, 10]));
     await group.clock.advance(10 * clockExchangeEveryMs);
     group.sent.length = 0;
     await group.clock.advance(20 * clockExchangeEveryMs);
     expect(group.sent.length).toBeLessThan(3 * 35);
-    expect(new Set(group.sent.map((sent) => sent.what))).toEqual(new Set(['clocks query', 'clocks lookup']));
+    expect(new Set(group.sent.map((sent) => sent.what))).toEqual(
+      new Set(['clocks query', 'clocks lookup']),
+    );
     expect(Math.max(...group.sent.map((sent) => sent.bytes))).toBeLessThan(320);
-    expect(group.sent.filter((sent) => sent.bytes < 120).length).toBeGreaterThan(group.sent.length * 0.8);
+    expect(group.sent.filter((sent) => sent.bytes < 120).length).toBeGreaterThan(
+      group.sent.length * 0.8,
+    );
     await group.stop();
   });
 
@@ -279,8 +352,16 @@ describe('a ledger', () => {
         const end = Math.min(60, first + 1 + pick(12));
         const body: EventBody =
           pick(8) > 0
-            ? computed([first, end], { failed: pick(4) === 0 ? [[first, end]] : [], round: pick(2) })
-            : { kind: 'setting', version: 1, paused: pick(2) === 0, round: { round: 1, ranges: [[first, end]] } };
+            ? computed([first, end], {
+                failed: pick(4) === 0 ? [[first, end]] : [],
+                round: pick(2),
+              })
+            : {
+                kind: 'setting',
+                version: 1,
+                paused: pick(2) === 0,
+                round: { round: 1, ranges: [[first, end]] },
+              };
         const author = body.kind === 'setting' ? submitter : tab;
         if (await group.summary(author, job)) writes.push(group.write(author, job, body));
         await group.clock.advance(pick(300));
@@ -294,52 +375,83 @@ describe('a ledger', () => {
           await group.publishMembers();
         }
         // A partition in the middle, healed before the end.
-        group.cut = step > 25 && step < 45 ? (from, to) => from.name < 'c' !== to.name < 'c' : () => false;
+        group.cut =
+          step > 25 && step < 45 ? (from, to) => from.name < 'c' !== to.name < 'c' : () => false;
       }
       const answers = await group.clock.finish(Promise.all(writes));
       Object.assign(group, { lossShare: 0, doubleShare: 0, jitterMs: 5 });
       await group.clock.until(() => group.agree(jobs), 120_000, 'agreement');
       const [spans] = await Promise.all(
         jobs.map(
-          async (job) => unwrap(await submitter.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 1_000 })).body.spans,
+          async (job) =>
+            unwrap(
+              await submitter.bus.ask(ledgerContract, 'decisions', 'query', {
+                job,
+                from: 0,
+                max: 1_000,
+              }),
+            ).body.spans,
         ),
       );
-      const decided = spans!.flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
+      const decided = spans!.flatMap(({ range: [a, b] }) =>
+        Array.from({ length: b - a }, (_, i) => a + i),
+      );
       expect(new Set(decided).size).toBe(decided.length);
       // Acknowledged events exist exactly once; failed ones exist nowhere.
       const answered = answers.flatMap((answer) => (answer.ok ? [answer.value.body.event] : []));
-      const kept = unwrap(await submitter.storage.keys('events', '')).map((key) => key.slice(key.indexOf('/') + 1));
+      const kept = unwrap(await submitter.storage.keys('events', '')).map((key) =>
+        key.slice(key.indexOf('/') + 1),
+      );
       expect(answered.length).toBeGreaterThan(30);
       expect(kept.toSorted()).toEqual(answered.toSorted());
-      expect(group.tabs.flatMap((tab) => tab.reports).filter((report) => report.startsWith('bug'))).toEqual([]);
+      expect(
+        group.tabs.flatMap((tab) => tab.reports).filter((report) => report.startsWith('bug')),
+      ).toEqual([]);
       await group.stop();
     });
   }
 
-  it.each([0, 20])('replicates both sides of a fork, so that all members decide alike (%i other jobs)', async (others) => {
-    const group = cluster('fork');
-    const [ada, bob, cyd, dan] = await group.of('ada', 'bob', 'cyd', 'dan');
-    for (let n = 0; n < others; n++) await group.createJob(ada!, 10);
-    const job = await group.createJob(ada!, 10);
-    const actor = makePeerId(dan!.platform.signer.identity, new Uint8Array(8));
-    const one = await forged(dan!, job, 1, computed([0, 10], { result: someObject(11) }), actor);
-    const two = await forged(dan!, job, 1, computed([0, 10], { result: someObject(22) }), actor);
-    for (const [tab, fork] of [
-      [ada!, one],
-      [bob!, two],
-      [cyd!, one],
-    ] as const) {
-      unwrap(
-        await group.clock.finish(dan!.bus.ask(ledgerContract, 'events', 'insert', { job, events: [fork.signed] }, { peer: tab.peer })),
-      );
-    }
-    await group.clock.until(() => group.agree([job]), 60_000);
-    const [span] = unwrap(await cyd!.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 5 })).body.spans;
-    expect(span!.event).toBe(one.id < two.id ? one.id : two.id);
-    expect((await group.summary(bob!, job))?.events).toBe(2);
-    expect(group.tabs.some((tab) => tab.reports.some((report) => report.includes('two events with one number')))).toBe(true);
-    await group.stop();
-  });
+  it.each([0, 20])(
+    'replicates both sides of a fork, so that all members decide alike (%i other jobs)',
+    async (others) => {
+      const group = cluster('fork');
+      const [ada, bob, cyd, dan] = await group.of('ada', 'bob', 'cyd', 'dan');
+      for (let n = 0; n < others; n++) await group.createJob(ada!, 10);
+      const job = await group.createJob(ada!, 10);
+      const actor = makePeerId(dan!.platform.signer.identity, new Uint8Array(8));
+      const one = await forged(dan!, job, 1, computed([0, 10], { result: someObject(11) }), actor);
+      const two = await forged(dan!, job, 1, computed([0, 10], { result: someObject(22) }), actor);
+      for (const [tab, fork] of [
+        [ada!, one],
+        [bob!, two],
+        [cyd!, one],
+      ] as const) {
+        unwrap(
+          await group.clock.finish(
+            dan!.bus.ask(
+              ledgerContract,
+              'events',
+              'insert',
+              { job, events: [fork.signed] },
+              { peer: tab.peer },
+            ),
+          ),
+        );
+      }
+      await group.clock.until(() => group.agree([job]), 60_000);
+      const [span] = unwrap(
+        await cyd!.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 5 }),
+      ).body.spans;
+      expect(span!.event).toBe(one.id < two.id ? one.id : two.id);
+      expect((await group.summary(bob!, job))?.events).toBe(2);
+      expect(
+        group.tabs.some((tab) =>
+          tab.reports.some((report) => report.includes('two events with one number')),
+        ),
+      ).toBe(true);
+      await group.stop();
+    },
+  );
 
   it('rejects an event far past a gap, and accepts it once the gap is closed', async () => {
     const group = cluster('gap');
@@ -349,11 +461,18 @@ describe('a ledger', () => {
     const near = await forged(bob!, job, 1, computed([1, 2]));
     const insert = async (...events: { signed: typeof far.signed }[]) =>
       unwrap(
-        await group.clock.finish(ada!.bus.ask(ledgerContract, 'events', 'insert', { job, events: events.map(({ signed }) => signed) })),
+        await group.clock.finish(
+          ada!.bus.ask(ledgerContract, 'events', 'insert', {
+            job,
+            events: events.map(({ signed }) => signed),
+          }),
+        ),
       ).body;
     expect(await insert(far)).toMatchObject({
       held: 0,
-      refused: [{ at: 0, why: 'Earlier events from the same tab are missing and must be sent first.' }],
+      refused: [
+        { at: 0, why: 'Earlier events from the same tab are missing and must be sent first.' },
+      ],
     });
     expect(await insert(near)).toEqual({ held: 1, refused: [] });
     expect(await insert(far)).toEqual({ held: 1, refused: [] });
@@ -388,7 +507,8 @@ describe('a ledger', () => {
         )
       ).signed,
       (await forged(bob!, job, 1, { kind: 'setting', version: 1, home: someGroup(5) })).signed,
-      (await forged(bob!, job, 1, { kind: 'lent', ranges: [[5, 11]], round: 0, to: someGroup(5) })).signed,
+      (await forged(bob!, job, 1, { kind: 'lent', ranges: [[5, 11]], round: 0, to: someGroup(5) }))
+        .signed,
       (
         await forged(bob!, job, 1, {
           kind: 'lent',
@@ -402,7 +522,15 @@ describe('a ledger', () => {
       ).signed,
     ];
     const answer = unwrap(
-      await group.clock.finish(bob!.bus.ask(ledgerContract, 'events', 'insert', { job, events: list }, { peer: ada!.peer })),
+      await group.clock.finish(
+        bob!.bus.ask(
+          ledgerContract,
+          'events',
+          'insert',
+          { job, events: list },
+          { peer: ada!.peer },
+        ),
+      ),
     ).body;
     expect(answer.held).toBe(0);
     expect(answer.refused.toSorted((a, b) => a.at - b.at).map(({ why }) => why)).toEqual([
@@ -421,16 +549,33 @@ describe('a ledger', () => {
     const replayed = async (of: JobId) =>
       unwrap(
         await group.clock.finish(
-          bob!.bus.ask(ledgerContract, 'events', 'insert', { job: of, events: [fine.signed, fine.signed] }, { peer: ada!.peer }),
+          bob!.bus.ask(
+            ledgerContract,
+            'events',
+            'insert',
+            { job: of, events: [fine.signed, fine.signed] },
+            { peer: ada!.peer },
+          ),
         ),
       ).body;
     await replayed(job);
     expect(await replayed(job)).toEqual({ held: 2, refused: [] });
     expect((await group.summary(ada!, job))?.events).toBe(1);
-    expect((await replayed(other)).refused.map(({ why }) => why)).toEqual(Array(2).fill('The event belongs to another job.'));
-    expect(await group.clock.finish(group.write(bob!, job, cancel))).toMatchObject({ ok: false, fault: { code: 'refused' } });
+    expect((await replayed(other)).refused.map(({ why }) => why)).toEqual(
+      Array(2).fill('The event belongs to another job.'),
+    );
+    expect(await group.clock.finish(group.write(bob!, job, cancel))).toMatchObject({
+      ok: false,
+      fault: { code: 'refused' },
+    });
     const unknown = await group.clock.finish(
-      bob!.bus.ask(ledgerContract, 'events', 'insert', { job: hexNumber(5) as JobId, events: [] }, { peer: ada!.peer }),
+      bob!.bus.ask(
+        ledgerContract,
+        'events',
+        'insert',
+        { job: hexNumber(5) as JobId, events: [] },
+        { peer: ada!.peer },
+      ),
     );
     expect(unknown).toMatchObject({ ok: false, fault: { code: 'not-found' } });
     await group.stop();
@@ -441,18 +586,26 @@ describe('a ledger', () => {
     const [ada, bob] = await group.of('ada', 'bob');
     const mine = { submitter: ada!.platform.signer.identity };
     const refusal = async (changes: object) => {
-      const signed = unwrap(await signJob(ada!.platform, manifestOf(10, { ...mine, ...changes }))).signed;
-      const answer = await group.clock.finish(ada!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: bob!.peer }));
+      const signed = unwrap(
+        await signJob(ada!.platform, manifestOf(10, { ...mine, ...changes })),
+      ).signed;
+      const answer = await group.clock.finish(
+        ada!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: bob!.peer }),
+      );
       return answer.ok ? 'kept' : answer.fault.message;
     };
     expect(await refusal({})).toBe('kept');
     expect(await refusal({ network: 'a class' })).toBe('The job belongs to another network.');
-    expect(await refusal({ submitter: bob!.platform.signer.identity })).toBe('The job is not signed by its submitter.');
+    expect(await refusal({ submitter: bob!.platform.signer.identity })).toBe(
+      'The job is not signed by its submitter.',
+    );
     expect(await refusal({ expires: Date.UTC(2027, 0, 1) })).toBe('A job lives at most 90 days.');
     expect(await refusal({ createdAt: 0, expires: 1 })).toBe('The job has expired.');
-    expect(await refusal({ input: { kind: 'lines', object: someObject(1), items: 10, perSegment: [4, 5] } })).toBe(
-      "The job's item count does not match its input.",
-    );
+    expect(
+      await refusal({
+        input: { kind: 'lines', object: someObject(1), items: 10, perSegment: [4, 5] },
+      }),
+    ).toBe("The job's item count does not match its input.");
     await group.stop();
   });
 
@@ -464,7 +617,9 @@ describe('a ledger', () => {
     await written(group, ada!, job, { kind: 'setting', version: 1, paused: false, priority: 7 });
     await group.clock.advance(20);
     expect(await group.summary(bob!, job)).toMatchObject({ state: 'queued', priority: 7 });
-    expect(unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body).toMatchObject({ settingVersion: 2, round: 0 });
+    expect(
+      unwrap(await bob!.bus.ask(ledgerContract, 'decisions', 'get', { job })).body,
+    ).toMatchObject({ settingVersion: 2, round: 0 });
     await group.stop();
   });
 
@@ -487,7 +642,8 @@ describe('a ledger', () => {
       30_000,
       'the tombstone everywhere',
     );
-    for (const tab of group.tabs) expect(await group.summary(tab, job)).toMatchObject({ state: 'cancelled', events: 1 });
+    for (const tab of group.tabs)
+      expect(await group.summary(tab, job)).toMatchObject({ state: 'cancelled', events: 1 });
     await group.leave(bob!);
     const again = await group.add('bob', bob!.storage);
     expect((await group.summary(again, job))?.state).toBe('cancelled');
@@ -528,7 +684,9 @@ describe('a ledger', () => {
       expect(await group.summary(tab, job)).toBeUndefined();
       expect(await group.summary(tab, later)).toBeDefined();
     }
-    expect(group.sent.filter(({ what }) => what === 'jobs insert' || what === 'events insert')).toEqual([]);
+    expect(
+      group.sent.filter(({ what }) => what === 'jobs insert' || what === 'events insert'),
+    ).toEqual([]);
     await group.stop();
   });
 
@@ -542,7 +700,10 @@ describe('a ledger', () => {
     group.clock.wall = () => wall() + expiryGraceMs - 1_800_000;
     await group.add('bob', undefined, undefined, 3_600_000);
     await group.publishMembers();
-    await group.clock.until(async () => (await group.summary(ada!, job)) === undefined, 10 * clockExchangeEveryMs);
+    await group.clock.until(
+      async () => (await group.summary(ada!, job)) === undefined,
+      10 * clockExchangeEveryMs,
+    );
     await group.stop();
   });
 
@@ -556,11 +717,20 @@ describe('a ledger', () => {
     // Half an hour before expiry.
     group.clock.wall = () => wall() + expiryGraceMs - 1_800_000;
     const naming = { jobsKnown: hexNumber(0), window: null, clocks: [], over: [job] };
-    unwrap(await group.clock.finish(bob!.bus.ask(ledgerContract, 'clocks', 'query', naming, { peer: ada!.peer })));
+    unwrap(
+      await group.clock.finish(
+        bob!.bus.ask(ledgerContract, 'clocks', 'query', naming, { peer: ada!.peer }),
+      ),
+    );
     expect(await group.summary(ada!, job)).toBeUndefined();
-    const again = await group.clock.finish(bob!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: ada!.peer }));
+    const again = await group.clock.finish(
+      bob!.bus.ask(ledgerContract, 'jobs', 'insert', signed, { peer: ada!.peer }),
+    );
     expect(again).toMatchObject({ ok: false, fault: { code: 'refused' } });
-    await group.clock.until(async () => (await group.summary(bob!, job)) === undefined, 10 * clockExchangeEveryMs);
+    await group.clock.until(
+      async () => (await group.summary(bob!, job)) === undefined,
+      10 * clockExchangeEveryMs,
+    );
     for (const tab of [ada!, bob!]) {
       expect(unwrap(await tab.storage.keys('jobs', ''))).toEqual([]);
       expect(unwrap(await tab.storage.keys('events', ''))).toEqual([]);
@@ -577,7 +747,12 @@ describe('a ledger', () => {
     ada!.bus.watch(
       ledgerContract,
       'jobs',
-      ({ jobs: [first] }) => void lists.push({ at: group.clock.now(), rate: first?.ratePerSecond ?? 0, state: first?.state }),
+      ({ jobs: [first] }) =>
+        void lists.push({
+          at: group.clock.now(),
+          rate: first?.ratePerSecond ?? 0,
+          state: first?.state,
+        }),
     );
     ada!.bus.watch(ledgerContract, 'decided', (body) => void decided.push(body));
     await group.clock.advance(200);
@@ -608,7 +783,11 @@ describe('a ledger', () => {
     for (let i = 0; i < 80; i++) await written(group, ada!, job, computed([10 * i, 10 * i + 10]));
     const late = await group.add('cyd');
     await group.publishMembers();
-    await group.clock.until(async () => (await group.summary(late, job))?.committed === 800, 10_000, 'what was done before');
+    await group.clock.until(
+      async () => (await group.summary(late, job))?.committed === 800,
+      10_000,
+      'what was done before',
+    );
     expect((await group.summary(late, job))!.ratePerSecond).toBe(0);
     await written(group, ada!, job, computed([800, 810]));
     await group.clock.advance(1_000);

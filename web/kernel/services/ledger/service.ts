@@ -1,4 +1,7 @@
-// The ledger service: the signed events of each job, replicated to every member, and the fold that turns them into the job's state (rules 1, 6, 9, 10, 12). This file wires the components together: the store persists events, the writer creates them, anti-entropy fetches missing ones, and the publisher notifies the rest of the tab.
+// The ledger service: the signed events of each job, replicated to every member, and the fold that
+// turns them into the job's state (rules 1, 6, 9, 10, 12). This file wires the components together:
+// the store persists events, the writer creates them, anti-entropy fetches missing ones, and the
+// publisher notifies the rest of the tab.
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
@@ -60,7 +63,9 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       shards.sweep();
     },
   });
-  const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) => publisher.changed(root, [], false));
+  const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>
+    publisher.changed(root, [], false),
+  );
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);
@@ -76,7 +81,12 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const groups = new GroupSync(context, store, relations, antiEntropy, send);
   const locator = new ObjectLocator(context, roles, groups, shards);
   const finder = new JobFinder(context, store, roles, groups, locator);
-  const replication = new ReplicationManager({ context, roles, groups, writer, members }, store, election, relations);
+  const replication = new ReplicationManager(
+    { context, roles, groups, writer, members },
+    store,
+    election,
+    relations,
+  );
   let loading: Promise<void> | undefined;
   let running = false;
   let isLoadingSlowly = false;
@@ -87,8 +97,15 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     if (log.isExcerpt && roles.isFollowed(log) && !log.ended)
       return { ...placement, reason: "Waiting for a group that has the job's ledger." };
     const noMemory = log.ended ? undefined : store.quotaError(self.identity, eventBytesMax);
-    if (noMemory !== undefined) return { ...placement, unwritable: true, reason: `${noMemory} The job waits until older jobs expire.` };
-    const isOverQuota = placement.sharding === undefined && log.quotaError({ identity: self.identity, actor: self.peer }) !== undefined;
+    if (noMemory !== undefined)
+      return {
+        ...placement,
+        unwritable: true,
+        reason: `${noMemory} The job waits until older jobs expire.`,
+      };
+    const isOverQuota =
+      placement.sharding === undefined &&
+      log.quotaError({ identity: self.identity, actor: self.peer }) !== undefined;
     return isOverQuota ? { ...placement, unwritable: true } : placement;
   }
 
@@ -102,7 +119,14 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   }
 
   async function send(peer: PeerId, log: JobLog, events: EventChunk): Promise<Outcome<void>> {
-    const insert = () => context.ask(ledgerContract, 'events', 'insert', { job: log.id, ...events }, { peer, timeoutMs: ackWaitMs });
+    const insert = () =>
+      context.ask(
+        ledgerContract,
+        'events',
+        'insert',
+        { job: log.id, ...events },
+        { peer, timeoutMs: ackWaitMs },
+      );
     let reply = await insert();
     if (!reply.ok && reply.fault.code === 'not-found' && log.scope === undefined) {
       const sent = await sendJob(peer, log.signed);
@@ -111,7 +135,9 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     }
     if (!reply.ok) return reply;
     const [refused] = reply.value.body.refused;
-    return refused === undefined ? success(undefined) : { ok: false, fault: { code: 'refused', message: refused.why } };
+    return refused === undefined
+      ? success(undefined)
+      : { ok: false, fault: { code: 'refused', message: refused.why } };
   }
 
   /** Drops the jobs that the operator has denied, with their code, inputs and results. */
@@ -119,20 +145,24 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     await whenLoaded();
     const objects = (await store.deny(denied, self.identity)).flatMap((log) => log.objects());
     for (let at = 0; at < objects.length; at += objectsDroppedMax)
-      await context.ask(blocksContract, 'objects', 'drop', { ids: objects.slice(at, at + objectsDroppedMax) });
+      await context.ask(blocksContract, 'objects', 'drop', {
+        ids: objects.slice(at, at + objectsDroppedMax),
+      });
   }
 
   const isOutsider = ({ local, from }: Call) => !local && from !== self.peer && !members.has(from);
 
   const whenLoaded = (call?: Call): Promise<void> | undefined => {
-    if (isLoadingSlowly && call?.local === false) throw new FaultError('overloaded', 'This tab is still loading its ledger.');
+    if (isLoadingSlowly && call?.local === false)
+      throw new FaultError('overloaded', 'This tab is still loading its ledger.');
     return loading;
   };
 
   const logOf = async (job: JobId, call?: Call): Promise<JobLog> => {
     await whenLoaded(call);
     const log = store.get(job);
-    if (log === undefined) throw new FaultError('not-found', "The job was not found in this tab's ledger.");
+    if (log === undefined)
+      throw new FaultError('not-found', "The job was not found in this tab's ledger.");
     return log;
   };
 
@@ -198,13 +228,17 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     handlers,
     start: () => {
       loading ??= store.load().then(async (loaded) => {
-        // An unreadable store does not stop the tab: it syncs from peers, and does not acknowledge what it cannot write.
-        if (!loaded.ok) platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
+        // An unreadable store does not stop the tab: it syncs from peers, and does not acknowledge
+        // what it cannot write.
+        if (!loaded.ok)
+          platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
         await shards.load();
       });
       running = true;
       const begun = loading.then(begin);
-      begun.catch((error: unknown) => platform.report('bug', 'The ledger could not be read.', error));
+      begun.catch((error: unknown) =>
+        platform.report('bug', 'The ledger could not be read.', error),
+      );
       return waitAtMost(platform.clock, storeReadMsMax, begun, () => (isLoadingSlowly = true));
     },
     stop: () => {

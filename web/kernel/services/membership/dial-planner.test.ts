@@ -12,7 +12,9 @@ import {
   redialMaxMs,
 } from './dial-planner.ts';
 
-const peers = Array.from({ length: 150 }, (_, i) => makePeerId(testSigner(`peer ${i}`).identity, new Uint8Array(8))).toSorted() as PeerId[];
+const peers = Array.from({ length: 150 }, (_, i) =>
+  makePeerId(testSigner(`peer ${i}`).identity, new Uint8Array(8)),
+).toSorted() as PeerId[];
 const [lowest, highest] = [peers[0]!, peers.at(-1)!];
 const middle = peers.slice(1, 11);
 

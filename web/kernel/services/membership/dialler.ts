@@ -34,7 +34,13 @@ export class MemberDialler {
 
   async #dial(peer: PeerId): Promise<void> {
     const planner = this.#planner;
-    const reply = await this.bus.ask(networkContract, 'links', 'insert', { peer }, { timeoutMs: 2 * connectTimeoutMs });
+    const reply = await this.bus.ask(
+      networkContract,
+      'links',
+      'insert',
+      { peer },
+      { timeoutMs: 2 * connectTimeoutMs },
+    );
     if (reply.ok) return planner.onDialled(peer);
     planner.onDialFailed(peer, this.clock.now());
     this.onFailed(peer);

@@ -1,4 +1,5 @@
-// SWIM's dissemination buffer: each update is piggybacked on a limited number of messages, newest first.
+// SWIM's dissemination buffer: each update is piggybacked on a limited number of messages, newest
+// first.
 import type { PeerId } from '../../lib/ids.ts';
 
 interface QueuedUpdate {
@@ -17,7 +18,10 @@ export class GossipQueue {
   add(peer: PeerId, status: boolean, members: number): void {
     const keepsStatus = status || this.#items.get(peer)?.status === true;
     this.#items.delete(peer);
-    this.#items.set(peer, { status: keepsStatus, left: keepsStatus ? 2 * Math.ceil(Math.log2(members + 2)) : offerTransmissions });
+    this.#items.set(peer, {
+      status: keepsStatus,
+      left: keepsStatus ? 2 * Math.ceil(Math.log2(members + 2)) : offerTransmissions,
+    });
   }
 
   get size(): number {
@@ -27,7 +31,9 @@ export class GossipQueue {
   /** Changes of status first, then offers, each the most recent first. */
   inOrder(): PeerId[] {
     const recent = [...this.#items].toReversed();
-    return [true, false].flatMap((isStatus) => recent.filter(([, { status }]) => status === isStatus).map(([peer]) => peer));
+    return [true, false].flatMap((isStatus) =>
+      recent.filter(([, { status }]) => status === isStatus).map(([peer]) => peer),
+    );
   }
 
   /** Whether the update about `peer` concerns only its offer. */

@@ -1,4 +1,5 @@
-// Lets other services wait until this tab has joined its group: every member that the directory listed has responded, or has been given up.
+// Lets other services wait until this tab has joined its group: every member that the directory
+// listed has responded, or has been given up.
 import type { PeerId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 
@@ -22,10 +23,13 @@ export class JoinBarrier {
     return this.#pending.delete(peer);
   }
 
-  /** Opens the barrier if no member is pending, and the directory has placed this tab in a group. */
+  /**
+   * Opens the barrier if no member is pending, and the directory has placed this tab in a group.
+   */
   check(isPlaced: boolean): void {
     if (this.#isOpen) return;
-    for (const { peer } of this.#pending.size === 0 ? [] : this.members()) this.#pending.delete(peer);
+    for (const { peer } of this.#pending.size === 0 ? [] : this.members())
+      this.#pending.delete(peer);
     if (isPlaced && this.#pending.size === 0) this.open();
   }
 

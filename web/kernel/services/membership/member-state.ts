@@ -1,9 +1,15 @@
-// The state that SWIM holds for each member, and pure functions on it, including the choice of ping targets.
+// The state that SWIM holds for each member, and pure functions on it, including the choice of ping
+// targets.
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import type { Member, Rumour } from '../../protocol/contracts/membership.ts';
 import type { Offer } from '../../protocol/donors/offer.ts';
 import type { PeerContact } from './swim-events.ts';
-import { unlinkedEveryRounds, recentlyHeardMs, missesBeforeBackoff, silentEveryRounds } from './swim-timing.ts';
+import {
+  unlinkedEveryRounds,
+  recentlyHeardMs,
+  missesBeforeBackoff,
+  silentEveryRounds,
+} from './swim-timing.ts';
 
 export interface MemberState {
   readonly peer: PeerId;
@@ -42,7 +48,10 @@ export interface Tombstone {
   triedAt: number;
 }
 
-export const newMemberState = ({ peer, identity, store }: PeerContact, now: number): MemberState => ({
+export const newMemberState = (
+  { peer, identity, store }: PeerContact,
+  now: number,
+): MemberState => ({
   peer,
   identity,
   store,
@@ -64,7 +73,15 @@ export const newMemberState = ({ peer, identity, store }: PeerContact, now: numb
   pingReqAt: -Infinity,
 });
 
-const memberOf = ({ peer, identity, store, status, linked, rttMs, offer }: MemberState): Member => ({
+const memberOf = ({
+  peer,
+  identity,
+  store,
+  status,
+  linked,
+  rttMs,
+  offer,
+}: MemberState): Member => ({
   peer,
   identity,
   store,
@@ -74,12 +91,21 @@ const memberOf = ({ peer, identity, store, status, linked, rttMs, offer }: Membe
 });
 
 /** This tab first, then by peer id. */
-export function membersOf({ peer, identity, store }: PeerContact, offer: Offer | null, members: Iterable<MemberState>): Member[] {
-  const others = [...members].filter(({ verified }) => verified).toSorted((a, b) => (a.peer < b.peer ? -1 : 1));
+export function membersOf(
+  { peer, identity, store }: PeerContact,
+  offer: Offer | null,
+  members: Iterable<MemberState>,
+): Member[] {
+  const others = [...members]
+    .filter(({ verified }) => verified)
+    .toSorted((a, b) => (a.peer < b.peer ? -1 : 1));
   return [{ peer, identity, store, status: 'alive', rttMs: 0, offer }, ...others.map(memberOf)];
 }
 
-/** An offer is gossiped only with the incarnation that it came with. Otherwise an old offer would pass for a newer one. */
+/**
+ * An offer is gossiped only with the incarnation that it came with. Otherwise an old offer would
+ * pass for a newer one.
+ */
 export const rumourOf = (
   { peer, identity, store, incarnation, status, offer, offerIncarnation }: MemberState,
   withOffer: boolean,
@@ -92,7 +118,10 @@ export const rumourOf = (
   offer: withOffer && offerIncarnation === incarnation ? offer : null,
 });
 
-export const rumourOfGone = (peer: PeerId, { identity, store, incarnation }: Tombstone): Rumour => ({
+export const rumourOfGone = (
+  peer: PeerId,
+  { identity, store, incarnation }: Tombstone,
+): Rumour => ({
   peer,
   identity,
   store,
@@ -101,7 +130,10 @@ export const rumourOfGone = (peer: PeerId, { identity, store, incarnation }: Tom
   offer: null,
 });
 
-/** Whether an offer has changed in a way that others act on, and so must be disseminated immediately. Changes of load spread with the regular pings. */
+/**
+ * Whether an offer has changed in a way that others act on, and so must be disseminated
+ * immediately. Changes of load spread with the regular pings.
+ */
 export function isSignificantOfferChange(before: Offer | null, after: Offer | null): boolean {
   if (after === null) return false;
   if (before === null) return true;
@@ -113,14 +145,22 @@ export function isSignificantOfferChange(before: Offer | null, after: Offer | nu
   );
 }
 
-/** FNV-1a, 32 bits. The XOR of these digests distinguishes two views, unless a collision is forged. Periodic full syncs cover that case. */
+/**
+ * FNV-1a, 32 bits. The XOR of these digests distinguishes two views, unless a collision is forged.
+ * Periodic full syncs cover that case.
+ */
 export function peerDigestOf(peer: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < peer.length; i++) hash = Math.imul(hash ^ peer.charCodeAt(i), 0x01000193);
   return hash >>> 0;
 }
 
-/** Selects the ping targets of a protocol period. `urgent`: all new and suspected members, but long-silent ones only occasionally. `routine`: the others, those without a measured round trip first, then the longest silent. Receiving a ping counts as contact, so the two members of a pair take turns, and one that falls silent is soon pinged. */
+/**
+ * Selects the ping targets of a protocol period. `urgent`: all new and suspected members, but
+ * long-silent ones only occasionally. `routine`: the others, those without a measured round trip
+ * first, then the longest silent. Receiving a ping counts as contact, so the two members of a pair
+ * take turns, and one that falls silent is soon pinged.
+ */
 export function selectPingTargets(
   members: Iterable<MemberState>,
   now: number,
@@ -132,7 +172,8 @@ export function selectPingTargets(
   for (const member of members) {
     const { pinging, verified, misses, status, addedAt, linked } = member;
     if (pinging) continue;
-    // Without a direct link, the ping goes through a relay that may not know yet that its own link is dead. Members that had a link will detect that.
+    // Without a direct link, the ping goes through a relay that may not know yet that its own link
+    // is dead. Members that had a link will detect that.
     const isUnlinked = verified && !linked;
     const isDue =
       misses <= (isUnlinked ? 0 : missesBeforeBackoff) ||
@@ -141,7 +182,12 @@ export function selectPingTargets(
     else if (isUnmeasured(member) || now - member.heardAt >= recentlyHeardMs) routine.push(member);
   }
   const since = (member: MemberState) => (isUnmeasured(member) ? -Infinity : member.heardAt);
-  return { urgent, routine: shuffled(routine, fraction).toSorted((a, b) => (since(a) < since(b) ? -1 : since(a) > since(b) ? 1 : 0)) };
+  return {
+    urgent,
+    routine: shuffled(routine, fraction).toSorted((a, b) =>
+      since(a) < since(b) ? -1 : since(a) > since(b) ? 1 : 0,
+    ),
+  };
 }
 
 /** Adds a sample to the smoothed round-trip time. Returns true if it is the first on this link. */

@@ -24,7 +24,10 @@ export class OwnOffer {
     this.#changed = true;
   }
 
-  /** Call before the offer is sent. Several changes between two pings share one incarnation, which `next` allocates. */
+  /**
+   * Call before the offer is sent. Several changes between two pings share one incarnation, which
+   * `next` allocates.
+   */
   assignIncarnation(next: () => number): void {
     if (!this.#changed) return;
     this.#changed = false;
@@ -35,11 +38,21 @@ export class OwnOffer {
     return ackedOffer >= this.#incarnation;
   }
 
-  /** The members to ping in this tick, ahead of their turn, because they rely on an offer that has changed significantly. */
+  /**
+   * The members to ping in this tick, ahead of their turn, because they rely on an offer that has
+   * changed significantly.
+   */
   membersToNotify(members: Iterable<MemberState>, now: number): readonly MemberState[] {
     if (now >= this.#notifyUntil) return [];
     return [...members]
-      .filter((member) => !member.pinging && member.verified && member.misses === 0 && member.linked && !this.isAckedBy(member))
+      .filter(
+        (member) =>
+          !member.pinging &&
+          member.verified &&
+          member.misses === 0 &&
+          member.linked &&
+          !this.isAckedBy(member),
+      )
       .slice(0, offerFanOutMax);
   }
 }

@@ -1,4 +1,5 @@
-// The I/O of SWIM's failure detector: sends pings and ping-reqs, and responds to those of other members. On the wire a ping is `probes query`, and a ping-req is `probes lookup`.
+// The I/O of SWIM's failure detector: sends pings and ping-reqs, and responds to those of other
+// members. On the wire a ping is `probes query`, and a ping-req is `probes lookup`.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { probeEveryMs } from '../../limits.ts';
@@ -9,7 +10,10 @@ import type { Swim } from './swim.ts';
 import type { SwimEvent, GossipPayload } from './swim-events.ts';
 
 const ackTimeoutMs = probeEveryMs;
-/** How late an ack may arrive and still count, so that members on slow connections keep seeing each other. */
+/**
+ * How late an ack may arrive and still count, so that members on slow connections keep seeing each
+ * other.
+ */
 const lateAckMsMax = 5_000;
 /** An indirect ping must end before the member that requested it stops waiting. */
 const indirectPingTimeoutMs = probeEveryMs - 100;
@@ -39,11 +43,19 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
     const isCurrent = host.guard();
     const sentAt = clock.now();
     const reportTimeout = async () => {
-      const transfers = await context.ask(networkContract, 'transfers', 'query', { peers: [target] });
+      const transfers = await context.ask(networkContract, 'transfers', 'query', {
+        peers: [target],
+      });
       if (!isCurrent()) return;
-      const heardMsAgo = transfers.ok ? (transfers.value.body.links[0]?.heardMsAgo ?? Infinity) : Infinity;
-      // The ack may be queued behind data that the target is sending, so any traffic from it counts.
-      host.feed({ type: heardMsAgo < clock.now() - sentAt ? 'indirect-ack' : 'ping-timeout', target });
+      const heardMsAgo = transfers.ok
+        ? (transfers.value.body.links[0]?.heardMsAgo ?? Infinity)
+        : Infinity;
+      // The ack may be queued behind data that the target is sending, so any traffic from it
+      // counts.
+      host.feed({
+        type: heardMsAgo < clock.now() - sentAt ? 'indirect-ack' : 'ping-timeout',
+        target,
+      });
     };
     let timedOut = false;
     const cancelTimeout = clock.after(ackTimeoutMs, () => {
@@ -51,7 +63,10 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       void reportTimeout();
     });
     const request = { group: host.group(), ...bodyOf(gossip), ...(all ? { all } : {}) };
-    const ack = await context.ask(membershipContract, 'probes', 'query', request, { peer: target, timeoutMs: lateAckMsMax });
+    const ack = await context.ask(membershipContract, 'probes', 'query', request, {
+      peer: target,
+      timeoutMs: lateAckMsMax,
+    });
     cancelTimeout();
     if (!isCurrent()) return;
     if (!ack.ok && ack.fault.code === 'conflict') return host.onForeign(target);
@@ -63,8 +78,15 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
   const pingReq = async (target: PeerId, helpers: readonly PeerId[]): Promise<void> => {
     const isCurrent = host.guard();
     const pingThrough = async (peer: PeerId) => {
-      const reply = await context.ask(membershipContract, 'probes', 'lookup', { target }, { peer, timeoutMs: 2 * ackTimeoutMs });
-      if (isCurrent() && reply.ok && reply.value.body.alive) host.feed({ type: 'indirect-ack', target });
+      const reply = await context.ask(
+        membershipContract,
+        'probes',
+        'lookup',
+        { target },
+        { peer, timeoutMs: 2 * ackTimeoutMs },
+      );
+      if (isCurrent() && reply.ok && reply.value.body.alive)
+        host.feed({ type: 'indirect-ack', target });
     };
     await Promise.all(helpers.map(pingThrough));
   };
@@ -75,7 +97,9 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       if (group !== host.group()) throw new FaultError('conflict', 'This tab is in another group.');
       const isNew = !host.swim().isMember(call.from);
       // The sender cannot claim another identity than its link has proved.
-      const valid = rumours.filter(({ peer, identity }) => peer !== call.from || identity === call.identity);
+      const valid = rumours.filter(
+        ({ peer, identity }) => peer !== call.from || identity === call.identity,
+      );
       host.feed({ type: 'ping', from: call.from, gossip: { rumours: valid, seen, view } });
       return { group, ...bodyOf(host.swim().gossipFor(call.from, all === true || isNew)) };
     },
@@ -86,7 +110,10 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       servedPingReqs++;
       try {
         const request = { group: host.group(), ...bodyOf(host.swim().gossipFor(target, false)) };
-        const ack = await context.ask(membershipContract, 'probes', 'query', request, { peer: target, timeoutMs: indirectPingTimeoutMs });
+        const ack = await context.ask(membershipContract, 'probes', 'query', request, {
+          peer: target,
+          timeoutMs: indirectPingTimeoutMs,
+        });
         return { alive: ack.ok };
       } finally {
         servedPingReqs--;

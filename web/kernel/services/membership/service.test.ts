@@ -27,7 +27,11 @@ class Group {
 
   constructor(seed: string, groupPeersMax?: number) {
     this.tabs = new ConnectedDispatchers(this.clock, seed);
-    this.directory = new MemoryDirectory(this.clock, this.tabs.random, groupPeersMax === undefined ? {} : { groupPeersMax });
+    this.directory = new MemoryDirectory(
+      this.clock,
+      this.tabs.random,
+      groupPeersMax === undefined ? {} : { groupPeersMax },
+    );
   }
 
   /** A stub of the network manager, whose links open in 50 ms. */
@@ -77,7 +81,9 @@ class Group {
             query: () => ({ links: [...mine].map(info) }),
           },
           routes: { query: () => ({ routes: [], obstacle: null }) },
-          transfers: { query: ({ peers }) => ({ links: peers.map(() => null), dataMsAgo: null, best: 0 }) },
+          transfers: {
+            query: ({ peers }) => ({ links: peers.map(() => null), dataMsAgo: null, best: 0 }),
+          },
           group: {
             replace: ({ group }) => {
               tab.group = group;
@@ -99,7 +105,11 @@ class Group {
 
   async open(
     name: string,
-    options: { readonly network?: boolean; readonly identity?: string; readonly storage?: DispatcherTab['storage'] } = {},
+    options: {
+      readonly network?: boolean;
+      readonly identity?: string;
+      readonly storage?: DispatcherTab['storage'];
+    } = {},
   ): Promise<Member> {
     // One session a start.
     let session = this.directory.directory();
@@ -150,7 +160,11 @@ describe('membership', () => {
     expect(one.view()).toMatchObject({ signaling: 'down' });
     expect(one.view().signalingReason).not.toBe('');
     group.directory.up();
-    await group.clock.until(() => one.view().members.length === 2 && two.view().members.length === 2, 5_000, 'both seeing both');
+    await group.clock.until(
+      () => one.view().members.length === 2 && two.view().members.length === 2,
+      5_000,
+      'both seeing both',
+    );
     expect(one.view().group).toBe(two.view().group);
     expect(one.tab.group).toBe(one.view().group);
   });
@@ -158,11 +172,22 @@ describe('membership', () => {
   it('connects twelve simultaneous tabs into one mesh, with few duplicate dials', async () => {
     const group = new Group('twelve');
     const members = await Promise.all(Array.from({ length: 12 }, (_, i) => group.open(`tab ${i}`)));
-    await group.clock.until(() => members.every(({ view }) => view().members.length === 12), 3_000, 'everybody seeing everybody');
-    await group.clock.until(() => members.every(({ tab }) => group.links.get(tab.self.peer)!.size === 11), 15_000, 'the full mesh');
+    await group.clock.until(
+      () => members.every(({ view }) => view().members.length === 12),
+      3_000,
+      'everybody seeing everybody',
+    );
+    await group.clock.until(
+      () => members.every(({ tab }) => group.links.get(tab.self.peer)!.size === 11),
+      15_000,
+      'the full mesh',
+    );
     expect(new Set(group.dials).size).toBe(group.dials.length);
     expect(group.dials.length).toBeLessThanOrEqual(66 + 6);
-    const measured = () => members[0]!.view().members.every(({ rttMs }, at) => at === 0 || (rttMs !== null && rttMs > 0));
+    const measured = () =>
+      members[0]!
+        .view()
+        .members.every(({ rttMs }, at) => at === 0 || (rttMs !== null && rttMs > 0));
     await group.clock.until(measured, 3_000, 'every round trip known');
   });
 
@@ -173,7 +198,8 @@ describe('membership', () => {
     const at = group.clock.now();
     const late = await group.open('late');
     await group.clock.until(
-      () => late.view().members.length === 7 && old.every(({ view }) => view().members.length === 7),
+      () =>
+        late.view().members.length === 7 && old.every(({ view }) => view().members.length === 7),
       1_000,
       'the newcomer known',
     );
@@ -189,7 +215,8 @@ describe('membership', () => {
     group.crash(dead);
     group.directory.crash(peer);
     await group.clock.advance(50);
-    for (const { view } of others) expect(view().members.find((member) => member.peer === peer)?.status).toBe('suspect');
+    for (const { view } of others)
+      expect(view().members.find((member) => member.peer === peer)?.status).toBe('suspect');
     await group.clock.advance(10_500);
     for (const { view } of others) expect(peers(view())).not.toContain(peer);
   });
@@ -198,11 +225,15 @@ describe('membership', () => {
     const group = new Group('walls');
     const [one, two] = [await group.open('one'), await group.open('two')];
     const unreached = async () => {
-      const answer = await group.clock.finish(one.tab.bus.ask(membershipContract, 'unreached', 'query', {}));
+      const answer = await group.clock.finish(
+        one.tab.bus.ask(membershipContract, 'unreached', 'query', {}),
+      );
       return answer.ok && answer.value.body.peers;
     };
     expect(await unreached()).toBe(0);
-    const walls = [one, two].map(({ tab }) => [tab.self.peer, group.links.get(tab.self.peer)!] as const);
+    const walls = [one, two].map(
+      ({ tab }) => [tab.self.peer, group.links.get(tab.self.peer)!] as const,
+    );
     for (const [peer] of walls) group.links.delete(peer);
     await group.clock.advance(6_000);
     expect([one.view().members.length, await unreached()]).toEqual([1, 1]);
@@ -213,16 +244,23 @@ describe('membership', () => {
 
   it('sends a goodbye when it stops, and leaves no timer behind', async () => {
     const group = new Group('polite');
-    const [one, two, three] = await Promise.all(['one', 'two', 'three'].map((name) => group.open(name)));
+    const [one, two, three] = await Promise.all(
+      ['one', 'two', 'three'].map((name) => group.open(name)),
+    );
     await group.clock.advance(2_000);
     await group.clock.finish(Promise.resolve(two!.service.stop()));
     await group.clock.advance(20);
-    for (const member of [one!, three!]) expect(peers(member.view())).not.toContain(two!.tab.self.peer);
+    for (const member of [one!, three!])
+      expect(peers(member.view())).not.toContain(two!.tab.self.peer);
     const sent = [...two!.tab.sent.values()].reduce((a, b) => a + b, 0);
     await group.clock.advance(20_000);
     expect([...two!.tab.sent.values()].reduce((a, b) => a + b, 0)).toBe(sent);
     await group.clock.finish(Promise.resolve(two!.service.start()));
-    await group.clock.until(() => one!.view().members.length === 3 && two!.view().members.length === 3, 5_000, 'its return');
+    await group.clock.until(
+      () => one!.view().members.length === 3 && two!.view().members.length === 3,
+      5_000,
+      'its return',
+    );
   });
 
   it('keeps working while the directory is down, reports that, and admits new tabs afterwards', async () => {
@@ -233,11 +271,14 @@ describe('membership', () => {
     group.directory.down();
     await group.clock.advance(30_000);
     for (const { view } of members) expect(view()).toMatchObject({ signaling: 'down', group: id });
-    for (const { view } of members) expect(view().members.every(({ status }) => status === 'alive')).toBe(true);
+    for (const { view } of members)
+      expect(view().members.every(({ status }) => status === 'alive')).toBe(true);
     group.directory.up();
     const late = await group.open('late');
     await group.clock.until(
-      () => late.view().members.length === 5 && members.every(({ view }) => view().members.length === 5),
+      () =>
+        late.view().members.length === 5 &&
+        members.every(({ view }) => view().members.length === 5),
       15_000,
       'the newcomer known',
     );
@@ -275,7 +316,11 @@ describe('membership', () => {
       await group.clock.advance(5);
     }
     expect(one.views.length - seen).toBeLessThanOrEqual(8);
-    await group.clock.until(() => two.view().members[1]?.offer?.machine.cores === 40, 2_000, 'the offer');
+    await group.clock.until(
+      () => two.view().members[1]?.offer?.machine.cores === 40,
+      2_000,
+      'the offer',
+    );
   });
 
   it('refuses pings from another group', async () => {
@@ -302,7 +347,11 @@ describe('membership', () => {
       const group = new Group(seed, 3);
       const members: Member[] = [];
       for (let i = 0; i < 6; i++) members.push(await group.open(`tab ${i}`));
-      await group.clock.until(() => members.every(({ view }) => view().members.length === 3), 5_000, 'two groups');
+      await group.clock.until(
+        () => members.every(({ view }) => view().members.length === 3),
+        5_000,
+        'two groups',
+      );
       const [one, two] = [members.slice(0, 3), members.slice(3)] as [Member[], Member[]];
       return { group, members, one, two };
     };
@@ -310,10 +359,13 @@ describe('membership', () => {
     it('ignores a linked tab of another group, and does not count its link', async () => {
       const { group, members, one, two } = await twoGroups('bridge');
       const seen = members.map(({ views }) => views.length);
-      await group.clock.finish(one[0]!.tab.bus.ask(networkContract, 'links', 'insert', { peer: two[0]!.tab.self.peer }));
+      await group.clock.finish(
+        one[0]!.tab.bus.ask(networkContract, 'links', 'insert', { peer: two[0]!.tab.self.peer }),
+      );
       await group.clock.advance(2_000);
       // It is never taken for a member, even briefly.
-      for (const [i, { views }] of members.entries()) for (const view of views.slice(seen[i])) expect(view.members).toHaveLength(3);
+      for (const [i, { views }] of members.entries())
+        for (const view of views.slice(seen[i])) expect(view.members).toHaveLength(3);
       const sent = one[0]!.tab.sent.get(two[0]!.tab.self.peer) ?? 0;
       await group.clock.advance(20_000);
       expect((one[0]!.tab.sent.get(two[0]!.tab.self.peer) ?? 0) - sent).toBe(0);
@@ -324,13 +376,21 @@ describe('membership', () => {
       const { group, members, one, two } = await twoGroups('merge');
       const views = one.map(({ views: seen }) => seen.length);
       group.directory.merge(one[0]!.view().group, two[0]!.view().group);
-      await group.clock.until(() => members.every(({ view }) => view().members.length === 6), 5_000, 'one group');
+      await group.clock.until(
+        () => members.every(({ view }) => view().members.length === 6),
+        5_000,
+        'one group',
+      );
       expect(new Set(members.map(({ tab }) => tab.group)).size).toBe(1);
       for (const [i, { views: seen }] of one.entries())
         for (const view of seen.slice(views[i]))
-          for (const other of one) expect(view.members.find(({ peer }) => peer === other.tab.self.peer)?.status).toBe('alive');
+          for (const other of one)
+            expect(view.members.find(({ peer }) => peer === other.tab.self.peer)?.status).toBe(
+              'alive',
+            );
       await group.clock.advance(15_000);
-      for (const { view } of members) expect(view().members.every(({ status }) => status === 'alive')).toBe(true);
+      for (const { view } of members)
+        expect(view().members.every(({ status }) => status === 'alive')).toBe(true);
     });
 
     it('separates the halves of a split immediately, and leaves their links open', async () => {
@@ -339,16 +399,24 @@ describe('membership', () => {
       await group.clock.advance(10_000);
       const half = group.directory.split(two[0]!.view().group);
       await group.clock.advance(2_500);
-      const [gone, stayed] = [members.filter(({ view }) => view().group === half), members.filter(({ view }) => view().group !== half)];
+      const [gone, stayed] = [
+        members.filter(({ view }) => view().group === half),
+        members.filter(({ view }) => view().group !== half),
+      ];
       expect([gone.length, stayed.length]).toEqual([3, 3]);
       for (const side of [gone, stayed])
-        for (const { view } of side) expect(peers(view())).toEqual(side.map(({ tab }) => tab.self.peer).toSorted());
+        for (const { view } of side)
+          expect(peers(view())).toEqual(side.map(({ tab }) => tab.self.peer).toSorted());
       expect(group.links.get(gone[0]!.tab.self.peer)!.size).toBe(5);
       await group.clock.advance(20_000);
       for (const { view } of members) expect(view().members).toHaveLength(3);
       // They can merge again.
       group.directory.merge(half, stayed[0]!.view().group);
-      await group.clock.until(() => members.every(({ view }) => view().members.length === 6), 5_000, 'one group again');
+      await group.clock.until(
+        () => members.every(({ view }) => view().members.length === 6),
+        5_000,
+        'one group again',
+      );
     });
 
     it('publishes the neighbourhood that the directory reports', async () => {

@@ -1,8 +1,13 @@
-// The membership service joins a group through the directory, maintains links to its members, and publishes who is there. It drives the SWIM state machine (swim.ts) and carries out its effects.
+// The membership service joins a group through the directory, maintains links to its members, and
+// publishes who is there. It drives the SWIM state machine (swim.ts) and carries out its effects.
 import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
 import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import type { Cancel, Neighbourhood } from '../../platform.ts';
-import { lookingForOthers, membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
+import {
+  lookingForOthers,
+  membershipContract,
+  type GroupView,
+} from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { MemberDialler } from './dialler.ts';
@@ -18,7 +23,8 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const { platform, self } = context;
   const { clock } = platform;
   // Null unless this tab is the leader of a durable store.
-  const store = platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null;
+  const store =
+    platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null;
   const contact: PeerContact = { peer: self.peer, identity: self.identity, store };
 
   let running = false;
@@ -28,11 +34,15 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   let cancelTick: Cancel | undefined;
   let group: GroupId = self.group();
   let placed = false;
-  /** Shown as 'up' only once the tab is in a group: until then it is alone, whatever the server says. */
+  /**
+   * Shown as 'up' only once the tab is in a group: until then it is alone, whatever the server
+   * says.
+   */
   let signaling: Signaling = 'none';
   let signalingReason = '';
   let openLinks: readonly PeerContact[] = [];
-  const createSwim = (incarnation: number) => new Swim(contact, () => platform.random.fraction(), clock.now(), incarnation);
+  const createSwim = (incarnation: number) =>
+    new Swim(contact, () => platform.random.fraction(), clock.now(), incarnation);
   let swim = createSwim(1);
 
   const guard = () => {
@@ -42,12 +52,15 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 
   const view = (): GroupView => {
     const waiting = signaling === 'up' && !placed;
-    const status = waiting ? { signaling: 'down' as const, signalingReason: lookingForOthers } : { signaling, signalingReason };
+    const status = waiting
+      ? { signaling: 'down' as const, signalingReason: lookingForOthers }
+      : { signaling, signalingReason };
     return { group, groupName: groupNameOf(group), ...status, members: swim.members() };
   };
 
   /** While the server is down, linked members introduce this tab to others. */
-  const mayDial = () => signaling === 'up' || (signaling === 'down' && placed && openLinks.length > 0);
+  const mayDial = () =>
+    signaling === 'up' || (signaling === 'down' && placed && openLinks.length > 0);
 
   const views = new ViewPublisher(context, view);
   const barrier = new JoinBarrier(
@@ -117,7 +130,8 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 
   const sendGoodbye = async (others: readonly PeerId[], moved: boolean) => {
     const request = moved ? { moved } : {};
-    const send = (peer: PeerId) => context.ask(membershipContract, 'members', 'delete', request, { peer, timeoutMs: 500 });
+    const send = (peer: PeerId) =>
+      context.ask(membershipContract, 'members', 'delete', request, { peer, timeoutMs: 500 });
     await Promise.all(others.map(send));
   };
 
@@ -131,15 +145,23 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     context.publish('neighbourhood', {
       group,
       absorbed: [...absorbed],
-      neighbours: neighbours.map((neighbour) => ({ group: neighbour.group, contacts: [...neighbour.contacts] })),
+      neighbours: neighbours.map((neighbour) => ({
+        group: neighbour.group,
+        contacts: [...neighbour.contacts],
+      })),
     });
   };
 
-  const enterGroup = async (next: GroupId, members: readonly { readonly peer: PeerId }[], neighbourhood: Neighbourhood) => {
+  const enterGroup = async (
+    next: GroupId,
+    members: readonly { readonly peer: PeerId }[],
+    neighbourhood: Neighbourhood,
+  ) => {
     const isCurrent = guard();
     if (placed && next !== group) {
       const newMembers = new Set(members.map(({ peer }) => peer));
-      // Notifies the members left behind, so that they need not detect it. Those that move too remain members throughout.
+      // Notifies the members left behind, so that they need not detect it. Those that move too
+      // remain members throughout.
       const behind = otherMembers().filter((peer) => !newMembers.has(peer));
       group = next;
       void sendGoodbye(behind, true);
@@ -157,9 +179,12 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       const links = await context.ask(networkContract, 'links', 'query', {});
       if (!isCurrent() || group !== next) return;
       if (links.ok) onLinks(links.value.body.links);
-      void platform.storage.write([{ table: 'meta', key: 'group', value: next }]).then((outcome) => {
-        if (!outcome.ok) platform.report('warning', 'The group could not be saved', outcome.fault);
-      });
+      void platform.storage
+        .write([{ table: 'meta', key: 'group', value: next }])
+        .then((outcome) => {
+          if (!outcome.ok)
+            platform.report('warning', 'The group could not be saved', outcome.fault);
+        });
     }
     dialler.planner.onWelcome(
       members.map(({ peer }) => peer),
@@ -171,14 +196,20 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   };
 
   const onLinks = (links: readonly PeerContact[]) => {
-    openLinks = links.map(({ peer, identity, store: theirs }) => ({ peer, identity, store: theirs }));
+    openLinks = links.map(({ peer, identity, store: theirs }) => ({
+      peer,
+      identity,
+      store: theirs,
+    }));
     feed({ type: 'links', links: openLinks });
     planLinks();
   };
 
   /** Links to members of other groups do not count. */
   const planLinks = () => {
-    dialler.planner.setLinks(new Set(openLinks.map(({ peer }) => peer).filter((peer) => !swim.isForeign(peer))));
+    dialler.planner.setLinks(
+      new Set(openLinks.map(({ peer }) => peer).filter((peer) => !swim.isForeign(peer))),
+    );
     dialler.dialMore();
   };
 
@@ -204,7 +235,11 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
           return {};
         },
       },
-      unreached: { query: () => ({ peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length }) },
+      unreached: {
+        query: () => ({
+          peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length,
+        }),
+      },
       offer: {
         replace: (offer) => {
           feed({ type: 'offer', offer });
@@ -218,7 +253,8 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       running = true;
       generation++;
       const isCurrent = guard();
-      // After a restart with the same peer id, the other members accept this tab only at a higher incarnation.
+      // After a restart with the same peer id, the other members accept this tab only at a higher
+      // incarnation.
       swim = createSwim(swim.incarnation + (generation > 1 ? 1 : 0));
       dialler.reset();
       if (!placed) group = self.group();
@@ -235,7 +271,10 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       views.publishNow();
       const stored = await platform.storage.get('meta', 'group');
       if (!isCurrent()) return;
-      const storedGroup = stored.ok && typeof stored.value === 'string' && isHex32(stored.value) ? groupId(stored.value) : null;
+      const storedGroup =
+        stored.ok && typeof stored.value === 'string' && isHex32(stored.value)
+          ? groupId(stored.value)
+          : null;
       cancels.push(context.watch(networkContract, 'links', (body) => onLinks(body.links)));
       onLinks(links.value.body.links);
       tick();
@@ -245,7 +284,8 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
           peer: self.peer,
           identity: self.identity,
           store,
-          // Read at every reconnection, so that a server that has lost its state can still reassemble the group.
+          // Read at every reconnection, so that a server that has lost its state can still
+          // reassemble the group.
           get lastGroup() {
             return placed ? group : storedGroup;
           },

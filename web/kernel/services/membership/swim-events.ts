@@ -23,7 +23,12 @@ export type SwimEvent =
   /** All open links, as proven by the handshake. */
   | { readonly type: 'links'; readonly links: readonly PeerContact[] }
   | { readonly type: 'ping'; readonly from: PeerId; readonly gossip: GossipPayload }
-  | { readonly type: 'ack'; readonly target: PeerId; readonly rttMs: number; readonly gossip: GossipPayload }
+  | {
+      readonly type: 'ack';
+      readonly target: PeerId;
+      readonly rttMs: number;
+      readonly gossip: GossipPayload;
+    }
   | { readonly type: 'ping-timeout'; readonly target: PeerId }
   /** A ping-req reached the target, or other traffic has arrived from it since the ping. */
   | { readonly type: 'indirect-ack'; readonly target: PeerId }
@@ -38,7 +43,12 @@ export type SwimEvent =
   | { readonly type: 'offer'; readonly offer: Offer };
 
 export type SwimEffect =
-  | { readonly type: 'ping'; readonly target: PeerId; readonly gossip: GossipPayload; readonly all: boolean }
+  | {
+      readonly type: 'ping';
+      readonly target: PeerId;
+      readonly gossip: GossipPayload;
+      readonly all: boolean;
+    }
   | { readonly type: 'ping-req'; readonly target: PeerId; readonly helpers: readonly PeerId[] }
   /** `urgent`: a member joined, left, or is suspected. */
   | { readonly type: 'changed'; readonly urgent: boolean }

@@ -47,7 +47,11 @@ class Cluster {
 
   add(name: string): Node {
     const { identity } = testSigner(name);
-    const contact: PeerContact = { peer: makePeerId(identity, this.random.bytes(8)), identity, store: null };
+    const contact: PeerContact = {
+      peer: makePeerId(identity, this.random.bytes(8)),
+      identity,
+      store: null,
+    };
     const swim = new Swim(contact, () => this.random.fraction(), this.clock.now());
     const node: Node = { contact, swim, state: 'live', log: [], seen: new Map(), waiting: [] };
     this.nodes.push(node);
@@ -71,7 +75,10 @@ class Cluster {
   }
 
   link(node: Node, others: readonly Node[]): void {
-    this.feed(node, { type: 'links', links: others.filter((other) => other !== node).map(({ contact }) => contact) });
+    this.feed(node, {
+      type: 'links',
+      links: others.filter((other) => other !== node).map(({ contact }) => contact),
+    });
   }
 
   mesh(): void {
@@ -86,15 +93,18 @@ class Cluster {
         .slice(1)
         .map(({ peer, status }) => [peer, status]),
     );
-    for (const [peer, status] of now) if (node.seen.get(peer) !== status) node.log.push({ at: this.clock.now(), peer, status });
-    for (const peer of node.seen.keys()) if (!now.has(peer)) node.log.push({ at: this.clock.now(), peer, status: 'gone' });
+    for (const [peer, status] of now)
+      if (node.seen.get(peer) !== status) node.log.push({ at: this.clock.now(), peer, status });
+    for (const peer of node.seen.keys())
+      if (!now.has(peer)) node.log.push({ at: this.clock.now(), peer, status: 'gone' });
     node.seen = now;
   }
 
   perform(node: Node, effect: SwimEffect): void {
     if (effect.type === 'ping') {
       const { target, gossip, all } = effect;
-      if (gossip.rumours.length > rumoursMax) throw new Error(`${gossip.rumours.length} rumours in one probe`);
+      if (gossip.rumours.length > rumoursMax)
+        throw new Error(`${gossip.rumours.length} rumours in one probe`);
       const at = this.clock.now();
       this.ask(
         node,
@@ -107,7 +117,9 @@ class Cluster {
         (answer) => {
           this.feed(
             node,
-            answer === undefined ? { type: 'ping-timeout', target } : { type: 'ack', target, rttMs: this.clock.now() - at, gossip: answer },
+            answer === undefined
+              ? { type: 'ping-timeout', target }
+              : { type: 'ack', target, rttMs: this.clock.now() - at, gossip: answer },
           );
         },
       );
@@ -154,7 +166,8 @@ class Cluster {
     const other = this.nodes.find(({ contact }) => contact.peer === to);
     if (other === undefined || this.lost(from, other)) return;
     const back = (answer: T) => {
-      if (answer !== undefined && !this.lost(other, from)) this.clock.after(this.delayMs, () => end(answer));
+      if (answer !== undefined && !this.lost(other, from))
+        this.clock.after(this.delayMs, () => end(answer));
     };
     this.clock.after(this.delayMs, () => this.run(other, () => back(serve(other, back))));
   }
@@ -167,7 +180,9 @@ class Cluster {
   agree(status: 'alive', count: number): boolean {
     return this.nodes
       .filter(({ state }) => state === 'live')
-      .every(({ swim }) => swim.members().filter((member) => member.status === status).length === count);
+      .every(
+        ({ swim }) => swim.members().filter((member) => member.status === status).length === count,
+      );
   }
 }
 
@@ -176,9 +191,17 @@ describe('a SWIM cluster', () => {
     it(`of ${size}: a new member with one link and all others discover each other`, async () => {
       const cluster = new Cluster(size, `join ${size}`);
       // Each knows only the one before it.
-      cluster.nodes.forEach((node, i) => cluster.link(node, cluster.nodes.slice(Math.max(0, i - 1), i)));
-      await cluster.clock.until(() => cluster.agree('alive', size), 5_000, 'everybody knowing everybody');
-      expect(cluster.nodes.every(({ log }) => log.every(({ status }) => status === 'alive'))).toBe(true);
+      cluster.nodes.forEach((node, i) =>
+        cluster.link(node, cluster.nodes.slice(Math.max(0, i - 1), i)),
+      );
+      await cluster.clock.until(
+        () => cluster.agree('alive', size),
+        5_000,
+        'everybody knowing everybody',
+      );
+      expect(cluster.nodes.every(({ log }) => log.every(({ status }) => status === 'alive'))).toBe(
+        true,
+      );
     });
 
     it(`of ${size}: a crash is suspected by all within 3 s, by the first within 2.3 s, and is gone by 12 s`, async () => {
@@ -194,8 +217,10 @@ describe('a SWIM cluster', () => {
           .slice(1)
           .map(
             (node) =>
-              (node.log.find((entry) => entry.at >= at && entry.status === status && entry.peer === dead.contact.peer)?.at ?? Infinity) -
-              at,
+              (node.log.find(
+                (entry) =>
+                  entry.at >= at && entry.status === status && entry.peer === dead.contact.peer,
+              )?.at ?? Infinity) - at,
           );
       const suspected = when('suspect');
       const gone = when('gone');
@@ -207,7 +232,9 @@ describe('a SWIM cluster', () => {
       expect(Math.min(...gone)).toBeGreaterThan(goneAfterMs - 3_000);
       expect(Math.max(...gone)).toBeLessThanOrEqual(12_000);
       for (const node of cluster.nodes.slice(1))
-        expect(node.log.filter((entry) => entry.at >= at && entry.peer !== dead.contact.peer)).toEqual([]);
+        expect(
+          node.log.filter((entry) => entry.at >= at && entry.peer !== dead.contact.peer),
+        ).toEqual([]);
     });
   }
 
@@ -229,7 +256,9 @@ describe('a SWIM cluster', () => {
     const frozen = cluster.nodes[3]!;
     frozen.state = 'frozen';
     await cluster.clock.advance(60_000);
-    cluster.nodes.filter((node) => node !== frozen).forEach((node) => expect(node.seen.has(frozen.contact.peer)).toBe(false));
+    cluster.nodes
+      .filter((node) => node !== frozen)
+      .forEach((node) => expect(node.seen.has(frozen.contact.peer)).toBe(false));
     const at = cluster.clock.now();
     cluster.resume(frozen);
     await cluster.clock.until(() => cluster.agree('alive', 8), 3_000, 'the return');
@@ -244,9 +273,15 @@ describe('a SWIM cluster', () => {
       cluster.mesh();
       cluster.lossShare = 0.05;
       await cluster.clock.advance((size === 24 ? 4 : 10) * 60_000);
-      const suspected = cluster.nodes.flatMap(({ log }) => log.filter(({ status }) => status === 'suspect')).length;
-      const gone = cluster.nodes.flatMap(({ log }) => log.filter(({ status }) => status === 'gone')).length;
-      console.log(`5 % loss, ${size} members: ${suspected} suspicions, ${gone} gone in ${size === 24 ? 4 : 10} min`);
+      const suspected = cluster.nodes.flatMap(({ log }) =>
+        log.filter(({ status }) => status === 'suspect'),
+      ).length;
+      const gone = cluster.nodes.flatMap(({ log }) =>
+        log.filter(({ status }) => status === 'gone'),
+      ).length;
+      console.log(
+        `5 % loss, ${size} members: ${suspected} suspicions, ${gone} gone in ${size === 24 ? 4 : 10} min`,
+      );
       expect(gone).toBe(0);
       expect(suspected).toBeLessThanOrEqual(1);
     }
@@ -269,13 +304,22 @@ describe('a SWIM cluster', () => {
     cluster.mesh();
     await cluster.clock.advance(2_000);
     const [one, two, dead] = cluster.nodes as [Node, Node, Node];
-    const old: Rumour = { ...dead.contact, incarnation: dead.swim.incarnation, status: 'alive', offer: null };
+    const old: Rumour = {
+      ...dead.contact,
+      incarnation: dead.swim.incarnation,
+      status: 'alive',
+      offer: null,
+    };
     dead.state = 'dead';
     cluster.feed(one, { type: 'goodbye', moved: false, peer: dead.contact.peer });
     expect(one.seen.has(dead.contact.peer)).toBe(false);
     cluster.feed(one, { type: 'ping', from: two.contact.peer, gossip: saying([old]) });
     expect(one.seen.has(dead.contact.peer)).toBe(false);
-    cluster.feed(one, { type: 'ping', from: dead.contact.peer, gossip: saying([{ ...old, incarnation: old.incarnation + 1 }]) });
+    cluster.feed(one, {
+      type: 'ping',
+      from: dead.contact.peer,
+      gossip: saying([{ ...old, incarnation: old.incarnation + 1 }]),
+    });
     expect(one.seen.get(dead.contact.peer)).toBe('alive');
   });
 
@@ -285,8 +329,14 @@ describe('a SWIM cluster', () => {
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
     await cluster.clock.advance(4_000);
     const [one, liar, victim] = cluster.nodes as [Node, Node, Node];
-    const offerAt = (node: Node) => node.swim.members().find(({ peer }) => peer === victim.contact.peer)?.offer?.machine.cores;
-    const lie: Rumour = { ...victim.contact, incarnation: 1_000_000, status: 'alive', offer: offerOf(64) };
+    const offerAt = (node: Node) =>
+      node.swim.members().find(({ peer }) => peer === victim.contact.peer)?.offer?.machine.cores;
+    const lie: Rumour = {
+      ...victim.contact,
+      incarnation: 1_000_000,
+      status: 'alive',
+      offer: offerOf(64),
+    };
     cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([lie]) });
     expect(offerAt(one)).toBe(64);
     await cluster.clock.until(() => offerAt(one) === 4, 4_000, 'the true offer');
@@ -298,11 +348,17 @@ describe('a SWIM cluster', () => {
     await cluster.clock.advance(3_000);
     const [one, liar, victim] = cluster.nodes as [Node, Node, Node];
     for (let i = 0; i < 60; i++) {
-      const rumour = { ...victim.contact, incarnation: 1_000 * i, status: 'gone' as const, offer: null };
+      const rumour = {
+        ...victim.contact,
+        incarnation: 1_000 * i,
+        status: 'gone' as const,
+        offer: null,
+      };
       cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([rumour]) });
       await cluster.clock.advance(500);
     }
-    for (const node of cluster.nodes) expect(node.log.some(({ status }) => status === 'gone')).toBe(false);
+    for (const node of cluster.nodes)
+      expect(node.log.some(({ status }) => status === 'gone')).toBe(false);
     await cluster.clock.advance(2_000);
     expect(cluster.agree('alive', 6)).toBe(true);
   });
@@ -325,7 +381,9 @@ describe('a SWIM cluster', () => {
       cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([ghost]) });
     }
     expect(one.swim.members()).toHaveLength(2);
-    expect(one.swim.gossipFor(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(Math.min(membersMax, rumoursMax));
+    expect(one.swim.gossipFor(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(
+      Math.min(membersMax, rumoursMax),
+    );
     await cluster.clock.advance(goneAfterMs + 1_000);
     expect(one.swim.members()).toHaveLength(2);
   });
@@ -337,7 +395,9 @@ describe('a SWIM cluster', () => {
     await cluster.clock.advance(6_000);
     const [one, two] = cluster.nodes as [Node, Node];
     const told = cluster.nodes.flatMap((node) =>
-      cluster.nodes.filter((other) => other !== node).flatMap((other) => node.swim.gossipFor(other.contact.peer, false).rumours),
+      cluster.nodes
+        .filter((other) => other !== node)
+        .flatMap((other) => node.swim.gossipFor(other.contact.peer, false).rumours),
     );
     expect(told).toEqual([]);
     cluster.feed(one, { type: 'offer', offer: offerOf(3) });
@@ -346,10 +406,21 @@ describe('a SWIM cluster', () => {
     ]);
     await cluster.clock.advance(6_000);
     // A reloaded tab knows no members, and learns all of them within a period or two.
-    two.swim = new Swim(two.contact, () => cluster.random.fraction(), cluster.clock.now(), two.swim.incarnation + 1);
+    two.swim = new Swim(
+      two.contact,
+      () => cluster.random.fraction(),
+      cluster.clock.now(),
+      two.swim.incarnation + 1,
+    );
     cluster.link(two, cluster.nodes);
-    await cluster.clock.until(() => two.swim.members().filter(({ offer }) => offer !== null).length === 5, 1_500, 'all known again');
-    expect(two.swim.members().find(({ peer }) => peer === one.contact.peer)?.offer?.machine.cores).toBe(3);
+    await cluster.clock.until(
+      () => two.swim.members().filter(({ offer }) => offer !== null).length === 5,
+      1_500,
+      'all known again',
+    );
+    expect(
+      two.swim.members().find(({ peer }) => peer === one.contact.peer)?.offer?.machine.cores,
+    ).toBe(3);
   });
 
   it('disseminates within two periods that a member has stopped donating', async () => {
@@ -361,7 +432,9 @@ describe('a SWIM cluster', () => {
       cluster.feed(giver, { type: 'offer', offer: { ...offerOf(4), state: 'in use' } });
       const known = () =>
         cluster.nodes.every(({ swim }) =>
-          swim.members().some(({ peer, offer }) => peer === giver.contact.peer && offer?.state === 'in use'),
+          swim
+            .members()
+            .some(({ peer, offer }) => peer === giver.contact.peer && offer?.state === 'in use'),
         );
       await cluster.clock.until(known, 2 * probeEveryMs, 'known by all');
     }
@@ -375,7 +448,9 @@ describe('a SWIM cluster', () => {
     cluster.feed(giver, { type: 'offer', offer: offerOf(7) });
     const known = () =>
       cluster.nodes.every(({ swim }) =>
-        swim.members().some(({ peer, offer }) => peer === giver.contact.peer && offer?.machine.cores === 7),
+        swim
+          .members()
+          .some(({ peer, offer }) => peer === giver.contact.peer && offer?.machine.cores === 7),
       );
     await cluster.clock.until(known, 4_000, 'the offer known by all');
     expect(giver.swim.incarnation).toBe(2);

@@ -1,12 +1,20 @@
-// The SWIM state machine: decides from pings and gossip who is in the group (rule 15; Das, Gupta, Motivala 2002). Pure: events in, effects out.
+// The SWIM state machine: decides from pings and gossip who is in the group (rule 15; Das, Gupta,
+// Motivala 2002). Pure: events in, effects out.
 //
 //   (gossip) -> unverified --ack--> alive --silent for suspectAfterMs--> suspect --goneAfterMs--> gone
 //   suspect --ack, indirect ack, or higher incarnation--> alive
 //   gone (a tombstone) --alive at a higher incarnation--> unverified
 //
-// Unlike in the paper, gossip never removes a member. It only makes this tab check for itself, so a liar can cause pings but not exclusions.
+// Unlike in the paper, gossip never removes a member. It only makes this tab check for itself, so a
+// liar can cause pings but not exclusions.
 import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
-import { goneAfterMs, groupPeersMax, probeEveryMs, probePeers, suspectAfterMs } from '../../limits.ts';
+import {
+  goneAfterMs,
+  groupPeersMax,
+  probeEveryMs,
+  probePeers,
+  suspectAfterMs,
+} from '../../limits.ts';
 import type { Member, Rumour } from '../../protocol/contracts/membership.ts';
 import {
   peerDigestOf,
@@ -24,7 +32,14 @@ import {
 import { GossipQueue } from './gossip-queue.ts';
 import { OwnOffer } from './own-offer.ts';
 import type { PeerContact, SwimEffect, SwimEvent, GossipPayload } from './swim-events.ts';
-import { fullSyncEveryRounds, fullSyncGapMs, fullSyncGapMsMax, indirectAckMs, incarnationMax, retryGoneEveryMs } from './swim-timing.ts';
+import {
+  fullSyncEveryRounds,
+  fullSyncGapMs,
+  fullSyncGapMsMax,
+  indirectAckMs,
+  incarnationMax,
+  retryGoneEveryMs,
+} from './swim-timing.ts';
 
 /** The interval of 'tick'. Every second tick starts a protocol period. */
 export const tickEveryMs = probeEveryMs / 2;
@@ -44,7 +59,10 @@ export class Swim {
   readonly #updates = new GossipQueue();
   #incarnation: number;
   readonly #offer = new OwnOffer();
-  /** XOR of the digests of all members, this tab included, and of a second digest for each suspected one. */
+  /**
+   * XOR of the digests of all members, this tab included, and of a second digest for each suspected
+   * one.
+   */
   #view: number;
   #fullSyncAt = -Infinity;
   #fullSyncGapMs = fullSyncGapMs;
@@ -54,7 +72,10 @@ export class Swim {
   #effects: SwimEffect[] = [];
   #now: number;
 
-  /** `incarnation` continues from an earlier run with the same peer id; `fraction` is uniform in [0, 1). */
+  /**
+   * `incarnation` continues from an earlier run with the same peer id; `fraction` is uniform in [0,
+   * 1).
+   */
   constructor(
     private readonly self: PeerContact,
     private readonly fraction: () => number,
@@ -136,7 +157,9 @@ export class Swim {
     const entries = this.#isUpToDate(receiver) ? [] : [this.#ownRumour(receiver)];
     const named = new Set<PeerId>([this.self.peer]);
     const add = (peer: PeerId) => {
-      const rumour = named.has(peer) ? undefined : this.#rumourOf(peer, this.#updates.isOffer(peer));
+      const rumour = named.has(peer)
+        ? undefined
+        : this.#rumourOf(peer, this.#updates.isOffer(peer));
       if (rumour === undefined) return;
       named.add(peer);
       entries.push(rumour);
@@ -148,7 +171,12 @@ export class Swim {
       // A member with the same view digest needs no status updates.
       const agrees = receiver?.view === this.#view;
       for (const peer of this.#updates.inOrder())
-        if (peer !== to && entries.length < rumoursPerProbeMax && !(agrees && !this.#updates.isOffer(peer))) add(peer);
+        if (
+          peer !== to &&
+          entries.length < rumoursPerProbeMax &&
+          !(agrees && !this.#updates.isOffer(peer))
+        )
+          add(peer);
     }
     if (all) {
       for (const member of this.#members.values())
@@ -158,7 +186,8 @@ export class Swim {
   }
 
   *alive(): Generator<PeerId> {
-    for (const { peer, verified, status } of this.#members.values()) if (verified && status === 'alive') yield peer;
+    for (const { peer, verified, status } of this.#members.values())
+      if (verified && status === 'alive') yield peer;
   }
 
   /** Whether the peer is linked and known to be in another group. */
@@ -185,10 +214,13 @@ export class Swim {
     }
     if (this.#ticks % 2 === 0) this.#protocolPeriod();
     this.#settleOffer();
-    for (const { peer } of this.#offer.membersToNotify(this.#members.values(), this.#now)) this.#ping(peer);
+    for (const { peer } of this.#offer.membersToNotify(this.#members.values(), this.#now))
+      this.#ping(peer);
   }
 
-  /** This tab was frozen: others may have declared it gone, and their silence was not their fault. */
+  /**
+   * This tab was frozen: others may have declared it gone, and their silence was not their fault.
+   */
   #thaw(): void {
     this.#tickedAt = this.#now;
     this.#incarnation++;
@@ -203,9 +235,15 @@ export class Swim {
 
   #protocolPeriod(): void {
     const isFullSync = this.#rounds++ % fullSyncEveryRounds === fullSyncEveryRounds - 1;
-    const { urgent, routine } = selectPingTargets(this.#members.values(), this.#now, this.#rounds, this.fraction);
+    const { urgent, routine } = selectPingTargets(
+      this.#members.values(),
+      this.#now,
+      this.#rounds,
+      this.fraction,
+    );
     for (const { peer } of urgent) this.#ping(peer);
-    for (const [at, { peer }] of routine.slice(0, probePeers).entries()) this.#ping(peer, isFullSync && at === 0);
+    for (const [at, { peer }] of routine.slice(0, probePeers).entries())
+      this.#ping(peer, isFullSync && at === 0);
   }
 
   #checkTimeouts(member: MemberState): void {
@@ -213,14 +251,19 @@ export class Swim {
       if (this.#now - member.addedAt >= goneAfterMs) this.#members.delete(member.peer);
     } else if (member.status === 'suspect') {
       if (this.#now - member.suspectAt >= goneAfterMs - suspectAfterMs) this.#confirmGone(member);
-    } else if (member.misses >= 2 && this.#now - member.heardAt >= suspectAfterMs && this.#now - member.pingReqAt >= indirectAckMs) {
+    } else if (
+      member.misses >= 2 &&
+      this.#now - member.heardAt >= suspectAfterMs &&
+      this.#now - member.pingReqAt >= indirectAckMs
+    ) {
       this.#suspect(member);
     }
   }
 
   #onLinks(links: readonly PeerContact[]): void {
     const open = new Map(links.map((link) => [link.peer, link]));
-    for (const tombstone of this.#tombstones) tombstone[1].linked = open.has(tombstone[0]) && !this.#foreign.has(tombstone[0]);
+    for (const tombstone of this.#tombstones)
+      tombstone[1].linked = open.has(tombstone[0]) && !this.#foreign.has(tombstone[0]);
     for (const peer of this.#foreign) if (!open.has(peer)) this.#foreign.delete(peer);
     for (const member of this.#members.values()) {
       if (!member.linked || open.has(member.peer)) continue;
@@ -231,7 +274,9 @@ export class Swim {
     for (const link of links) {
       if (link.peer === this.self.peer || this.#foreign.has(link.peer)) continue;
       const tombstone = this.#tombstones.get(link.peer);
-      const member = this.#members.get(link.peer) ?? (tombstone === undefined ? this.#addMember(link) : undefined);
+      const member =
+        this.#members.get(link.peer) ??
+        (tombstone === undefined ? this.#addMember(link) : undefined);
       if (member === undefined) {
         if (tombstone !== undefined && this.#now - tombstone.triedAt >= tickEveryMs) {
           tombstone.triedAt = this.#now;
@@ -245,7 +290,8 @@ export class Swim {
       // The peer itself must confirm that it belongs to this group.
       if (member.verified) this.#onDirectContact(link.peer);
       this.#changed(member.verified);
-      // The first link triggers a full sync. Later ones only if the views differ, and only one side pings.
+      // The first link triggers a full sync. Later ones only if the views differ, and only one side
+      // pings.
       const first = this.#members.size === 1;
       if (first || this.self.peer < link.peer) this.#ping(link.peer, first, true);
     }
@@ -258,9 +304,17 @@ export class Swim {
     // A peer that moves here from another group may have had a link all along.
     member.linked = this.#foreign.delete(peer);
     this.#members.set(peer, member);
-    // A store has one leader tab. If a new peer claims the same store, the old one has most likely been reloaded, so it is pinged.
+    // A store has one leader tab. If a new peer claims the same store, the old one has most likely
+    // been reloaded, so it is pinged.
     for (const other of this.#members.values()) {
-      if (other === member || store === null || other.store !== store || other.identity !== identity || other.linked) continue;
+      if (
+        other === member ||
+        store === null ||
+        other.store !== store ||
+        other.identity !== identity ||
+        other.linked
+      )
+        continue;
       this.#ping(other.peer);
     }
     return member;
@@ -293,7 +347,10 @@ export class Swim {
   #applyRumour(rumour: Rumour, isAck: boolean): void {
     if (rumour.incarnation > incarnationMax || !peerBelongsTo(rumour.peer, rumour.identity)) return;
     if (rumour.peer === this.self.peer) {
-      const mustRefute = rumour.status !== 'alive' ? rumour.incarnation >= this.#incarnation : rumour.incarnation > this.#incarnation;
+      const mustRefute =
+        rumour.status !== 'alive'
+          ? rumour.incarnation >= this.#incarnation
+          : rumour.incarnation > this.#incarnation;
       if (mustRefute) this.#incarnation = rumour.incarnation + 1;
       return;
     }
@@ -315,7 +372,8 @@ export class Swim {
       const met = this.#addMember(rumour);
       if (met === undefined) return;
       this.#update(met, rumour);
-      // A new member learns of the others from an ack and then pings each, so they need not ping it too.
+      // A new member learns of the others from an ack and then pings each, so they need not ping it
+      // too.
       if (isAck) this.#ping(rumour.peer);
       return;
     }
@@ -333,7 +391,12 @@ export class Swim {
     }
     if (rumour.incarnation > member.incarnation) this.#update(member, rumour);
     // A member that has just contacted us is not suspected on gossip alone.
-    if (!member.verified || member.status === 'suspect' || this.#now - member.heardAt < 2 * probeEveryMs) return;
+    if (
+      !member.verified ||
+      member.status === 'suspect' ||
+      this.#now - member.heardAt < 2 * probeEveryMs
+    )
+      return;
     this.#suspect(member);
     this.#ping(member.peer);
   }
@@ -348,7 +411,10 @@ export class Swim {
     if (!member.linked) member.store = rumour.store;
   }
 
-  /** While a group moves, some members learn of it before others. So a verified member must reply twice that it is elsewhere. */
+  /**
+   * While a group moves, some members learn of it before others. So a verified member must reply
+   * twice that it is elsewhere.
+   */
   #onForeign(peer: PeerId): void {
     const member = this.#members.get(peer);
     if (member?.verified === true && ++member.foreignReplies < 2) return this.#onPingTimeout(peer);
@@ -364,7 +430,10 @@ export class Swim {
     this.#confirmGone(Object.assign(member, { linked: false }));
   }
 
-  /** The old group's gossip about this tab and about those left behind does not count in the new group. */
+  /**
+   * The old group's gossip about this tab and about those left behind does not count in the new
+   * group.
+   */
   #move(stay: ReadonlySet<PeerId>): void {
     this.#incarnation++;
     this.#tombstones.clear();
@@ -374,7 +443,8 @@ export class Swim {
       this.#updates.drop(member.peer);
       if (!stay.has(member.peer)) this.#members.delete(member.peer);
       else if (member.verified) this.#toggleDigest(member.peer);
-      if (stay.has(member.peer) && member.status === 'suspect') this.#toggleDigest(`${member.peer}?`);
+      if (stay.has(member.peer) && member.status === 'suspect')
+        this.#toggleDigest(`${member.peer}?`);
     }
     this.#changed(true);
   }
@@ -401,11 +471,13 @@ export class Swim {
     if (member === undefined || !member.pinging) return;
     member.pinging = false;
     member.misses++;
-    // Ping-reqs become rarer as the silence lasts. A suspected member gets only one helper, because it can refute the suspicion itself.
+    // Ping-reqs become rarer as the silence lasts. A suspected member gets only one helper, because
+    // it can refute the suspicion itself.
     const suspected = member.status === 'suspect';
     if (!member.verified || ((suspected || member.misses > 3) && member.misses % 4 !== 0)) return;
     const candidates = [...this.#members.values()].filter(
-      (other) => other !== member && other.verified && other.status === 'alive' && other.misses === 0,
+      (other) =>
+        other !== member && other.verified && other.status === 'alive' && other.misses === 0,
     );
     const helpers = shuffled(
       candidates.map(({ peer }) => peer),
@@ -464,21 +536,29 @@ export class Swim {
     this.#view = (this.#view ^ peerDigestOf(what)) >>> 0;
   }
 
-  /** Whether the receiver has our offer and the same view, so that an update about ourselves would be redundant. */
+  /**
+   * Whether the receiver has our offer and the same view, so that an update about ourselves would
+   * be redundant.
+   */
   #isUpToDate(receiver: MemberState | undefined): boolean {
-    return receiver?.verified === true && receiver.view === this.#view && this.#offer.isAckedBy(receiver);
+    return (
+      receiver?.verified === true && receiver.view === this.#view && this.#offer.isAckedBy(receiver)
+    );
   }
 
   #ownRumour(receiver: MemberState | undefined): Rumour {
     const { peer, identity, store } = this.self;
-    const offer = receiver !== undefined && this.#offer.isAckedBy(receiver) ? null : this.#offer.offer;
+    const offer =
+      receiver !== undefined && this.#offer.isAckedBy(receiver) ? null : this.#offer.offer;
     return { peer, identity, store, incarnation: this.#incarnation, status: 'alive', offer };
   }
 
   #rumourOf(peer: PeerId, withOffer: boolean): Rumour | undefined {
     const member = this.#members.get(peer);
     const tombstone = this.#tombstones.get(peer);
-    return member !== undefined ? rumourOf(member, withOffer) : tombstone && rumourOfGone(peer, tombstone);
+    return member !== undefined
+      ? rumourOf(member, withOffer)
+      : tombstone && rumourOfGone(peer, tombstone);
   }
 
   #settleOffer(): void {

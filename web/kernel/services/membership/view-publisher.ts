@@ -1,4 +1,5 @@
-// Publishes the group view: immediately when membership changes, and rate-limited when only offers do.
+// Publishes the group view: immediately when membership changes, and rate-limited when only offers
+// do.
 import type { Cancel } from '../../platform.ts';
 import type { GroupView, membershipContract } from '../../protocol/contracts/membership.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -23,7 +24,10 @@ export class ViewPublisher {
 
   publishSoon(): void {
     const { clock } = this.context.platform;
-    this.#cancelTimer ??= clock.after(Math.max(0, this.#publishedAt + viewEveryMs - clock.now()), () => this.publishNow());
+    this.#cancelTimer ??= clock.after(
+      Math.max(0, this.#publishedAt + viewEveryMs - clock.now()),
+      () => this.publishNow(),
+    );
   }
 
   cancel(): void {

@@ -1,4 +1,5 @@
-// The names service: gossips users' display names within the group and, over bridges, to the neighbouring groups, but no further. Nothing is sent until a user has chosen a name.
+// The names service: gossips users' display names within the group and, over bridges, to the
+// neighbouring groups, but no further. Nothing is sent until a user has chosen a name.
 //
 //   a tab with a name   -> every member it meets, and again when the name changes
 //   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
@@ -9,13 +10,21 @@ import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
-import { namesContract, namesMax, namesPerMessageMax, nameStatement, type SignedName } from '../../protocol/contracts/names.ts';
+import {
+  namesContract,
+  namesMax,
+  namesPerMessageMax,
+  nameStatement,
+  type SignedName,
+} from '../../protocol/contracts/names.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 
 /** Delay before resending to an unreachable tab. */
 const retryMs = 5_000;
 
-export const namesService: ServiceFactory<typeof namesContract> = (context): Service<typeof namesContract> => {
+export const namesService: ServiceFactory<typeof namesContract> = (
+  context,
+): Service<typeof namesContract> => {
   const { self } = context;
   const { signer, clock } = context.platform;
   const cancels: Cancel[] = [];
@@ -35,7 +44,9 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
     if (cached.size === 0) return;
     const here = new Set(members.map(({ identity }) => identity));
     const names = [...cached.values()];
-    const inside = names.filter(({ identity }) => identity === self.identity || imported.has(identity));
+    const inside = names.filter(
+      ({ identity }) => identity === self.identity || imported.has(identity),
+    );
     for (const { peer } of members) if (peer !== self.peer) void send(peer, inside);
     const outside = names.filter(({ identity }) => here.has(identity));
     for (const peer of bridges) void send(peer, outside);
@@ -43,7 +54,9 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
 
   const send = async (peer: PeerId, names: readonly SignedName[]) => {
     const sentToPeer = sent.get(peer) ?? new Map<IdentityId, number>();
-    const updates = names.filter(({ identity, at }) => (sentToPeer.get(identity) ?? -1) < at).slice(-namesPerMessageMax);
+    const updates = names
+      .filter(({ identity, at }) => (sentToPeer.get(identity) ?? -1) < at)
+      .slice(-namesPerMessageMax);
     if (updates.length === 0) return;
     sent.set(peer, sentToPeer);
     for (const { identity, at } of updates) sentToPeer.set(identity, at);
@@ -74,7 +87,8 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
   };
 
   const pruneSent = () => {
-    for (const peer of sent.keys()) if (!isMember(peer) && !bridges.includes(peer)) sent.delete(peer);
+    for (const peer of sent.keys())
+      if (!isMember(peer) && !bridges.includes(peer)) sent.delete(peer);
   };
 
   return {
@@ -94,7 +108,15 @@ export const namesService: ServiceFactory<typeof namesContract> = (context): Ser
           for (const name of names) {
             if (name.identity === self.identity) continue;
             const isNewer = () => (cached.get(name.identity)?.at ?? -1) < name.at;
-            if (isNewer() && !(await signer.verify(name.identity, nameStatement(self.network, name), name.signature))) continue;
+            if (
+              isNewer() &&
+              !(await signer.verify(
+                name.identity,
+                nameStatement(self.network, name),
+                name.signature,
+              ))
+            )
+              continue;
             if (isNewer()) cache(name);
             if (isRemote) imported.add(name.identity);
           }

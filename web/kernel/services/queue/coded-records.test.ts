@@ -13,15 +13,21 @@ import { encodeRecord } from './records/record-slices.ts';
 
 const claimAll = async (cluster: QueueCluster, tabs: readonly QueueTab[]) => {
   const asked = tabs.map((tab) =>
-    tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
+    tab.dispatcher
+      .bus('test')
+      .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
   );
   const replies = await cluster.clock.finish(Promise.all(asked), 200_000);
   return replies.flatMap((reply, i) =>
-    reply.ok && reply.value.body.claim !== null ? [{ tab: tabs[i]!, claim: reply.value.body.claim }] : [],
+    reply.ok && reply.value.body.claim !== null
+      ? [{ tab: tabs[i]!, claim: reply.value.body.claim }]
+      : [],
   );
 };
 const tell = (cluster: QueueCluster, from: QueueTab, to: QueueTab, labels: Labels) =>
-  cluster.clock.finish(from.dispatcher.bus('test').ask(queueContract, 'records', 'insert', labels, { peer: to.peer }));
+  cluster.clock.finish(
+    from.dispatcher.bus('test').ask(queueContract, 'records', 'insert', labels, { peer: to.peer }),
+  );
 const keptBy = async (tab: QueueTab) => unwrap(await tab.storage.keys('records', ''));
 
 describe('a part in a large group', () => {
@@ -29,7 +35,8 @@ describe('a part in a large group', () => {
     const cluster = await QueueCluster.of('abcdefgh');
     const appended = unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 4))).body;
     expect(appended.holders).toHaveLength(6);
-    for (const tab of cluster.tabs) expect(await keptBy(tab)).toHaveLength(appended.holders.includes(tab.storage.store) ? 4 : 0);
+    for (const tab of cluster.tabs)
+      expect(await keptBy(tab)).toHaveLength(appended.holders.includes(tab.storage.store) ? 4 : 0);
     const outsider = cluster.tabs.find(({ storage }) => !appended.holders.includes(storage.store))!;
     expect((await cluster.claim(outsider))?.lineage).toBe(appended.lineage);
   });
@@ -104,23 +111,36 @@ describe('a part in a large group', () => {
     expect((await cluster.views(late))[0]!.range).toEqual([500, 900]);
     const claim = (await cluster.claim(late))!;
     expect(claim.range).toEqual([0, 1]);
-    expect(late.forgeries).toMatchObject([{ what: 'label', identity: liar!.dispatcher.self.identity, store: null, record, times: 1 }]);
+    expect(late.forgeries).toMatchObject([
+      { what: 'label', identity: liar!.dispatcher.self.identity, store: null, record, times: 1 },
+    ]);
     expect((await cluster.views(late)).map(({ range }) => range)).toEqual([[0, 1]]);
   });
 
   it('is claimed although one member has flooded the queue with fake parts', async () => {
     const cluster = await QueueCluster.of('abcdef');
     const [a, b, hostile] = cluster.tabs;
-    const nowhere: StoreId[] = [1, 2, 3, 4, 5, 6].map((n) => storeId(n.toString(16).padStart(32, '0')));
+    const nowhere: StoreId[] = [1, 2, 3, 4, 5, 6].map((n) =>
+      storeId(n.toString(16).padStart(32, '0')),
+    );
     const junk = Array.from({ length: 900 }, (_, n) => ({
       id: recordId(n.toString(16).padStart(64, 'f')),
-      record: { job: theJob, lineage: `${hostile!.peer}.${n % 9}`, round: 0, range: [n, n + 1] as const, k: 2, holders: nowhere },
+      record: {
+        job: theJob,
+        lineage: `${hostile!.peer}.${n % 9}`,
+        round: 0,
+        range: [n, n + 1] as const,
+        k: 2,
+        holders: nowhere,
+      },
       slice: null,
     }));
-    for (const labels of labelMessages(junk)) for (const tab of [a!, b!]) unwrap(await tell(cluster, hostile!, tab, labels));
+    for (const labels of labelMessages(junk))
+      for (const tab of [a!, b!]) unwrap(await tell(cluster, hostile!, tab, labels));
     unwrap(await cluster.append(cluster.tabs[3]!, singles(2_000, 20)));
     const had: Claim[] = [];
-    for (let call = 0; call < 12; call++) for (const { claim } of await claimAll(cluster, [a!, b!])) had.push(claim);
+    for (let call = 0; call < 12; call++)
+      for (const { claim } of await claimAll(cluster, [a!, b!])) had.push(claim);
     // At most an occasional wasted attempt.
     expect(had.length).toBeGreaterThanOrEqual(18);
     for (const { range } of had) expect(range[0]).toBeGreaterThanOrEqual(2_000);
@@ -132,7 +152,8 @@ describe('a group that restarts', () => {
     for (let seed = 0; seed < 6; seed++) {
       const cluster = await QueueCluster.of('abcdefgh', `home ${seed}`);
       const appends = [0, 1, 2, 3].map((n) => singles(100 * n, 5));
-      for (const [n, ranges] of appends.entries()) unwrap(await cluster.append(cluster.tabs[2 * n]!, ranges));
+      for (const [n, ranges] of appends.entries())
+        unwrap(await cluster.append(cluster.tabs[2 * n]!, ranges));
       const old = cluster.tabs.slice();
       for (const tab of old) await cluster.kill(tab);
       const order = old.toSorted(() => cluster.random.fraction() - 0.5);
@@ -149,7 +170,8 @@ describe('a group that restarts', () => {
       }
       const had = new Set<RecordId>();
       const alive = cluster.tabs.filter((tab) => tab.alive);
-      for (let call = 0; call < 40 && had.size < 20; call++) for (const { claim } of await claimAll(cluster, alive)) had.add(claim.record);
+      for (let call = 0; call < 40 && had.size < 20; call++)
+        for (const { claim } of await claimAll(cluster, alive)) had.add(claim.record);
       expect(had.size).toBe(20);
       expect(cluster.bugs).toEqual([]);
     }
@@ -158,11 +180,15 @@ describe('a group that restarts', () => {
 
 describe('two to eight concurrent claims', () => {
   it('make progress in a bounded number of attempts, whatever the delays', async () => {
-    // Each `claims create` call tries up to six records. Eight claimants for one record find a winner within this many calls.
+    // Each `claims create` call tries up to six records. Eight claimants for one record find a
+    // winner within this many calls.
     const callsMax = 12;
     for (let claimants = 2; claimants <= 8; claimants++) {
       for (let seed = 0; seed < 6; seed++) {
-        const cluster = await QueueCluster.of('abcdefgh'.slice(0, claimants), `progress ${claimants} ${seed}`);
+        const cluster = await QueueCluster.of(
+          'abcdefgh'.slice(0, claimants),
+          `progress ${claimants} ${seed}`,
+        );
         cluster.delayMs = cluster.random.fraction() * 30;
         cluster.jitterMs = cluster.random.fraction() * 2 * claimRetryMsMax;
         unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 3)));
@@ -200,7 +226,8 @@ describe('order', () => {
     for (let call = 0; call < 60 && open.size > 0; call++) {
       const before = [...open].toSorted((a, b) => a - b);
       for (const { claim } of await claimAll(many, many.tabs)) {
-        // These claims are concurrent: each may be as far down as the window plus the parts that others have taken meanwhile.
+        // These claims are concurrent: each may be as far down as the window plus the parts that
+        // others have taken meanwhile.
         expect(before.indexOf(claim.range[0])).toBeLessThan(claimWindow(6) + 6 * 6);
         open.delete(claim.range[0]);
       }
@@ -231,13 +258,22 @@ describe('an owner that dies', () => {
       const late = await cluster.clock.finish(
         owner!.dispatcher
           .bus('test')
-          .ask(queueContract, 'records', 'delete', { record: claim.record, fence: claim.fence }, { peer: holder.peer }),
+          .ask(
+            queueContract,
+            'records',
+            'delete',
+            { record: claim.record, fence: claim.fence },
+            { peer: holder.peer },
+          ),
       );
       if (late.ok) continue; // a holder that the new owner did not reach in time; it cannot decide alone
       expect(late.fault.code).toBe('conflict');
     }
     expect((await cluster.views(other!)).map(({ record }) => record)).toEqual([claim.record]);
-    expect(unwrap(await other!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {})).body.claims).toHaveLength(1);
+    expect(
+      unwrap(await other!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {})).body
+        .claims,
+    ).toHaveLength(1);
   });
 });
 
@@ -247,7 +283,14 @@ it('a label alone is not enough to forge a valid slice', async () => {
   const [view] = await cluster.views(cluster.tabs[0]!);
   const { id } = await encodeRecord(
     testDigest,
-    { job: theJob, lineage: view!.lineage, round: view!.round, range: view!.range, k: 2, holders: view!.holders },
+    {
+      job: theJob,
+      lineage: view!.lineage,
+      round: view!.round,
+      range: view!.range,
+      k: 2,
+      holders: view!.holders,
+    },
     new Uint8Array(16),
   );
   expect(id).not.toBe(view!.record);

@@ -16,11 +16,24 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
   const { whenLoaded, changed, remove, schedule } = deps;
   const { clock } = context.platform;
 
-  /** Only the heir is notified immediately that the part is free. If it does not claim it, the others are notified a little later. */
+  /**
+   * Only the heir is notified immediately that the part is free. If it does not claim it, the
+   * others are notified a little later.
+   */
   function giveHeadStart(record: RecordId, heir: PeerId): void {
     hints.withhold(record);
-    context.tell(queueContract, 'hints', 'update', { owned: [], released: [record], ended: [] }, heir);
-    schedule(`heir ${record}`, headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
+    context.tell(
+      queueContract,
+      'hints',
+      'update',
+      { owned: [], released: [record], ended: [] },
+      heir,
+    );
+    schedule(
+      `heir ${record}`,
+      headStartMs,
+      () => claimant.ownerOf(record) === null && hints.released(record),
+    );
   }
 
   function viewOf(entry: QueuedRecord, now: number): RecordView {
@@ -28,7 +41,15 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
     const owner = claimant.ownerOf(id) ?? (holder.holds(entry) ? holder.ownerOf(id) : null);
     const lost = () => group.holdersLost(record.holders, now) || claimant.isLost(id);
     const state = owner !== null ? 'claimed' : lost() ? 'lost' : 'waiting';
-    return { record: id, range: [...record.range], round: record.round, lineage: record.lineage, holders: record.holders, state, owner };
+    return {
+      record: id,
+      range: [...record.range],
+      round: record.round,
+      lineage: record.lineage,
+      holders: record.holders,
+      state,
+      owner,
+    };
   }
 
   return {
@@ -39,8 +60,15 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       },
       insert: async (labels, call) => {
         await whenLoaded();
-        await jobs.awaitInput(labels.job, Math.max(0, ...labels.functions.map(({ range }) => range[1])));
-        const { kept, refused, why, added } = await holder.insert(labels, call.identity, call.local);
+        await jobs.awaitInput(
+          labels.job,
+          Math.max(0, ...labels.functions.map(({ range }) => range[1])),
+        );
+        const { kept, refused, why, added } = await holder.insert(
+          labels,
+          call.identity,
+          call.local,
+        );
         if (added.length > 0) changed();
         return { kept, refused, why };
       },
@@ -53,7 +81,9 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           const summary = jobs.get(job);
           return summary !== undefined && !hasEnded(summary);
         });
-        return { appends: labelMessages(page.map(({ id, record }) => ({ id, record, slice: null }))) };
+        return {
+          appends: labelMessages(page.map(({ id, record }) => ({ id, record, slice: null }))),
+        };
       },
       delete: async ({ record, fence }, call) => {
         await whenLoaded();
@@ -67,8 +97,11 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         await whenLoaded();
         const job = records.get(record)?.record.job;
         const summary = job === undefined ? undefined : jobs.get(job);
-        const caught = (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
-        return caught ? { granted: false, why: 'ended', retryMs: 0, owner: null } : holder.lock(record, call.from);
+        const caught =
+          (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
+        return caught
+          ? { granted: false, why: 'ended', retryMs: 0, owner: null }
+          : holder.lock(record, call.from);
       },
       update: async ({ locks }, call) => {
         await whenLoaded();
@@ -84,11 +117,14 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
     hints: {
       update: ({ owned, released, ended }, call) => {
         claimant.onHints(call.from, owned, released);
-        // Hints are advisory: a holder of the record ignores them, and if an owner is known, only the owner can end the record.
+        // Hints are advisory: a holder of the record ignores them, and if an owner is known, only
+        // the owner can end the record.
         const finished = ended.filter((id) => {
           const entry = records.get(id);
           const owner = claimant.ownerOf(id);
-          return entry !== undefined && !holder.holds(entry) && (owner === null || owner === call.from);
+          return (
+            entry !== undefined && !holder.holds(entry) && (owner === null || owner === call.from)
+          );
         });
         if (finished.length > 0) remove(finished, true);
         if (released.length > 0) changed();
@@ -107,7 +143,11 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         return { checkpoints: checkpoints.of(job, range) };
       },
       lookup: async ({ job, range }) =>
-        checkpoints.queryGroup(job, range, jobs.get(job)?.sharding && (await fetchRemoteCheckpoints(context, job, range))),
+        checkpoints.queryGroup(
+          job,
+          range,
+          jobs.get(job)?.sharding && (await fetchRemoteCheckpoints(context, job, range)),
+        ),
     },
     trails: {
       query: (head) => ({ checkpoints: checkpoints.trail(head) }),

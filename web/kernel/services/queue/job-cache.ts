@@ -1,4 +1,5 @@
-// Caches the ledger's job summaries for the queue, and waits for input that the ledger has not published yet.
+// Caches the ledger's job summaries for the queue, and waits for input that the ledger has not
+// published yet.
 import type { JobId } from '../../lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { queueContract } from '../../protocol/contracts/queue.ts';
@@ -43,14 +44,21 @@ export class JobSummaryCache {
     this.#waiters.clear();
   }
 
-  /** Waits briefly until an open job has `end` items. The ledger may have them before it publishes them, or receive them in a moment. */
+  /**
+   * Waits briefly until an open job has `end` items. The ledger may have them before it publishes
+   * them, or receive them in a moment.
+   */
   async awaitInput(job: JobId, end: number): Promise<void> {
     const { clock } = this.context.platform;
     const until = clock.now() + appendWaitMs;
     for (;;) {
       const summary = this.#jobs.get(job);
       if (summary === undefined || !summary.open || end <= summary.items) return;
-      const reply = await this.context.ask(ledgerContract, 'batches', 'query', { job, from: end - 1, end });
+      const reply = await this.context.ask(ledgerContract, 'batches', 'query', {
+        job,
+        from: end - 1,
+        end,
+      });
       if (!reply.ok) return;
       const { items } = reply.value.body;
       if (items > summary.items) this.#jobs.set(job, { ...summary, items });

@@ -1,4 +1,5 @@
-// The queue's index of the membership view: which peer leads each store, who is suspected, and which stores are away.
+// The queue's index of the membership view: which peer leads each store, who is suspected, and
+// which stores are away.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
 import { holdersLostMs } from '../../limits.ts';
@@ -19,7 +20,10 @@ export class QueueMembers {
   constructor(
     readonly self: PeerId,
     private readonly identity: IdentityId,
-    /** Where this tab's records are stored: the profile's store or, unless this is the leader tab, one that ends with the page. */
+    /**
+     * Where this tab's records are stored: the profile's store or, unless this is the leader tab,
+     * one that ends with the page.
+     */
     private readonly ownStore: StoreId,
     private readonly ownDurable: boolean,
   ) {
@@ -39,10 +43,16 @@ export class QueueMembers {
     }
     this.#claimants = [
       this.self,
-      ...this.others().flatMap(({ peer, status, offer }) => (status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0 ? [peer] : [])),
+      ...this.others().flatMap(({ peer, status, offer }) =>
+        status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0 ? [peer] : [],
+      ),
     ];
     const before = this.#alive;
-    this.#alive = new Set(view.members.flatMap(({ store, status }) => (store !== null && status === 'alive' ? [store] : [])));
+    this.#alive = new Set(
+      view.members.flatMap(({ store, status }) =>
+        store !== null && status === 'alive' ? [store] : [],
+      ),
+    );
     for (const { peer, store, status } of view.members) {
       this.#everSeen.add(peer);
       evictOldest(this.#everSeen, 4_096);
@@ -64,10 +74,15 @@ export class QueueMembers {
   }
 
   identityOf(store: StoreId): IdentityId | undefined {
-    return store === this.selfStore() ? this.identity : this.#members.find((member) => member.store === store)?.identity;
+    return store === this.selfStore()
+      ? this.identity
+      : this.#members.find((member) => member.store === store)?.identity;
   }
 
-  /** Suspected, or gone after having been a member. A peer that was never seen may just not be known yet (rule 4). */
+  /**
+   * Suspected, or gone after having been a member. A peer that was never seen may just not be known
+   * yet (rule 4).
+   */
   isLost(peer: PeerId): boolean {
     if (peer === this.self) return false;
     const member = this.#byPeer.get(peer);
@@ -90,9 +105,15 @@ export class QueueMembers {
       const durable = peer === this.self ? this.ownDurable : (offer?.storage.allowedMiB ?? 0) > 0;
       found.push({ store, identity, keeps: durable && offer?.storage.keeps === true, durable });
     }
-    // No member has a store, as in a lone tab whose browser refuses IndexedDB. This page then holds the records in memory.
+    // No member has a store, as in a lone tab whose browser refuses IndexedDB. This page then holds
+    // the records in memory.
     if (found.length === 0 && !without.has(this.ownStore))
-      found.push({ store: this.ownStore, identity: this.identity, keeps: false, durable: this.ownDurable });
+      found.push({
+        store: this.ownStore,
+        identity: this.identity,
+        keeps: false,
+        durable: this.ownDurable,
+      });
     return found;
   }
 

@@ -6,7 +6,14 @@ import { holdersLostMs, leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../.
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Storage } from '../../platform.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
-import { QueueCluster, group, offer, singles, theJob, type QueueTab } from '../../testing/queue-cluster.ts';
+import {
+  QueueCluster,
+  group,
+  offer,
+  singles,
+  theJob,
+  type QueueTab,
+} from '../../testing/queue-cluster.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testDigest } from '../../testing/test-crypto.ts';
 import { rendezvousRank } from '../../lib/distributed/rendezvous-hashing.ts';
@@ -21,7 +28,9 @@ async function contended() {
   await cluster.clock.advance(claimSlotsMax * claimSlotMs + 1_000);
   const first = cluster.tabs.find(({ storage }) => storage.store === holders[0])!;
   const peers = cluster.tabs.map(({ peer }) => peer);
-  const claimant = cluster.tabs.find((tab) => tab !== first && rendezvousRank(record, tab.peer, peers) > 0)!;
+  const claimant = cluster.tabs.find(
+    (tab) => tab !== first && rendezvousRank(record, tab.peer, peers) > 0,
+  )!;
   return { cluster, first, claimant, record };
 }
 
@@ -66,7 +75,11 @@ describe('the queue of a lone tab', () => {
       ].map((range) => sealed(range as [number, number])),
     );
     const insert = (labels: object, functions: readonly unknown[]) =>
-      a!.dispatcher.bus('test').ask(queueContract, 'records', 'insert', { ...head, ...labels, functions: [...functions] } as never);
+      a!.dispatcher.bus('test').ask(queueContract, 'records', 'insert', {
+        ...head,
+        ...labels,
+        functions: [...functions],
+      } as never);
     const forged = { ...next!, slice: next!.slice.toReversed() };
     expect(unwrap(await insert({}, [good, pastTheEnd, overlapping, forged])).body).toEqual({
       kept: 1,
@@ -75,10 +88,16 @@ describe('the queue of a lone tab', () => {
     });
     expect(unwrap(await insert({}, [good, next])).body).toMatchObject({ kept: 2, refused: 0 });
     expect((await cluster.views(a!)).map(({ range }) => range)).toEqual([good!.range, next!.range]);
-    expect(unwrap(await insert({ lineage: 'x.2', holders: [store, store] }, [good])).body.kept).toBe(1);
+    expect(
+      unwrap(await insert({ lineage: 'x.2', holders: [store, store] }, [good])).body.kept,
+    ).toBe(1);
     const other = await sealed([20, 30]);
-    expect(unwrap(await insert({ lineage: 'x.2', holders: [store, store] }, [other])).body).toMatchObject({ refused: 1 });
-    expect(unwrap(await insert({ lineage: 'x.3', k: 2 }, [other])).body).toMatchObject({ refused: 1 });
+    expect(
+      unwrap(await insert({ lineage: 'x.2', holders: [store, store] }, [other])).body,
+    ).toMatchObject({ refused: 1 });
+    expect(unwrap(await insert({ lineage: 'x.3', k: 2 }, [other])).body).toMatchObject({
+      refused: 1,
+    });
   });
 });
 
@@ -96,7 +115,13 @@ describe('a tab that is not the leader of a store', () => {
         rttMs: null,
         offer: { ...offer, storage: { keeps: false, usedMiB: 0, allowedMiB: 0 } },
       };
-      tab.membership.publish('view', { group, groupName: '', signaling: 'none', signalingReason: '', members: [member] });
+      tab.membership.publish('view', {
+        group,
+        groupName: '',
+        signaling: 'none',
+        signalingReason: '',
+        members: [member],
+      });
       await cluster.clock.advance(50);
       expect(unwrap(await cluster.append(tab, singles(0, 2))).body.acknowledged).toBe(1);
       expect((await cluster.claim(tab))?.range).toEqual([0, 1]);
@@ -117,7 +142,9 @@ describe('concurrent claims', () => {
         cluster.tabs.map(async (tab) => ({
           tab,
           reply: await cluster.clock.finish(
-            tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+            tab.dispatcher
+              .bus('test')
+              .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
           ),
         })),
       );
@@ -144,11 +171,16 @@ describe('concurrent claims', () => {
         const replies = await cluster.clock.finish(
           Promise.all(
             cluster.tabs.map((tab) =>
-              tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+              tab.dispatcher
+                .bus('test')
+                .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
             ),
           ),
         );
-        replies.forEach((reply, i) => reply.ok && reply.value.body.claim !== null && won.push(cluster.tabs[i]!.name));
+        replies.forEach(
+          (reply, i) =>
+            reply.ok && reply.value.body.claim !== null && won.push(cluster.tabs[i]!.name),
+        );
         await cluster.clock.advance(100);
       }
       expect(won).toHaveLength(1);
@@ -162,7 +194,9 @@ describe('concurrent claims', () => {
     for (const tab of cluster.tabs) await cluster.views(tab);
     await cluster.clock.advance(claimSlotsMax * claimSlotMs + 1_000);
     cluster.delayMs = 20;
-    const claims = (await Promise.all(cluster.tabs.map((tab) => cluster.claim(tab)))).filter((one) => one !== null);
+    const claims = (await Promise.all(cluster.tabs.map((tab) => cluster.claim(tab)))).filter(
+      (one) => one !== null,
+    );
     expect(claims).toHaveLength(1);
     const others = cluster.tabs.length - 1;
     expect(cluster.sent.get('locks create')).toBeLessThanOrEqual(others + 2 * others);
@@ -177,7 +211,9 @@ describe('concurrent claims', () => {
   it('probe a different holder next time when the first reports the part as leased', async () => {
     const { cluster, first, claimant, record } = await contended();
     const other = cluster.tabs.find((tab) => tab !== first && tab !== claimant)!;
-    const asked = other.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record }, { peer: first.peer });
+    const asked = other.dispatcher
+      .bus('test')
+      .ask(queueContract, 'locks', 'create', { record }, { peer: first.peer });
     expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({ granted: true });
     let claim = await cluster.claim(claimant);
     for (let tries = 1; claim === null && tries < 3; tries++) {
@@ -200,7 +236,9 @@ describe('concurrent claims', () => {
         const replies = await cluster.clock.finish(
           Promise.all(
             cluster.tabs.map((tab) =>
-              tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
+              tab.dispatcher
+                .bus('test')
+                .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 60_000 }),
             ),
           ),
           120_000,
@@ -213,7 +251,9 @@ describe('concurrent claims', () => {
           const before =
             other === undefined || other.tab === tab
               ? []
-              : unwrap(await other.tab.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {})).body.claims;
+              : unwrap(
+                  await other.tab.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}),
+                ).body.claims;
           expect(before.map((claim) => claim.record)).not.toContain(record);
           owned.set(record, { tab, stopAt });
           if (cluster.random.fraction() < 0.5) {
@@ -224,7 +264,8 @@ describe('concurrent claims', () => {
         }
         await cluster.clock.advance(cluster.random.fraction() * 3_000);
         for (const [record, { tab }] of owned)
-          if (!done.has(record) && cluster.random.fraction() < 0.3) await cluster.end(tab, { record } as Claim, 'release');
+          if (!done.has(record) && cluster.random.fraction() < 0.3)
+            await cluster.end(tab, { record } as Claim, 'release');
       }
       expect(done.size).toBe(12);
       expect(cluster.bugs).toEqual([]);
@@ -241,7 +282,8 @@ describe('an owner', () => {
     await cluster.clock.advance(5 * leaseMs);
     expect(a!.lost).toEqual([]);
     expect(await cluster.claim(b!)).toBeNull();
-    const [mine] = unwrap(await a!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {})).body.claims;
+    const [mine] = unwrap(await a!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}))
+      .body.claims;
     expect(mine!.record).toBe(claim.record);
     expect(mine!.stopAt).toBeGreaterThan(cluster.clock.now());
     expect((await cluster.views(b!))[0]).toMatchObject({ state: 'claimed', owner: a!.peer });
@@ -299,7 +341,15 @@ describe('an owner', () => {
     const taken = (await cluster.claim(b!))!;
     expect(taken.record).toBe(claim.record);
     const late = await cluster.clock.finish(
-      a!.dispatcher.bus('test').ask(queueContract, 'records', 'delete', { record: claim.record, fence: 1 }, { peer: holder!.peer }),
+      a!.dispatcher
+        .bus('test')
+        .ask(
+          queueContract,
+          'records',
+          'delete',
+          { record: claim.record, fence: 1 },
+          { peer: holder!.peer },
+        ),
     );
     expect(late).toMatchObject({ ok: false, fault: { code: 'conflict' } });
     await cluster.clock.advance(leaseRenewEveryMs + 100);
@@ -313,8 +363,10 @@ describe('an owner', () => {
     unwrap(await cluster.append(a!, singles(0, 2)));
     const claim = (await cluster.claim(a!))!;
     await cluster.end(a!, claim, 'done');
-    for (const tab of cluster.tabs) expect((await cluster.views(tab)).map(({ record }) => record)).not.toContain(claim.record);
-    for (const tab of cluster.tabs) expect(unwrap(await tab.storage.keys('locks', ''))).not.toContain(claim.record);
+    for (const tab of cluster.tabs)
+      expect((await cluster.views(tab)).map(({ record }) => record)).not.toContain(claim.record);
+    for (const tab of cluster.tabs)
+      expect(unwrap(await tab.storage.keys('locks', ''))).not.toContain(claim.record);
   });
 });
 
@@ -333,8 +385,16 @@ describe('a holder', () => {
     expect(owner.lost).toEqual([]);
     const other = cluster.tabs.find((tab) => tab.alive && tab !== owner && tab !== back)!;
     const asked = (tab: QueueTab) =>
-      cluster.clock.finish(tab.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer }));
-    expect(unwrap(await asked(other)).body).toMatchObject({ granted: false, why: 'leased', owner: owner.peer });
+      cluster.clock.finish(
+        tab.dispatcher
+          .bus('test')
+          .ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer }),
+      );
+    expect(unwrap(await asked(other)).body).toMatchObject({
+      granted: false,
+      why: 'leased',
+      owner: owner.peer,
+    });
     await cluster.end(owner, claim, 'release');
     expect(unwrap(await asked(other)).body).toMatchObject({ granted: true, fence: 2 });
   });
@@ -353,7 +413,8 @@ describe('a holder', () => {
     expect((await cluster.views(b!)).map(({ range }) => range[0])).toEqual([10, 20]);
     await cluster.decide([15, 20]);
     expect((await cluster.views(b!)).map(({ range }) => range[0])).toEqual([20]);
-    for (const tab of cluster.tabs) expect(unwrap(await tab.storage.keys('records', ''))).toHaveLength(1);
+    for (const tab of cluster.tabs)
+      expect(unwrap(await tab.storage.keys('records', ''))).toHaveLength(1);
   });
 
   it('drops all records of an ended job, and their owners stop immediately', async () => {
@@ -361,7 +422,8 @@ describe('a holder', () => {
     const [a, b] = cluster.tabs;
     unwrap(await cluster.append(a!, singles(0, 4)));
     const claim = (await cluster.claim(b!))!;
-    for (const tab of cluster.tabs) tab.ledger.publish('decided', { job: theJob, ranges: [], ended: true });
+    for (const tab of cluster.tabs)
+      tab.ledger.publish('decided', { job: theJob, ranges: [], ended: true });
     await cluster.clock.advance(30);
     expect(b!.lost).toEqual([claim.record]);
     expect(await cluster.views(a!)).toEqual([]);
@@ -374,7 +436,10 @@ describe('a holder', () => {
     let refuses = false;
     const refusing: Storage = {
       ...inner,
-      write: (ops) => (refuses ? Promise.resolve(failure('storage', 'The transaction was aborted.')) : inner.write(ops)),
+      write: (ops) =>
+        refuses
+          ? Promise.resolve(failure('storage', 'The transaction was aborted.'))
+          : inner.write(ops),
     };
     const a = await cluster.add('a', refusing);
     await cluster.publishMembers();
@@ -450,13 +515,17 @@ describe('records', () => {
     const appended = unwrap(await cluster.append(a!, singles(0, 3))).body;
     const silent = others.slice(0, 4).map(({ storage }) => storage.store);
     expect(2 * appended.acknowledged).toBeGreaterThan(appended.holders.length);
-    expect(2 * appended.holders.filter((store) => silent.includes(store)).length).toBeLessThan(appended.holders.length);
+    expect(2 * appended.holders.filter((store) => silent.includes(store)).length).toBeLessThan(
+      appended.holders.length,
+    );
   });
 
   it('are published as claimable, so that donors need not poll', async () => {
     const cluster = await QueueCluster.of('ab');
     const waiting: number[] = [];
-    cluster.tabs[1]!.dispatcher.bus('test').watch(queueContract, 'changed', (change) => waiting.push(change.waiting));
+    cluster.tabs[1]!.dispatcher.bus('test').watch(queueContract, 'changed', (change) =>
+      waiting.push(change.waiting),
+    );
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 3)));
     await cluster.clock.advance(100);
     expect(waiting.at(-1)).toBe(3);
@@ -467,7 +536,9 @@ describe('another member', () => {
   it('may not touch the claims of this tab', async () => {
     const cluster = await QueueCluster.of('ab');
     const [a, b] = cluster.tabs;
-    const reply = await cluster.clock.finish(b!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}, { peer: a!.peer }));
+    const reply = await cluster.clock.finish(
+      b!.dispatcher.bus('test').ask(queueContract, 'claims', 'query', {}, { peer: a!.peer }),
+    );
     expect(reply).toMatchObject({ ok: false, fault: { code: 'refused' } });
   });
 
@@ -482,7 +553,13 @@ describe('another member', () => {
       await cluster.clock.finish(
         liar.dispatcher
           .bus('test')
-          .ask(queueContract, 'hints', 'update', { owned: [], released: [], ended: [claim.record] }, { peer: tab.peer }),
+          .ask(
+            queueContract,
+            'hints',
+            'update',
+            { owned: [], released: [], ended: [claim.record] },
+            { peer: tab.peer },
+          ),
       );
       expect(await cluster.views(tab)).toHaveLength(1);
     }

@@ -1,6 +1,15 @@
-// The queue service: the ordered queue of parts (rules 2 to 5, 7, 8). This file wires together the holder, the claimant, the appender and the sweeper, and publishes the backlog.
+// The queue service: the ordered queue of parts (rules 2 to 5, 7, 8). This file wires together the
+// holder, the claimant, the appender and the sweeper, and publishes the backlog.
 import { hexOf } from '../../lib/bytes/bytes.ts';
-import { isHex64, identityId, storeId, type IdentityId, type JobId, type RecordId, type StoreId } from '../../lib/ids.ts';
+import {
+  isHex64,
+  identityId,
+  storeId,
+  type IdentityId,
+  type JobId,
+  type RecordId,
+  type StoreId,
+} from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { partsPerSubmitterMax } from '../../limits.ts';
 import type { Cancel } from '../../platform.ts';
@@ -27,38 +36,68 @@ import { RecordSync } from './records/record-sync.ts';
 const sweepEveryMs = 5_000;
 const changedDelayMs = 20;
 
-export const queueService: ServiceFactory<typeof queueContract> = (context): Service<typeof queueContract> => {
+export const queueService: ServiceFactory<typeof queueContract> = (
+  context,
+): Service<typeof queueContract> => {
   const { clock, random, storage, profileRole } = context.platform;
   const jobs = new JobSummaryCache(context);
   const records = new RecordIndex();
   const isLeaderTab = profileRole !== 'second';
   const ownStore = isLeaderTab ? storage.store : storeId(hexOf(random.bytes(16)));
-  const group = new QueueMembers(context.self.peer, context.self.identity, ownStore, isLeaderTab && storage.durable);
-  /** How many more parts the job's submitter may queue here. While the job is unknown only the sender is charged; within a minute the job arrives or its records are dropped. */
+  const group = new QueueMembers(
+    context.self.peer,
+    context.self.identity,
+    ownStore,
+    isLeaderTab && storage.durable,
+  );
+  /**
+   * How many more parts the job's submitter may queue here. While the job is unknown only the
+   * sender is charged; within a minute the job arrives or its records are dropped.
+   */
   const quotaLeft = (job: JobId): number => {
     const submitter = jobs.get(job)?.manifest.submitter;
     if (submitter === undefined) return partsPerSubmitterMax;
     let queued = 0;
-    for (const each of records.jobs()) if (jobs.get(each)?.manifest.submitter === submitter) queued += records.ofJob(each).length;
+    for (const each of records.jobs())
+      if (jobs.get(each)?.manifest.submitter === submitter) queued += records.ofJob(each).length;
     return partsPerSubmitterMax - queued;
   };
-  const holder = new RecordHolder(context.platform, records, group, (job) => jobs.get(job)?.items, quotaLeft);
+  const holder = new RecordHolder(
+    context.platform,
+    records,
+    group,
+    (job) => jobs.get(job)?.items,
+    quotaLeft,
+  );
   const hints = new HintBatcher(clock, (message) => {
-    for (const { peer, status } of group.others()) if (status === 'alive') context.tell(queueContract, 'hints', 'update', message, peer);
+    for (const { peer, status } of group.others())
+      if (status === 'alive') context.tell(queueContract, 'hints', 'update', message, peer);
   });
   const remove = (ids: readonly RecordId[], ended: boolean) => {
     void holder.remove(ids, ended);
     changed();
   };
   const forgeries = new ForgeryLog();
-  const reportForgery = (what: 'slice' | 'label', identity: IdentityId, store: StoreId | null, record: RecordId) => {
+  const reportForgery = (
+    what: 'slice' | 'label',
+    identity: IdentityId,
+    store: StoreId | null,
+    record: RecordId,
+  ) => {
     if (forgeries.record(what, identity, store, record))
-      context.platform.report('warning', `Received a forged ${what} of a part from ${identity.slice(0, 8)}.`, { record, store });
-    schedule('forgeries', changedDelayMs, () => context.publish('forgeries', { forgeries: forgeries.list() }));
+      context.platform.report(
+        'warning',
+        `Received a forged ${what} of a part from ${identity.slice(0, 8)}.`,
+        { record, store },
+      );
+    schedule('forgeries', changedDelayMs, () =>
+      context.publish('forgeries', { forgeries: forgeries.list() }),
+    );
   };
   const claimant = new Claimant(context, records, group, hints, {
     lost: (ids) => context.publish('lost', { records: [...ids] }),
-    // If this tab holds the record, it has ended. If not, its sender may have named the wrong holders, so it may be accepted again.
+    // If this tab holds the record, it has ended. If not, its sender may have named the wrong
+    // holders, so it may be accepted again.
     vanished: (id) => {
       const entry = records.get(id);
       if (entry !== undefined) remove([id], holder.holds(entry));
@@ -78,19 +117,34 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
     changed();
   });
 
-  const ownerOf = (entry: QueuedRecord) => (holder.holds(entry) ? holder.ownerOf(entry.id) : null) ?? claimant.ownerOf(entry.id);
+  const ownerOf = (entry: QueuedRecord) =>
+    (holder.holds(entry) ? holder.ownerOf(entry.id) : null) ?? claimant.ownerOf(entry.id);
   const checkpoints = new CheckpointStore(context, group, {
     wants: (job) => {
       const summary = jobs.get(job);
       return summary !== undefined && !hasEnded(summary) && hasCheckpoints(summary.manifest);
     },
     owns: (peer, job, item) =>
-      records.ofJob(job).some((entry) => entry.record.range[0] <= item && item < entry.record.range[1] && ownerOf(entry) === peer),
+      records
+        .ofJob(job)
+        .some(
+          (entry) =>
+            entry.record.range[0] <= item &&
+            item < entry.record.range[1] &&
+            ownerOf(entry) === peer,
+        ),
     roundOf: async (job, item) => {
-      const reply = await context.ask(ledgerContract, 'decisions', 'lookup', { job, from: item, end: item + 1, max: 1 });
+      const reply = await context.ask(ledgerContract, 'decisions', 'lookup', {
+        job,
+        from: item,
+        end: item + 1,
+        max: 1,
+      });
       if (!reply.ok) return undefined;
       const [open] = reply.value.body.undecided;
-      return open !== undefined && open.range[0] <= item && item < open.range[1] ? open.round : null;
+      return open !== undefined && open.range[0] <= item && item < open.range[1]
+        ? open.round
+        : null;
     },
   });
 
@@ -130,9 +184,15 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
     );
   }
 
-  /** Publishes changes in batches. With other claimants even the first change is delayed, because its holders may not have the part yet and would refuse the claim. */
+  /**
+   * Publishes changes in batches. With other claimants even the first change is delayed, because
+   * its holders may not have the part yet and would refuse the claim.
+   */
   function changed(): void {
-    const waitMs = group.claimants().length > 1 ? changedDelayMs : Math.max(0, publishedAt + changedDelayMs - clock.now());
+    const waitMs =
+      group.claimants().length > 1
+        ? changedDelayMs
+        : Math.max(0, publishedAt + changedDelayMs - clock.now());
     schedule('changed', waitMs, () => {
       publishedAt = clock.now();
       const open = records.jobs().filter((id) => {
@@ -167,7 +227,9 @@ export const queueService: ServiceFactory<typeof queueContract> = (context): Ser
           sync.onView(ready);
           changed();
         }),
-        context.watch(ledgerContract, 'jobs', (publication) => jobs.replace(publication.jobs, (job) => sweeper.dropJob(job))),
+        context.watch(ledgerContract, 'jobs', (publication) =>
+          jobs.replace(publication.jobs, (job) => sweeper.dropJob(job)),
+        ),
         context.watch(ledgerContract, 'decided', (decided) => sweeper.onDecided(decided)),
       );
       schedule('sweep', sweepEveryMs, sweep);

@@ -1,6 +1,11 @@
 // The limits that the donor has set explicitly, as they are stored. Pure.
 import * as v from 'valibot';
-import { followMax, limitsSchema, neverMax, type Limits } from '../../protocol/contracts/resources.ts';
+import {
+  followMax,
+  limitsSchema,
+  neverMax,
+  type Limits,
+} from '../../protocol/contracts/resources.ts';
 
 export const limitsKey = 'resources/limits';
 /** Only explicit choices are stored, because a default may grow with the machine. */
@@ -12,7 +17,11 @@ export function withoutUndefined(chosen: ChosenLimits): Partial<Limits> {
   return Object.fromEntries(Object.entries(chosen).filter(([, value]) => value !== undefined));
 }
 
-/** Merges the value stored under `limitsKey` with the choices made before the store opened (`since`). The last choice of each limit wins, and the `follow` and `never` lists are joined. Invalid stored values are ignored. */
+/**
+ * Merges the value stored under `limitsKey` with the choices made before the store opened
+ * (`since`). The last choice of each limit wins, and the `follow` and `never` lists are joined.
+ * Invalid stored values are ignored.
+ */
 export function mergeChosenLimits(before: unknown, since: unknown): ChosenLimits {
   const [old, recent] = [before, since].map((stored) => {
     const parsed = v.safeParse(chosenLimitsSchema, stored);

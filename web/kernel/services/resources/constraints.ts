@@ -1,9 +1,11 @@
-// Evaluates the constraints that block all work even while the tab is idle. Each has hysteresis, so that a flapping signal does not start and stop workers. Pure.
+// Evaluates the constraints that block all work even while the tab is idle. Each has hysteresis, so
+// that a flapping signal does not start and stop workers. Pure.
 //
 //   free --raised--> held --not raised any more--> clearing --clear time over--> free
 //                      ^------- raised -------------+
 //
-// A constraint applies immediately, and is lifted after its clear time. If it returns soon after that, its clear time doubles.
+// A constraint applies immediately, and is lifted after its clear time. If it returns soon after
+// that, its clear time doubles.
 import { workerMiB, type Limits, type MachineSignals } from '../../protocol/contracts/resources.ts';
 import type { ReasonCode } from '../../protocol/donors/idle-reasons.ts';
 import { scheduleStatusAt } from './weekly-schedule.ts';
@@ -12,9 +14,15 @@ const batteryLow = 0.2;
 const batteryCharged = 0.25;
 const heapHigh = 0.9;
 const heapLow = 0.8;
-/** How long the whole machine must be under pressure before it counts: the reports come once a second, and late. */
+/**
+ * How long the whole machine must be under pressure before it counts: the reports come once a
+ * second, and late.
+ */
 export const pressureDelayMs = 3_000;
-/** Above this share of the cores, our own workers explain the pressure. Their probes show whether another program runs too. */
+/**
+ * Above this share of the cores, our own workers explain the pressure. Their probes show whether
+ * another program runs too.
+ */
 const ownLoadShare = 0.85;
 
 export const clearMsMin = 1_000;
@@ -74,7 +82,10 @@ const precedence = [
   'pressure',
 ] as const satisfies readonly ReasonCode[];
 
-export function evaluateConstraints(before: ConstraintStates, facts: ConstraintFacts): ConstraintEvaluation {
+export function evaluateConstraints(
+  before: ConstraintStates,
+  facts: ConstraintFacts,
+): ConstraintEvaluation {
   const { nowMs, limits } = facts;
   const pressed = limits.whenBusy === 'yield' && isUnderPressure(before, facts);
   const pressedAtMs = pressed ? (before.pressedAtMs ?? nowMs) : null;
@@ -90,16 +101,27 @@ export function evaluateConstraints(before: ConstraintStates, facts: ConstraintF
     by[code] = hold;
     const leftMs = remainingMsOf(hold, nowMs);
     if (leftMs === 0) continue;
-    const remainingMs = code === 'schedule' && hold.clearedAtMs === null ? opening.changesInMs : leftMs;
+    const remainingMs =
+      code === 'schedule' && hold.clearedAtMs === null ? opening.changesInMs : leftMs;
     held.push({ code, leftMs: remainingMs });
     if (leftMs !== null) waits.push(leftMs);
   }
   if (opening.changesInMs !== null) waits.push(opening.changesInMs);
-  if (pressedAtMs !== null && !raised.has('pressure')) waits.push(pressedAtMs + pressureDelayMs - nowMs);
-  return { holds: { by, pressedAtMs }, held, againInMs: waits.length === 0 ? null : Math.max(1, Math.min(...waits)) };
+  if (pressedAtMs !== null && !raised.has('pressure'))
+    waits.push(pressedAtMs + pressureDelayMs - nowMs);
+  return {
+    holds: { by, pressedAtMs },
+    held,
+    againInMs: waits.length === 0 ? null : Math.max(1, Math.min(...waits)),
+  };
 }
 
-function raisedNow(before: ConstraintStates, facts: ConstraintFacts, open: boolean, pressedAtMs: number | null): ReadonlySet<ReasonCode> {
+function raisedNow(
+  before: ConstraintStates,
+  facts: ConstraintFacts,
+  open: boolean,
+  pressedAtMs: number | null,
+): ReadonlySet<ReasonCode> {
   const { limits, signals, today } = facts;
   const { battery, heapShare } = signals;
   const was = (code: ReasonCode) => before.by[code]?.clearedAtMs === null;
@@ -107,30 +129,46 @@ function raisedNow(before: ConstraintStates, facts: ConstraintFacts, open: boole
   if (!open) raised.add('schedule');
   if (battery !== null && !battery.charging) {
     if (!limits.onBattery) raised.add('on-battery');
-    if (battery.level < (was('battery-low') ? batteryCharged : batteryLow)) raised.add('battery-low');
+    if (battery.level < (was('battery-low') ? batteryCharged : batteryLow))
+      raised.add('battery-low');
   }
   if (signals.metered === true && !limits.onMetered) raised.add('metered');
   if (today.uploadMiB >= limits.uploadMiBPerDay) raised.add('upload-used');
   if (today.downloadMiB >= limits.downloadMiBPerDay) raised.add('download-used');
   if (limits.memoryMiB < workerMiB) raised.add('memory-limit');
-  if (heapShare !== null && heapShare > (was('memory-low') ? heapLow : heapHigh)) raised.add('memory-low');
+  if (heapShare !== null && heapShare > (was('memory-low') ? heapLow : heapHigh))
+    raised.add('memory-low');
   if (facts.storageFull) raised.add('storage-full');
-  if (pressedAtMs !== null && (was('pressure') || facts.nowMs - pressedAtMs >= pressureDelayMs)) raised.add('pressure');
+  if (pressedAtMs !== null && (was('pressure') || facts.nowMs - pressedAtMs >= pressureDelayMs))
+    raised.add('pressure');
   return raised;
 }
 
-function isUnderPressure(before: ConstraintStates, { signals, ownWorkers, coresOfMachine }: ConstraintFacts): boolean {
+function isUnderPressure(
+  before: ConstraintStates,
+  { signals, ownWorkers, coresOfMachine }: ConstraintFacts,
+): boolean {
   const { pressure } = signals;
-  if (before.by.pressure?.clearedAtMs === null) return pressure === 'critical' || pressure === 'serious';
+  if (before.by.pressure?.clearedAtMs === null)
+    return pressure === 'critical' || pressure === 'serious';
   return isForeignPressure(pressure, ownWorkers, coresOfMachine);
 }
 
 /** The whole processor is busy, and our own workers are too few to explain it. */
-export function isForeignPressure(pressure: MachineSignals['pressure'], ownWorkers: number, cores: number): boolean {
+export function isForeignPressure(
+  pressure: MachineSignals['pressure'],
+  ownWorkers: number,
+  cores: number,
+): boolean {
   return pressure === 'critical' && (ownWorkers + 0.5) / cores < ownLoadShare;
 }
 
-function nextState(hold: ConstraintState | undefined, raised: boolean, nowMs: number, defaultMs: number): ConstraintState | undefined {
+function nextState(
+  hold: ConstraintState | undefined,
+  raised: boolean,
+  nowMs: number,
+  defaultMs: number,
+): ConstraintState | undefined {
   if (hold === undefined) return raised ? { clearedAtMs: null, clearMs: defaultMs } : undefined;
   const { clearedAtMs, clearMs } = hold;
   if (raised) {

@@ -5,8 +5,16 @@ import { ForeignLoadMonitor } from './foreign-load-monitor.ts';
 
 const turnMs = 3;
 
-/** A tab with `running` workers whose probes never lose time. A scout loses `lost()` of each millisecond that it computes. */
-function tab(cores: number, running: number, lost: () => number, pressure: () => 'nominal' | 'critical' = () => 'nominal') {
+/**
+ * A tab with `running` workers whose probes never lose time. A scout loses `lost()` of each
+ * millisecond that it computes.
+ */
+function tab(
+  cores: number,
+  running: number,
+  lost: () => number,
+  pressure: () => 'nominal' | 'critical' = () => 'nominal',
+) {
   const clock = new VirtualClock();
   const asked: number[] = [];
   const machine = {
@@ -27,7 +35,9 @@ function tab(cores: number, running: number, lost: () => number, pressure: () =>
   });
   load.setActive(true);
   const probes = () => {
-    if (load.window > 0) for (let worker = 0; worker < running; worker++) load.onProbe({ ranMs: 1, lostMs: 0, gaps: 0 });
+    if (load.window > 0)
+      for (let worker = 0; worker < running; worker++)
+        load.onProbe({ ranMs: 1, lostMs: 0, gaps: 0 });
     clock.after(100, probes);
   };
   probes();
@@ -118,12 +128,15 @@ test('limits follow-up scouts when our own page interrupts them occasionally', a
   expect(asked.length).toBeLessThanOrEqual(130);
 });
 
-test.each([1, 4, 8])('stops no worker when a scout loses only its fair share on %d fully used cores', async (cores) => {
-  const { clock, load } = tab(cores, cores, () => 1 / cores);
-  load.onProbe({ ranMs: 3, lostMs: 2, gaps: 1 });
-  await clock.advance(60_000);
-  expect(load.window).toBe(Infinity);
-});
+test.each([1, 4, 8])(
+  'stops no worker when a scout loses only its fair share on %d fully used cores',
+  async (cores) => {
+    const { clock, load } = tab(cores, cores, () => 1 / cores);
+    load.onProbe({ ranMs: 3, lostMs: 2, gaps: 1 });
+    await clock.advance(60_000);
+    expect(load.window).toBe(Infinity);
+  },
+);
 
 test('does not stop one worker on many cores because a scout is interrupted occasionally', async () => {
   const { clock, load } = tab(8, 1, () => 0.06);

@@ -1,4 +1,6 @@
-// Detects other programs that compete for the processor, and feeds yielding.ts. It uses three signals: the probes in our workers, a scout (a briefly busy thread) when those are missing because no worker runs or items are long, and the lag of the page's timers.
+// Detects other programs that compete for the processor, and feeds yielding.ts. It uses three
+// signals: the probes in our workers, a scout (a briefly busy thread) when those are missing
+// because no worker runs or items are long, and the lag of the page's timers.
 import type { Cancel, Clock, Machine } from '../../platform.ts';
 import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
 import { isForeignPressure } from './constraints.ts';
@@ -14,26 +16,43 @@ import {
 } from './yielding.ts';
 
 export const tickMs = 250;
-/** How often a scout checks for free capacity. Below: how often one runs beside workers whose probes are silent or may be wrong. */
+/**
+ * How often a scout checks for free capacity. Below: how often one runs beside workers whose probes
+ * are silent or may be wrong.
+ */
 const capacityEveryMs = 1_000;
 /** With more cores, one more thread reveals less, so the scout has to run longer. */
 export const capacityScoutMs = (cores: number) => Math.min(100, Math.max(30, 15 * cores));
 const silentEveryMs = 500;
 const crossCheckEveryMs = 3_000;
 /**
- * How often a scout runs when there are fewer workers than cores. Some systems share the processor by program and not by thread (Linux:
- * autogroups, control groups). They may leave our worker a core of its own and crowd everything else onto the others: then the worker loses
- * nothing, and the other program half.
+ * How often a scout runs when there are fewer workers than cores. Some systems share the processor
+ * by program and not by thread (Linux: autogroups, control groups). They may leave our worker a
+ * core of its own and crowd everything else onto the others: then the worker loses nothing, and the
+ * other program half.
  */
 const spareCoreEveryMs = 750;
 const crossCheckScoutMs = 10;
-/** On Linux a thread that has slept is served first for some 10 ms, and for longer if it is its program's only one on that core. Measured beside two other busy threads: half of all 10 ms scouts lose nothing, a third at 20 ms, one in ten at 30 ms. */
+/**
+ * On Linux a thread that has slept is served first for some 10 ms, and for longer if it is its
+ * program's only one on that core. Measured beside two other busy threads: half of all 10 ms scouts
+ * lose nothing, a third at 20 ms, one in ten at 30 ms.
+ */
 const spareCoreScoutMs = 30;
-/** How long after the first worker began the page is busy starting it, so that its own bursts look like another program. */
+/**
+ * How long after the first worker began the page is busy starting it, so that its own bursts look
+ * like another program.
+ */
 const startingMs = 1_000;
-/** When a scout has lost time, up to this many longer ones follow immediately. A burst of our own page affects one of them; another program affects all. */
+/**
+ * When a scout has lost time, up to this many longer ones follow immediately. A burst of our own
+ * page affects one of them; another program affects all.
+ */
 const followUpsMax = 4;
-/** How many of them must lose as much as another program would take. A single one may only have met a burst of the page. */
+/**
+ * How many of them must lose as much as another program would take. A single one may only have met
+ * a burst of the page.
+ */
 const positivesMin = 2;
 /** Short enough to hit the next tick, even if this one was late. */
 const nextTickMs = tickMs / 2;
@@ -43,14 +62,18 @@ const silentAfterMs = 1_500;
 const staleMs = 30_000;
 
 /**
- * The share of time that a scout loses if all cores are busy beside it: because others want what our workers leave, or because one more
- * program fills it. If it loses less, no other program is in our way: systems sometimes wake our own workers on the scout's core while
- * another core is idle.
+ * The share of time that a scout loses if all cores are busy beside it: because others want what
+ * our workers leave, or because one more program fills it. If it loses less, no other program is in
+ * our way: systems sometimes wake our own workers on the scout's core while another core is idle.
  */
-const saturatedLossShare = ({ cores, running }: WorkerCapacity) => 1 - cores / (Math.max(cores, running + 1) + 1);
+const saturatedLossShare = ({ cores, running }: WorkerCapacity) =>
+  1 - cores / (Math.max(cores, running + 1) + 1);
 
 interface ScoutPlan {
-  /** Whether it checks for capacity for one more worker, rather than for other programs beside the workers. */
+  /**
+   * Whether it checks for capacity for one more worker, rather than for other programs beside the
+   * workers.
+   */
   readonly forCapacity: boolean;
   /** The whole processor is busy, and not with our workers. */
   readonly pressed: boolean;
@@ -129,13 +152,20 @@ export class ForeignLoadMonitor {
     if (this.#isStarting(capacity, atMs)) return;
     // A single loss may be chance, so a scout checks immediately.
     if (measurement.gaps > 0) this.#followUps = Math.max(1, this.#followUps);
-    this.#setState(afterProbe(this.#state, { ...measurement, atMs, ownThreads: Math.max(1, capacity.running) }, capacity));
+    this.#setState(
+      afterProbe(
+        this.#state,
+        { ...measurement, atMs, ownThreads: Math.max(1, capacity.running) },
+        capacity,
+      ),
+    );
   }
 
   /** The page was slow to respond. */
   onLag(ms: number): void {
     // Browsers slow down hidden pages, so that is not our workers' doing.
-    if (this.#active && this.deps.machine.visible()) this.#setState(afterLag(this.#state, this.deps.clock.now(), ms, this.deps.room()));
+    if (this.#active && this.deps.machine.visible())
+      this.#setState(afterLag(this.#state, this.deps.clock.now(), ms, this.deps.room()));
   }
 
   #isStarting({ running }: WorkerCapacity, now: number): boolean {
@@ -162,8 +192,11 @@ export class ForeignLoadMonitor {
     this.#scouting = true;
     this.#scoutedAt = clock.now();
     try {
-      const measurement = (await machine.scout?.(plan.ms)) ?? (plan.forCapacity ? this.#assumeCapacity(plan.ms) : undefined);
-      if (measurement !== undefined && this.#active) this.#onScoutResult(plan, measurement, clock.now(), this.deps.room());
+      const measurement =
+        (await machine.scout?.(plan.ms)) ??
+        (plan.forCapacity ? this.#assumeCapacity(plan.ms) : undefined);
+      if (measurement !== undefined && this.#active)
+        this.#onScoutResult(plan, measurement, clock.now(), this.deps.room());
     } finally {
       this.#scouting = false;
     }
@@ -173,16 +206,26 @@ export class ForeignLoadMonitor {
     const since = now - this.#scoutedAt;
     const capacityMs = capacityScoutMs(this.deps.machine.cores);
     if (this.#state.window < capacity.full) {
-      // Capacity found sooner would not be used. Once some is found, a second, longer scout follows immediately.
+      // Capacity found sooner would not be used. Once some is found, a second, longer scout follows
+      // immediately.
       if (now - this.#state.shedAtMs < this.#state.holdMs) return undefined;
       const found = this.#state.clears > 0;
       return since < (found ? nextTickMs : capacityEveryMs)
         ? undefined
-        : { forCapacity: true, pressed: false, counts: true, ms: found ? 2 * capacityMs : capacityMs };
+        : {
+            forCapacity: true,
+            pressed: false,
+            counts: true,
+            ms: found ? 2 * capacityMs : capacityMs,
+          };
     }
     if (capacity.running === 0 || this.#isStarting(capacity, now)) return undefined;
     const hasSpareCore = capacity.running < capacity.cores;
-    const pressed = isForeignPressure(this.deps.machine.signals?.().pressure ?? null, capacity.running, capacity.cores);
+    const pressed = isForeignPressure(
+      this.deps.machine.signals?.().pressure ?? null,
+      capacity.running,
+      capacity.cores,
+    );
     const isSuspected = this.#followUps > 0 || pressed;
     const silent = now - this.#probedAt > silentAfterMs;
     const calmMs = silent ? silentEveryMs : hasSpareCore ? spareCoreEveryMs : crossCheckEveryMs;
@@ -195,22 +238,42 @@ export class ForeignLoadMonitor {
     };
   }
 
-  #onScoutResult({ forCapacity, pressed, counts }: ScoutPlan, measurement: ProbeMeasurement, atMs: number, capacity: WorkerCapacity): void {
+  #onScoutResult(
+    { forCapacity, pressed, counts }: ScoutPlan,
+    measurement: ProbeMeasurement,
+    atMs: number,
+    capacity: WorkerCapacity,
+  ): void {
     if (forCapacity) {
       this.#followUps = this.#positives = 0;
-      return this.#setState(afterScout(this.#state, { ...measurement, atMs, ownThreads: capacity.running + 1 }, capacity));
+      return this.#setState(
+        afterScout(
+          this.#state,
+          { ...measurement, atMs, ownThreads: capacity.running + 1 },
+          capacity,
+        ),
+      );
     }
-    // Either signal alone may be caused by us. Foreign pressure together with a delayed scout is not.
-    if (pressed && measurement.gaps > 0) return this.#setState(afterContention(this.#state, atMs, capacity));
-    this.#followUps = measurement.gaps > 0 && this.#followUps < followUpsMax ? this.#followUps + 1 : 0;
+    // Either signal alone may be caused by us. Foreign pressure together with a delayed scout is
+    // not.
+    if (pressed && measurement.gaps > 0)
+      return this.#setState(afterContention(this.#state, atMs, capacity));
+    this.#followUps =
+      measurement.gaps > 0 && this.#followUps < followUpsMax ? this.#followUps + 1 : 0;
     if (this.#followUps === 0) this.#positives = 0;
-    if (counts && measurement.lostMs >= saturatedLossShare(capacity) * measurement.ranMs && ++this.#positives >= positivesMin)
+    if (
+      counts &&
+      measurement.lostMs >= saturatedLossShare(capacity) * measurement.ranMs &&
+      ++this.#positives >= positivesMin
+    )
       this.#setState(afterContention(this.#state, atMs, capacity));
   }
 
   /** If nothing can be measured, one more worker is tried now and then. */
   #assumeCapacity(ms: number): ProbeMeasurement | undefined {
-    return this.deps.clock.now() - this.#state.shedAtMs < blindEveryMs ? undefined : { ranMs: ms, lostMs: 0, gaps: 0 };
+    return this.deps.clock.now() - this.#state.shedAtMs < blindEveryMs
+      ? undefined
+      : { ranMs: ms, lostMs: 0, gaps: 0 };
   }
 
   #setState(next: YieldingState): void {

@@ -31,7 +31,8 @@ export function offerOf({
   stretchSeconds,
 }: OfferInputs): Offer {
   const usedMiB = Math.round(storedBytes / mebibyte);
-  const quotaMiB = quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
+  const quotaMiB =
+    quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
   const consents = isStoreNode || (resources.donating && mayTransfer(resources));
   return {
@@ -43,7 +44,8 @@ export function offerOf({
       workersRunning: workers.running + workers.stopping,
       claimed: workers.claimed,
       // Rounded, so that a fluctuating rate does not cause a new offer every second.
-      itemsPerSecond: itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
+      itemsPerSecond:
+        itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
       ...(stretchSeconds === undefined ? {} : { stretchSeconds: rounded(stretchSeconds) }),
     },
     // Storing data for others needs no idle machine, only consent and free space.
@@ -52,10 +54,19 @@ export function offerOf({
 }
 
 /** More data is accepted only while it may be downloaded and uploaded. */
-const mayTransfer = ({ reasons }: ResourceState) => !reasons.some(({ code }) => transferBlockers.has(code));
-const transferBlockers: ReadonlySet<string> = new Set(['upload-used', 'download-used', 'metered', 'storage-full']);
+const mayTransfer = ({ reasons }: ResourceState) =>
+  !reasons.some(({ code }) => transferBlockers.has(code));
+const transferBlockers: ReadonlySet<string> = new Set([
+  'upload-used',
+  'download-used',
+  'metered',
+  'storage-full',
+]);
 
-/** In steps of about an eighth, so that a growing idle period does not cause a new offer every second. */
+/**
+ * In steps of about an eighth, so that a growing idle period does not cause a new offer every
+ * second.
+ */
 function rounded(seconds: number): number {
   if (seconds < 8) return seconds;
   const step = 2 ** (Math.floor(Math.log2(seconds)) - 3);

@@ -5,7 +5,11 @@ import { migrateStorage } from '../../storage-migration.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Machine, Platform, Storage } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { resourcesContract, type MachineSignals, type ResourceState } from '../../protocol/contracts/resources.ts';
+import {
+  resourcesContract,
+  type MachineSignals,
+  type ResourceState,
+} from '../../protocol/contracts/resources.ts';
 import type { Offer } from '../../protocol/donors/offer.ts';
 import { SecurityManager } from '../../security-manager.ts';
 import type { Service } from '../../service.ts';
@@ -41,7 +45,14 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
     coder: testCoder,
     signer,
     storage: storage ?? memoryStorage(random, { durable: true }),
-    transport: { start: unused, dial: unused, introduces: () => false, dialThrough: unused, answer: unused, stop: unused },
+    transport: {
+      start: unused,
+      dial: unused,
+      introduces: () => false,
+      dialThrough: unused,
+      answer: unused,
+      stop: unused,
+    },
     directory: { start: unused, stop: unused },
     sandbox: { open: unused, warm: unused },
     machine: {
@@ -88,10 +99,13 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   const states: ResourceState[] = [];
   bus.watch(resourcesContract, 'state', (state) => states.push(state));
   const ask = async (consent: boolean) => {
-    const outcome = await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: consent }));
+    const outcome = await clock.finish(
+      bus.ask(resourcesContract, 'consent', 'replace', { donating: consent }),
+    );
     return outcome.ok ? 'ok' : outcome.fault.code;
   };
-  const report = (activity: object) => bus.tell(resourcesContract, 'activity', 'update', activity, self.peer);
+  const report = (activity: object) =>
+    bus.tell(resourcesContract, 'activity', 'update', activity, self.peer);
   return {
     clock,
     bus,
@@ -101,7 +115,8 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
     reports,
     platform,
     ask,
-    reportWorkers: (claimed: number, running: number) => report({ workers: { claimed, running, stopping: 0 } }),
+    reportWorkers: (claimed: number, running: number) =>
+      report({ workers: { claimed, running, stopping: 0 } }),
     reportStored: (storedBytes: number) => report({ storedBytes }),
     input: () => watcher!.input(),
     show: (on: boolean) => {
@@ -122,8 +137,18 @@ test('does not donate on a first visit, and reports that consent is missing', as
   const { service, last, clock, offers } = tab();
   await service.start();
   await clock.advance(60_000);
-  expect(last()).toMatchObject({ donating: false, consent: null, state: 'off', workersAllowed: 0, reason: { code: 'not-asked' } });
-  expect(offers.at(-1)).toMatchObject({ state: 'off', reason: 'not-asked', storage: { keeps: false } });
+  expect(last()).toMatchObject({
+    donating: false,
+    consent: null,
+    state: 'off',
+    workersAllowed: 0,
+    reason: { code: 'not-asked' },
+  });
+  expect(offers.at(-1)).toMatchObject({
+    state: 'off',
+    reason: 'not-asked',
+    storage: { keeps: false },
+  });
 });
 
 test('starts on consent, stores it, and treats a returning donor as idle immediately', async () => {
@@ -138,7 +163,11 @@ test('starts on consent, stores it, and treats a returning donor as idle immedia
   await second.clock.advance(1);
   expect(second.seen()).toEqual(['idle']);
   expect(await second.ask(false)).toBe('ok');
-  expect(second.last()).toMatchObject({ state: 'off', reason: { code: 'not-donating' }, workersAllowed: 0 });
+  expect(second.last()).toMatchObject({
+    state: 'off',
+    reason: { code: 'not-donating' },
+    workersAllowed: 0,
+  });
 });
 
 test('publishes input synchronously, and resumes only after the full quiet time', async () => {
@@ -236,7 +265,10 @@ test('validates, merges, stores and immediately applies limits', async () => {
     return outcome.ok ? outcome.value.body.limits : outcome.fault.code;
   };
   expect(await update({ cores: 2 })).toEqual({ ...defaultLimits(4, 8_192), cores: 2 });
-  expect(await update({ cores: undefined, whenBusy: 'ignore' })).toMatchObject({ cores: 2, whenBusy: 'ignore' });
+  expect(await update({ cores: undefined, whenBusy: 'ignore' })).toMatchObject({
+    cores: 2,
+    whenBusy: 'ignore',
+  });
   expect(await update({ cores: 99, coresInUse: 99 })).toMatchObject({ cores: 4, coresInUse: 4 });
   expect(await update({ cores: 2, coresInUse: 0 })).toMatchObject({ cores: 2, coresInUse: 0 });
   for (const bad of [
@@ -260,10 +292,15 @@ test('validates, merges, stores and immediately applies limits', async () => {
 });
 
 test('a limit set before the database opens preserves the other limits and the consent', async () => {
-  const [memory, database] = [memoryStorage(seededRandom('memory')), memoryStorage(seededRandom('database'), { durable: true })];
+  const [memory, database] = [
+    memoryStorage(seededRandom('memory')),
+    memoryStorage(seededRandom('database'), { durable: true }),
+  ];
   const schedule = [{ days: [6], from: 0, until: 0 }];
   const limit = async ({ clock, bus }: ReturnType<typeof tab>, change: object) =>
-    expect(await clock.finish(bus.ask(resourcesContract, 'limits', 'update', change))).toMatchObject({ ok: true });
+    expect(
+      await clock.finish(bus.ask(resourcesContract, 'limits', 'update', change)),
+    ).toMatchObject({ ok: true });
   const before = tab({ storage: database });
   await before.service.start();
   await before.ask(true);
@@ -277,7 +314,11 @@ test('a limit set before the database opens preserves the other limits and the c
   await after.service.start();
   await after.clock.advance(0);
   const never = ['a'.repeat(64), 'b'.repeat(64)];
-  expect(after.last()).toMatchObject({ consent: true, donating: true, limits: { schedule, never, storageMiB: 256 } });
+  expect(after.last()).toMatchObject({
+    consent: true,
+    donating: true,
+    limits: { schedule, never, storageMiB: 256 },
+  });
 });
 
 test('the second tab of a profile is off, and refuses to start', async () => {
@@ -312,7 +353,11 @@ test('offers a change of state immediately, and running work at most once a seco
   expect(offers.at(-1)!.sandbox).toMatchObject({ workersRunning: 2, claimed: 3 });
   input();
   await clock.advance(0);
-  expect(offers.at(-1)).toMatchObject({ state: 'in use', reason: 'in-use', sandbox: { workersAllowed: 0 } });
+  expect(offers.at(-1)).toMatchObject({
+    state: 'in use',
+    reason: 'in-use',
+    sandbox: { workersAllowed: 0 },
+  });
 });
 
 test('applies a choice that cannot be stored, and logs a warning', async () => {
@@ -352,7 +397,11 @@ test('stops workers immediately when unplugged, and waits for the quiet time whe
   await ask(true);
   tell({ battery: { charging: false, level: 0.8 } });
   await clock.advance(0);
-  expect(last()).toMatchObject({ state: 'constrained', workersAllowed: 0, reason: { code: 'on-battery' } });
+  expect(last()).toMatchObject({
+    state: 'constrained',
+    workersAllowed: 0,
+    reason: { code: 'on-battery' },
+  });
   tell({ battery: { charging: true, level: 0.8 } });
   await clock.advance(14_999);
   expect(last().workersAllowed).toBe(0);
@@ -379,10 +428,17 @@ test('finishing lets running work end and then stops; input stops it immediately
   const finish = async () => {
     reportWorkers(1, 1);
     await clock.advance(0);
-    await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }));
+    await clock.finish(
+      bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }),
+    );
   };
   await finish();
-  expect(last()).toMatchObject({ state: 'stopped', finishing: true, workersAllowed: 3, reason: { code: 'finishing' } });
+  expect(last()).toMatchObject({
+    state: 'stopped',
+    finishing: true,
+    workersAllowed: 3,
+    reason: { code: 'finishing' },
+  });
   reportWorkers(0, 0);
   await clock.advance(0);
   expect(last()).toMatchObject({ state: 'off', consent: false });
@@ -397,7 +453,9 @@ test('finishing stops immediately if nothing is running', async () => {
   const { service, clock, bus, ask, last } = tab();
   await service.start();
   await ask(true);
-  await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }));
+  await clock.finish(
+    bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }),
+  );
   expect(last()).toMatchObject({ state: 'off', consent: false, finishing: false });
 });
 
@@ -423,11 +481,17 @@ test('advertises the typical idle period to the group', async () => {
 test('a pause overrides everything else, survives a restart, and can be ended early', async () => {
   const storage = memoryStorage(seededRandom('pause'), { durable: true });
   const { service, clock, bus, ask, input, last } = tab({ storage });
-  const pause = (ms: number) => clock.finish(bus.ask(resourcesContract, 'pause', 'replace', { ms }));
+  const pause = (ms: number) =>
+    clock.finish(bus.ask(resourcesContract, 'pause', 'replace', { ms }));
   await service.start();
   await ask(true);
   await pause(3_600_000);
-  expect(last()).toMatchObject({ state: 'constrained', workersAllowed: 0, reason: { code: 'paused' }, resumesInMs: 3_600_000 });
+  expect(last()).toMatchObject({
+    state: 'constrained',
+    workersAllowed: 0,
+    reason: { code: 'paused' },
+    resumesInMs: 3_600_000,
+  });
   input();
   await clock.advance(3_599_000);
   expect(last()).toMatchObject({ workersAllowed: 0, reason: { code: 'paused' } });

@@ -1,14 +1,27 @@
-// The resources service: decides how many workers may run now. It tracks consent, limits, the last input and the machine's signals, and decides again on each event (worker-policy.ts). It publishes the result immediately, and advertises it to the group in membership's offer.
+// The resources service: decides how many workers may run now. It tracks consent, limits, the last
+// input and the machine's signals, and decides again on each event (worker-policy.ts). It publishes
+// the result immediately, and advertises it to the group in membership's offer.
 import * as v from 'valibot';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import type { Cancel } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { pauseMsMax, resourcesContract, type Limits, type ResourceState, type WorkerCounts } from '../../protocol/contracts/resources.ts';
+import {
+  pauseMsMax,
+  resourcesContract,
+  type Limits,
+  type ResourceState,
+  type WorkerCounts,
+} from '../../protocol/contracts/resources.ts';
 import type { Offer } from '../../protocol/donors/offer.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
-import { chosenLimitsSchema, withoutUndefined, limitsKey, type ChosenLimits } from './chosen-limits.ts';
+import {
+  chosenLimitsSchema,
+  withoutUndefined,
+  limitsKey,
+  type ChosenLimits,
+} from './chosen-limits.ts';
 import { defaultLimits } from '../../protocol/donors/default-limits.ts';
 import {
   decideWorkers,
@@ -28,7 +41,10 @@ const consentKey = 'resources/consent';
 const idlePeriodsKey = 'resources/stretches';
 const pauseKey = 'resources/pause';
 const anywayKey = 'resources/anyway';
-/** The shortest interval between offers that only update figures. A change of state is sent immediately. */
+/**
+ * The shortest interval between offers that only update figures. A change of state is sent
+ * immediately.
+ */
 const offerEveryMs = 1_000;
 /** The longest quiet time that a donor may choose. Anything longer must be a typo. */
 const idleAfterSecondsMax = 24 * 3_600;
@@ -41,9 +57,13 @@ const awayMs = 60_000;
 /** A choice takes effect before it is stored, so a slow disk must not make its request time out. */
 const storeWaitMs = 2_000;
 
-const idlePeriodsSchema = v.pipe(v.array(v.pipe(v.number(), v.finite(), v.minValue(0))), v.maxLength(idlePeriodsMax));
+const idlePeriodsSchema = v.pipe(
+  v.array(v.pipe(v.number(), v.finite(), v.minValue(0))),
+  v.maxLength(idlePeriodsMax),
+);
 
-export const resourcesService: ServiceFactory<typeof resourcesContract> = (context) => new ResourcesService(context);
+export const resourcesService: ServiceFactory<typeof resourcesContract> = (context) =>
+  new ResourcesService(context);
 
 class ResourcesService implements Service<typeof resourcesContract> {
   readonly contract = resourcesContract;
@@ -53,7 +73,11 @@ class ResourcesService implements Service<typeof resourcesContract> {
     pause: { replace: ({ ms }) => this.#pause(ms) },
     anyway: { replace: ({ job }) => this.#forceJob(job) },
     activity: {
-      update: ({ workers, itemsPerSecond = this.#itemsPerSecond, storedBytes = this.#storedBytes }) => {
+      update: ({
+        workers,
+        itemsPerSecond = this.#itemsPerSecond,
+        storedBytes = this.#storedBytes,
+      }) => {
         [this.#itemsPerSecond, this.#storedBytes] = [itemsPerSecond, storedBytes];
         if (workers === undefined) this.#offerSoon();
         else this.#onWorkerCounts(workers);
@@ -103,7 +127,11 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#foreignLoad = new ForeignLoadMonitor({
       clock,
       machine,
-      room: () => ({ cores: machine.cores, full: Math.min(machine.cores, this.#limits().cores), running: this.#workers() }),
+      room: () => ({
+        cores: machine.cores,
+        full: Math.min(machine.cores, this.#limits().cores),
+        running: this.#workers(),
+      }),
       changed: () => void this.#update(),
     });
     this.#traffic = new TrafficMeter(
@@ -158,18 +186,24 @@ class ResourcesService implements Service<typeof resourcesContract> {
     const parsed = v.safeParse(chosenLimitsSchema, limits.ok ? (limits.value ?? {}) : {});
     if (parsed.success) this.#chosen = parsed.output;
     if (pause.ok && typeof pause.value === 'number') this.#pausedUntil = pause.value;
-    if (anyway.ok && typeof anyway.value === 'string' && isHex64(anyway.value)) this.#forcedJob = jobId(anyway.value);
+    if (anyway.ok && typeof anyway.value === 'string' && isHex64(anyway.value))
+      this.#forcedJob = jobId(anyway.value);
     const periods = v.safeParse(idlePeriodsSchema, stretches.ok ? (stretches.value ?? []) : []);
     if (periods.success) this.#idlePeriods = periods.output;
   }
 
-  /** On input, and when the tab is shown or hidden. Runs inside the browser's event, so that the workers stop without delay. */
+  /**
+   * On input, and when the tab is shown or hidden. Runs inside the browser's event, so that the
+   * workers stop without delay.
+   */
   #onInteraction(kind: 'input' | 'view'): void {
     const atMs = this.context.platform.clock.now();
     const before = this.#lastInteraction;
     this.#lastInteraction = { atMs, kind };
-    // A pointer can move a thousand times a second. Once the state shows the user as present, the timer takes care of the next decision.
-    const isPublished = this.#published?.reasons.some(({ code }) => code === 'in-use' || code === 'shown') === true;
+    // A pointer can move a thousand times a second. Once the state shows the user as present, the
+    // timer takes care of the next decision.
+    const isPublished =
+      this.#published?.reasons.some(({ code }) => code === 'in-use' || code === 'shown') === true;
     if (isPublished && before?.kind === kind && atMs - before.atMs < inUseMs) return;
     this.#update();
   }
@@ -179,7 +213,8 @@ class ResourcesService implements Service<typeof resourcesContract> {
     // The system has seen no input for a minute, so the last use was a minute ago.
     if (this.#userWasActive && !active) {
       const atMs = this.context.platform.clock.now() - awayMs;
-      if (atMs > (this.#lastInteraction?.atMs ?? -Infinity)) this.#lastInteraction = { atMs, kind: 'input' };
+      if (atMs > (this.#lastInteraction?.atMs ?? -Infinity))
+        this.#lastInteraction = { atMs, kind: 'input' };
     }
     this.#userWasActive = active;
     this.#update();
@@ -189,7 +224,8 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#counts = counts;
     const now = this.context.platform.clock.now();
     const workers = this.#workers();
-    if (workers >= this.#recent.workers || now - this.#recent.atMs > recentMs) this.#recent = { workers, atMs: now };
+    if (workers >= this.#recent.workers || now - this.#recent.atMs > recentMs)
+      this.#recent = { workers, atMs: now };
     if (this.#finishing && counts.claimed === 0) void this.#replaceConsent(false, false);
     else this.#offerSoon();
   }
@@ -211,7 +247,11 @@ class ResourcesService implements Service<typeof resourcesContract> {
     const { cores, memoryMiB } = this.context.platform.machine;
     const limits = { ...defaultLimits(cores, memoryMiB), ...withoutUndefined(this.#chosen) };
     // A script may allow more cores than there are.
-    return { ...limits, cores: Math.min(cores, limits.cores), coresInUse: Math.min(cores, limits.coresInUse) };
+    return {
+      ...limits,
+      cores: Math.min(cores, limits.cores),
+      coresInUse: Math.min(cores, limits.coresInUse),
+    };
   }
 
   #facts(): ResourceFacts {
@@ -236,7 +276,10 @@ class ResourcesService implements Service<typeof resourcesContract> {
       signals: this.#signals(),
       today: this.#traffic.today(),
       storageFull: this.#quotaBytes > 0 && this.#quotaBytes - this.#usedBytes < freeBytesMin,
-      ownWorkers: nowMs - this.#recent.atMs < recentMs ? Math.max(this.#recent.workers, this.#workers()) : this.#workers(),
+      ownWorkers:
+        nowMs - this.#recent.atMs < recentMs
+          ? Math.max(this.#recent.workers, this.#workers())
+          : this.#workers(),
       window: yields ? this.#foreignLoad.window : Infinity,
       windowWhy: yields ? this.#foreignLoad.why : null,
       takenByOthers: yields ? this.#foreignLoad.taken : null,
@@ -257,15 +300,20 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#memory = memory;
     this.#published = state;
     this.context.publish('state', state);
-    if (againInMs !== null) this.#timer = this.context.platform.clock.after(againInMs, () => this.#update());
+    if (againInMs !== null)
+      this.#timer = this.context.platform.clock.after(againInMs, () => this.#update());
     this.#foreignLoad.setActive(memory.started && state.limits.whenBusy === 'yield');
-    if (before.started && !memory.started && before.startedAtMs !== null && state.donating) this.#onIdlePeriodEnded(before.startedAtMs);
+    if (before.started && !memory.started && before.startedAtMs !== null && state.donating)
+      this.#onIdlePeriodEnded(before.startedAtMs);
     this.#offerSoon();
     return state;
   }
 
   #onIdlePeriodEnded(startedAtMs: number): void {
-    const stretches = addIdlePeriod(this.#idlePeriods, this.context.platform.clock.now() - startedAtMs);
+    const stretches = addIdlePeriod(
+      this.#idlePeriods,
+      this.context.platform.clock.now() - startedAtMs,
+    );
     if (stretches === this.#idlePeriods) return;
     this.#idlePeriods = stretches;
     void this.#persist(idlePeriodsKey, stretches);
@@ -281,7 +329,8 @@ class ResourcesService implements Service<typeof resourcesContract> {
   async #updateLimits(change: ChosenLimits): Promise<ResourceState> {
     const merged = { ...this.#chosen, ...withoutUndefined(change) };
     const parsed = v.safeParse(chosenLimitsSchema, merged);
-    if (!parsed.success) throw new FaultError('malformed', `Invalid limits: ${parsed.issues[0].message}`);
+    if (!parsed.success)
+      throw new FaultError('malformed', `Invalid limits: ${parsed.issues[0].message}`);
     if ((parsed.output.idleAfterSeconds ?? 0) > idleAfterSecondsMax)
       throw new FaultError('malformed', 'The quiet time cannot exceed one day.');
     this.#chosen = parsed.output;
@@ -292,7 +341,10 @@ class ResourcesService implements Service<typeof resourcesContract> {
 
   async #replaceConsent(donating: boolean, finish: boolean): Promise<ResourceState> {
     if (donating && this.context.platform.profileRole === 'second') {
-      throw new FaultError('refused', 'Another Lull tab is already open in this browser. Start donating there.');
+      throw new FaultError(
+        'refused',
+        'Another Lull tab is already open in this browser. Start donating there.',
+      );
     }
     // If nothing runs there is nothing to finish.
     if (!donating && finish && this.#consent === true && this.#workers() > 0) {
@@ -327,7 +379,8 @@ class ResourcesService implements Service<typeof resourcesContract> {
   async #persist(key: string, value: unknown): Promise<void> {
     const { platform } = this.context;
     const stored = platform.storage.write([{ table: 'meta', key, value }]).then((outcome) => {
-      if (!outcome.ok) platform.report('warning', `The setting could not be saved: ${outcome.fault.message}`);
+      if (!outcome.ok)
+        platform.report('warning', `The setting could not be saved: ${outcome.fault.message}`);
     });
     await waitAtMost(platform.clock, storeWaitMs, stored);
   }
@@ -343,7 +396,10 @@ class ResourcesService implements Service<typeof resourcesContract> {
       quotaBytes: this.#quotaBytes,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
-      stretchSeconds: typicalIdleSeconds(this.#idlePeriods, this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0),
+      stretchSeconds: typicalIdleSeconds(
+        this.#idlePeriods,
+        this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0,
+      ),
     });
   }
 
@@ -371,7 +427,10 @@ class ResourcesService implements Service<typeof resourcesContract> {
     void this.context.ask(membershipContract, 'offer', 'replace', offer).then((outcome) => {
       // A tab without a group has no membership service.
       if (!outcome.ok && outcome.fault.code !== 'unknown-uri')
-        this.context.platform.report('warning', `The offer could not be published: ${outcome.fault.message}`);
+        this.context.platform.report(
+          'warning',
+          `The offer could not be published: ${outcome.fault.message}`,
+        );
     });
   }
 
@@ -381,6 +440,9 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#quotaBytes = quotaBytes;
     if (!this.#started) return;
     this.#update();
-    this.#estimateTimer = this.context.platform.clock.after(30_000, () => void this.#estimateStorage());
+    this.#estimateTimer = this.context.platform.clock.after(
+      30_000,
+      () => void this.#estimateStorage(),
+    );
   }
 }

@@ -1,11 +1,19 @@
-// Meters this profile's upload and download for today. The totals are stored, so that a reload does not reset them.
+// Meters this profile's upload and download for today. The totals are stored, so that a reload does
+// not reset them.
 import * as v from 'valibot';
 import type { Cancel } from '../../platform.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { amount, natural } from '../../protocol/schemas.ts';
 import type { ServiceContext } from '../../service.ts';
-import { addLinkTraffic, dayOf, trafficOnDay, type LinkCounters, type LinkBytes, type DailyTraffic } from './daily-traffic.ts';
+import {
+  addLinkTraffic,
+  dayOf,
+  trafficOnDay,
+  type LinkCounters,
+  type LinkBytes,
+  type DailyTraffic,
+} from './daily-traffic.ts';
 
 const trafficKey = 'resources/traffic';
 const mebibyte = 1024 * 1024;
@@ -48,7 +56,10 @@ export class TrafficMeter {
 
   today(): { readonly uploadMiB: number; readonly downloadMiB: number } {
     const { upBytes, downBytes } = trafficOnDay(this.#traffic, dayOf(this.localMs()));
-    return { uploadMiB: Math.floor(upBytes / mebibyte), downloadMiB: Math.floor(downBytes / mebibyte) };
+    return {
+      uploadMiB: Math.floor(upBytes / mebibyte),
+      downloadMiB: Math.floor(downBytes / mebibyte),
+    };
   }
 
   #schedulePoll(): void {
@@ -65,8 +76,11 @@ export class TrafficMeter {
     const stored = JSON.stringify(this.#traffic);
     if (stored === this.#lastStored) return;
     this.#lastStored = stored;
-    // If this write is lost, the next reload counts from the last stored totals. No user data is lost.
-    await this.context.platform.storage.write([{ table: 'meta', key: trafficKey, value: this.#traffic }]);
+    // If this write is lost, the next reload counts from the last stored totals. No user data is
+    // lost.
+    await this.context.platform.storage.write([
+      { table: 'meta', key: trafficKey, value: this.#traffic },
+    ]);
   }
 
   #count(links: readonly LinkBytes[]): void {

@@ -18,9 +18,13 @@ export function scheduleStatusAt(schedule: readonly Hours[], localMs: number): S
   if (schedule.length === 0) return { open: true, changesInMs: null };
   const at = (localMs + firstDay * dayMs) % weekMs;
   const spans = schedule.flatMap(({ days, from, until }) =>
-    days.map((day) => ({ from: day * dayMs + from * minuteMs, lengthMs: (until > from ? until - from : until - from + 1_440) * minuteMs })),
+    days.map((day) => ({
+      from: day * dayMs + from * minuteMs,
+      lengthMs: (until > from ? until - from : until - from + 1_440) * minuteMs,
+    })),
   );
-  const openAt = (ms: number) => spans.some((span) => (ms - span.from + weekMs) % weekMs < span.lengthMs);
+  const openAt = (ms: number) =>
+    spans.some((span) => (ms - span.from + weekMs) % weekMs < span.lengthMs);
   const open = openAt(at);
   // It can only change where a span begins or ends.
   const edges = spans

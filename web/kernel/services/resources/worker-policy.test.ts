@@ -4,7 +4,13 @@ import { jobId } from '../../lib/ids.ts';
 import type { MachineSignals } from '../../protocol/contracts/resources.ts';
 import { clearMsMin, pressureDelayMs } from './constraints.ts';
 import { defaultLimits } from '../../protocol/donors/default-limits.ts';
-import { decideWorkers, initialPolicyMemory, noMachineSignals, type ResourceFacts, type PolicyMemory } from './worker-policy.ts';
+import {
+  decideWorkers,
+  initialPolicyMemory,
+  noMachineSignals,
+  type ResourceFacts,
+  type PolicyMemory,
+} from './worker-policy.ts';
 
 const limits = defaultLimits(4, 8_192);
 const facts = (change: Partial<ResourceFacts> = {}): ResourceFacts => ({
@@ -29,12 +35,15 @@ const facts = (change: Partial<ResourceFacts> = {}): ResourceFacts => ({
   takenByOthers: null,
   ...change,
 });
-const of = (change: Partial<ResourceFacts> = {}) => decideWorkers(initialPolicyMemory, facts(change));
+const of = (change: Partial<ResourceFacts> = {}) =>
+  decideWorkers(initialPolicyMemory, facts(change));
 const short = (change: Partial<ResourceFacts> = {}) => {
   const { state, againInMs } = of(change);
   return [state.state, state.reason.code, state.workersAllowed, state.resumesInMs, againInMs];
 };
-const signals = (change: Partial<MachineSignals>): Partial<ResourceFacts> => ({ signals: { ...noMachineSignals, ...change } });
+const signals = (change: Partial<MachineSignals>): Partial<ResourceFacts> => ({
+  signals: { ...noMachineSignals, ...change },
+});
 
 describe('a forced job', () => {
   const job = jobId('d'.repeat(64));
@@ -47,12 +56,22 @@ describe('a forced job', () => {
     expect(anyway({ quietMs: 0 })).toEqual(['in use', 3, true]);
     expect(anyway({ quietMs: 5_000 })).toEqual(['in use', 3, true]);
     expect(anyway({ window: 1, windowWhy: 'yielding' })).toEqual(['in use', 3, true]);
-    const pressed = { holds: { by: { pressure: { clearedAtMs: null, clearMs: 1_000 } }, pressedAtMs: 0 } };
-    const { state } = decideWorkers({ ...initialPolicyMemory, ...pressed }, facts({ anyway: job, ...signals({ pressure: 'critical' }) }));
-    expect([state.reason.code, state.workersAllowed, state.anyway?.alone]).toEqual(['pressure', 3, true]);
+    const pressed = {
+      holds: { by: { pressure: { clearedAtMs: null, clearMs: 1_000 } }, pressedAtMs: 0 },
+    };
+    const { state } = decideWorkers(
+      { ...initialPolicyMemory, ...pressed },
+      facts({ anyway: job, ...signals({ pressure: 'critical' }) }),
+    );
+    expect([state.reason.code, state.workersAllowed, state.anyway?.alone]).toEqual([
+      'pressure',
+      3,
+      true,
+    ]);
   });
 
-  test('shares the machine with other jobs while the user is away', () => expect(anyway({})).toEqual(['idle', 3, false]));
+  test('shares the machine with other jobs while the user is away', () =>
+    expect(anyway({})).toEqual(['idle', 3, false]));
 
   test('still respects the chosen limits and a low battery', () => {
     for (const change of [
@@ -85,7 +104,10 @@ describe('consent and user presence', () => {
   });
 
   test('rechecks on whole seconds of the countdown while cooling', () => {
-    expect(of({ quietMs: 2_400 })).toMatchObject({ state: { resumesInMs: 12_600 }, againInMs: 600 });
+    expect(of({ quietMs: 2_400 })).toMatchObject({
+      state: { resumesInMs: 12_600 },
+      againInMs: 600,
+    });
     expect(of({ quietMs: 14_999 })).toMatchObject({ state: { resumesInMs: 1 }, againInMs: 1 });
   });
 
@@ -96,22 +118,44 @@ describe('consent and user presence', () => {
 
   test('reports a tab that was just shown; a hidden one is idle after a moment, but input in another tab stops it', () => {
     expect(short({ touch: 'view', quietMs: 10 })).toEqual(['in use', 'shown', 0, 14_990, 990]);
-    expect(short({ visible: false, touch: 'view', quietMs: 1_000 })).toEqual(['idle', '', 3, 0, null]);
+    expect(short({ visible: false, touch: 'view', quietMs: 1_000 })).toEqual([
+      'idle',
+      '',
+      3,
+      0,
+      null,
+    ]);
     expect(short({ visible: false, quietMs: 10 })).toEqual(['in use', 'in-use', 0, 990, 990]);
   });
 
   test('a quiet time of zero means idle immediately, hidden or not', () => {
-    expect(short({ limits: { ...limits, idleAfterSeconds: 0 }, quietMs: 0 })).toEqual(['idle', '', 3, 0, null]);
+    expect(short({ limits: { ...limits, idleAfterSeconds: 0 }, quietMs: 0 })).toEqual([
+      'idle',
+      '',
+      3,
+      0,
+      null,
+    ]);
   });
 
   test('a tab set to ignore input never leaves idle', () => {
     expect(
-      short({ limits: { ...limits, whenBusy: 'ignore' }, quietMs: 0, ...signals({ person: 'active', pressure: 'critical' }) }),
+      short({
+        limits: { ...limits, whenBusy: 'ignore' },
+        quietMs: 0,
+        ...signals({ person: 'active', pressure: 'critical' }),
+      }),
     ).toEqual(['idle', '', 3, 0, null]);
   });
 
   test('input in another program counts if the browser reports it', () => {
-    expect(short(signals({ person: 'active' }))).toEqual(['in use', 'in-use-elsewhere', 0, null, null]);
+    expect(short(signals({ person: 'active' }))).toEqual([
+      'in use',
+      'in-use-elsewhere',
+      0,
+      null,
+      null,
+    ]);
     expect(short({ ...signals({ person: 'active' }), quietMs: 0 })[1]).toBe('in-use');
     expect(short(signals({ person: 'away' }))[0]).toBe('idle');
   });
@@ -126,22 +170,35 @@ describe('consent and user presence', () => {
   test('uses at least one core, and no more than the machine has', () => {
     expect(short({ limits: { ...limits, cores: 64 } })[2]).toBe(4);
     expect(defaultLimits(1, null).cores).toBe(1);
-    expect(of({ coresOfMachine: 1, limits: defaultLimits(1, null) }).state.reason.sentence).toContain('1 of 1 core.');
+    expect(
+      of({ coresOfMachine: 1, limits: defaultLimits(1, null) }).state.reason.sentence,
+    ).toContain('1 of 1 core.');
   });
 
   test('two starts are a quiet time apart, however often the tab is hidden and shown', () => {
     const earlier = { ...initialPolicyMemory, startedAtMs: 900_000 };
     const first = decideWorkers(earlier, facts({ visible: false, touch: 'view', quietMs: 1_000 }));
     expect(first.state.state).toBe('idle');
-    const shown = decideWorkers(first.memory, facts({ nowMs: 1_002_000, touch: 'view', quietMs: 0 }));
+    const shown = decideWorkers(
+      first.memory,
+      facts({ nowMs: 1_002_000, touch: 'view', quietMs: 0 }),
+    );
     expect(shown.state.reason.code).toBe('shown');
-    const hidden = decideWorkers(shown.memory, facts({ nowMs: 1_004_000, visible: false, touch: 'view', quietMs: 1_500 }));
+    const hidden = decideWorkers(
+      shown.memory,
+      facts({ nowMs: 1_004_000, visible: false, touch: 'view', quietMs: 1_500 }),
+    );
     expect(hidden.state).toMatchObject({ state: 'cooling', resumesInMs: 11_000 });
   });
 
   test('finishing keeps the workers and is the first reason; a frozen tab runs none', () => {
     const { state } = of({ finishing: true });
-    expect(state).toMatchObject({ state: 'stopped', finishing: true, workersAllowed: 3, reason: { code: 'finishing' } });
+    expect(state).toMatchObject({
+      state: 'stopped',
+      finishing: true,
+      workersAllowed: 3,
+      reason: { code: 'finishing' },
+    });
     expect(of({ finishing: true, quietMs: 0 }).state).toMatchObject({
       workersAllowed: 0,
       reasons: [{ code: 'finishing' }, { code: 'in-use' }],
@@ -176,8 +233,12 @@ describe('constraints', () => {
   });
 
   test('does not apply constraints that the donor has waived', () => {
-    expect(short({ ...battery(false, 0.9), limits: { ...limits, onBattery: true } })[0]).toBe('idle');
-    expect(short({ ...signals({ metered: true }), limits: { ...limits, onMetered: true } })[0]).toBe('idle');
+    expect(short({ ...battery(false, 0.9), limits: { ...limits, onBattery: true } })[0]).toBe(
+      'idle',
+    );
+    expect(
+      short({ ...signals({ metered: true }), limits: { ...limits, onMetered: true } })[0],
+    ).toBe('idle');
     expect(short(battery(true, 0.05))[0]).toBe('idle');
   });
 
@@ -201,7 +262,10 @@ describe('constraints', () => {
       return decided;
     };
     expect(at(0, off).state.state).toBe('constrained');
-    expect(at(10_000, on)).toMatchObject({ state: { state: 'constrained', resumesInMs: 15_000 }, againInMs: 15_000 });
+    expect(at(10_000, on)).toMatchObject({
+      state: { state: 'constrained', resumesInMs: 15_000 },
+      againInMs: 15_000,
+    });
     expect(at(25_000, on).state.state).toBe('idle');
     expect(at(26_000, off).state.state).toBe('constrained');
     expect(at(27_000, on).state.resumesInMs).toBe(30_000);
@@ -212,17 +276,34 @@ describe('constraints', () => {
     const pressed = signals({ pressure: 'critical' });
     const first = decideWorkers(initialPolicyMemory, facts(pressed));
     expect(first).toMatchObject({ state: { state: 'idle' }, againInMs: pressureDelayMs });
-    const later = decideWorkers(first.memory, facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs }));
+    const later = decideWorkers(
+      first.memory,
+      facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs }),
+    );
     expect(later.state.reason.code).toBe('pressure');
-    const eased = decideWorkers(later.memory, facts({ ...signals({ pressure: 'fair' }), nowMs: 1_010_000 }));
+    const eased = decideWorkers(
+      later.memory,
+      facts({ ...signals({ pressure: 'fair' }), nowMs: 1_010_000 }),
+    );
     expect(eased.state).toMatchObject({ state: 'constrained', resumesInMs: 15_000 });
-    const own = decideWorkers(first.memory, facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs, ownWorkers: 3 }));
+    const own = decideWorkers(
+      first.memory,
+      facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs, ownWorkers: 3 }),
+    );
     expect(own.state.state).toBe('idle');
   });
 
   test('competing programs reduce the workers, down to none', () => {
-    expect(short({ window: 1, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['idle', 'yielding', 1]);
-    expect(short({ window: 0, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['constrained', 'yielding', 0]);
+    expect(short({ window: 1, windowWhy: 'yielding' }).slice(0, 3)).toEqual([
+      'idle',
+      'yielding',
+      1,
+    ]);
+    expect(short({ window: 0, windowWhy: 'yielding' }).slice(0, 3)).toEqual([
+      'constrained',
+      'yielding',
+      0,
+    ]);
     expect(short({ window: 5, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['idle', '', 3]);
   });
 });
@@ -243,50 +324,58 @@ describe('under arbitrary signals', () => {
 
   test('two starts are a quiet time apart, and input always wins', () => {
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), fc.integer({ min: 1, max: 30 }), (steps, idleAfterSeconds) => {
-        const chosen = { ...limits, idleAfterSeconds };
-        let memory: PolicyMemory = initialPolicyMemory;
-        let nowMs = 0;
-        let touched: { atMs: number; kind: 'input' | 'view' } | null = null;
-        let visible = true;
-        const starts: number[] = [];
-        for (const one of steps) {
-          nowMs += one.afterMs;
-          if (one.visible !== visible) touched = { atMs: nowMs, kind: 'view' };
-          if (one.input) touched = { atMs: nowMs, kind: 'input' };
-          visible = one.visible;
-          const { pressure, metered, person, heapShare, frozen } = one;
-          const { memory: next, state } = decideWorkers(
-            memory,
-            facts({
-              nowMs,
-              localMs: nowMs,
-              visible,
-              quietMs: nowMs - (touched?.atMs ?? 0),
-              touch: touched?.kind ?? null,
-              limits: chosen,
-              ownWorkers: one.ownWorkers,
-              signals: {
-                battery: { charging: one.charging, level: 0.5 },
-                pressure: pressure as 'nominal',
-                metered,
-                person,
-                heapShare,
-                frozen,
-              },
-            }),
-          );
-          if (next.started && !memory.started) starts.push(nowMs);
-          memory = next;
-          expect(one.input && state.workersAllowed > 0).toBe(false);
-          expect(state.workersAllowed === 0 && state.reason.code === '').toBe(false);
-          expect(state.reasons.length === 0 ? '' : state.reasons[0]!.code).toBe(state.reason.code);
-        }
-        const apart = Math.max(clearMsMin, idleAfterSeconds * 1_000);
-        // The first start is exempt: a user who opens the page or presses Start may leave immediately.
-        for (let i = 2; i < starts.length; i++) expect(starts[i]! - starts[i - 1]!).toBeGreaterThanOrEqual(apart);
-        expect(starts.length).toBeLessThanOrEqual(2 + nowMs / apart);
-      }),
+      fc.property(
+        fc.array(step, { maxLength: 60 }),
+        fc.integer({ min: 1, max: 30 }),
+        (steps, idleAfterSeconds) => {
+          const chosen = { ...limits, idleAfterSeconds };
+          let memory: PolicyMemory = initialPolicyMemory;
+          let nowMs = 0;
+          let touched: { atMs: number; kind: 'input' | 'view' } | null = null;
+          let visible = true;
+          const starts: number[] = [];
+          for (const one of steps) {
+            nowMs += one.afterMs;
+            if (one.visible !== visible) touched = { atMs: nowMs, kind: 'view' };
+            if (one.input) touched = { atMs: nowMs, kind: 'input' };
+            visible = one.visible;
+            const { pressure, metered, person, heapShare, frozen } = one;
+            const { memory: next, state } = decideWorkers(
+              memory,
+              facts({
+                nowMs,
+                localMs: nowMs,
+                visible,
+                quietMs: nowMs - (touched?.atMs ?? 0),
+                touch: touched?.kind ?? null,
+                limits: chosen,
+                ownWorkers: one.ownWorkers,
+                signals: {
+                  battery: { charging: one.charging, level: 0.5 },
+                  pressure: pressure as 'nominal',
+                  metered,
+                  person,
+                  heapShare,
+                  frozen,
+                },
+              }),
+            );
+            if (next.started && !memory.started) starts.push(nowMs);
+            memory = next;
+            expect(one.input && state.workersAllowed > 0).toBe(false);
+            expect(state.workersAllowed === 0 && state.reason.code === '').toBe(false);
+            expect(state.reasons.length === 0 ? '' : state.reasons[0]!.code).toBe(
+              state.reason.code,
+            );
+          }
+          const apart = Math.max(clearMsMin, idleAfterSeconds * 1_000);
+          // The first start is exempt: a user who opens the page or presses Start may leave
+          // immediately.
+          for (let i = 2; i < starts.length; i++)
+            expect(starts[i]! - starts[i - 1]!).toBeGreaterThanOrEqual(apart);
+          expect(starts.length).toBeLessThanOrEqual(2 + nowMs / apart);
+        },
+      ),
       { numRuns: 300 },
     );
   });

@@ -1,18 +1,39 @@
-// Whether workers may run now, how many, and why not more. Pure: the service keeps the facts and carries out the decision.
+// Whether workers may run now, how many, and why not more. Pure: the service keeps the facts and
+// carries out the decision.
 //
 //   off ---consent---> in use --1 s quiet--> cooling --quiet time over--> idle
 //                        ^----------------------+--------- input ----------+
 //   any of these three <--> constrained (constraints.ts);   stopped: finishing, or frozen by the browser
 //
-// A single input stops everything, and work restarts only after the full quiet time, so that a brief pause does not start workers. Two starts are at least one quiet time apart, whatever the signals do.
-import { workerMiB, type MachineSignals, type Reason, type ResourceState } from '../../protocol/contracts/resources.ts';
+// A single input stops everything, and work restarts only after the full quiet time, so that a
+// brief pause does not start workers. Two starts are at least one quiet time apart, whatever the
+// signals do.
+import {
+  workerMiB,
+  type MachineSignals,
+  type Reason,
+  type ResourceState,
+} from '../../protocol/contracts/resources.ts';
 import type { JobId } from '../../lib/ids.ts';
-import { localReasonMessage, isOverridableReason, type ReasonCode } from '../../protocol/donors/idle-reasons.ts';
-import { evaluateConstraints, noConstraints, type ConstraintFacts, type ActiveConstraint, type ConstraintStates } from './constraints.ts';
+import {
+  localReasonMessage,
+  isOverridableReason,
+  type ReasonCode,
+} from '../../protocol/donors/idle-reasons.ts';
+import {
+  evaluateConstraints,
+  noConstraints,
+  type ConstraintFacts,
+  type ActiveConstraint,
+  type ConstraintStates,
+} from './constraints.ts';
 
 /** How long after the last input the user counts as present. */
 export const inUseMs = 1_000;
-/** A tab that has just been hidden waits this long. Otherwise flipping through tabs would start and stop workers. */
+/**
+ * A tab that has just been hidden waits this long. Otherwise flipping through tabs would start and
+ * stop workers.
+ */
 export const hiddenQuietMs = 1_000;
 /** How often the countdown is published while the tab is cooling. */
 export const countdownEveryMs = 1_000;
@@ -30,9 +51,15 @@ export interface ResourceFacts extends ConstraintFacts {
   /** One of the user's own jobs, which runs even while they use the machine. */
   readonly anyway: JobId | null;
   readonly visible: boolean;
-  /** How long ago the last input or change of visibility was, or the opening of the tab if there was none. */
+  /**
+   * How long ago the last input or change of visibility was, or the opening of the tab if there was
+   * none.
+   */
   readonly quietMs: number;
-  /** The kind of the last event. null if the tab is untouched since it was opened: a returning donor starts immediately, and the first input stops it. */
+  /**
+   * The kind of the last event. null if the tab is untouched since it was opened: a returning donor
+   * starts immediately, and the first input stops it.
+   */
   readonly touch: 'input' | 'view' | null;
   /** How many workers other programs leave room for, and why not more. */
   readonly window: number;
@@ -46,10 +73,18 @@ export interface PolicyMemory {
   /** When work last started; null if it never did. */
   readonly startedAtMs: number | null;
   readonly started: boolean;
-  /** Work does not restart before this time. The first start after an explicit choice does not set it, because the user may leave immediately. */
+  /**
+   * Work does not restart before this time. The first start after an explicit choice does not set
+   * it, because the user may leave immediately.
+   */
   readonly notBeforeMs: number;
 }
-export const initialPolicyMemory: PolicyMemory = { holds: noConstraints, startedAtMs: null, started: false, notBeforeMs: -Infinity };
+export const initialPolicyMemory: PolicyMemory = {
+  holds: noConstraints,
+  startedAtMs: null,
+  started: false,
+  notBeforeMs: -Infinity,
+};
 
 export interface ResourceDecision {
   readonly memory: PolicyMemory;
@@ -97,30 +132,64 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
       resumesInMs,
     };
   };
-  if (!common.donating) return { memory: initialPolicyMemory, state: state('off', 0, [whyOff(consent, secondTab)], null), againInMs: null };
-  if (facts.signals.frozen) return { memory: { ...before, started: false }, state: state('stopped', 0, ['frozen'], null), againInMs: null };
+  if (!common.donating)
+    return {
+      memory: initialPolicyMemory,
+      state: state('off', 0, [whyOff(consent, secondTab)], null),
+      againInMs: null,
+    };
+  if (facts.signals.frozen)
+    return {
+      memory: { ...before, started: false },
+      state: state('stopped', 0, ['frozen'], null),
+      againInMs: null,
+    };
 
   const { pausedMs } = facts;
   if (pausedMs > 0) {
     const memory = { ...before, started: false };
-    return { memory, state: state('constrained', 0, ['paused'], pausedMs), againInMs: Math.min(pausedMs, pauseRecheckMsMax) };
+    return {
+      memory,
+      state: state('constrained', 0, ['paused'], pausedMs),
+      againInMs: Math.min(pausedMs, pauseRecheckMsMax),
+    };
   }
   const { holds, held, againInMs } = evaluateConstraints(before.holds, facts);
   const presence = presenceOf(before, facts);
-  const workersMax = Math.min(coresOfMachine, facts.window, Math.floor(limits.memoryMiB / workerMiB));
-  const codes: ReasonCode[] = [...held.map(({ code }) => code), ...(presence.code === null ? [] : [presence.code])];
+  const workersMax = Math.min(
+    coresOfMachine,
+    facts.window,
+    Math.floor(limits.memoryMiB / workerMiB),
+  );
+  const codes: ReasonCode[] = [
+    ...held.map(({ code }) => code),
+    ...(presence.code === null ? [] : [presence.code]),
+  ];
   const nextCheckMs = soonest(againInMs, presence.againInMs);
   let decided: ResourceState;
   let started = false;
   if (held.length > 0) {
     const left = [...held.map((one: ActiveConstraint) => one.leftMs), presence.resumesInMs];
-    decided = state('constrained', 0, codes, left.includes(null) ? null : Math.max(...left.map(Number)));
+    decided = state(
+      'constrained',
+      0,
+      codes,
+      left.includes(null) ? null : Math.max(...left.map(Number)),
+    );
   } else if (presence.code !== null) {
     const workers = Math.min(limits.coresInUse, workersMax);
-    decided = state(presence.code === 'cooling' ? 'cooling' : 'in use', workers, codes, presence.resumesInMs);
+    decided = state(
+      presence.code === 'cooling' ? 'cooling' : 'in use',
+      workers,
+      codes,
+      presence.resumesInMs,
+    );
   } else {
     const workers = Math.min(limits.cores, workersMax);
-    const windowed = facts.windowWhy !== null && facts.window < Math.min(limits.cores, coresOfMachine) ? [facts.windowWhy] : [];
+    const windowed =
+      facts.windowWhy !== null && facts.window < Math.min(limits.cores, coresOfMachine)
+        ? [facts.windowWhy]
+        : [];
     started = true;
     decided = state(workers === 0 ? 'constrained' : 'idle', workers, windowed, 0);
   }
@@ -130,22 +199,43 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
     holds,
     started,
     startedAtMs: starts ? facts.nowMs : before.startedAtMs,
-    notBeforeMs: starts && before.startedAtMs !== null ? facts.nowMs + limits.idleAfterSeconds * 1_000 : before.notBeforeMs,
+    notBeforeMs:
+      starts && before.startedAtMs !== null
+        ? facts.nowMs + limits.idleAfterSeconds * 1_000
+        : before.notBeforeMs,
   };
   if (!facts.finishing) return { memory, state: decided, againInMs: nextCheckMs };
-  const reasons: Reason[] = [{ code: 'finishing', sentence: localReasonMessage('finishing') }, ...decided.reasons];
+  const reasons: Reason[] = [
+    { code: 'finishing', sentence: localReasonMessage('finishing') },
+    ...decided.reasons,
+  ];
   return {
     memory,
-    state: { ...decided, state: 'stopped', finishing: true, reasons, reason: reasons[0]!, resumesInMs: null },
+    state: {
+      ...decided,
+      state: 'stopped',
+      finishing: true,
+      reasons,
+      reason: reasons[0]!,
+      resumesInMs: null,
+    },
     againInMs: nextCheckMs,
   };
 }
 
-/** A forced job overrides the reasons that only spare the user, but not the limits that they chose. Other jobs wait. */
+/**
+ * A forced job overrides the reasons that only spare the user, but not the limits that they chose.
+ * Other jobs wait.
+ */
 function withForcedJob(state: ResourceState): ResourceState {
   const { anyway, limits, reasons, coresOfMachine } = state;
   const workers = Math.min(limits.cores, coresOfMachine, Math.floor(limits.memoryMiB / workerMiB));
-  if (anyway === null || workers <= state.workersAllowed || !reasons.every(({ code }) => isOverridableReason(code))) return state;
+  if (
+    anyway === null ||
+    workers <= state.workersAllowed ||
+    !reasons.every(({ code }) => isOverridableReason(code))
+  )
+    return state;
   return { ...state, state: 'in use', workersAllowed: workers, anyway: { ...anyway, alone: true } };
 }
 
@@ -168,10 +258,12 @@ function presenceOf(before: PolicyMemory, facts: ResourceFacts): UserPresence {
     const code = facts.touch === 'view' && facts.visible ? 'shown' : 'in-use';
     return { code, resumesInMs, againInMs: Math.min(inUseMs - quietMs, quietLeftMs) };
   }
-  if (facts.signals.person === 'active') return { code: 'in-use-elsewhere', resumesInMs: null, againInMs: null };
+  if (facts.signals.person === 'active')
+    return { code: 'in-use-elsewhere', resumesInMs: null, againInMs: null };
   if (resumesInMs === 0) return { code: null, resumesInMs: 0, againInMs: null };
   // Rechecks on whole seconds, so that a countdown shows each number once.
-  const toNextSecond = resumesInMs - (Math.ceil(resumesInMs / countdownEveryMs) - 1) * countdownEveryMs;
+  const toNextSecond =
+    resumesInMs - (Math.ceil(resumesInMs / countdownEveryMs) - 1) * countdownEveryMs;
   return { code: 'cooling', resumesInMs, againInMs: toNextSecond };
 }
 
@@ -191,4 +283,5 @@ function idleMessage({ limits, coresOfMachine }: ResourceFacts): string {
   return `Nobody is using this tab, so Lull may use ${cores} of ${coresOfMachine} ${coresOfMachine === 1 ? 'core' : 'cores'}.`;
 }
 
-const soonest = (a: number | null, b: number | null) => (a === null ? b : b === null ? a : Math.min(a, b));
+const soonest = (a: number | null, b: number | null) =>
+  a === null ? b : b === null ? a : Math.min(a, b);

@@ -13,7 +13,10 @@ import {
   type YieldingState,
 } from './yielding.ts';
 
-/** Models a processor shared fairly in 3 ms time slices: what a probe that computes for `ms` sees among `threads` busy threads. The slices of others come at random, so a short probe may see none. */
+/**
+ * Models a processor shared fairly in 3 ms time slices: what a probe that computes for `ms` sees
+ * among `threads` busy threads. The slices of others come at random, so a short probe may see none.
+ */
 function probeOn(cores: number, threads: number, ms: number, fraction: () => number) {
   const turnMs = 3;
   // The number of foreign slices for each of ours.
@@ -42,7 +45,10 @@ interface World {
   readonly seed?: string;
 }
 
-/** Runs the controller against such a processor: each worker probes every 100 ms, and a scout checks for capacity every second. */
+/**
+ * Runs the controller against such a processor: each worker probes every 100 ms, and a scout checks
+ * for capacity every second.
+ */
 function simulate({ cores, full, others, forMs, overhead = 0.1, seed = 'yielding' }: World) {
   const random = seededRandom(seed);
   let state = initialYieldingState;
@@ -61,7 +67,11 @@ function simulate({ cores, full, others, forMs, overhead = 0.1, seed = 'yielding
     }
     if (atMs % 1_000 === 0 && state.window < full) {
       const reading = probeOn(cores, threads + 1, capacityScoutMs(cores), () => random.fraction());
-      state = afterScout(state, { ...reading, atMs, ownThreads: running + 1 }, { ...room, running: Math.min(full, state.window) });
+      state = afterScout(
+        state,
+        { ...reading, atMs, ownThreads: running + 1 },
+        { ...room, running: Math.min(full, state.window) },
+      );
     }
     seen.push({ atMs, workers: Math.min(full, state.window) });
   }
@@ -80,10 +90,15 @@ const machines = [
 ];
 
 describe('our own load', () => {
-  test.each(machines)('does not throttle $full workers on $cores cores without competition', ({ cores, full }) => {
-    for (let seed = 0; seed < 20; seed++)
-      expect(simulate({ cores, full, others: () => 0, forMs: 60_000, seed: `alone ${seed}` }).changes).toEqual([]);
-  });
+  test.each(machines)(
+    'does not throttle $full workers on $cores cores without competition',
+    ({ cores, full }) => {
+      for (let seed = 0; seed < 20; seed++)
+        expect(
+          simulate({ cores, full, others: () => 0, forMs: 60_000, seed: `alone ${seed}` }).changes,
+        ).toEqual([]);
+    },
+  );
 
   test('attributes the losses of more workers than cores to each other', () => {
     expect(takenByOthers(30, 15, 4, 2)).toBe(0);
@@ -92,7 +107,8 @@ describe('our own load', () => {
   });
 
   test('a processor that slows down shows no gaps, so nothing changes', () => {
-    // Steps that take twice as long are steps: contention-probe.ts counts only what was interrupted.
+    // Steps that take twice as long are steps: contention-probe.ts counts only what was
+    // interrupted.
     const state = afterProbe(
       initialYieldingState,
       { atMs: 0, ranMs: 40, lostMs: 0, gaps: 0, ownThreads: 3 },
@@ -121,11 +137,18 @@ describe('other programs', () => {
       for (let seed = 0; seed < 40; seed++) {
         const begins = 5_000;
         const ends = 35_000;
-        const run = simulate({ ...machine, others: (ms) => (ms >= begins && ms < ends ? cores : 0), forMs: 50_000, seed: `busy ${seed}` });
-        // Of n workers beside as many threads as cores these have cores / (cores + n) of what they had alone.
+        const run = simulate({
+          ...machine,
+          others: (ms) => (ms >= begins && ms < ends ? cores : 0),
+          forMs: 50_000,
+          seed: `busy ${seed}`,
+        });
+        // Of n workers beside as many threads as cores these have cores / (cores + n) of what they
+        // had alone.
         const speed = (workers: number) => cores / (cores + workers);
         if (speed(run.at(begins + 2_000)) < 0.9) late++;
-        for (const { atMs, workers } of run.seen) if (atMs >= begins + 2_000 && atMs < ends) speeds.push(speed(workers));
+        for (const { atMs, workers } of run.seen)
+          if (atMs >= begins + 2_000 && atMs < ends) speeds.push(speed(workers));
         expect(run.at(ends + 10_000)).toBe(machine.full);
       }
       expect(late).toBeLessThanOrEqual(4);
@@ -134,7 +157,12 @@ describe('other programs', () => {
   );
 
   test('a single-threaded program costs about one core, without flapping', () => {
-    const run = simulate({ cores: 4, full: 4, others: (ms) => (ms > 2_000 ? 1 : 0), forMs: 120_000 });
+    const run = simulate({
+      cores: 4,
+      full: 4,
+      others: (ms) => (ms > 2_000 ? 1 : 0),
+      forMs: 120_000,
+    });
     const later = run.seen.filter(({ atMs }) => atMs > 30_000);
     const mean = later.reduce((sum, { workers }) => sum + workers, 0) / later.length;
     expect(mean).toBeGreaterThan(1.5);
@@ -146,7 +174,11 @@ describe('other programs', () => {
     const room = { cores: 2, full: 1, running: 0 };
     const clear = { ranMs: 30, lostMs: 0, gaps: 0, ownThreads: 1 };
     const taken = { ranMs: 42, lostMs: 12, gaps: 3, ownThreads: 1 };
-    let state = afterProbe(initialYieldingState, { atMs: 1_000, ranMs: 40, lostMs: 20, gaps: 9, ownThreads: 1 }, { ...room, running: 1 });
+    let state = afterProbe(
+      initialYieldingState,
+      { atMs: 1_000, ranMs: 40, lostMs: 20, gaps: 9, ownThreads: 1 },
+      { ...room, running: 1 },
+    );
     const atMs = 1_000 + holdMsMax;
     for (const [turn, scout] of [clear, taken, clear, taken, clear].entries()) {
       state = afterScout(state, { ...scout, atMs: atMs + 1_000 * turn }, room);
@@ -166,7 +198,11 @@ describe('other programs', () => {
       holds.push(state.holdMs);
       atMs += holdMsMax;
       for (let look = 0; look < 2; look++)
-        state = afterScout(state, { atMs: ++atMs, ranMs: 20, lostMs: 0, gaps: 0, ownThreads: 1 }, { ...room, running: 0 });
+        state = afterScout(
+          state,
+          { atMs: ++atMs, ranMs: 20, lostMs: 0, gaps: 0, ownThreads: 1 },
+          { ...room, running: 0 },
+        );
     }
     expect(holds).toEqual([1_000, 2_000, 4_000, 6_000, 6_000, 6_000]);
   });
@@ -182,7 +218,9 @@ describe('page lag', () => {
     expect(afterLag(once, 2_000, lagMsMin, { ...room, running: 0 }).window).toBe(Infinity);
   });
   test('a machine that slept is not a slow page', () => {
-    expect(afterLag(afterLag(initialYieldingState, 0, 60_000, room), 100, 60_000, room)).toEqual(initialYieldingState);
+    expect(afterLag(afterLag(initialYieldingState, 0, 60_000, room), 100, 60_000, room)).toEqual(
+      initialYieldingState,
+    );
   });
 });
 
@@ -204,11 +242,19 @@ test('the window stays within its bounds, and never shrinks twice within the set
         atMs += afterMs;
         const before = state;
         const room = { cores: 8, full: 8, running: Math.min(running, Math.min(8, state.window)) };
-        const probe = { atMs, ranMs, lostMs: ranMs * lost, gaps, ownThreads: Math.max(1, room.running) };
+        const probe = {
+          atMs,
+          ranMs,
+          lostMs: ranMs * lost,
+          gaps,
+          ownThreads: Math.max(1, room.running),
+        };
         if (kind === 'probe') state = afterProbe(state, probe, room);
         else if (kind === 'scout') state = afterScout(state, probe, room);
         else state = afterLag(state, atMs, ranMs * 5, room);
-        expect(state.window >= 0 && (state.window === Infinity || Number.isInteger(state.window))).toBe(true);
+        expect(
+          state.window >= 0 && (state.window === Infinity || Number.isInteger(state.window)),
+        ).toBe(true);
         expect(state.why === null).toBe(state.window === Infinity);
         const grew = Math.min(8, state.window) > Math.min(8, before.window);
         if (grew) growths++;

@@ -1,4 +1,5 @@
-// Reports a job's status in this group: what each member reports about it, combined with the ledger. Any member can serve this.
+// Reports a job's status in this group: what each member reports about it, combined with the
+// ledger. Any member can serve this.
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
@@ -26,14 +27,25 @@ export async function localJobStatus(
   const { running } = unwrap(await context.ask(executorContract, 'runs', 'query', {})).body;
   const { claims } = unwrap(await context.ask(queueContract, 'claims', 'query', {})).body;
   const jobRuns = running.filter((run) => run.job === job);
-  const runs = jobRuns.slice(0, statusRunsMax).map(({ range, items, finished, phase }) => ({ range, items, finished, phase }));
+  const runs = jobRuns
+    .slice(0, statusRunsMax)
+    .map(({ range, items, finished, phase }) => ({ range, items, finished, phase }));
   const claimed = claims.filter((claim) => claim.job === job).length;
   const code = runs.length > 0 ? '' : excludedBy();
   // A part stays claimed while its results wait for storage.
-  return { known, allocated, claimed, runs, excludedBy: claimed > 0 && code !== 'no-storage' ? '' : code };
+  return {
+    known,
+    allocated,
+    claimed,
+    runs,
+    excludedBy: claimed > 0 && code !== 'no-storage' ? '' : code,
+  };
 }
 
-/** Queries every member. `standing` is null for those that do not respond in time. @throws FaultError 'not-found' */
+/**
+ * Queries every member. `standing` is null for those that do not respond in time.
+ * @throws FaultError 'not-found'
+ */
 export async function groupJobStatus(
   context: ServiceContext<Scheduler>,
   job: JobId,
@@ -42,19 +54,45 @@ export async function groupJobStatus(
 ): Promise<GroupJobStatus> {
   const replies = members.map(async ({ peer, identity }) => {
     if (peer === context.self.peer) return { peer, identity, standing: await localStatus() };
-    const reply = await context.ask(schedulerContract, 'standings', 'get', { job }, { peer, timeoutMs: 2_000 });
+    const reply = await context.ask(
+      schedulerContract,
+      'standings',
+      'get',
+      { job },
+      { peer, timeoutMs: 2_000 },
+    );
     return { peer, identity, standing: reply.ok ? reply.value.body : null };
   });
   const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body;
   const summary = jobs.find(({ id }) => id === job);
-  if (summary === undefined) throw new FaultError('not-found', 'The job was not found in this tab.');
+  if (summary === undefined)
+    throw new FaultError('not-found', 'The job was not found in this tab.');
   const root =
-    summary.sharding && unwrap(await context.ask(ledgerContract, 'leases', 'query', { job, groups: [context.self.group()] })).body;
+    summary.sharding &&
+    unwrap(
+      await context.ask(ledgerContract, 'leases', 'query', { job, groups: [context.self.group()] }),
+    ).body;
   const { records } = unwrap(await context.ask(queueContract, 'records', 'query', { job })).body;
-  const count = (state: (typeof records)[number]['state']) => records.filter((record) => record.state === state).length;
+  const count = (state: (typeof records)[number]['state']) =>
+    records.filter((record) => record.state === state).length;
   const lentItems =
-    root === undefined || hasEnded(summary) ? 0 : root.leasedItems - countItems(union(root.leases.flatMap(({ shard }) => shard.open)));
-  return { ...ledgerFacts(summary), waiting: count('waiting'), claimed: count('claimed'), lentItems, members: await Promise.all(replies) };
+    root === undefined || hasEnded(summary)
+      ? 0
+      : root.leasedItems - countItems(union(root.leases.flatMap(({ shard }) => shard.open)));
+  return {
+    ...ledgerFacts(summary),
+    waiting: count('waiting'),
+    claimed: count('claimed'),
+    lentItems,
+    members: await Promise.all(replies),
+  };
 }
 
-const ledgerFacts = ({ state, reason, items, committed, failed, home }: JobSummary) => ({ state, reason, items, committed, failed, home });
+const ledgerFacts = ({ state, reason, items, committed, failed, home }: JobSummary) => ({
+  state,
+  reason,
+  items,
+  committed,
+  failed,
+  home,
+});

@@ -1,4 +1,5 @@
-// Tests the scheduler with fakes: a ledger and a queue shared by all tabs, and an executor, blocks and resources in each tab.
+// Tests the scheduler with fakes: a ledger and a queue shared by all tabs, and an executor, blocks
+// and resources in each tab.
 import { describe, expect, it, vi } from 'vitest';
 import { unwrap } from '../../lib/outcome.ts';
 import { partTargetMs, itemAttemptsMax, stewardDelayMs } from '../../limits.ts';
@@ -21,7 +22,9 @@ describe('a donor', () => {
     await world.clock.advance(1_500);
     expect(world.records).toEqual([]);
     expect(tab.waitingFor).toBe('No job is waiting.');
-    const given = unwrap(await tab.dispatcher.bus('test').ask(schedulerContract, 'state', 'get', {})).body;
+    const given = unwrap(
+      await tab.dispatcher.bus('test').ask(schedulerContract, 'state', 'get', {}),
+    ).body;
     expect(given).toMatchObject({ itemsDone: 3_000, claimed: 0, running: 0 });
     expect(Math.round(given.cpuMs)).toBe(30_000);
   });
@@ -133,7 +136,9 @@ describe('a donor', () => {
     tab.allow(2, false, {}, { job: own.id, alone: true });
     await world.clock.advance(1_000);
     const before = decided(other);
-    expect(world.records.some(({ job, owner }) => job === other.id && owner === tab.peer)).toBe(false);
+    expect(world.records.some(({ job, owner }) => job === other.id && owner === tab.peer)).toBe(
+      false,
+    );
     await world.clock.until(() => own.state === 'done', 60_000);
     expect(decided(other)).toBe(before);
     tab.allow(2);
@@ -148,10 +153,19 @@ describe('a donor', () => {
     await tab.submit(job);
     await world.clock.until(() => job.state === 'done', 60_000);
     await world.clock.advance(4_000);
-    const asked = unwrap(await tab.dispatcher.bus('test').ask(schedulerContract, 'receipts', 'query', {})).body;
+    const asked = unwrap(
+      await tab.dispatcher.bus('test').ask(schedulerContract, 'receipts', 'query', {}),
+    ).body;
     const { manifest } = world.summary(job);
     expect(asked.receipts).toMatchObject([
-      { job: job.id, submitter: manifest.submitter, codeHash: manifest.codeHash, items: 300, failed: 0, verdicts: { died: 0 } },
+      {
+        job: job.id,
+        submitter: manifest.submitter,
+        codeHash: manifest.codeHash,
+        items: 300,
+        failed: 0,
+        verdicts: { died: 0 },
+      },
     ]);
     const [receipt] = asked.receipts;
     expect(receipt!.cpuMs).toBeGreaterThanOrEqual(3_000);
@@ -173,8 +187,11 @@ describe('a donor', () => {
     await world.clock.until(() => job.state === 'done', 60_000);
     await world.clock.advance(4_000);
     const bus = tab.dispatcher.bus('test');
-    const { partsDone, itemsDone, cpuMs } = unwrap(await bus.ask(schedulerContract, 'state', 'get', {})).body;
-    const [receipt] = unwrap(await bus.ask(schedulerContract, 'receipts', 'query', {})).body.receipts;
+    const { partsDone, itemsDone, cpuMs } = unwrap(
+      await bus.ask(schedulerContract, 'state', 'get', {}),
+    ).body;
+    const [receipt] = unwrap(await bus.ask(schedulerContract, 'receipts', 'query', {})).body
+      .receipts;
     expect(receipt).toMatchObject({ parts: partsDone, items: itemsDone, cpuMs });
     expect(cpuMs).toBe(tab.busyMs);
     expect(receipt!.verdicts.stopped).toBeGreaterThan(0);
@@ -209,7 +226,8 @@ describe('a donor', () => {
       await world.clock.advance(500);
       expect(tab.runs.length).toBeGreaterThan(0);
       const before = tab.runs;
-      if (how === 'lost') tab.queue.publish('lost', { records: before.map(({ record }) => record) });
+      if (how === 'lost')
+        tab.queue.publish('lost', { records: before.map(({ record }) => record) });
       else {
         job.state = how;
         world.publishJobs();
@@ -345,14 +363,23 @@ describe('a repeatedly interrupted item', () => {
     const job = world.job(10);
     await ann.submit(job);
     for (let visit = 0; visit < 3; visit++) {
-      await world.clock.until(() => ann.runs.some(({ running, ranges, done }) => running && ranges[0]![0] + done.length === 5), 60_000);
+      await world.clock.until(
+        () =>
+          ann.runs.some(
+            ({ running, ranges, done }) => running && ranges[0]![0] + done.length === 5,
+          ),
+        60_000,
+      );
       ann.allow(0);
       await world.clock.until(() => (job.long[0]?.times ?? 0) > visit, 60_000);
       ann.allow(1);
     }
     expect(job.long).toEqual([{ item: 5, times: 3, ranMs: 20_000 }]);
     const began = world.clock.now();
-    await world.clock.until(() => [...job.decided].every((count, item) => item === 5 || count === 1), 60_000);
+    await world.clock.until(
+      () => [...job.decided].every((count, item) => item === 5 || count === 1),
+      60_000,
+    );
     expect(job.decided[5]).toBe(0);
     const bob = world.tab('bob', { ...long, stretchSeconds: 3_600 });
     await world.clock.until(() => job.state === 'done', 60_000);
@@ -402,7 +429,9 @@ describe('an item that throws', () => {
 describe('stewards', () => {
   it('take over in order of rank, each after its delay, when the first one dies', async () => {
     const world = new SchedulerCluster();
-    const tabs = ['ann', 'bob', 'cyd', 'dan'].map((name) => world.tab(name, { workers: 1, itemMs: () => 100 }));
+    const tabs = ['ann', 'bob', 'cyd', 'dan'].map((name) =>
+      world.tab(name, { workers: 1, itemMs: () => 100 }),
+    );
     await world.clock.advance(3_000);
     const job = world.job(2_000);
     await tabs[0]!.submit(job);
@@ -421,13 +450,16 @@ describe('stewards', () => {
 
   it('append each item once while all is well', async () => {
     const world = new SchedulerCluster();
-    const tabs = ['ann', 'bob', 'cyd'].map((name) => world.tab(name, { workers: 2, itemMs: () => 40 }));
+    const tabs = ['ann', 'bob', 'cyd'].map((name) =>
+      world.tab(name, { workers: 2, itemMs: () => 40 }),
+    );
     await world.clock.advance(3_000);
     const job = world.job(1_500);
     await tabs[1]!.submit(job);
     await world.clock.until(() => job.state === 'done', 120_000);
     const appended = new Uint8Array(job.items);
-    for (const { range } of world.appends) for (let item = range[0]; item < range[1]; item++) appended[item]!++;
+    for (const { range } of world.appends)
+      for (let item = range[0]; item < range[1]; item++) appended[item]!++;
     expect(appended.every((times) => times === 1)).toBe(true);
     expect(new Set(world.commits.map(({ by }) => by)).size).toBe(3);
   });

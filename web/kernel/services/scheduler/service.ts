@@ -1,4 +1,5 @@
-// The scheduler service: decides what this tab works on next and, while this tab is a job's steward, keeps the queue filled.
+// The scheduler service: decides what this tab works on next and, while this tab is a job's
+// steward, keeps the queue filled.
 //
 //   planning/       sizes and appends parts, and allocates members
 //   donor/          claims and runs parts
@@ -26,14 +27,19 @@ import { DonorLoop } from './donor/donor-loop.ts';
 /** The totals are republished periodically, so that the rate falls to 0 when work stops. */
 const republishEveryMs = 1_000;
 
-export const schedulerService: ServiceFactory<typeof schedulerContract> = (context): Service<typeof schedulerContract> => {
+export const schedulerService: ServiceFactory<typeof schedulerContract> = (
+  context,
+): Service<typeof schedulerContract> => {
   const { clock } = context.platform;
   const cancels: Cancel[] = [];
   let running = false;
   let publishTimer: Cancel | undefined;
   let idleTimer: Cancel | undefined;
   let published = '';
-  const contribution = () => ({ ...donor.contribution.read(clock.now()), waitingFor: donor.idleReason().slice(0, 200) });
+  const contribution = () => ({
+    ...donor.contribution.read(clock.now()),
+    waitingFor: donor.idleReason().slice(0, 200),
+  });
   const changed = () => {
     if (!running) return;
     publishTimer ??= clock.after(250, () => {
@@ -43,7 +49,13 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
       if (serialized === published) return;
       published = serialized;
       context.publish('given', now);
-      context.tell(resourcesContract, 'activity', 'update', { itemsPerSecond: now.itemsPerSecond }, context.self.peer);
+      context.tell(
+        resourcesContract,
+        'activity',
+        'update',
+        { itemsPerSecond: now.itemsPerSecond },
+        context.self.peer,
+      );
     });
   };
   const tick = () => {
@@ -61,7 +73,8 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
   let knownJobs: ReadonlyMap<JobId, JobSummary> = new Map();
   // The donor's own filter overrides an allocation, because the steward cannot know it.
   const allocated = (job: JobId) => (donor.declines(job) ? false : allocations.allocated(job));
-  const localStatus = (job: JobId) => localJobStatus(context, job, knownJobs.has(job), allocated(job), () => donor.exclusionOf(job));
+  const localStatus = (job: JobId) =>
+    localJobStatus(context, job, knownJobs.has(job), allocated(job), () => donor.exclusionOf(job));
 
   return {
     contract: schedulerContract,
@@ -78,18 +91,25 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
         update: ({ jobs }, call) => {
           if (!members.some(({ peer }) => peer === call.from)) return { declined: [] };
           for (const { job, allocated } of jobs) allocations.record(call.from, job, allocated);
-          return { declined: jobs.flatMap(({ job, allocated }) => (allocated && donor.declines(job) ? [job] : [])) };
+          return {
+            declined: jobs.flatMap(({ job, allocated }) =>
+              allocated && donor.declines(job) ? [job] : [],
+            ),
+          };
         },
       },
       moves: {
         lookup: ({ job }) => donor.migrator.offer(job),
-        update: async ({ job, item }, { identity }) => ({ ready: await donor.migrator.prefetch(job, item, identity) }),
+        update: async ({ job, item }, { identity }) => ({
+          ready: await donor.migrator.prefetch(job, item, identity),
+        }),
       },
       items: {
         query: ({ job }) => ({ items: donor.migrator.items(job) }),
         delete: ({ job, item }, { identity }) => {
           const manifest = knownJobs.get(job)?.manifest;
-          if (manifest?.submitter !== identity) throw new FaultError('refused', 'Only the submitter of a job can move its items.');
+          if (manifest?.submitter !== identity)
+            throw new FaultError('refused', 'Only the submitter of a job can move its items.');
           return { left: donor.migrator.move(job, item) };
         },
       },
@@ -129,7 +149,8 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (conte
           stewardship.setJobs(jobs);
           donor.setJobs(jobs);
           const forced = forcedJob && jobs.get(forcedJob);
-          if (forcedJob && (!forced || hasEnded(forced))) void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
+          if (forcedJob && (!forced || hasEnded(forced)))
+            void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
           changed();
         }),
         context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {

@@ -1,4 +1,6 @@
-// The agent is the one member that finds work for its group: it learns from the tracker which groups need workers, and chooses among their jobs. If it is an older tab, the first current tab is the agent for the jobs that it cannot read.
+// The agent is the one member that finds work for its group: it learns from the tracker which
+// groups need workers, and chooses among their jobs. If it is an older tab, the first current tab
+// is the agent for the jobs that it cannot read.
 import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -11,12 +13,18 @@ import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context
 import { inFairOrder } from './offer-order.ts';
 import { ShardSession } from './job-session.ts';
 
-/** Donors divide their time among the jobs in the group. With more submitters than this, groups rotate among them. */
+/**
+ * Donors divide their time among the jobs in the group. With more submitters than this, groups
+ * rotate among them.
+ */
 const submittersMax = 4;
 const rotateEveryMs = 120_000;
 const sessionsMax = 16;
 const offersEveryMs = 10_000;
-/** A shard that the agent has not confirmed for this long is unknown to it, so its holder sends a reminder. */
+/**
+ * A shard that the agent has not confirmed for this long is unknown to it, so its holder sends a
+ * reminder.
+ */
 const unconfirmedMs = 15_000;
 
 interface OfferSource {
@@ -28,7 +36,9 @@ interface OfferSource {
 export class ShardAgent {
   readonly #sessions = new Map<JobId, ShardSession>();
   #sources = new Map<GroupId, OfferSource>();
-  /** This tab is the agent for jobs that need this version or a later one; undefined if for none. */
+  /**
+   * This tab is the agent for jobs that need this version or a later one; undefined if for none.
+   */
   #versionMin: TabVersion | undefined;
   #isSubscribed = false;
   #remindAt = 0;
@@ -42,7 +52,12 @@ export class ShardAgent {
   setDemand(groups: readonly GroupDemand[]): void {
     const sources = groups.map(({ group, version }) => {
       const existing = this.#sources.get(group);
-      return [group, existing?.version === version ? existing : { version, offers: existing?.offers ?? [], dueAt: 0 }] as const;
+      return [
+        group,
+        existing?.version === version
+          ? existing
+          : { version, offers: existing?.offers ?? [], dueAt: 0 },
+      ] as const;
     });
     this.#sources = new Map(sources);
   }
@@ -50,20 +65,32 @@ export class ShardAgent {
   /** @throws FaultError */
   async tick(): Promise<void> {
     const { jobs, members, view } = this.host;
-    const isNeeded = view.neighbours.length > 0 || [...jobs.values()].some(({ sharding }) => sharding !== undefined);
+    const isNeeded =
+      view.neighbours.length > 0 ||
+      [...jobs.values()].some(({ sharding }) => sharding !== undefined);
     const versionMin = isNeeded ? await this.#electedFrom() : undefined;
     if (versionMin !== this.#versionMin) {
       this.#sessions.clear();
-      this.#sources = new Map([...this.#sources].map(([group, { version }]) => [group, { version, offers: [], dueAt: 0 }]));
+      this.#sources = new Map(
+        [...this.#sources].map(([group, { version }]) => [
+          group,
+          { version, offers: [], dueAt: 0 },
+        ]),
+      );
     }
     this.#versionMin = versionMin;
     const { workers } = assumeWilling(members);
     await this.#subscribe(versionMin !== undefined && workers > 0);
     await this.#remindAgent();
     if (versionMin === undefined) return;
-    if (workers > 0) for (const [group, source] of this.#sources) void this.#refresh(group, source, versionMin);
+    if (workers > 0)
+      for (const [group, source] of this.#sources) void this.#refresh(group, source, versionMin);
     this.#choose(workers);
-    const holding = new Set([...jobs.values()].filter((job) => this.#serves(job) && (job.sharding?.here ?? 0) > 0).map(({ id }) => id));
+    const holding = new Set(
+      [...jobs.values()]
+        .filter((job) => this.#serves(job) && (job.sharding?.here ?? 0) > 0)
+        .map(({ id }) => id),
+    );
     for (const job of holding) this.#sessionOf(job);
     for (const [job, session] of this.#sessions) {
       if (session.isChosen || holding.has(job) || !session.isIdle) await session.tick();
@@ -74,7 +101,8 @@ export class ShardAgent {
   async #electedFrom(): Promise<TabVersion | undefined> {
     const { context } = this.host;
     const isAgentFor = async (version: TabVersion) =>
-      unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', { version })).body.peer === context.self.peer;
+      unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', { version })).body.peer ===
+      context.self.peer;
     if (!(await isAgentFor(4))) return undefined;
     return (await isAgentFor(3)) ? 3 : 4;
   }
@@ -83,11 +111,21 @@ export class ShardAgent {
     return tabVersionFor(manifest) >= (this.#versionMin ?? Infinity);
   }
 
-  /** Takes one job of each submitter, and a further one only while the earlier ones leave workers idle. */
+  /**
+   * Takes one job of each submitter, and a further one only while the earlier ones leave workers
+   * idle.
+   */
   #choose(workers: number): void {
     const { context, jobs } = this.host;
     const own = [...jobs.values()]
-      .filter((job) => this.#serves(job) && !job.away && job.sharding?.active === true && isRunning(job) && undecidedItemCount(job) > 0)
+      .filter(
+        (job) =>
+          this.#serves(job) &&
+          !job.away &&
+          job.sharding?.active === true &&
+          isRunning(job) &&
+          undecidedItemCount(job) > 0,
+      )
       .map(({ id, priority, manifest }) => ({
         job: id,
         submitter: manifest.submitter,
@@ -95,13 +133,21 @@ export class ShardAgent {
         createdAt: manifest.createdAt,
         group: context.self.group(),
       }));
-    const foreign = [...this.#sources].flatMap(([group, { offers }]) => offers.map((offer) => ({ ...offer, group })));
+    const foreign = [...this.#sources].flatMap(([group, { offers }]) =>
+      offers.map((offer) => ({ ...offer, group })),
+    );
     const seed = `${context.self.group()} ${Math.floor(context.platform.clock.now() / rotateEveryMs)}`;
     const chosen = new Set<ShardSession>();
     const demands = new Map<string, number>();
-    for (const { job, submitter, group } of workers > 0 ? inFairOrder([...own, ...foreign], seed) : []) {
+    for (const { job, submitter, group } of workers > 0
+      ? inFairOrder([...own, ...foreign], seed)
+      : []) {
       const demand = demands.get(submitter) ?? 0;
-      if (chosen.size >= sessionsMax || [...demands.values()].filter((items) => items >= workers).length >= submittersMax) break;
+      if (
+        chosen.size >= sessionsMax ||
+        [...demands.values()].filter((items) => items >= workers).length >= submittersMax
+      )
+        break;
       if (demand >= workers) continue;
       const session = this.#sessionOf(job);
       session.offeredBy(group);
@@ -118,18 +164,24 @@ export class ShardAgent {
     if (clock.now() < source.dueAt) return;
     source.dueAt = Infinity;
     const options = (peer: PeerId) => ({ peer, timeoutMs: remoteTimeoutMs });
-    let reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'lookup', { versionMin }, options(peer)));
+    let reply = await caller.call(group, (peer) =>
+      context.ask(shardsContract, 'offers', 'lookup', { versionMin }, options(peer)),
+    );
     const isOlderTab = !reply.ok && reply.fault.code === 'unknown-uri';
     if (isOlderTab && versionMin === 3)
-      reply = await caller.call(group, (peer) => context.ask(shardsContract, 'offers', 'query', {}, options(peer)));
+      reply = await caller.call(group, (peer) =>
+        context.ask(shardsContract, 'offers', 'query', {}, options(peer)),
+      );
     source.offers = reply.ok ? reply.value.body.offers : [];
     // The member that replied may lag a moment behind its coordinator.
-    source.dueAt = clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
+    source.dueAt =
+      clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
   }
 
   async #subscribe(subscribed: boolean): Promise<void> {
     if (subscribed === this.#isSubscribed) return;
-    if ((await this.host.context.ask(trackerContract, 'demand', 'update', { subscribed })).ok) this.#isSubscribed = subscribed;
+    if ((await this.host.context.ask(trackerContract, 'demand', 'update', { subscribed })).ok)
+      this.#isSubscribed = subscribed;
   }
 
   /** Covers an agent that has just joined, and a member that missed the closing of a shard. */
@@ -140,9 +192,14 @@ export class ShardAgent {
     this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
     for (const [job, summary] of jobs) {
       if (this.#serves(summary) || (summary.sharding?.here ?? 0) === 0) continue;
-      const { shards, homes } = unwrap(await context.ask(ledgerContract, 'shards', 'query', { job })).body;
-      const unconfirmed = shards.filter(({ silentMs }) => silentMs > unconfirmedMs).map(({ shard }) => shard);
-      if (unconfirmed.length > 0) await context.ask(ledgerContract, 'shards', 'update', { job, homes, shards: unconfirmed });
+      const { shards, homes } = unwrap(
+        await context.ask(ledgerContract, 'shards', 'query', { job }),
+      ).body;
+      const unconfirmed = shards
+        .filter(({ silentMs }) => silentMs > unconfirmedMs)
+        .map(({ shard }) => shard);
+      if (unconfirmed.length > 0)
+        await context.ask(ledgerContract, 'shards', 'update', { job, homes, shards: unconfirmed });
     }
   }
 

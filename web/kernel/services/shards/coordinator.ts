@@ -1,8 +1,15 @@
-// The coordinator is the one member of a job's home that writes its leases, revocations and deliveries to the root ledger.
+// The coordinator is the one member of a job's home that writes its leases, revocations and
+// deliveries to the root ledger.
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { countItems, hull, intersect, subtract, type RangeList } from '../../lib/collections/range-list.ts';
+import {
+  countItems,
+  hull,
+  intersect,
+  subtract,
+  type RangeList,
+} from '../../lib/collections/range-list.ts';
 import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
 import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
@@ -11,7 +18,12 @@ import { queueContract } from '../../protocol/contracts/queue.ts';
 import { reportsMax, type Grant, type Heartbeat } from '../../protocol/contracts/shards.ts';
 import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
 import { hasCheckpoints, quorumOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import { previousGroupsMax, shardRangesMax, shardsPerGroupMax, type Delivery } from '../../protocol/jobs/shard.ts';
+import {
+  previousGroupsMax,
+  shardRangesMax,
+  shardsPerGroupMax,
+  type Delivery,
+} from '../../protocol/jobs/shard.ts';
 import { takeCensus, type WorkerCensus } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
@@ -47,7 +59,12 @@ export class ShardCoordinator {
       for (const { shard } of expired) await this.#revoke(shard.lease, shard.open);
       const groups = [...this.#monitor.loads(status.leases).values()];
       this.#activeGroups = groups.length;
-      this.hasWork = planShard(this.#loadOf(status, groups, census), { workers: 1, leases: [], deliveredItems: 0 }) !== undefined;
+      this.hasWork =
+        planShard(this.#loadOf(status, groups, census), {
+          workers: 1,
+          leases: [],
+          deliveredItems: 0,
+        }) !== undefined;
     });
   }
 
@@ -55,15 +72,19 @@ export class ShardCoordinator {
   async heartbeat(heartbeat: Heartbeat, mayLease: boolean): Promise<Grant> {
     const { groups, wantsMore, identities } = heartbeat;
     const workers = Math.min(heartbeat.workers, workersMax);
-    const isEligible = mayLease && wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
+    const isEligible =
+      mayLease && wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
     const census = isEligible ? await this.#homeCensus() : undefined;
     return this.#exclusively(async () => {
       if (!hasEnded(this.#summary)) await this.#renew(heartbeat, workers);
       if (heartbeat.unloadable !== '') await this.#reportUnloadable(heartbeat.unloadable);
-      if (census !== undefined && isRunning(this.#summary)) await this.#lease(groups, workers, census);
+      if (census !== undefined && isRunning(this.#summary))
+        await this.#lease(groups, workers, census);
       const status = await this.#status(groups);
       return {
-        shards: hasEnded(this.#summary) ? [] : status.leases.slice(0, reportsMax).map(({ shard }) => shard),
+        shards: hasEnded(this.#summary)
+          ? []
+          : status.leases.slice(0, reportsMax).map(({ shard }) => shard),
         homes: status.homes,
         itemMs: status.itemMs,
         deliveryItemsMin: smallestShard(status),
@@ -72,18 +93,36 @@ export class ShardCoordinator {
     });
   }
 
-  /** Records a verified delivery. One that comes after its lease has expired still counts, unless others were faster. @throws FaultError */
-  record(delivery: Delivery, failed: RangeList, tookMs: number, unsteady?: RangeList): Promise<void> {
+  /**
+   * Records a verified delivery. One that comes after its lease has expired still counts, unless
+   * others were faster.
+   * @throws FaultError
+   */
+  record(
+    delivery: Delivery,
+    failed: RangeList,
+    tookMs: number,
+    unsteady?: RangeList,
+  ): Promise<void> {
     const { lease, part, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
       if (hasEnded(this.#summary)) return;
       const [from, end] = hull(delivery.ranges);
       const lookup = { job: this.job, from, end, max: 10_000, scope: 'root' as const };
-      const { undecided } = unwrap(await this.host.context.ask(ledgerContract, 'decisions', 'lookup', lookup)).body;
+      const { undecided } = unwrap(
+        await this.host.context.ask(ledgerContract, 'decisions', 'lookup', lookup),
+      ).body;
       const needed = undecided.filter((span) => span.round === round).map(({ range }) => range);
       // A failure counts only under an open lease, or a repeated delivery would confirm itself.
-      const open = failed.length === 0 ? [] : ((await this.#status()).leases.find(({ shard }) => shard.lease === lease)?.shard.open ?? []);
-      const ranges = subtract(intersect(delivery.ranges, needed), subtract(failed, open)).slice(0, shardRangesMax);
+      const open =
+        failed.length === 0
+          ? []
+          : ((await this.#status()).leases.find(({ shard }) => shard.lease === lease)?.shard.open ??
+            []);
+      const ranges = subtract(intersect(delivery.ranges, needed), subtract(failed, open)).slice(
+        0,
+        shardRangesMax,
+      );
       if (ranges.length === 0) return;
       const range = hull(ranges);
       await this.#write({
@@ -96,7 +135,12 @@ export class ShardCoordinator {
         result: bundle,
         resultHash: bundle,
         tookMs: (tookMs * countItems(ranges)) / countItems(delivery.ranges),
-        shard: { lease, gaps: subtract([range], ranges), groups, ...(unsteady && { unsteady: intersect(unsteady, [range]) }) },
+        shard: {
+          lease,
+          gaps: subtract([range], ranges),
+          groups,
+          ...(unsteady && { unsteady: intersect(unsteady, [range]) }),
+        },
       });
       this.#monitor.onDelivery(delivery, failed);
     });
@@ -108,12 +152,17 @@ export class ShardCoordinator {
     return summary;
   }
 
-  /** Revokes the items that the group has given up, and those that others have decided meanwhile. */
+  /**
+   * Revokes the items that the group has given up, and those that others have decided meanwhile.
+   */
   async #renew({ groups, shards }: Heartbeat, workers: number): Promise<void> {
     for (const { shard, needed } of (await this.#status(groups)).leases) {
       const report = shards.find(({ lease }) => lease === shard.lease);
       this.#monitor.onHeartbeat(shard, workers, report);
-      await this.#revoke(shard.lease, subtract(shard.open, intersect(needed, report?.open ?? needed)));
+      await this.#revoke(
+        shard.lease,
+        subtract(shard.open, intersect(needed, report?.open ?? needed)),
+      );
     }
   }
 
@@ -126,12 +175,27 @@ export class ShardCoordinator {
     const leases = loads.flatMap(([group, load]) => (groups.includes(group) ? load.leases : []));
     const others = loads.flatMap(([group, load]) => (groups.includes(group) ? [] : [load]));
     const load = this.#loadOf(status, others, census);
-    const requester = { workers, leases, deliveredItems, failed: this.#monitor.failedIn(to, others.length > 0) };
+    const requester = {
+      workers,
+      leases,
+      deliveredItems,
+      failed: this.#monitor.failedIn(to, others.length > 0),
+    };
     const plan = leases.length < shardsPerGroupMax ? planShard(load, requester) : undefined;
     if (plan === undefined) return;
     const { part, round, ranges, stolenFrom } = plan;
-    const previous = (await this.#checkpointHolders(ranges)).filter((group) => group !== to).slice(0, previousGroupsMax);
-    await this.#write({ kind: 'leased', ...(part && { part }), round, ranges, to, workers, previous });
+    const previous = (await this.#checkpointHolders(ranges))
+      .filter((group) => group !== to)
+      .slice(0, previousGroupsMax);
+    await this.#write({
+      kind: 'leased',
+      ...(part && { part }),
+      round,
+      ranges,
+      to,
+      workers,
+      previous,
+    });
     if (!status.isMarkedSharded) await this.#write({ kind: 'sharded' });
     if (stolenFrom !== undefined) await this.#revoke(stolenFrom, ranges);
   }
@@ -140,8 +204,11 @@ export class ShardCoordinator {
     const { undecidedItems, leasedItems, itemMs, spentMs, eventsLeft } = status;
     const { totalMs = Infinity } = this.manifest;
     const unleased = uncovered(status.free, started);
-    // Parts that began before the first lease finish here, unless no donor is left to cast their remaining votes.
-    const isVoting = countItems(unleased.map(({ range }) => range)) < countItems(status.free.map(({ range }) => range));
+    // Parts that began before the first lease finish here, unless no donor is left to cast their
+    // remaining votes.
+    const isVoting =
+      countItems(unleased.map(({ range }) => range)) <
+      countItems(status.free.map(({ range }) => range));
     return {
       free: unleased.filter(({ voted }) => !(voted && isVoting)),
       freeItems: Math.max(1, undecidedItems - leasedItems),
@@ -149,7 +216,10 @@ export class ShardCoordinator {
       itemMs,
       stalledMs: this.#monitor.stalledMs,
       eventsLeft,
-      affordableItems: itemMs === null || itemMs === 0 ? Infinity : Math.ceil((totalMs - spentMs) / itemMs) - leasedItems,
+      affordableItems:
+        itemMs === null || itemMs === 0
+          ? Infinity
+          : Math.ceil((totalMs - spentMs) / itemMs) - leasedItems,
       maySpeculate: !hasCheckpoints(this.manifest),
       others,
     };
@@ -158,18 +228,35 @@ export class ShardCoordinator {
   async #checkpointHolders(ranges: RangeList): Promise<GroupId[]> {
     if (!hasCheckpoints(this.manifest)) return [];
     const { job, host } = this;
-    const { groups } = unwrap(await host.context.ask(ledgerContract, 'leases', 'lookup', { job, ranges })).body;
-    const { checkpoints } = unwrap(await host.context.ask(queueContract, 'checkpoints', 'query', { job, range: hull(ranges) })).body;
-    return [...new Set([...(checkpoints.length > 0 ? [host.context.self.group()] : []), ...groups])];
+    const { groups } = unwrap(
+      await host.context.ask(ledgerContract, 'leases', 'lookup', { job, ranges }),
+    ).body;
+    const { checkpoints } = unwrap(
+      await host.context.ask(queueContract, 'checkpoints', 'query', { job, range: hull(ranges) }),
+    ).body;
+    return [
+      ...new Set([...(checkpoints.length > 0 ? [host.context.self.group()] : []), ...groups]),
+    ];
   }
 
-  /** Passes a group's report on, unless the code evidently runs elsewhere. The submitter then confirms it as usual. */
+  /**
+   * Passes a group's report on, unless the code evidently runs elsewhere. The submitter then
+   * confirms it as usual.
+   */
   async #reportUnloadable(message: string): Promise<void> {
-    const leases = [...this.#monitor.loads((await this.#status()).leases).values()].flatMap((load) => load.leases);
-    const runsElsewhere = leases.some(({ pending, unstarted }) => countItems(unstarted) < countItems(pending));
-    if (this.#summary.state !== 'queued' || runsElsewhere || (await this.#homeCensus()).claims > 0) return;
-    const { unloadable } = unwrap(await this.host.context.ask(ledgerContract, 'decisions', 'get', { job: this.job })).body;
-    for (let reports = unloadable; reports < itemAttemptsMax; reports++) await this.#write({ kind: 'unloadable', message });
+    const leases = [...this.#monitor.loads((await this.#status()).leases).values()].flatMap(
+      (load) => load.leases,
+    );
+    const runsElsewhere = leases.some(
+      ({ pending, unstarted }) => countItems(unstarted) < countItems(pending),
+    );
+    if (this.#summary.state !== 'queued' || runsElsewhere || (await this.#homeCensus()).claims > 0)
+      return;
+    const { unloadable } = unwrap(
+      await this.host.context.ask(ledgerContract, 'decisions', 'get', { job: this.job }),
+    ).body;
+    for (let reports = unloadable; reports < itemAttemptsMax; reports++)
+      await this.#write({ kind: 'unloadable', message });
   }
 
   #homeCensus(): Promise<WorkerCensus> {
@@ -181,7 +268,9 @@ export class ShardCoordinator {
   }
 
   async #status(groups?: GroupId[]): Promise<RootStatus> {
-    return unwrap(await this.host.context.ask(ledgerContract, 'leases', 'query', { job: this.job, groups })).body;
+    return unwrap(
+      await this.host.context.ask(ledgerContract, 'leases', 'query', { job: this.job, groups }),
+    ).body;
   }
 
   async #revoke(lease: EventId, ranges: RangeList): Promise<void> {
@@ -191,7 +280,13 @@ export class ShardCoordinator {
 
   /** Does not wait for other members: an event that is lost with this tab only costs work. */
   async #write(body: EventBody): Promise<void> {
-    unwrap(await this.host.context.ask(ledgerContract, 'events', 'create', { job: this.job, body, acknowledged: false }));
+    unwrap(
+      await this.host.context.ask(ledgerContract, 'events', 'create', {
+        job: this.job,
+        body,
+        acknowledged: false,
+      }),
+    );
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {

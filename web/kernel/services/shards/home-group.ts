@@ -1,4 +1,5 @@
-// The home group's side of sharding. Any member serves other groups, which spreads links and verification; the coordinator decides.
+// The home group's side of sharding. Any member serves other groups, which spreads links and
+// verification; the coordinator decides.
 import type { GroupId, JobId } from '../../lib/ids.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
@@ -37,7 +38,9 @@ export class HomeGroup {
   readonly handlers: Handlers<typeof shardsContract> = {
     offers: {
       query: async () => ({ offers: await this.#offers((version) => version === 3) }),
-      lookup: async ({ versionMin }) => ({ offers: await this.#offers((version) => version >= versionMin) }),
+      lookup: async ({ versionMin }) => ({
+        offers: await this.#offers((version) => version >= versionMin),
+      }),
     },
     heartbeats: {
       update: async ({ heartbeat, clock }, call) => {
@@ -46,9 +49,16 @@ export class HomeGroup {
         this.#recordCaller(heartbeat.groups[0]!, call);
         const options = { peer: await leaderOf(this.host, job), timeoutMs: remoteTimeoutMs / 2 };
         return {
-          grant: unwrap(await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat, options)).body,
-          manifest: clock === null ? unwrap(await context.ask(ledgerContract, 'jobs', 'get', { job })).body : null,
-          settings: unwrap(await context.ask(ledgerContract, 'settings', 'query', { job, clock: clock ?? {} })).body.events,
+          grant: unwrap(
+            await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat, options),
+          ).body,
+          manifest:
+            clock === null
+              ? unwrap(await context.ask(ledgerContract, 'jobs', 'get', { job })).body
+              : null,
+          settings: unwrap(
+            await context.ask(ledgerContract, 'settings', 'query', { job, clock: clock ?? {} }),
+          ).body.events,
         };
       },
       insert: async (heartbeat, call) => {
@@ -63,13 +73,19 @@ export class HomeGroup {
     deliveries: {
       create: async ({ job, delivery }) => {
         if (hasEnded(this.#requireHomeJob(job))) return {};
-        if (this.#verifications >= verificationsMax) throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
+        if (this.#verifications >= verificationsMax)
+          throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
         this.#verifications++;
         await this.#receive(job, delivery).finally(() => this.#verifications--);
         return {};
       },
       insert: async ({ job, delivery, failed, tookMs, unsteady }, call) => {
-        await this.#coordinatorOf(this.#requireHomeJob(job, call)).record(delivery, failed, tookMs, unsteady);
+        await this.#coordinatorOf(this.#requireHomeJob(job, call)).record(
+          delivery,
+          failed,
+          tookMs,
+          unsteady,
+        );
         return {};
       },
     },
@@ -79,23 +95,38 @@ export class HomeGroup {
     return this.#announced === '' && this.#coordinators.size === 0;
   }
 
-  /** Ticks the jobs that this tab coordinates, and announces to the tracker which of them need workers. @throws FaultError */
+  /**
+   * Ticks the jobs that this tab coordinates, and announces to the tracker which of them need
+   * workers.
+   * @throws FaultError
+   */
   async tick(): Promise<void> {
     const { context, jobs } = this.host;
     const coordinated = new Set<JobId>();
     const needingWorkers: JobId[] = [];
     for (const job of jobs.values()) {
       const isSharded = job.sharding?.active === true;
-      if (job.away || hasEnded(job) || (!isSharded && (this.host.view.neighbours.length === 0 || needingWorkers.length >= offersMax)))
+      if (
+        job.away ||
+        hasEnded(job) ||
+        (!isSharded &&
+          (this.host.view.neighbours.length === 0 || needingWorkers.length >= offersMax))
+      )
         continue;
       if ((await leaderOf(this.host, job.id)) !== context.self.peer) continue;
       coordinated.add(job.id);
       if (isSharded) await this.#coordinatorOf(job).tick();
-      if ((await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork)) needingWorkers.push(job.id);
+      if ((await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork))
+        needingWorkers.push(job.id);
     }
-    for (const job of this.#coordinators.keys()) if (!coordinated.has(job)) this.#coordinators.delete(job);
+    for (const job of this.#coordinators.keys())
+      if (!coordinated.has(job)) this.#coordinators.delete(job);
     if (needingWorkers.join() === this.#announced) return;
-    unwrap(await context.ask(trackerContract, 'demand', 'replace', { jobs: needingWorkers.slice(0, offersMax) }));
+    unwrap(
+      await context.ask(trackerContract, 'demand', 'replace', {
+        jobs: needingWorkers.slice(0, offersMax),
+      }),
+    );
     this.#announced = needingWorkers.join();
   }
 
@@ -104,17 +135,31 @@ export class HomeGroup {
     for (const job of this.host.jobs.values()) {
       const { submitter, createdAt } = job.manifest;
       if (!includes(tabVersionFor(job.manifest))) continue;
-      if (await this.demand.needsWorkers(job)) offers.push({ job: job.id, submitter, priority: job.priority, createdAt });
+      if (await this.demand.needsWorkers(job))
+        offers.push({ job: job.id, submitter, priority: job.priority, createdAt });
     }
-    return inFairOrder(offers, String(this.host.context.platform.random.fraction())).slice(0, offersMax);
+    return inFairOrder(offers, String(this.host.context.platform.random.fraction())).slice(
+      0,
+      offersMax,
+    );
   }
 
   async #receive(job: JobId, delivery: Delivery): Promise<void> {
     const { context } = this.host;
     const verified = unwrap(
-      await context.ask(ledgerContract, 'bundles', 'lookup', { job, delivery }, { timeoutMs: slowTransferMsMax }),
+      await context.ask(
+        ledgerContract,
+        'bundles',
+        'lookup',
+        { job, delivery },
+        { timeoutMs: slowTransferMsMax },
+      ),
     ).body;
-    const request = { job, delivery: { ...delivery, groups: await this.#backUp(delivery) }, ...verified };
+    const request = {
+      job,
+      delivery: { ...delivery, groups: await this.#backUp(delivery) },
+      ...verified,
+    };
     unwrap(
       await context.ask(shardsContract, 'deliveries', 'insert', request, {
         peer: await leaderOf(this.host, job),
@@ -123,28 +168,40 @@ export class HomeGroup {
     );
   }
 
-  /** Returns the groups that hold the bundle: only the source if no other group accepts it. @throws FaultError */
+  /**
+   * Returns the groups that hold the bundle: only the source if no other group accepts it.
+   * @throws FaultError
+   */
   async #backUp({ bundle, groups }: Delivery): Promise<GroupId[]> {
     const { context, caller, view } = this.host;
     const [source, own] = [groups[0]!, context.self.group()];
     const since = context.platform.clock.now() - heartbeatTimeoutMs / 3;
     const linked = [...this.#callers].filter(([, at]) => at > since).map(([group]) => group);
     const neighbours = view.neighbours.filter(({ up }) => up).map(({ group }) => group);
-    const candidates = [...new Set([...linked, ...neighbours, own])].filter((group) => group !== source);
+    const candidates = [...new Set([...linked, ...neighbours, own])].filter(
+      (group) => group !== source,
+    );
     const request = { ids: [bundle], groups: [source] };
-    for (const group of new Set([...rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax), own])) {
+    for (const group of new Set([
+      ...rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax),
+      own,
+    ])) {
       if (group === source) continue;
       const stored = await caller.call(group, (peer) =>
         whileResponsive(
           context,
           context.platform.clock,
           peer,
-          context.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowTransferMsMax }),
+          context.ask(blocksContract, 'backups', 'create', request, {
+            peer,
+            timeoutMs: slowTransferMsMax,
+          }),
         ),
       );
       if (stored.ok) return [source, group];
       // Only this group is trusted when it reports results as damaged or missing.
-      if (group === own && (stored.fault.code === 'malformed' || stored.fault.code === 'not-found')) unwrap(stored);
+      if (group === own && (stored.fault.code === 'malformed' || stored.fault.code === 'not-found'))
+        unwrap(stored);
     }
     return [source];
   }
@@ -159,8 +216,12 @@ export class HomeGroup {
   /** `fromMember` must be a call from inside this group. @throws FaultError */
   #requireHomeJob(id: JobId, fromMember?: Call): JobSummary {
     const job = this.host.jobs.get(id);
-    if (job === undefined || job.away) throw new FaultError('conflict', "This group is not the job's home.");
-    if (fromMember?.local === false && !this.host.members.some(({ peer }) => peer === fromMember.from))
+    if (job === undefined || job.away)
+      throw new FaultError('conflict', "This group is not the job's home.");
+    if (
+      fromMember?.local === false &&
+      !this.host.members.some(({ peer }) => peer === fromMember.from)
+    )
       throw new FaultError('refused', 'Only members of the home group may call its coordinator.');
     return job;
   }

@@ -1,4 +1,5 @@
-// Decides which jobs of this group are worth offering to others. A job that its home finishes soon is never sharded.
+// Decides which jobs of this group are worth offering to others. A job that its home finishes soon
+// is never sharded.
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
@@ -11,7 +12,8 @@ import { isRunning, type ShardsContext } from './shards-context.ts';
 export const observeMs = 5_000;
 const worthShardingMs = 15_000;
 
-export const undecidedItemCount = ({ items, committed, failed }: JobSummary): number => items - committed - failed;
+export const undecidedItemCount = ({ items, committed, failed }: JobSummary): number =>
+  items - committed - failed;
 
 export class JobDemand {
   #backlogSince = new Map<JobId, number>();
@@ -21,7 +23,9 @@ export class JobDemand {
   /** Call after each change of the jobs. */
   update(): void {
     const now = this.host.context.platform.clock.now();
-    const waiting = [...this.host.jobs.values()].filter((job) => job.away === undefined && isRunning(job) && undecidedItemCount(job) > 0);
+    const waiting = [...this.host.jobs.values()].filter(
+      (job) => job.away === undefined && isRunning(job) && undecidedItemCount(job) > 0,
+    );
     this.#backlogSince = new Map(waiting.map(({ id }) => [id, this.#backlogSince.get(id) ?? now]));
   }
 
@@ -33,10 +37,19 @@ export class JobDemand {
     if (job.sharding?.active === true) return true;
     if (view.neighbours.length === 0) return false;
     if (assumeWilling(members).workers === 0) return true;
-    if (context.platform.clock.now() - since < observeMs || (1_000 * undecidedItemCount(job)) / job.ratePerSecond < worthShardingMs)
+    if (
+      context.platform.clock.now() - since < observeMs ||
+      (1_000 * undecidedItemCount(job)) / job.ratePerSecond < worthShardingMs
+    )
       return false;
-    const { records } = unwrap(await context.ask(queueContract, 'records', 'query', { job: job.id })).body;
-    const claimsOf = (peer: PeerId) => records.filter(({ owner }) => owner === peer).map(({ range }) => range);
-    return undecidedItemCount(job) > countItems(members.flatMap((member) => claimsOf(member.peer).slice(0, workersOf(member))));
+    const { records } = unwrap(
+      await context.ask(queueContract, 'records', 'query', { job: job.id }),
+    ).body;
+    const claimsOf = (peer: PeerId) =>
+      records.filter(({ owner }) => owner === peer).map(({ range }) => range);
+    return (
+      undecidedItemCount(job) >
+      countItems(members.flatMap((member) => claimsOf(member.peer).slice(0, workersOf(member))))
+    );
   }
 }

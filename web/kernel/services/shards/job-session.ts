@@ -16,7 +16,10 @@ import { needsShard } from './planner.ts';
 import { whileResponsive } from './watchdog.ts';
 
 export const heartbeatMsMin = 2_000;
-/** Heartbeats slow down with the number of groups, so that a coordinator gets about 50 a second at most. */
+/**
+ * Heartbeats slow down with the number of groups, so that a coordinator gets about 50 a second at
+ * most.
+ */
 export const heartbeatMsPerGroup = 20;
 export const censusEveryMs = 2_000;
 /** Results of an unfinished shard are delivered after this long. */
@@ -51,7 +54,10 @@ export class ShardSession {
   #heartbeatAt = 0;
   #censusAt = 0;
   #wantedMore = false;
-  readonly #deliveries = new Map<EventId, { readonly deliverer: ShardDeliverer; readonly since: number; dueAt: number; triedAt: number }>();
+  readonly #deliveries = new Map<
+    EventId,
+    { readonly deliverer: ShardDeliverer; readonly since: number; dueAt: number; triedAt: number }
+  >();
 
   constructor(
     private readonly host: ShardsContext,
@@ -60,19 +66,32 @@ export class ShardSession {
     this.#activeAt = this.#repliedAt = this.#now;
   }
 
-  /** How many of the group's workers the job keeps busy. Those that refuse it are left to other jobs, whatever it has leased. */
+  /**
+   * How many of the group's workers the job keeps busy. Those that refuse it are left to other
+   * jobs, whatever it has leased.
+   */
   get demand(): number {
     return Math.min(this.#capacity.workers, this.#isStarved ? this.#pending : Infinity);
   }
 
   /** Neither side holds a lease that it must report to the other. */
   get isIdle(): boolean {
-    return this.#held === 0 && ((this.#grant?.shards.length ?? 0) === 0 || this.#failures > 0) && this.#heartbeatAt !== Infinity;
+    return (
+      this.#held === 0 &&
+      ((this.#grant?.shards.length ?? 0) === 0 || this.#failures > 0) &&
+      this.#heartbeatAt !== Infinity
+    );
   }
 
-  /** After releasing shards, the group backs off before it requests more, unless it has gained workers. */
+  /**
+   * After releasing shards, the group backs off before it requests more, unless it has gained
+   * workers.
+   */
   get isBackingOff(): boolean {
-    return this.#now < this.#stalls.until && assumeWilling(this.host.members).workers <= this.#stalls.workers;
+    return (
+      this.#now < this.#stalls.until &&
+      assumeWilling(this.host.members).workers <= this.#stalls.workers
+    );
   }
 
   /** `group` offers the job, so it acts as its home. */
@@ -87,7 +106,12 @@ export class ShardSession {
     const shards = status?.shards ?? [];
     const pending = countItems(shards.flatMap((shard) => shard.pending));
     if (this.#homes.length === 0) this.#homes = status?.homes ?? [];
-    if (pending !== this.#pending || pending === 0 || (this.#census?.claims ?? 0) > 0 || this.#awaitsTurn(shards))
+    if (
+      pending !== this.#pending ||
+      pending === 0 ||
+      (this.#census?.claims ?? 0) > 0 ||
+      this.#awaitsTurn(shards)
+    )
       this.#activeAt = this.#now;
     this.#pending = pending;
     this.#held = shards.length;
@@ -98,12 +122,19 @@ export class ShardSession {
     }
     const { workers } = this.#capacity;
     // Backpressure: results that cannot be bundled or sent must not pile up.
-    const isCongested = [...this.#deliveries.values()].some(({ triedAt }) => this.#now - triedAt > flushAfterMs);
-    const mayAsk = this.isChosen && !isCongested && !this.isBackingOff && (summary === undefined || isRunning(summary));
+    const isCongested = [...this.#deliveries.values()].some(
+      ({ triedAt }) => this.#now - triedAt > flushAfterMs,
+    );
+    const mayAsk =
+      this.isChosen &&
+      !isCongested &&
+      !this.isBackingOff &&
+      (summary === undefined || isRunning(summary));
     const wantsMore = mayAsk && needsShard(pending, workers, this.#grant?.itemMs ?? null);
     if (!mayAsk || workers === 0) this.#isStarved = this.isChosen;
     const isUrgent = wantsMore && !this.#wantedMore && this.#heartbeatAt !== Infinity;
-    if (isUrgent || this.#now >= this.#heartbeatAt) void retryLater(this.host, this.#heartbeat(wantsMore));
+    if (isUrgent || this.#now >= this.#heartbeatAt)
+      void retryLater(this.host, this.#heartbeat(wantsMore));
   }
 
   get #now(): number {
@@ -114,9 +145,13 @@ export class ShardSession {
     return this.#census ?? assumeWilling(this.host.members);
   }
 
-  /** Waiting behind another job's long items is no stall: a job gets its turn only if it has a shard here when a worker becomes free. */
+  /**
+   * Waiting behind another job's long items is no stall: a job gets its turn only if it has a shard
+   * here when a worker becomes free.
+   */
   #awaitsTurn(shards: readonly ShardStatus[]): boolean {
-    const isRunnable = ({ pending, voted, unloadable }: ShardStatus) => unloadable === '' && countItems(voted) < countItems(pending);
+    const isRunnable = ({ pending, voted, unloadable }: ShardStatus) =>
+      unloadable === '' && countItems(voted) < countItems(pending);
     return this.isChosen && this.#capacity.isOccupied && shards.some(isRunnable);
   }
 
@@ -143,7 +178,8 @@ export class ShardSession {
         backoffMs(Math.max(1, this.#failures), heartbeatMsMin),
         (this.#grant?.activeGroups ?? 0) * heartbeatMsPerGroup,
       );
-      this.#heartbeatAt = this.#now + Math.min(isNeeded ? everyMs : Infinity, heartbeatTimeoutMs / 3);
+      this.#heartbeatAt =
+        this.#now + Math.min(isNeeded ? everyMs : Infinity, heartbeatTimeoutMs / 3);
     }
   }
 
@@ -160,14 +196,31 @@ export class ShardSession {
       // Without a census anything may have started.
       unstarted: this.#census === undefined ? [] : subtract(pending, [...started, ...voted]),
     }));
-    const closed = (this.#grant?.shards ?? []).filter(({ lease }) => !held.some((report) => report.lease === lease));
-    const shards = [...held, ...closed.map(({ lease }) => ({ lease, open: [], pending: [], unstarted: [] }))].slice(0, reportsMax);
-    const heartbeat = { job, groups: host.view.answersFor, workers, identities, wantsMore, shards, unloadable: this.#unloadable };
+    const closed = (this.#grant?.shards ?? []).filter(
+      ({ lease }) => !held.some((report) => report.lease === lease),
+    );
+    const shards = [
+      ...held,
+      ...closed.map(({ lease }) => ({ lease, open: [], pending: [], unstarted: [] })),
+    ].slice(0, reportsMax);
+    const heartbeat = {
+      job,
+      groups: host.view.answersFor,
+      workers,
+      identities,
+      wantsMore,
+      shards,
+      unloadable: this.#unloadable,
+    };
     const request = { heartbeat, clock: before?.clock ?? null };
     const reply = await this.#callHome((peer) =>
-      context.ask(shardsContract, 'heartbeats', 'update', request, { peer, timeoutMs: remoteTimeoutMs }),
+      context.ask(shardsContract, 'heartbeats', 'update', request, {
+        peer,
+        timeoutMs: remoteTimeoutMs,
+      }),
     );
-    // The agent must confirm shards even while home is silent, or all members would send it reminders.
+    // The agent must confirm shards even while home is silent, or all members would send it
+    // reminders.
     if (!reply.ok) await this.#publish((before?.shards ?? []).map(({ shard }) => shard));
     const { grant, manifest, settings } = unwrap(reply).body;
     this.#grant = grant;
@@ -179,9 +232,14 @@ export class ShardSession {
       const stored = await context.ask(ledgerContract, 'jobs', 'insert', manifest);
       if (!stored.ok || stored.value.body.job !== job) this.#backOff();
     }
-    if (settings.length > 0) unwrap(await context.ask(ledgerContract, 'events', 'insert', { job, events: settings }));
-    const fresh = grant.shards.filter(({ lease }) => !shards.some((report) => report.lease === lease));
-    const reported = ((await this.#status())?.shards ?? []).filter(({ shard }) => held.some(({ lease }) => lease === shard.lease));
+    if (settings.length > 0)
+      unwrap(await context.ask(ledgerContract, 'events', 'insert', { job, events: settings }));
+    const fresh = grant.shards.filter(
+      ({ lease }) => !shards.some((report) => report.lease === lease),
+    );
+    const reported = ((await this.#status())?.shards ?? []).filter(({ shard }) =>
+      held.some(({ lease }) => lease === shard.lease),
+    );
     // Finished items stay even if their lease is gone, because home may still want them.
     const renewed = reported.map((local) => {
       const open = grant.shards.find(({ lease }) => lease === local.shard.lease)?.open ?? [];
@@ -195,7 +253,8 @@ export class ShardSession {
     if (this.#now - this.#repliedAt > abandonAfterMs && this.#failures > 10)
       return this.#publish(shards.map(({ shard }) => ({ ...shard, open: [] })));
     const unloadable = shards.find((shard) => shard.unloadable !== '')?.unloadable;
-    const isStalled = this.#now - this.#activeAt > (unloadable === undefined ? stallMs : stallMs / 4);
+    const isStalled =
+      this.#now - this.#activeAt > (unloadable === undefined ? stallMs : stallMs / 4);
     const stuck = shards.filter(({ full, pending }) => pending.length > 0 && (full || isStalled));
     if (stuck.length === 0) return;
     if (isStalled && isRunning(summary)) this.#backOff();
@@ -213,18 +272,32 @@ export class ShardSession {
   }
 
   #deliverDue(summary: JobSummary, shards: readonly ShardStatus[]): void {
-    for (const lease of this.#deliveries.keys()) if (!shards.some(({ shard }) => shard.lease === lease)) this.#deliveries.delete(lease);
+    for (const lease of this.#deliveries.keys())
+      if (!shards.some(({ shard }) => shard.lease === lease)) this.#deliveries.delete(lease);
     for (const local of shards) {
       const { shard, pending, failed } = local;
       const decided = countItems(decidedOf(local));
       if (decided === 0) continue;
-      const deliverer = new ShardDeliverer(this.host.context, this.job, summary.manifest, this.#callHome);
-      const entry = this.#deliveries.get(shard.lease) ?? { deliverer, since: this.#now, dueAt: 0, triedAt: Infinity };
+      const deliverer = new ShardDeliverer(
+        this.host.context,
+        this.job,
+        summary.manifest,
+        this.#callHome,
+      );
+      const entry = this.#deliveries.get(shard.lease) ?? {
+        deliverer,
+        since: this.#now,
+        dueAt: 0,
+        triedAt: Infinity,
+      };
       this.#deliveries.set(shard.lease, entry);
       // Home sizes shards by the first results, and failures may end the job.
       const isAwaited = this.#grant?.itemMs === null || failed > summary.manifest.failuresMax;
-      const isDue = this.#now - entry.since >= (isAwaited ? stallMs / 4 : flushAfterMs) && decided >= (this.#grant?.deliveryItemsMin ?? 1);
-      if (this.#now < entry.dueAt || !(pending.length === 0 || isDue || !isRunning(summary))) continue;
+      const isDue =
+        this.#now - entry.since >= (isAwaited ? stallMs / 4 : flushAfterMs) &&
+        decided >= (this.#grant?.deliveryItemsMin ?? 1);
+      if (this.#now < entry.dueAt || !(pending.length === 0 || isDue || !isRunning(summary)))
+        continue;
       entry.dueAt = Infinity;
       entry.triedAt = Math.min(entry.triedAt, this.#now);
       void retryLater(this.host, this.#deliver(entry.deliverer, shard)).then(
@@ -246,9 +319,15 @@ export class ShardSession {
     const summary = jobs.get(this.job);
     if (summary !== undefined && !summary.away) return request(context.self.peer);
     let first: Outcome<T> | undefined;
-    // A standby that took over in a partition does not name the original home, to which it yields afterwards.
-    for (const group of new Set([...this.#homes, ...(summary ? [summary.home, summary.manifest.home] : [])])) {
-      const outcome = await caller.call(group, (peer) => whileResponsive(context, context.platform.clock, peer, request(peer)));
+    // A standby that took over in a partition does not name the original home, to which it yields
+    // afterwards.
+    for (const group of new Set([
+      ...this.#homes,
+      ...(summary ? [summary.home, summary.manifest.home] : []),
+    ])) {
+      const outcome = await caller.call(group, (peer) =>
+        whileResponsive(context, context.platform.clock, peer, request(peer)),
+      );
       if (outcome.ok) return outcome;
       first ??= outcome;
     }
@@ -263,6 +342,12 @@ export class ShardSession {
   async #publish(shards: Shard[]): Promise<void> {
     if (shards.length === 0) return;
     const homes = this.#grant?.homes ?? (await this.#status())?.homes ?? this.#homes;
-    unwrap(await this.host.context.ask(ledgerContract, 'shards', 'update', { job: this.job, homes, shards }));
+    unwrap(
+      await this.host.context.ask(ledgerContract, 'shards', 'update', {
+        job: this.job,
+        homes,
+        shards,
+      }),
+    );
   }
 }

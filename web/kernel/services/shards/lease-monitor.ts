@@ -1,4 +1,5 @@
-// The coordinator's soft state: which groups are alive, and each lease's progress. Heartbeats rebuild it after a failover.
+// The coordinator's soft state: which groups are alive, and each lease's progress. Heartbeats
+// rebuild it after a failover.
 import { backoffMs } from '../../lib/async/backoff.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, GroupId } from '../../lib/ids.ts';
@@ -61,7 +62,10 @@ export class LeaseMonitor {
     state.workers = workers;
     if (report === undefined) return;
     // Items that were taken away are no progress.
-    if (countItems(report.pending) < countItems(intersect(state.report?.pending ?? shard.ranges, report.open)))
+    if (
+      countItems(report.pending) <
+      countItems(intersect(state.report?.pending ?? shard.ranges, report.open))
+    )
       state.movedAt = state.heardAt;
     state.report = report;
   }
@@ -74,17 +78,28 @@ export class LeaseMonitor {
     group.deliveredItems += countItems(ranges) - countItems(failed);
     group.timeouts = 0;
     this.#deliveredAt = group.deliveredAt = now;
-    if (failed.length > 0) group.failed.set(round, union([...(group.failed.get(round) ?? []), ...failed]).slice(-shardFragmentsMax));
+    if (failed.length > 0)
+      group.failed.set(
+        round,
+        union([...(group.failed.get(round) ?? []), ...failed]).slice(-shardFragmentsMax),
+      );
   }
 
-  /** Items, by round, whose failure this group must leave to another to confirm. A group that works alone confirms its own. */
+  /**
+   * Items, by round, whose failure this group must leave to another to confirm. A group that works
+   * alone confirms its own.
+   */
   failedIn(id: GroupId, othersHaveLeases: boolean): ReadonlyMap<number, readonly Range[]> {
     const since = this.clock.now() - confirmElsewhereMs;
-    const isContested = othersHaveLeases || [...this.#groups.values()].some(({ deliveredAt }) => deliveredAt > since);
+    const isContested =
+      othersHaveLeases || [...this.#groups.values()].some(({ deliveredAt }) => deliveredAt > since);
     return isContested ? this.group(id).failed : new Map();
   }
 
-  /** Leases whose group is silent, or sends heartbeats but no results. The latter is barred for a while. */
+  /**
+   * Leases whose group is silent, or sends heartbeats but no results. The latter is barred for a
+   * while.
+   */
   expired({ leases, itemMs }: RootStatus): Lease[] {
     const now = this.clock.now();
     const open = new Set(leases.map(({ shard }) => shard.lease));
@@ -125,23 +140,45 @@ export class LeaseMonitor {
   }
 
   group(id: GroupId): GroupState {
-    const state = this.#groups.get(id) ?? { deliveredItems: 0, timeouts: 0, barredUntil: 0, deliveredAt: -Infinity, failed: new Map() };
+    const state = this.#groups.get(id) ?? {
+      deliveredItems: 0,
+      timeouts: 0,
+      barredUntil: 0,
+      deliveredAt: -Infinity,
+      failed: new Map(),
+    };
     this.#groups.set(id, state);
     evictOldest(this.#groups, groupsMax);
     return state;
   }
 
-  /** Time to fetch the shared files, to compute slowly, and for an item to reach its time limit in every attempt. */
+  /**
+   * Time to fetch the shared files, to compute slowly, and for an item to reach its time limit in
+   * every attempt.
+   */
   #deliveryTimeoutMs({ ranges, workers }: Shard, itemMs: number | null): number {
     const { manifest } = this;
-    const fetchMs = sharedFilesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0) / slowestBytesPerMs;
+    const fetchMs =
+      sharedFilesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0) / slowestBytesPerMs;
     const computeMs = Math.ceil(countItems(ranges) / workers) * (itemMs ?? manifest.itemMs);
-    return fetchMs + shardMsMax + slownessMax * computeMs + (itemAttemptsMax + quorumOf(manifest)) * manifest.itemMs;
+    return (
+      fetchMs +
+      shardMsMax +
+      slownessMax * computeMs +
+      (itemAttemptsMax + quorumOf(manifest)) * manifest.itemMs
+    );
   }
 
   #lease({ lease, workers }: Shard): LeaseState {
     const now = this.clock.now();
-    const state = this.#leases.get(lease) ?? { seenAt: now, heardAt: now, movedAt: now, deliveredAt: now, workers, report: undefined };
+    const state = this.#leases.get(lease) ?? {
+      seenAt: now,
+      heardAt: now,
+      movedAt: now,
+      deliveredAt: now,
+      workers,
+      report: undefined,
+    };
     this.#leases.set(lease, state);
     return state;
   }

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { eventId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
-import { planShard, type GroupLoad, type JobLoad, type LeaseLoad, type Requester } from './planner.ts';
+import {
+  planShard,
+  type GroupLoad,
+  type JobLoad,
+  type LeaseLoad,
+  type Requester,
+} from './planner.ts';
 
 const lease = eventId('1'.repeat(64));
 const idle: Requester = { workers: 10, leases: [], deliveredItems: 1e6 };
@@ -22,11 +28,26 @@ const jobWith = (items: number, changes: Partial<JobLoad> = {}): JobLoad => ({
 /** A group of ten workers, each of which has started one of its `items`. */
 const holding = (items: number, changes: Partial<LeaseLoad> = {}): GroupLoad => ({
   workers: 10,
-  leases: [{ lease, round: 0, pending: [[0, items]], unstarted: items > 10 ? [[10, items]] : [], ageMs: 0, stalledMs: 0, ...changes }],
+  leases: [
+    {
+      lease,
+      round: 0,
+      pending: [[0, items]],
+      unstarted: items > 10 ? [[10, items]] : [],
+      ageMs: 0,
+      stalledMs: 0,
+      ...changes,
+    },
+  ],
 });
 
 test.each<[string, JobLoad, Partial<Requester>, number]>([
-  ['one item per worker until an item has been measured', jobWith(10_000, { itemMs: null }), {}, 10],
+  [
+    'one item per worker until an item has been measured',
+    jobWith(10_000, { itemMs: null }),
+    {},
+    10,
+  ],
   ['at most a minute of work', jobWith(10_000), {}, 600],
   ['its share of half the remaining work', jobWith(1_000, { others: [holding(10)] }), {}, 250],
   ['at least ten seconds of work', jobWith(120), {}, 100],
@@ -52,14 +73,24 @@ test('a short backlog is not stolen', () => {
 });
 
 test('items that a group does not start are stolen, less often the longer the job stalls', () => {
-  const blocked = { itemMs: null, others: [holding(3, { unstarted: [[0, 3]], stalledMs: 30_000 })] };
-  expect(planShard(jobWith(0, blocked), idle)).toEqual({ round: 0, ranges: [[0, 3]], stolenFrom: lease });
+  const blocked = {
+    itemMs: null,
+    others: [holding(3, { unstarted: [[0, 3]], stalledMs: 30_000 })],
+  };
+  expect(planShard(jobWith(0, blocked), idle)).toEqual({
+    round: 0,
+    ranges: [[0, 3]],
+    stolenFrom: lease,
+  });
   expect(planShard(jobWith(0, { ...blocked, stalledMs: 600_000 }), idle)).toBeUndefined();
 });
 
 test('stragglers are repeated once, unless they have checkpoints', () => {
   const straggler = holding(3, { stalledMs: 30_000 });
-  expect(planShard(jobWith(0, { others: [straggler] }), idle)).toEqual({ round: 0, ranges: [[0, 3]] });
+  expect(planShard(jobWith(0, { others: [straggler] }), idle)).toEqual({
+    round: 0,
+    ranges: [[0, 3]],
+  });
   expect(planShard(jobWith(0, { others: [straggler, holding(3)] }), idle)).toBeUndefined();
   expect(planShard(jobWith(0, { others: [straggler], maySpeculate: false }), idle)).toBeUndefined();
 });

@@ -1,9 +1,17 @@
 // Chooses the next shard for a group. Pure.
 //
-// Sizes follow factoring (Hummel, Schonberg and Flynn 1992): a group's share of half the remaining work. When nothing is left, an idle
-// group steals unstarted items, and after that repeats stragglers.
+// Sizes follow factoring (Hummel, Schonberg and Flynn 1992): a group's share of half the remaining
+// work. When nothing is left, an idle group steals unstarted items, and after that repeats
+// stragglers.
 import type { EventId } from '../../lib/ids.ts';
-import { countItems, subtract, takeFirst, takeLast, union, type RangeList } from '../../lib/collections/range-list.ts';
+import {
+  countItems,
+  subtract,
+  takeFirst,
+  takeLast,
+  union,
+  type RangeList,
+} from '../../lib/collections/range-list.ts';
 import { recordItemsMax } from '../../limits.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { shardRangesMax } from '../../protocol/jobs/shard.ts';
@@ -12,7 +20,10 @@ export const shardMsMin = 10_000;
 export const shardMsMax = 60_000;
 /** A group asks for its next shard while it still has this much work, so that it never runs dry. */
 const prefetchMs = 15_000;
-/** A shard takes about four events. Reserving more makes the root's budget shrink more slowly than the remaining work. */
+/**
+ * A shard takes about four events. Reserving more makes the root's budget shrink more slowly than
+ * the remaining work.
+ */
 const reservedEventsPerShard = 16;
 /** What an item costs besides its own time. */
 const itemOverheadMs = 0.02;
@@ -69,7 +80,8 @@ export interface ShardPlan extends Scope {
   readonly stolenFrom?: EventId;
 }
 
-const pendingItems = ({ leases }: GroupLoad): number => leases.reduce((sum, { pending }) => sum + countItems(pending), 0);
+const pendingItems = ({ leases }: GroupLoad): number =>
+  leases.reduce((sum, { pending }) => sum + countItems(pending), 0);
 
 /** How many items `workers` compute in `ms`; at least one each. */
 const itemsIn = (ms: number, workers: number, itemMs: number | null): number =>
@@ -79,8 +91,16 @@ export const needsShard = (pending: number, workers: number, itemMs: number | nu
   pending < workers + itemsIn(prefetchMs, workers, itemMs);
 
 /** The size below which the root ledger would fill up before the job ends. */
-export const smallestShard = ({ undecidedItems, eventsLeft }: Pick<JobLoad, 'undecidedItems' | 'eventsLeft'>): number =>
-  Math.max(1, Math.ceil((undecidedItems * reservedEventsPerShard) / Math.max(reservedEventsPerShard, eventsLeft)));
+export const smallestShard = ({
+  undecidedItems,
+  eventsLeft,
+}: Pick<JobLoad, 'undecidedItems' | 'eventsLeft'>): number =>
+  Math.max(
+    1,
+    Math.ceil(
+      (undecidedItems * reservedEventsPerShard) / Math.max(reservedEventsPerShard, eventsLeft),
+    ),
+  );
 
 export function planShard(job: JobLoad, requester: Requester): ShardPlan | undefined {
   const pending = pendingItems(requester);
@@ -100,7 +120,11 @@ function firstScope(free: JobLoad['free'], requester: Requester): ShardPlan | un
   if (free.length === 0) return undefined;
   const { part, round } = free[0]!;
   const isAlike = (span: Scope) => span.part === part && span.round === round;
-  const ranges = allowedFor(requester, round, union(free.filter(isAlike).map(({ range }) => range)));
+  const ranges = allowedFor(
+    requester,
+    round,
+    union(free.filter(isAlike).map(({ range }) => range)),
+  );
   return ranges.length > 0
     ? { part, round, ranges }
     : firstScope(
@@ -109,7 +133,11 @@ function firstScope(free: JobLoad['free'], requester: Requester): ShardPlan | un
       );
 }
 
-function fresh(job: JobLoad, { workers, deliveredItems }: Requester, free: ShardPlan): ShardPlan | undefined {
+function fresh(
+  job: JobLoad,
+  { workers, deliveredItems }: Requester,
+  free: ShardPlan,
+): ShardPlan | undefined {
   const allWorkers = job.others.reduce((sum, other) => sum + other.workers, workers);
   const share = Math.ceil((job.freeItems * workers) / (2 * allWorkers));
   // Slow start: a group is trusted with more only as it delivers.
@@ -119,37 +147,75 @@ function fresh(job: JobLoad, { workers, deliveredItems }: Requester, free: Shard
     recordItemsMax,
     job.affordableItems,
   );
-  return items < 1 ? undefined : { ...free, ranges: takeFirst(free.ranges, items).slice(0, shardRangesMax) };
+  return items < 1
+    ? undefined
+    : { ...free, ranges: takeFirst(free.ranges, items).slice(0, shardRangesMax) };
 }
 
-function steal({ others, itemMs, stalledMs }: JobLoad, requester: Requester, idle: number): ShardPlan | undefined {
+function steal(
+  { others, itemMs, stalledMs }: JobLoad,
+  requester: Requester,
+  idle: number,
+): ShardPlan | undefined {
   const { workers } = requester;
   const victims = others.flatMap((group) => {
-    const lease = group.leases.findLast(({ round, unstarted }) => allowedFor(requester, round, unstarted).length > 0);
+    const lease = group.leases.findLast(
+      ({ round, unstarted }) => allowedFor(requester, round, unstarted).length > 0,
+    );
     if (lease === undefined) return [];
-    // Other jobs may occupy the group's workers. They may occupy the requester's too, so such moves back off while the job stalls.
-    const isBlocked = lease.stalledMs > Math.max(stragglerAfterMs, stragglerAfterItems * (itemMs ?? 0), stalledMs / 4);
-    const surplus = Math.max(pendingItems(group) - group.workers, isBlocked ? countItems(lease.unstarted) : 0);
+    // Other jobs may occupy the group's workers. They may occupy the requester's too, so such moves
+    // back off while the job stalls.
+    const isBlocked =
+      lease.stalledMs >
+      Math.max(stragglerAfterMs, stragglerAfterItems * (itemMs ?? 0), stalledMs / 4);
+    const surplus = Math.max(
+      pendingItems(group) - group.workers,
+      isBlocked ? countItems(lease.unstarted) : 0,
+    );
     if (surplus <= 0) return [];
     const rounds = 1 + surplus / group.workers;
-    const isLate = itemMs === null || rounds * itemMs > stealAboveMs || lease.ageMs > shardMsMax || lease.stalledMs > stragglerAfterMs;
+    const isLate =
+      itemMs === null ||
+      rounds * itemMs > stealAboveMs ||
+      lease.ageMs > shardMsMax ||
+      lease.stalledMs > stragglerAfterMs;
     return isLate
-      ? [{ lease, rounds, items: Math.min(surplus, Math.max(idle, Math.floor((surplus * workers) / (workers + group.workers)))) }]
+      ? [
+          {
+            lease,
+            rounds,
+            items: Math.min(
+              surplus,
+              Math.max(idle, Math.floor((surplus * workers) / (workers + group.workers))),
+            ),
+          },
+        ]
       : [];
   });
   const [victim] = victims.toSorted((a, b) => b.rounds - a.rounds);
   if (victim === undefined) return undefined;
   const { part, round, unstarted, lease } = victim.lease;
-  return { part, round, ranges: takeLast(allowedFor(requester, round, unstarted), victim.items).slice(-shardRangesMax), stolenFrom: lease };
+  return {
+    part,
+    round,
+    ranges: takeLast(allowedFor(requester, round, unstarted), victim.items).slice(-shardRangesMax),
+    stolenFrom: lease,
+  };
 }
 
-function speculate({ others, itemMs, maySpeculate }: JobLoad, requester: Requester, idle: number): ShardPlan | undefined {
+function speculate(
+  { others, itemMs, maySpeculate }: JobLoad,
+  requester: Requester,
+  idle: number,
+): ShardPlan | undefined {
   if (!maySpeculate || itemMs === null) return undefined;
   const leases = others.flatMap((group) => group.leases);
   for (const lease of leases) {
     if (lease.stalledMs < Math.max(stragglerAfterMs, stragglerAfterItems * itemMs)) continue;
     // An item that is slow everywhere is repeated only once.
-    const repeated = [...leases, ...requester.leases].flatMap((other) => (other === lease ? [] : other.pending));
+    const repeated = [...leases, ...requester.leases].flatMap((other) =>
+      other === lease ? [] : other.pending,
+    );
     const ranges = takeFirst(
       allowedFor(requester, lease.round, subtract(lease.pending, repeated)),
       itemsIn(shardMsMin, idle, itemMs),

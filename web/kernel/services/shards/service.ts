@@ -1,4 +1,5 @@
-// Spreads large jobs over all groups (rule 13). Leases make it efficient; no result depends on them.
+// Spreads large jobs over all groups (rule 13). Leases make it efficient; no result depends on
+// them.
 import { GroupCaller } from '../../group-caller.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { Cancel } from '../../platform.ts';
@@ -18,13 +19,25 @@ const tickMs = 1_000;
 
 export const shardsService: ServiceFactory<typeof shardsContract> = (context) => {
   const view = { answersFor: [context.self.group()], neighbours: [] };
-  const host: ShardsContext = { context, caller: new GroupCaller(context), jobs: new Map(), members: [], view };
+  const host: ShardsContext = {
+    context,
+    caller: new GroupCaller(context),
+    jobs: new Map(),
+    members: [],
+    view,
+  };
   const home = new HomeGroup(host);
   const agent = new ShardAgent(host);
   let cancels: Cancel[] = [];
 
-  /** Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no timer. */
-  function loop(tick: () => Promise<void>, nextMs: () => number | undefined): { wake: (ms: number) => void; cancel: Cancel } {
+  /**
+   * Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no
+   * timer.
+   */
+  function loop(
+    tick: () => Promise<void>,
+    nextMs: () => number | undefined,
+  ): { wake: (ms: number) => void; cancel: Cancel } {
     let timer: Cancel | undefined;
     const wake = (ms: number | undefined) => {
       if (ms === undefined || cancels.length === 0) return;
@@ -42,7 +55,10 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
     return { wake, cancel };
   }
 
-  const hasJobs = () => [...host.jobs.values()].some((job) => !hasEnded(job) && (!job.away || (job.sharding?.here ?? 0) > 0));
+  const hasJobs = () =>
+    [...host.jobs.values()].some(
+      (job) => !hasEnded(job) && (!job.away || (job.sharding?.here ?? 0) > 0),
+    );
   const homeLoop = loop(
     () => home.tick(),
     () => (hasJobs() || !home.isIdle ? tickMs : undefined),
@@ -61,7 +77,9 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
         homeLoop.cancel,
         agentLoop.cancel,
         context.watch(ledgerContract, 'jobs', ({ jobs }) => {
-          host.jobs = new Map(jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]));
+          host.jobs = new Map(
+            jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]),
+          );
           home.demand.update();
           if (hasJobs()) for (const { wake } of [homeLoop, agentLoop]) wake(busyTickMs);
         }),

@@ -30,11 +30,21 @@ export class ShardDeliverer {
     private readonly callHome: CallHome,
   ) {}
 
-  /** Returns the items that the group is done with. Those that home has not recorded are leased again. @throws FaultError */
+  /**
+   * Returns the items that the group is done with. Those that home has not recorded are leased
+   * again.
+   * @throws FaultError
+   */
   async deliver(shard: Shard): Promise<RangeList> {
     const { delivery, settled } = (this.#prepared ??= await this.#pack(shard));
     const send = (peer: PeerId) =>
-      this.bus.ask(shardsContract, 'deliveries', 'create', { job: this.job, delivery: delivery! }, { peer, timeoutMs: slowTransferMsMax });
+      this.bus.ask(
+        shardsContract,
+        'deliveries',
+        'create',
+        { job: this.job, delivery: delivery! },
+        { peer, timeoutMs: slowTransferMsMax },
+      );
     const reply = delivery && (await this.callHome(send));
     if (reply?.ok === false && reply.fault.code !== 'malformed') {
       if (reply.fault.code === 'not-found') this.#prepared = undefined;
@@ -46,16 +56,31 @@ export class ShardDeliverer {
 
   async #pack({ lease, part, round }: Shard): Promise<PreparedDelivery> {
     const { bus, job, manifest } = this;
-    const { body, buffers } = unwrap(await bus.ask(ledgerContract, 'bundles', 'get', { job, lease }));
+    const { body, buffers } = unwrap(
+      await bus.ask(ledgerContract, 'bundles', 'get', { job, lease }),
+    );
     const objects = [...new Set(body.spans.flatMap(({ results }) => results))];
-    const request = { objects, header: body.header, expires: manifest.expires + expiryGraceMs, owner: manifest.submitter };
+    const request = {
+      objects,
+      header: body.header,
+      expires: manifest.expires + expiryGraceMs,
+      owner: manifest.submitter,
+    };
     const { id, missing } = unwrap(
-      await bus.ask(blocksContract, 'bundles', 'create', request, { buffers, timeoutMs: slowTransferMsMax }),
+      await bus.ask(blocksContract, 'bundles', 'create', request, {
+        buffers,
+        timeoutMs: slowTransferMsMax,
+      }),
     ).body;
-    const held = body.spans.filter(({ results }) => results.some((result) => !missing.includes(result)));
+    const held = body.spans.filter(({ results }) =>
+      results.some((result) => !missing.includes(result)),
+    );
     const ranges = union(held.map(({ range }) => range)).slice(0, shardRangesMax);
     return {
-      delivery: ranges.length === 0 ? undefined : { lease, ...(part && { part }), round, ranges, bundle: id, groups: [bus.self.group()] },
+      delivery:
+        ranges.length === 0
+          ? undefined
+          : { lease, ...(part && { part }), round, ranges, bundle: id, groups: [bus.self.group()] },
       settled: union(body.spans.map(({ range }) => range)),
     };
   }

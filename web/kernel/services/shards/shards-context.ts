@@ -20,7 +20,8 @@ export interface ShardsContext {
 /** Long enough for a dial and a few writes. */
 export const remoteTimeoutMs = 12_000;
 
-export const isRunning = ({ state }: JobSummary): boolean => state === 'queued' || state === 'running';
+export const isRunning = ({ state }: JobSummary): boolean =>
+  state === 'queued' || state === 'running';
 
 /** The coordinator of a job. @throws FaultError */
 export async function leaderOf({ context }: ShardsContext, job: JobId): Promise<PeerId> {
@@ -30,6 +31,7 @@ export async function leaderOf({ context }: ShardsContext, job: JobId): Promise<
 /** For periodic work: after a fault the next tick tries again. */
 export function retryLater({ context }: ShardsContext, work: Promise<unknown>): Promise<unknown> {
   return work.catch((error: unknown) => {
-    if (!(error instanceof FaultError)) context.platform.report('bug', 'shards: a periodic task threw', error);
+    if (!(error instanceof FaultError))
+      context.platform.report('bug', 'shards: a periodic task threw', error);
   });
 }

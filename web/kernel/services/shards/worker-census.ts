@@ -8,7 +8,13 @@ import type { Bus } from '../../service.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 
 const timeoutMs = 1_500;
-const willingCodes: readonly string[] = ['', 'about-to', 'none-free', 'nothing-wanted', 'other-jobs'] satisfies ('' | ExclusionCode)[];
+const willingCodes: readonly string[] = [
+  '',
+  'about-to',
+  'none-free',
+  'nothing-wanted',
+  'other-jobs',
+] satisfies ('' | ExclusionCode)[];
 
 export interface WorkerCensus {
   /** Workers that would run the job, and how many identities they belong to. */
@@ -21,30 +27,56 @@ export interface WorkerCensus {
   readonly isOccupied: boolean;
 }
 
-export const workersOf = ({ status, offer }: Member): number => (status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0);
+export const workersOf = ({ status, offer }: Member): number =>
+  status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0;
 
 /** The best guess before the members know the job. */
 export function assumeWilling(members: readonly Member[]): WorkerCensus {
   const donors = members.filter((member) => workersOf(member) > 0);
   const workers = donors.reduce((sum, member) => sum + workersOf(member), 0);
-  return { workers, identities: new Set(donors.map(({ identity }) => identity)).size, started: [], claims: 0, isOccupied: false };
+  return {
+    workers,
+    identities: new Set(donors.map(({ identity }) => identity)).size,
+    started: [],
+    claims: 0,
+    isOccupied: false,
+  };
 }
 
-export async function takeCensus(bus: Bus, job: JobId, members: readonly Member[]): Promise<WorkerCensus> {
+export async function takeCensus(
+  bus: Bus,
+  job: JobId,
+  members: readonly Member[],
+): Promise<WorkerCensus> {
   const requests = members
     .filter((member) => workersOf(member) > 0)
     .map(async (member) => {
-      const reply = await bus.ask(schedulerContract, 'standings', 'get', { job }, { peer: member.peer, timeoutMs });
-      return reply.ok && willingCodes.includes(reply.value.body.excludedBy) ? [{ member, ...reply.value.body }] : [];
+      const reply = await bus.ask(
+        schedulerContract,
+        'standings',
+        'get',
+        { job },
+        { peer: member.peer, timeoutMs },
+      );
+      return reply.ok && willingCodes.includes(reply.value.body.excludedBy)
+        ? [{ member, ...reply.value.body }]
+        : [];
     });
   const willing = (await Promise.all(requests)).flat();
-  const waiting = new Set(willing.flatMap(({ runs }) => runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0])));
+  const waiting = new Set(
+    willing.flatMap(({ runs }) =>
+      runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0]),
+    ),
+  );
   const queue = await bus.ask(queueContract, 'records', 'query', { job });
-  const claimed = queue.ok ? queue.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range) : [];
+  const claimed = queue.ok
+    ? queue.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range)
+    : [];
   return {
     ...assumeWilling(willing.map(({ member }) => member)),
     started: claimed.filter(([first]) => !waiting.has(first)),
     claims: willing.reduce((sum, { runs }) => sum + runs.length, 0),
-    isOccupied: willing.length > 0 && willing.every(({ excludedBy }) => excludedBy === 'other-jobs'),
+    isOccupied:
+      willing.length > 0 && willing.every(({ excludedBy }) => excludedBy === 'other-jobs'),
   };
 }

@@ -1,8 +1,15 @@
 // The keys that this tab's services want announced, and how they differ from what the tracker has.
-import { keysPerFrameMax, keysPerPeerMax, type Announcement } from '../../protocol/signaling/tracker.ts';
+import {
+  keysPerFrameMax,
+  keysPerPeerMax,
+  type Announcement,
+} from '../../protocol/signaling/tracker.ts';
 
 export class AnnouncedKeys {
-  readonly #byOwner = new Map<string, { readonly keys: readonly string[]; readonly shared: boolean }>();
+  readonly #byOwner = new Map<
+    string,
+    { readonly keys: readonly string[]; readonly shared: boolean }
+  >();
   /** The hash of each key that the tracker has. */
   readonly #announced = new Map<string, string>();
   #quota = keysPerPeerMax;
@@ -19,7 +26,10 @@ export class AnnouncedKeys {
     this.restoreQuota();
   }
 
-  /** Lowers the quota to what the tracker accepted, so that important keys replace this tab's less important ones. */
+  /**
+   * Lowers the quota to what the tracker accepted, so that important keys replace this tab's less
+   * important ones.
+   */
   rejected(hashes: readonly string[]): void {
     const rejected = new Set(hashes);
     for (const [key, hash] of this.#announced) if (rejected.has(hash)) this.#announced.delete(key);
@@ -34,19 +44,27 @@ export class AnnouncedKeys {
   takeChanges(includeShared: boolean): Announcement[] {
     const selected = this.#select(includeShared);
     const removed = [...this.#announced].filter(([key]) => !selected.has(key));
-    const added = [...selected].filter((key) => !this.#announced.has(key)).map((key) => [key, this.hash(key)] as const);
+    const added = [...selected]
+      .filter((key) => !this.#announced.has(key))
+      .map((key) => [key, this.hash(key)] as const);
     for (const [key] of removed) this.#announced.delete(key);
     for (const [key, hash] of added) this.#announced.set(key, hash);
-    return [...batchHashes(removed).map((remove) => ({ remove })), ...batchHashes(added).map((add) => ({ add }))];
+    return [
+      ...batchHashes(removed).map((remove) => ({ remove })),
+      ...batchHashes(added).map((add) => ({ add })),
+    ];
   }
 
   /** Round-robin over the owners, so that one with many keys cannot crowd out the others. */
   #select(includeShared: boolean): Set<string> {
-    const lists = [...this.#byOwner.values()].filter(({ shared }) => includeShared || !shared).map(({ keys }) => keys);
+    const lists = [...this.#byOwner.values()]
+      .filter(({ shared }) => includeShared || !shared)
+      .map(({ keys }) => keys);
     const longest = Math.max(0, ...lists.map((keys) => keys.length));
     const selected = new Set<string>();
     for (let rank = 0; rank < longest; rank++) {
-      for (const keys of lists) if (rank < keys.length && selected.size < this.#quota) selected.add(keys[rank]!);
+      for (const keys of lists)
+        if (rank < keys.length && selected.size < this.#quota) selected.add(keys[rank]!);
     }
     return selected;
   }

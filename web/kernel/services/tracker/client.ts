@@ -1,9 +1,17 @@
 // Sends requests to the tracker within its rate limit, and matches results to queries.
 import { TokenBucket } from '../../lib/async/token-bucket.ts';
 import type { Cancel, Clock, TrackerPort } from '../../platform.ts';
-import { trackerRequestRate, type TrackerQuery, type TrackerRequest, type TrackerResult } from '../../protocol/signaling/tracker.ts';
+import {
+  trackerRequestRate,
+  type TrackerQuery,
+  type TrackerRequest,
+  type TrackerResult,
+} from '../../protocol/signaling/tracker.ts';
 
-/** Shorter than the default timeout of a call, so that callers get the offline result instead of a fault. */
+/**
+ * Shorter than the default timeout of a call, so that callers get the offline result instead of a
+ * fault.
+ */
 const queryTimeoutMs = 4_000;
 
 export class TrackerClient {
@@ -43,11 +51,15 @@ export class TrackerClient {
     this.#drain();
   }
 
-  /** The result is empty if the tracker does not respond. Identical concurrent queries share one request. */
+  /**
+   * The result is empty if the tracker does not respond. Identical concurrent queries share one
+   * request.
+   */
   query(query: TrackerQuery): Promise<TrackerResult> {
     if (this.#state === 'offline') return Promise.resolve({});
     const key = JSON.stringify(query);
-    const result = this.#inFlight.get(key) ?? this.#request(query).finally(() => this.#inFlight.delete(key));
+    const result =
+      this.#inFlight.get(key) ?? this.#request(query).finally(() => this.#inFlight.delete(key));
     this.#inFlight.set(key, result);
     return result;
   }
@@ -75,7 +87,9 @@ export class TrackerClient {
     this.#cancelDrain?.();
     for (const request of this.#outbox) {
       if (!this.#bucket.take()) {
-        this.#cancelDrain = this.clock.after(Math.ceil(1_000 / trackerRequestRate.perSecond), () => this.#drain());
+        this.#cancelDrain = this.clock.after(Math.ceil(1_000 / trackerRequestRate.perSecond), () =>
+          this.#drain(),
+        );
         return;
       }
       this.#outbox.delete(request);

@@ -1,4 +1,5 @@
-// This tab's side of the tracker: keeps the server's soft state current, and falls back on the neighbours when there is no server.
+// This tab's side of the tracker: keeps the server's soft state current, and falls back on the
+// neighbours when there is no server.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
@@ -7,9 +8,19 @@ import { sample } from '../../lib/collections/random-sample.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupStatsOf } from '../../protocol/signaling/census.ts';
-import { contactsMax, groupsContract, type GroupsView, type Neighbour } from '../../protocol/contracts/groups.ts';
+import {
+  contactsMax,
+  groupsContract,
+  type GroupsView,
+  type Neighbour,
+} from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
-import { statusJobsMax, trackerContract, type GroupContacts, type RunningJob } from '../../protocol/contracts/tracker.ts';
+import {
+  statusJobsMax,
+  trackerContract,
+  type GroupContacts,
+  type RunningJob,
+} from '../../protocol/contracts/tracker.ts';
 import type { TrackerFrame, TrackerResult } from '../../protocol/signaling/tracker.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { storeNodeKey } from '../../store-nodes.ts';
@@ -19,7 +30,10 @@ import { TrackerClient } from './client.ts';
 const syncEveryMs = 100;
 const statsEveryMs = 3_000;
 const quotaRetryMs = 60_000;
-/** After an outage other tabs need up to this long to reconnect, so an empty result proves nothing yet. */
+/**
+ * After an outage other tabs need up to this long to reconnect, so an empty result proves nothing
+ * yet.
+ */
 export const recoveryMs = 20_000;
 const cachedGroupsMax = 1_024;
 const storeNodesCachedMs = 2_000;
@@ -29,7 +43,8 @@ const successorKey = (group: GroupId) => `group ${group}`;
 export const trackerService: ServiceFactory<typeof trackerContract> = (context) => {
   const { self } = context;
   const { clock, random, directory } = context.platform;
-  const hash = (key: string) => hexOf(sha256(encodeWire([self.trackerSalt ?? self.network, key])), 0, 16);
+  const hash = (key: string) =>
+    hexOf(sha256(encodeWire([self.trackerSalt ?? self.network, key])), 0, 16);
   const client = new TrackerClient(clock, directory.tracker);
   const keys = new AnnouncedKeys(hash);
   const cachedContacts = new Map<GroupId, GroupContacts>();
@@ -119,15 +134,20 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     view = next;
   };
 
-  /** Every submit and upload asks for the store nodes, which would use up the tracker's request rate. */
+  /**
+   * Every submit and upload asks for the store nodes, which would use up the tracker's request
+   * rate.
+   */
   const lookUp = (key: string): Promise<TrackerResult> => {
     const query = () => client.query({ kind: 'lookup', key: hash(key) });
     if (key !== storeNodeKey) return query();
-    if (clock.now() >= (storeNodes?.until ?? -Infinity)) storeNodes = { until: clock.now() + storeNodesCachedMs, result: query() };
+    if (clock.now() >= (storeNodes?.until ?? -Infinity))
+      storeNodes = { until: clock.now() + storeNodesCachedMs, result: query() };
     return storeNodes!.result;
   };
 
-  const isConclusive = (groups: readonly GroupContacts[]) => groups.length > 0 || clock.now() >= recoveredAt;
+  const isConclusive = (groups: readonly GroupContacts[]) =>
+    groups.length > 0 || clock.now() >= recoveredAt;
 
   const cache = (group: GroupId, found: GroupContacts | undefined) => {
     cachedContacts.delete(group);
@@ -135,19 +155,28 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     evictOldest(cachedContacts, cachedGroupsMax);
   };
 
-  const samplePeers = (of: readonly Pick<Member, 'peer'>[]) => sample(of, contactsMax, random).map(({ peer }) => peer);
+  const samplePeers = (of: readonly Pick<Member, 'peer'>[]) =>
+    sample(of, contactsMax, random).map(({ peer }) => peer);
 
   /** The far ends of bridges come first: they are reachable without the server. */
   const contactsOf = (neighbour: Neighbour): GroupContacts => ({
     group: neighbour.group,
-    contacts: [...new Set([...neighbour.bridges.map(({ there }) => there), ...samplePeers(neighbour.members)])].slice(0, contactsMax),
+    contacts: [
+      ...new Set([
+        ...neighbour.bridges.map(({ there }) => there),
+        ...samplePeers(neighbour.members),
+      ]),
+    ].slice(0, contactsMax),
   });
   const liveNeighbours = () => view?.neighbours.filter(({ up }) => up) ?? [];
 
   const offlineContacts = (group: GroupId): GroupContacts => {
-    if (view?.answersFor.includes(group)) return { group: view.group, contacts: samplePeers(members) };
+    if (view?.answersFor.includes(group))
+      return { group: view.group, contacts: samplePeers(members) };
     const neighbour = liveNeighbours().find(({ answersFor }) => answersFor.includes(group));
-    return neighbour === undefined ? (cachedContacts.get(group) ?? { group, contacts: [] }) : contactsOf(neighbour);
+    return neighbour === undefined
+      ? (cachedContacts.get(group) ?? { group, contacts: [] })
+      : contactsOf(neighbour);
   };
 
   return {
@@ -163,22 +192,29 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
       groups: {
         lookup: async ({ key }) => {
           const { groups } = await lookUp(key);
-          if (groups === undefined || !isConclusive(groups)) return { groups: liveNeighbours().map(contactsOf), online: false };
+          if (groups === undefined || !isConclusive(groups))
+            return { groups: liveNeighbours().map(contactsOf), online: false };
           for (const found of groups) cache(found.group, found);
           return { groups, online: true };
         },
       },
       contacts: {
         get: async ({ group }) => {
-          const { groups } = await client.query({ kind: 'contacts', group, successorKey: hash(successorKey(group)) });
-          if (groups === undefined || !isConclusive(groups)) return { ...offlineContacts(group), online: false };
+          const { groups } = await client.query({
+            kind: 'contacts',
+            group,
+            successorKey: hash(successorKey(group)),
+          });
+          if (groups === undefined || !isConclusive(groups))
+            return { ...offlineContacts(group), online: false };
           cache(group, groups[0]);
           return { ...(groups[0] ?? { group, contacts: [] }), online: true };
         },
       },
       demand: {
         replace: (request) => {
-          demand = request.jobs.length === 0 ? null : hash(`demand ${request.jobs.toSorted().join()}`);
+          demand =
+            request.jobs.length === 0 ? null : hash(`demand ${request.jobs.toSorted().join()}`);
           syncSoon();
           return {};
         },
@@ -189,7 +225,9 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
           return {};
         },
       },
-      census: { get: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }) },
+      census: {
+        get: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }),
+      },
       jobs: {
         replace: (request) => {
           jobs = request.jobs;

@@ -15,13 +15,28 @@ export interface ContributionTally extends Contributions {
   readonly evidence: Evidence[];
 }
 
-export function tallyOf({ spans, parts, caught, evidence, checks }: BundleContents): ContributionTally {
+export function tallyOf({
+  spans,
+  parts,
+  caught,
+  evidence,
+  checks,
+}: BundleContents): ContributionTally {
   const decided = new Map<string, number>();
-  for (const span of spans) decided.set(span.event, (decided.get(span.event) ?? 0) + partItemCount(span));
-  const shares = parts.map(({ event, by, tookMs, team }) => ({ identity: by, items: decided.get(event) ?? 0, parts: 1, tookMs, team }));
+  for (const span of spans)
+    decided.set(span.event, (decided.get(span.event) ?? 0) + partItemCount(span));
+  const shares = parts.map(({ event, by, tookMs, team }) => ({
+    identity: by,
+    items: decided.get(event) ?? 0,
+    parts: 1,
+    tookMs,
+    team,
+  }));
   return {
     contributors: shares.map(({ team: _team, ...share }) => share),
-    gifts: shares.flatMap(({ tookMs: _tookMs, team, ...share }) => (team === undefined ? [] : [{ ...share, team }])),
+    gifts: shares.flatMap(({ tookMs: _tookMs, team, ...share }) =>
+      team === undefined ? [] : [{ ...share, team }],
+    ),
     authors: spans.map(({ range, by, outcome }) => ({ range, by, outcome })),
     // No lone result counts in a shard, so nothing has to be recomputed.
     caught: caught.map((identity) => ({ identity, again: 0 })),
@@ -55,10 +70,10 @@ export function mergeTallies(tallies: readonly ContributionTally[]): Contributio
 }
 
 /** One row for each identity and team. */
-function sumBy<Field extends string, Row extends { identity: string; team?: string } & Record<Field, number>>(
-  rows: readonly Row[],
-  fields: readonly Field[],
-): Row[] {
+function sumBy<
+  Field extends string,
+  Row extends { identity: string; team?: string } & Record<Field, number>,
+>(rows: readonly Row[], fields: readonly Field[]): Row[] {
   const sums = new Map<string, Row>();
   for (const row of rows) {
     const key = row.identity + (row.team ?? '');
@@ -71,10 +86,13 @@ function sumBy<Field extends string, Row extends { identity: string; team?: stri
 
 function mergeChecks(tallies: readonly ContributionTally[]): Findings | null {
   const all = tallies.flatMap(({ checks, contributors }) =>
-    checks === null ? [] : [{ ...checks, items: contributors.reduce((sum, { items }) => sum + items, 0) }],
+    checks === null
+      ? []
+      : [{ ...checks, items: contributors.reduce((sum, { items }) => sum + items, 0) }],
   );
   if (all.length <= 1) return tallies.find(({ checks }) => checks !== null)?.checks ?? null;
-  const total = (of: (checks: (typeof all)[number]) => number) => all.reduce((sum, checks) => sum + of(checks), 0);
+  const total = (of: (checks: (typeof all)[number]) => number) =>
+    all.reduce((sum, checks) => sum + of(checks), 0);
   const pricedItems = total(({ price, items }) => (price > 0 ? items : 0));
   return {
     price: total(({ price, items }) => price * items) / Math.max(1, pricedItems),

@@ -15,7 +15,9 @@ const deliveries = Array.from({ length: 10 }, (_, n): CountedDelivery => ({
 function setUp(termOf: (items: number) => DeliveryTerm<number> | undefined) {
   const clock = new VirtualClock();
   const read = ({ ranges }: CountedDelivery) =>
-    new Promise<DeliveryTerm<number> | undefined>((resolve) => void clock.after(1_000, () => resolve(termOf(countItems(ranges)))));
+    new Promise<DeliveryTerm<number> | undefined>(
+      (resolve) => void clock.after(1_000, () => resolve(termOf(countItems(ranges)))),
+    );
   const fold = new DeliveryFold(clock, read, (values) => values.reduce((a, b) => a + b, 0));
   return { clock, sum: (waitMs: number) => fold.sum(deliveries, clock.now() + waitMs) };
 }
@@ -30,7 +32,8 @@ test('each bundle is read once, across deadlines and concurrent calls', async ()
   await clock.advance(5_000);
   expect(reads).toBe(0);
   expect(await clock.finish(sum(1_500))).toEqual({ value: 60, unread: 40 });
-  for (const result of await clock.finish(Promise.all([sum(5_000), sum(5_000)]))) expect(result).toEqual({ value: 100, unread: 0 });
+  for (const result of await clock.finish(Promise.all([sum(5_000), sum(5_000)])))
+    expect(result).toEqual({ value: 100, unread: 0 });
   expect(reads).toBe(10);
 });
 

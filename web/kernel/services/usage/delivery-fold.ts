@@ -1,4 +1,5 @@
-// Sums something over a job's bundles, a few at a time. Only the sum is retained, not the events behind it.
+// Sums something over a job's bundles, a few at a time. Only the sum is retained, not the events
+// behind it.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import { singleFlight } from '../../lib/async/concurrency.ts';
@@ -17,7 +18,10 @@ export interface DeliveryTerm<T> {
 export class DeliveryFold<T> {
   #values: T[] = [];
   readonly #summed = new Set<string>();
-  readonly #incomplete = new Map<string, { readonly retryAt: number; readonly value: T | undefined }>();
+  readonly #incomplete = new Map<
+    string,
+    { readonly retryAt: number; readonly value: T | undefined }
+  >();
   readonly #inFlight = new Map<string, Promise<void>>();
 
   constructor(
@@ -28,9 +32,14 @@ export class DeliveryFold<T> {
   ) {}
 
   /** Reads new deliveries until the time `until`. `unread` counts the items that the sum lacks. */
-  async sum(deliveries: readonly CountedDelivery[], until: number): Promise<{ value: T; unread: number }> {
+  async sum(
+    deliveries: readonly CountedDelivery[],
+    until: number,
+  ): Promise<{ value: T; unread: number }> {
     const { clock } = this;
-    const current = new Map(deliveries.map((delivery) => [[delivery.event, delivery.ranges].join(), delivery]));
+    const current = new Map(
+      deliveries.map((delivery) => [[delivery.event, delivery.ranges].join(), delivery]),
+    );
     // A retry or a healed partition has changed what counts, and a sum cannot be taken apart.
     if ([...this.#summed].some((key) => !current.has(key))) {
       this.#summed.clear();
@@ -42,7 +51,8 @@ export class DeliveryFold<T> {
     const queue = due.toSorted(([a], [b]) => retryAt(a) - retryAt(b)).values();
     const work = async () => {
       for (const [key, delivery] of queue)
-        if (clock.now() < until && !this.#summed.has(key)) await singleFlight(this.#inFlight, key, () => this.#add(key, delivery));
+        if (clock.now() < until && !this.#summed.has(key))
+          await singleFlight(this.#inFlight, key, () => this.#add(key, delivery));
     };
     if (due.length > 0)
       await waitAtMost(
@@ -64,7 +74,10 @@ export class DeliveryFold<T> {
   async #add(key: string, delivery: CountedDelivery): Promise<void> {
     const term = await this.read(delivery);
     if (term === undefined || term.isProvisional === true) {
-      this.#incomplete.set(key, { retryAt: this.clock.now() + retryMs, value: term?.value ?? this.#incomplete.get(key)?.value });
+      this.#incomplete.set(key, {
+        retryAt: this.clock.now() + retryMs,
+        value: term?.value ?? this.#incomplete.get(key)?.value,
+      });
       return;
     }
     this.#incomplete.delete(key);

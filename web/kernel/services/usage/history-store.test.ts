@@ -8,7 +8,8 @@ test('persists the histories of the 32 most recently watched jobs and apps', asy
   const group = new TestGroup({ seed: 'histories', script: () => 'hang' });
   const { clock } = group;
   const { storage } = await group.start('tab');
-  const open = () => new AnomalyHistoryStore({ clock, storage, report: (_, message) => expect.fail(message) });
+  const open = () =>
+    new AnomalyHistoryStore({ clock, storage, report: (_, message) => expect.fail(message) });
   const histories = [
     {
       donor: identityId('a'.repeat(64)),
@@ -24,5 +25,7 @@ test('persists the histories of the 32 most recently watched jobs and apps', asy
   for (const id of ids) await clock.finish(store.save(id, histories));
   unwrap(await clock.finish(storage.write([{ table: 'meta', key: 'series/garbled', value: 7 }])));
   const reloaded = open();
-  expect(await clock.finish(Promise.all([reloaded.load(ids[0]!), reloaded.load(ids[1]!)]))).toEqual([[], histories]);
+  expect(await clock.finish(Promise.all([reloaded.load(ids[0]!), reloaded.load(ids[1]!)]))).toEqual(
+    [[], histories],
+  );
 });

@@ -3,14 +3,29 @@ import { convictedBy } from '../../lib/verification/liar-evidence.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import type { Platform } from '../../platform.ts';
-import { ledgerContract, partsPerReplyMax, type ComputedPart, type DecidedSpan } from '../../protocol/contracts/ledger.ts';
-import { measures, type Contributions, type Finding, type Statement } from '../../protocol/contracts/usage.ts';
+import {
+  ledgerContract,
+  partsPerReplyMax,
+  type ComputedPart,
+  type DecidedSpan,
+} from '../../protocol/contracts/ledger.ts';
+import {
+  measures,
+  type Contributions,
+  type Finding,
+  type Statement,
+} from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
 import { OverdueRunDetector, type ObservedRun } from './anomalies/overdue-runs.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
-import { mergeFiles, mergeLines, MeasurementReader, type FileUsageResult } from './measurement-reader.ts';
+import {
+  mergeFiles,
+  mergeLines,
+  MeasurementReader,
+  type FileUsageResult,
+} from './measurement-reader.ts';
 import { ShardUsage } from './shard-usage.ts';
 import { creditsOf, type Credit } from './statement.ts';
 import { mergeTallies } from './contribution-tally.ts';
@@ -39,7 +54,8 @@ export class JobUsage {
   #next = 0;
   readonly #meters: MeasurementReader;
   readonly shards: ShardUsage;
-  // A steward analyses only the times in this group's events, so that it need not wait for measurements or bundles.
+  // A steward analyses only the times in this group's events, so that it need not wait for
+  // measurements or bundles.
   readonly #local = monitorOf(new AnomalyDetector(['time']));
   #all: Promise<Monitor> | undefined;
 
@@ -53,27 +69,47 @@ export class JobUsage {
     this.shards = new ShardUsage(bus, platform, job);
   }
 
-  async statement(manifest: JobManifest, party: IdentityId | undefined, until: number, readsBundles: boolean): Promise<Statement> {
+  async statement(
+    manifest: JobManifest,
+    party: IdentityId | undefined,
+    until: number,
+    readsBundles: boolean,
+  ): Promise<Statement> {
     const giver = party === manifest.submitter ? undefined : party;
     const [direct, { value, unread }] = await Promise.all([
       this.#meters.lines(manifest, await this.#credits(), giver, until),
       this.shards.lines(manifest, giver, readsBundles ? until : 0),
     ]);
-    return { id: this.job, name: manifest.name, ...mergeLines([direct.value, value]), ...(unread > 0 && { unread }) };
+    return {
+      id: this.job,
+      name: manifest.name,
+      ...mergeLines([direct.value, value]),
+      ...(unread > 0 && { unread }),
+    };
   }
 
   async files(until: number): Promise<FileUsageResult> {
-    const [direct, { value, unread }] = await Promise.all([this.#meters.files(await this.#credits(), until), this.shards.files(until)]);
+    const [direct, { value, unread }] = await Promise.all([
+      this.#meters.files(await this.#credits(), until),
+      this.shards.files(until),
+    ]);
     return mergeFiles([direct.value, value, { files: [], pending: unread }]);
   }
 
   async contributions(until: number): Promise<Contributions & { unread: number }> {
     const { bus, job } = this;
     const { value, unread } = await this.shards.tally(until);
-    const { contributors } = unwrap(await bus.ask(ledgerContract, 'decisions', 'get', { job })).body;
-    const { people, evidence, findings } = unwrap(await bus.ask(ledgerContract, 'people', 'query', { job })).body;
-    const caught = people.filter((person) => person.caught).map(({ identity, again }) => ({ identity, again }));
-    for (const identity of convictedBy([...evidence, ...value.evidence])) caught.push({ identity, again: 0 });
+    const { contributors } = unwrap(
+      await bus.ask(ledgerContract, 'decisions', 'get', { job }),
+    ).body;
+    const { people, evidence, findings } = unwrap(
+      await bus.ask(ledgerContract, 'people', 'query', { job }),
+    ).body;
+    const caught = people
+      .filter((person) => person.caught)
+      .map(({ identity, again }) => ({ identity, again }));
+    for (const identity of convictedBy([...evidence, ...value.evidence]))
+      caught.push({ identity, again: 0 });
     const direct = { contributors, caught, evidence, checks: findings, authors: [], gifts: [] };
     const { gifts: _gifts, evidence: _evidence, ...all } = mergeTallies([direct, value]);
     return { ...all, unread };
@@ -86,7 +122,9 @@ export class JobUsage {
 
   /** Brings the series up to date, and saves their histories. */
   async sample(until: number): Promise<Monitor> {
-    const monitor = await (this.#all ??= this.histories.load(this.job).then((stored) => monitorOf(new AnomalyDetector(measures, stored))));
+    const monitor = await (this.#all ??= this.histories
+      .load(this.job)
+      .then((stored) => monitorOf(new AnomalyDetector(measures, stored))));
     // Half of the time is left for the measurements.
     const delivered = await this.shards.takeDeliveredParts((this.platform.clock.now() + until) / 2);
     await this.histories.save(this.job, (await this.#feed(monitor, delivered, until)).histories());
@@ -98,10 +136,16 @@ export class JobUsage {
   }
 
   /** Feeds new parts to the detector. With `fetchUntil`, fetches their measurements first. */
-  async #feed(monitor: Monitor, ofShards: readonly ComputedPart[], fetchUntil?: number): Promise<AnomalyDetector> {
+  async #feed(
+    monitor: Monitor,
+    ofShards: readonly ComputedPart[],
+    fetchUntil?: number,
+  ): Promise<AnomalyDetector> {
     const { measurements: readings } = this.#meters;
     await this.#readParts();
-    const fresh = [...this.#parts.slice(monitor.seen), ...ofShards].toSorted((a, b) => a.at - b.at).slice(-lookBackParts);
+    const fresh = [...this.#parts.slice(monitor.seen), ...ofShards]
+      .toSorted((a, b) => a.at - b.at)
+      .slice(-lookBackParts);
     monitor.seen = this.#parts.length;
     await (monitor.done = monitor.done.then(async () => {
       if (fetchUntil !== undefined)
@@ -122,13 +166,20 @@ export class JobUsage {
   async #credits(): Promise<Credit[]> {
     const spans: DecidedSpan[] = [];
     for (;;) {
-      const request = { job: this.job, from: spans.at(-1)?.range[1] ?? 0, max: partsPerReplyMax, view: 'root' as const };
-      const page = unwrap(await this.bus.ask(ledgerContract, 'decisions', 'query', request)).body.spans;
+      const request = {
+        job: this.job,
+        from: spans.at(-1)?.range[1] ?? 0,
+        max: partsPerReplyMax,
+        view: 'root' as const,
+      };
+      const page = unwrap(await this.bus.ask(ledgerContract, 'decisions', 'query', request)).body
+        .spans;
       spans.push(...page);
       if (page.length < partsPerReplyMax) break;
       await this.#yieldToEventLoop();
     }
-    // After the decisions, so that all their events are among the parts. Deliveries are not, so they earn nothing here.
+    // After the decisions, so that all their events are among the parts. Deliveries are not, so
+    // they earn nothing here.
     await this.#readParts();
     return creditsOf(spans, this.#parts);
   }
@@ -136,7 +187,9 @@ export class JobUsage {
   async #readParts(): Promise<void> {
     for (;;) {
       const from = this.#next;
-      const { parts, next } = unwrap(await this.bus.ask(ledgerContract, 'events', 'query', { job: this.job, from })).body;
+      const { parts, next } = unwrap(
+        await this.bus.ask(ledgerContract, 'events', 'query', { job: this.job, from }),
+      ).body;
       // Another call has read this page meanwhile.
       if (from !== this.#next) continue;
       this.#parts.push(...parts);

@@ -17,11 +17,24 @@ test('drops receipts that are forged or belong to another job', async () => {
   const signer = testSigner('earlier');
   const job = jobId('1'.repeat(64));
   const sign = async (of: typeof job) => {
-    const unsigned = { job: of, item: 0, round: 0, step: 5_000, object: objectId('2'.repeat(64)), by: signer.identity };
+    const unsigned = {
+      job: of,
+      item: 0,
+      round: 0,
+      step: 5_000,
+      object: objectId('2'.repeat(64)),
+      by: signer.identity,
+    };
     return { ...unsigned, signature: await signer.sign(checkpointStatement(unsigned)) };
   };
   const [honest, foreign] = [await sign(job), await sign(jobId('3'.repeat(64)))];
-  const receipts = [honest, { ...honest, step: 9_000 }, { ...honest, by: bus.self.identity }, foreign, { ...foreign, job }];
+  const receipts = [
+    honest,
+    { ...honest, step: 9_000 },
+    { ...honest, by: bus.self.identity },
+    foreign,
+    { ...foreign, job },
+  ];
   const blob = {
     first: 0,
     values: { ends: Uint32Array.of(0), bytes: new Uint8Array(0) },
@@ -29,10 +42,21 @@ test('drops receipts that are forged or belong to another job', async () => {
     errors: [],
     logs: [],
   };
-  const request = { name: '', type: resultType({ calls: 1 }, true), expires: clock.wall() + 3_600_000, segments: [0] };
+  const request = {
+    name: '',
+    type: resultType({ calls: 1 }, true),
+    expires: clock.wall() + 3_600_000,
+    segments: [0],
+  };
   const buffers = [encodeResultBlob(blob, [], encodeReceipts(receipts))];
-  const { id } = unwrap(await clock.finish(bus.ask(blocksContract, 'objects', 'insert', request, { buffers }))).body;
+  const { id } = unwrap(
+    await clock.finish(bus.ask(blocksContract, 'objects', 'insert', request, { buffers })),
+  ).body;
   const { measurements: readings } = new MeasurementReader(bus, { clock, signer }, job);
   await clock.finish(readings.fetch([id], clock.now() + 5_000));
-  expect(readings.values.get(id)).toEqual({ by: bus.self.identity, used: { calls: 1 }, receipts: [honest] });
+  expect(readings.values.get(id)).toEqual({
+    by: bus.self.identity,
+    used: { calls: 1 },
+    receipts: [honest],
+  });
 });

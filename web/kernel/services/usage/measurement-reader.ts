@@ -41,7 +41,9 @@ export class MeasurementReader {
       const start = await firstSegmentOf(id);
       if (start === undefined) return undefined;
       const claimed = decodeReceipts(receiptsInBlob(start)).filter((one) => one.job === job);
-      const isSigned = await Promise.all(claimed.map((one) => signer.verify(one.by, checkpointStatement(one), one.signature)));
+      const isSigned = await Promise.all(
+        claimed.map((one) => signer.verify(one.by, checkpointStatement(one), one.signature)),
+      );
       return { by, used: usedInType(type), receipts: claimed.filter((_, i) => isSigned[i]) };
     });
     this.#files = new ResultObjectCache(clock, async (object) => {
@@ -50,14 +52,20 @@ export class MeasurementReader {
     });
   }
 
-  /** With `giver`, only that donor's measurements are fetched, unless items can move: then their receipts may be in any result. */
+  /**
+   * With `giver`, only that donor's measurements are fetched, unless items can move: then their
+   * receipts may be in any result.
+   */
   async lines(
     manifest: JobManifest,
     credits: readonly Credit[],
     giver: IdentityId | undefined,
     until: number,
   ): Promise<DeliveryTerm<UsageLinesResult>> {
-    const needed = giver === undefined || hasCheckpoints(manifest) ? credits : credits.filter(({ part }) => part.by === giver);
+    const needed =
+      giver === undefined || hasCheckpoints(manifest)
+        ? credits
+        : credits.filter(({ part }) => part.by === giver);
     await this.measurements.fetch(resultsOf(needed), until);
     const { values: known } = this.measurements;
     return {
@@ -70,26 +78,45 @@ export class MeasurementReader {
     await this.measurements.fetch(resultsOf(credits), until);
     const measurementOf = ({ part }: Credit) => this.measurements.values.get(part.result);
     const withFiles = credits.filter((credit) => {
-      const { filesOpened = 0, readBytes = 0, writtenBytes = 0 } = measurementOf(credit)?.used ?? {};
-      return creditedShareOf(credit, measurementOf(credit)) > 0 && filesOpened + readBytes + writtenBytes > 0;
+      const {
+        filesOpened = 0,
+        readBytes = 0,
+        writtenBytes = 0,
+      } = measurementOf(credit)?.used ?? {};
+      return (
+        creditedShareOf(credit, measurementOf(credit)) > 0 &&
+        filesOpened + readBytes + writtenBytes > 0
+      );
     });
     await this.#files.fetch(resultsOf(withFiles), until);
     const uses = new FileUses();
     for (const credit of withFiles)
-      uses.add(this.#files.values.get(credit.part.result) ?? [], creditedShareOf(credit, measurementOf(credit)));
+      uses.add(
+        this.#files.values.get(credit.part.result) ?? [],
+        creditedShareOf(credit, measurementOf(credit)),
+      );
     const pending = missing(withFiles, this.#files.values);
-    return { value: { files: uses.take(), pending }, isProvisional: pending + missing(credits, this.measurements.values) > 0 };
+    return {
+      value: { files: uses.take(), pending },
+      isProvisional: pending + missing(credits, this.measurements.values) > 0,
+    };
   }
 }
 
-/** The lines are rounded already, so every tab gets the same sums in whatever order it reads the bundles. */
+/**
+ * The lines are rounded already, so every tab gets the same sums in whatever order it reads the
+ * bundles.
+ */
 export function mergeLines(all: readonly UsageLinesResult[]): UsageLinesResult {
   const merged = new Map<string, UsageLine>();
   for (const line of all.flatMap(({ lines }) => lines)) {
     const key = [line.month, line.giver, line.team].join();
     merged.set(key, { ...line, used: roundUsed(addUsed(merged.get(key)?.used ?? {}, line.used)) });
   }
-  return { lines: [...merged.keys()].toSorted().map((key) => merged.get(key)!), pending: pendingIn(all) };
+  return {
+    lines: [...merged.keys()].toSorted().map((key) => merged.get(key)!),
+    pending: pendingIn(all),
+  };
 }
 
 export function mergeFiles(all: readonly FileUsageResult[]): FileUsageResult {
@@ -98,7 +125,9 @@ export function mergeFiles(all: readonly FileUsageResult[]): FileUsageResult {
   return { files: uses.take(), pending: pendingIn(all) };
 }
 
-const pendingIn = (all: readonly (UsageLinesResult | FileUsageResult)[]): number => all.reduce((sum, { pending }) => sum + pending, 0);
-const resultsOf = (credits: readonly Credit[]): ObjectId[] => credits.map(({ part }) => part.result);
+const pendingIn = (all: readonly (UsageLinesResult | FileUsageResult)[]): number =>
+  all.reduce((sum, { pending }) => sum + pending, 0);
+const resultsOf = (credits: readonly Credit[]): ObjectId[] =>
+  credits.map(({ part }) => part.result);
 const missing = (credits: readonly Credit[], known: ReadonlyMap<ObjectId, unknown>): number =>
   resultsOf(credits).filter((result) => !known.has(result)).length;

@@ -19,7 +19,9 @@ export class ResultObjectCache<T> {
   /** Resolves when each was tried, or at the time `until`. */
   async fetch(objects: readonly ObjectId[], until: number): Promise<void> {
     const { clock, values } = this;
-    const pending = [...new Set(objects)].filter((id) => !values.has(id) && clock.now() - (this.#failedAt.get(id) ?? -Infinity) >= retryMs);
+    const pending = [...new Set(objects)].filter(
+      (id) => !values.has(id) && clock.now() - (this.#failedAt.get(id) ?? -Infinity) >= retryMs,
+    );
     const work = async (): Promise<void> => {
       for (let id = pending.pop(); id !== undefined && clock.now() < until; id = pending.pop()) {
         const value = await this.read(id);

@@ -1,4 +1,5 @@
-// Gathers the parts of a job that were computed in shards: from the bundles of deliveries, and from this group's open shards.
+// Gathers the parts of a job that were computed in shards: from the bundles of deliveries, and from
+// this group's open shards.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
@@ -6,13 +7,28 @@ import { unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../lib/async/semaphore.ts';
 import { slowTransferMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
-import { ledgerContract, type ComputedPart, type CountedDelivery } from '../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type ComputedPart,
+  type CountedDelivery,
+} from '../../protocol/contracts/ledger.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { DeliveryFold, type DeliveryTerm } from './delivery-fold.ts';
-import { mergeFiles, mergeLines, MeasurementReader, type FileUsageResult, type UsageLinesResult } from './measurement-reader.ts';
+import {
+  mergeFiles,
+  mergeLines,
+  MeasurementReader,
+  type FileUsageResult,
+  type UsageLinesResult,
+} from './measurement-reader.ts';
 import { creditsOf } from './statement.ts';
-import { mergeTallies, tallyOf, type BundleContents, type ContributionTally } from './contribution-tally.ts';
+import {
+  mergeTallies,
+  tallyOf,
+  type BundleContents,
+  type ContributionTally,
+} from './contribution-tally.ts';
 
 const measurementsMsMax = 60_000;
 const donorsMax = 3;
@@ -35,7 +51,10 @@ export class ShardUsage {
   ) {
     this.#files = this.#fold(
       ({ spans, parts }) =>
-        new MeasurementReader(bus, platform, job).files(creditsOf(spans, parts), platform.clock.now() + measurementsMsMax),
+        new MeasurementReader(bus, platform, job).files(
+          creditsOf(spans, parts),
+          platform.clock.now() + measurementsMsMax,
+        ),
       mergeFiles,
     );
     this.#tally = this.#fold((contents) => ({ value: tallyOf(contents) }), mergeTallies);
@@ -44,7 +63,12 @@ export class ShardUsage {
   lines(manifest: JobManifest, giver: IdentityId | undefined, until: number) {
     const { bus, platform, job } = this;
     const read = ({ spans, parts }: BundleContents) =>
-      new MeasurementReader(bus, platform, job).lines(manifest, creditsOf(spans, parts), giver, platform.clock.now() + measurementsMsMax);
+      new MeasurementReader(bus, platform, job).lines(
+        manifest,
+        creditsOf(spans, parts),
+        giver,
+        platform.clock.now() + measurementsMsMax,
+      );
     const fold = this.#lines.get(giver) ?? this.#fold(read, mergeLines);
     this.#lines.set(giver, fold);
     evictOldest(this.#lines, donorsMax);
@@ -68,7 +92,9 @@ export class ShardUsage {
       if (contents === undefined) this.#requested.delete(delivery.event);
       else this.#arrived.push(contents.parts);
     };
-    const reads = (await this.#deliveries()).slice(-lookBackDeliveries).map((delivery) => this.#sampling.run(() => read(delivery)));
+    const reads = (await this.#deliveries())
+      .slice(-lookBackDeliveries)
+      .map((delivery) => this.#sampling.run(() => read(delivery)));
     await waitAtMost(
       this.platform.clock,
       Math.max(0, until - this.platform.clock.now()),
@@ -82,10 +108,14 @@ export class ShardUsage {
     const { bus, job } = this;
     return this.#localLock.run(async () => {
       const { shards } = unwrap(await bus.ask(ledgerContract, 'shards', 'query', { job })).body;
-      this.#cursors = new Map(shards.map(({ shard: { lease } }) => [lease, this.#cursors.get(lease) ?? 0]));
+      this.#cursors = new Map(
+        shards.map(({ shard: { lease } }) => [lease, this.#cursors.get(lease) ?? 0]),
+      );
       const fresh: ComputedPart[] = [];
       for (const [lease, from] of this.#cursors) {
-        const { parts, next } = unwrap(await bus.ask(ledgerContract, 'events', 'query', { job, lease, from })).body;
+        const { parts, next } = unwrap(
+          await bus.ask(ledgerContract, 'events', 'query', { job, lease, from }),
+        ).body;
         fresh.push(...parts);
         this.#cursors.set(lease, next);
       }
@@ -114,7 +144,8 @@ export class ShardUsage {
   }
 
   async #deliveries(): Promise<CountedDelivery[]> {
-    return unwrap(await this.bus.ask(ledgerContract, 'deliveries', 'query', { job: this.job })).body.deliveries;
+    return unwrap(await this.bus.ask(ledgerContract, 'deliveries', 'query', { job: this.job })).body
+      .deliveries;
   }
 
   async #open({ event, ranges }: CountedDelivery): Promise<BundleContents | undefined> {

@@ -1,4 +1,5 @@
-// Stores usage statements beyond the life of their jobs: a job is gone after two weeks, but monthly totals are needed later than that.
+// Stores usage statements beyond the life of their jobs: a job is gone after two weeks, but monthly
+// totals are needed later than that.
 import * as v from 'valibot';
 import type { Platform, WriteOp } from '../../platform.ts';
 import { statementSchema } from '../../protocol/contracts/usage.ts';
@@ -10,7 +11,10 @@ const statementsMax = 20_000;
 
 export const signedBytesMax = 4 * 1024 * 1024;
 
-/** `events`: how many the job had when the statement was made. `signed`: a final statement in its wire form. */
+/**
+ * `events`: how many the job had when the statement was made. `signed`: a final statement in its
+ * wire form.
+ */
 const entrySchema = v.object({
   statement: statementSchema,
   events: natural,
@@ -29,12 +33,25 @@ export class StatementArchive {
 
   static async open(platform: Platform): Promise<StatementArchive> {
     const stored = await platform.storage.entries('meta', prefix);
-    if (!stored.ok) platform.report('warning', `Earlier usage statements could not be read: ${stored.fault.message}`);
-    const entries = (stored.ok ? stored.value : []).flatMap(([, entry]) => (v.is(entrySchema, entry) ? [entry] : []));
-    return new StatementArchive(platform, new Map(entries.toSorted((a, b) => a.at - b.at).map((entry) => [entry.statement.id, entry])));
+    if (!stored.ok)
+      platform.report(
+        'warning',
+        `Earlier usage statements could not be read: ${stored.fault.message}`,
+      );
+    const entries = (stored.ok ? stored.value : []).flatMap(([, entry]) =>
+      v.is(entrySchema, entry) ? [entry] : [],
+    );
+    return new StatementArchive(
+      platform,
+      new Map(entries.toSorted((a, b) => a.at - b.at).map((entry) => [entry.statement.id, entry])),
+    );
   }
 
-  async put(statement: ArchiveEntry['statement'], events: number, signed?: SignedStatement): Promise<void> {
+  async put(
+    statement: ArchiveEntry['statement'],
+    events: number,
+    signed?: SignedStatement,
+  ): Promise<void> {
     if (signed === undefined && this.entries.get(statement.id)?.signed !== undefined) return;
     const { clock, storage, report } = this.platform;
     const entry = { statement, events, at: clock.wall(), ...(signed && { signed }) };
@@ -47,6 +64,7 @@ export class StatementArchive {
       writes.push({ table: 'meta', key: prefix + id, delete: true });
     }
     const written = await storage.write(writes);
-    if (!written.ok) report('warning', `A usage statement could not be saved: ${written.fault.message}`);
+    if (!written.ok)
+      report('warning', `A usage statement could not be saved: ${written.fault.message}`);
   }
 }

@@ -13,8 +13,16 @@ vi.setConfig({ testTimeout: 180_000 });
 const homesOf = async ({ kernel }: Tab, { id }: Job) =>
   unwrap(await kernel.bus.ask(ledgerContract, 'leases', 'query', { job: jobId(id) })).body.homes;
 const rootSpans = async ({ kernel }: Tab, { id }: Job) =>
-  unwrap(await kernel.bus.ask(ledgerContract, 'decisions', 'query', { job: jobId(id), from: 0, max: 10_000, view: 'root' })).body.spans;
-const valuesAt = (net: TestNetwork, { lull }: Tab, { id }: Job) => net.settle(lull.find(id).then((job) => job.values()));
+  unwrap(
+    await kernel.bus.ask(ledgerContract, 'decisions', 'query', {
+      job: jobId(id),
+      from: 0,
+      max: 10_000,
+      view: 'root',
+    }),
+  ).body.spans;
+const valuesAt = (net: TestNetwork, { lull }: Tab, { id }: Job) =>
+  net.settle(lull.find(id).then((job) => job.values()));
 
 async function runningJob(net: TestNetwork, items: number, committed = 50): Promise<Job> {
   const job = await net.map(items);
@@ -22,23 +30,29 @@ async function runningJob(net: TestNetwork, items: number, committed = 50): Prom
   return job;
 }
 
-test.each(['nobody', 'strangers'])('the home group is lost suddenly with its submitter, and is replaced by %s', async (who) => {
-  const net = await TestNetwork.open('home lost', { groups: 5 });
-  const job = await runningJob(net, 300);
-  await net.kill(net.tabs.slice(0, 3));
-  if (who === 'strangers') for (const name of ['a', 'b', 'c']) await net.join(name, true);
-  await net.clock.advance(180_000);
-  expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
-  expect(net.runs).toBeLessThan(360);
-});
+test.each(['nobody', 'strangers'])(
+  'the home group is lost suddenly with its submitter, and is replaced by %s',
+  async (who) => {
+    const net = await TestNetwork.open('home lost', { groups: 5 });
+    const job = await runningJob(net, 300);
+    await net.kill(net.tabs.slice(0, 3));
+    if (who === 'strangers') for (const name of ['a', 'b', 'c']) await net.join(name, true);
+    await net.clock.advance(180_000);
+    expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
+    expect(net.runs).toBeLessThan(360);
+  },
+);
 
-test.each([0, 1])('a job survives the loss of a home with %i donors as soon as it is submitted', async (donors) => {
-  const net = await TestNetwork.open('few donors', { groups: 3, size: 2, viewers: 2 - donors });
-  const job = await net.map(10);
-  expect(job.closable).toBe(true);
-  await net.kill(net.tabs.slice(0, 2));
-  expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(10));
-});
+test.each([0, 1])(
+  'a job survives the loss of a home with %i donors as soon as it is submitted',
+  async (donors) => {
+    const net = await TestNetwork.open('few donors', { groups: 3, size: 2, viewers: 2 - donors });
+    const job = await net.map(10);
+    expect(job.closable).toBe(true);
+    await net.kill(net.tabs.slice(0, 2));
+    expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(10));
+  },
+);
 
 test('a file outlives a tab that has just opened a group of its own', async () => {
   const net = await TestNetwork.open('lone put', { groups: 2, size: 2 });
@@ -63,14 +77,16 @@ test('both sides of a partition continue, and reconcile to one state', async () 
   const far = net.tabs.filter((tab) => !near.includes(tab));
   const witnesses = [near[0]!, net.inGroups(standby!)[0]!];
   await net.settle(witnesses[1]!.lull.find(job.id));
-  const committed = () => Promise.all(witnesses.map(async (tab) => (await net.summary(tab, jobId(job.id)))!.committed));
+  const committed = () =>
+    Promise.all(witnesses.map(async (tab) => (await net.summary(tab, jobId(job.id)))!.committed));
   net.network.partition(
     near.map(({ lull }) => lull.self.peer),
     far.map(({ lull }) => lull.self.peer),
   );
   const before = await committed();
   await net.clock.advance(150_000);
-  for (const [side, now] of (await committed()).entries()) expect(now - before[side]!).toBeGreaterThan(50);
+  for (const [side, now] of (await committed()).entries())
+    expect(now - before[side]!).toBeGreaterThan(50);
   net.network.heal();
   expect(await net.settle(job.values())).toEqual(tripled(300));
   await net.clock.advance(20_000);
@@ -135,9 +151,15 @@ test('donors that remain when all copies of the root ledger are offline do not s
   }
   const { bus } = net.inGroups(homes[0]!)[0]!.kernel;
   const { peer } = excerpt.kernel.self;
-  const signed = unwrap(await excerpt.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job: jobId(job.id) })).body;
+  const signed = unwrap(
+    await excerpt.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job: jobId(job.id) }),
+  ).body;
   const before = net.runs;
-  await net.settle(bus.ask(ledgerContract, 'jobs', 'insert', signed).then(() => catchUpJob(bus, jobId(job.id), peer)));
+  await net.settle(
+    bus
+      .ask(ledgerContract, 'jobs', 'insert', signed)
+      .then(() => catchUpJob(bus, jobId(job.id), peer)),
+  );
   await net.clock.advance(30_000);
   expect(net.runs).toBe(before);
   expect((await net.settle(excerpt.lull.find(job.id))).reason).toContain('Waiting for a group');
@@ -146,7 +168,9 @@ test('donors that remain when all copies of the root ledger are offline do not s
 test('a forged delivery gives no value, and its items are computed again', async () => {
   const net = await TestNetwork.open('forged');
   const job = await runningJob(net, 200);
-  const { result, shard } = (await rootSpans(net.tabs[1]!, job)).find((span) => span.shard !== undefined)!;
+  const { result, shard } = (await rootSpans(net.tabs[1]!, job)).find(
+    (span) => span.shard !== undefined,
+  )!;
   const forged = { lease: eventId('1'.repeat(64)), gaps: [], groups: shard!.groups };
   const body = {
     kind: 'computed' as const,
@@ -159,7 +183,11 @@ test('a forged delivery gives no value, and its items are computed again', async
     tookMs: 1,
     shard: forged,
   };
-  unwrap(await net.settle(net.tabs[1]!.kernel.bus.ask(ledgerContract, 'events', 'create', { job: jobId(job.id), body })));
+  unwrap(
+    await net.settle(
+      net.tabs[1]!.kernel.bus.ask(ledgerContract, 'events', 'create', { job: jobId(job.id), body }),
+    ),
+  );
   expect(await net.settle(job.values())).toEqual(tripled(200));
 });
 
@@ -175,7 +203,10 @@ test('the last items of a very slow group are repeated elsewhere', async () => {
 test('code that no group can load fails the job', async () => {
   const net = await TestNetwork.open('unloadable', { groups: 0, size: 2 });
   const load = () => ({ index: 0, name: 'SyntaxError', message: 'Unexpected token', stack: '' });
-  for (let n = 0; n < 6; n++) await net.join(`tab ${n}`, n >= 2, { sandbox: scriptedSandbox(net.clock, () => 'hang', { load }) });
+  for (let n = 0; n < 6; n++)
+    await net.join(`tab ${n}`, n >= 2, {
+      sandbox: scriptedSandbox(net.clock, () => 'hang', { load }),
+    });
   const job = await net.map(100);
   expect(await net.settle(job.done, 60_000)).toBe('failed');
   expect(job.reason).toContain('Unexpected token');

@@ -12,21 +12,30 @@ import { usageOf } from '../../status/usage.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
-const itemsIn = (rows: readonly { items: number }[]) => rows.reduce((sum, { items }) => sum + items, 0);
-const summaryAt = async ({ kernel }: Tab) => unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0];
+const itemsIn = (rows: readonly { items: number }[]) =>
+  rows.reduce((sum, { items }) => sum + items, 0);
+const summaryAt = async ({ kernel }: Tab) =>
+  unwrap(await kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body.jobs[0];
 
 test('donors in every group agree with the submitter, and each item counts once, even after a retry', async () => {
   const net = await TestNetwork.open('usage', { groups: 5, size: 2 });
   const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
-  for (const { kernel } of givers) unwrap(await kernel.bus.ask(schedulerContract, 'team', 'replace', { mark: 'a'.repeat(32) }));
+  for (const { kernel } of givers)
+    unwrap(await kernel.bus.ask(schedulerContract, 'team', 'replace', { mark: 'a'.repeat(32) }));
   const job = await net.map(120);
   await net.eventually(() => job.progress.running >= givers.length);
   const results = await net.settle(job.results());
   expect((await Promise.all(givers.map(summaryAt))).some((summary) => summary?.partial)).toBe(true);
 
   const { spans, contributors, unattributed } = await net.settle(job.overview());
-  expect([contributors.length, itemsIn(contributors), unattributed]).toEqual([givers.length, 120, undefined]);
-  expect(spans.flatMap(({ range, by }) => Array<string>(range[1] - range[0]).fill(by))).toEqual(results.map(({ by }) => by[0]));
+  expect([contributors.length, itemsIn(contributors), unattributed]).toEqual([
+    givers.length,
+    120,
+    undefined,
+  ]);
+  expect(spans.flatMap(({ range, by }) => Array<string>(range[1] - range[0]).fill(by))).toEqual(
+    results.map(({ by }) => by[0]),
+  );
   const taken = await net.settle(usageOf(taker.kernel.bus, null, { of: job.id, files: true }));
   expect(taken).toMatchObject({ complete: true, total: { calls: 120, unmetered: 0 } });
   for (const { kernel } of givers) {
@@ -36,7 +45,12 @@ test('donors in every group agree with the submitter, and each item counts once,
       rows: [taken.rows.find(({ id }) => id === giver)],
     });
   }
-  expect(itemsIn(unwrap(await net.settle(givers.at(-1)!.kernel.bus.ask(usageContract, 'teams', 'query', {}))).body.gifts)).toBe(120);
+  expect(
+    itemsIn(
+      unwrap(await net.settle(givers.at(-1)!.kernel.bus.ask(usageContract, 'teams', 'query', {})))
+        .body.gifts,
+    ),
+  ).toBe(120);
 
   await net.settle(job.retry([60, 61, 90]));
   await net.eventually(() => job.state !== 'done');
@@ -59,13 +73,19 @@ test.each([2, 'audited'] as const)(
     for (const { kernel } of givers) {
       const giver = kernel.self.identity;
       const given = await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver }));
-      expect(given).toMatchObject({ complete: true, rows: [taken.rows.find(({ id }) => id === giver)] });
+      expect(given).toMatchObject({
+        complete: true,
+        rows: [taken.rows.find(({ id }) => id === giver)],
+      });
     }
   },
 );
 
 test('a liar in another group is named, and earns nothing', async () => {
-  const script = (index: number, tab: string) => ({ ms: 2_000, value: tab === 'tab 5' ? -1 : 3 * index });
+  const script = (index: number, tab: string) => ({
+    ms: 2_000,
+    value: tab === 'tab 5' ? -1 : 3 * index,
+  });
   const net = await TestNetwork.open('liar', { groups: 2, size: 4, script });
   // No single shard has enough disputes to convict.
   const job = await net.map(240, { redundancy: 2 });
@@ -81,12 +101,20 @@ test('a liar in another group is named, and earns nothing', async () => {
 });
 
 test('a slow donor is noticed by its own group, and by the submitter in another', async () => {
-  const script = (index: number, tab: string) => ({ ms: tab === 'tab 5' ? 16_000 : 3_000, value: index });
+  const script = (index: number, tab: string) => ({
+    ms: tab === 'tab 5' ? 16_000 : 3_000,
+    value: index,
+  });
   const net = await TestNetwork.open('slow', { groups: 2, size: 4, viewers: 4, script });
   const job = await net.map(160);
   const donor = net.tabs[5]!.kernel.self.identity;
-  const suspects = () => net.tabs[4]!.kernel.bus.ask(usageContract, 'suspects', 'query', { job: jobId(job.id) });
-  await net.eventually(() => net.settle(suspects()).then((reply) => reply.ok && reply.value.body.slow.includes(donor)));
+  const suspects = () =>
+    net.tabs[4]!.kernel.bus.ask(usageContract, 'suspects', 'query', { job: jobId(job.id) });
+  await net.eventually(() =>
+    net.settle(suspects()).then((reply) => reply.ok && reply.value.body.slow.includes(donor)),
+  );
   await net.settle(job.done);
-  expect(await net.settle(jobFindings(net.tabs[0]!.kernel.bus, jobId(job.id), true))).toMatchObject([{ donor, measure: 'time' }]);
+  expect(await net.settle(jobFindings(net.tabs[0]!.kernel.bus, jobId(job.id), true))).toMatchObject(
+    [{ donor, measure: 'time' }],
+  );
 });

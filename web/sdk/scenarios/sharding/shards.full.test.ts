@@ -23,7 +23,10 @@ test('every donor of seven groups computes one job, and each group reads its res
 test('a small job stays in its group', async () => {
   const net = await TestNetwork.open('small', { script: tripleIn(500) });
   expect(await net.settle((await net.map(40)).values(), 14_000)).toEqual(tripled(40));
-  expect(net.tabs.filter(({ started }) => started.length > 0).map(({ name }) => name)).toEqual(['tab 1', 'tab 2']);
+  expect(net.tabs.filter(({ started }) => started.length > 0).map(({ name }) => name)).toEqual([
+    'tab 1',
+    'tab 2',
+  ]);
 });
 
 test('long items run in parallel on all donors', async () => {
@@ -61,13 +64,14 @@ test('pause delivers what is finished and stops all groups; resume and cancel re
 
 test('failed items are reported as such, and a retry computes them again', async () => {
   let isBroken = true;
-  const script = (index: number) => (isBroken && index % 7 === 3 ? { ms: 100, error: 'no luck' } : { ms: 2_000, value: 3 * index });
+  const script = (index: number) =>
+    isBroken && index % 7 === 3 ? { ms: 100, error: 'no luck' } : { ms: 2_000, value: 3 * index };
   const net = await TestNetwork.open('retry', { viewers: 3, script });
   const job = await net.map(140);
   const results = await net.settle(job.results());
-  expect(results.map((result) => ('error' in result ? result.error.message : result.value))).toEqual(
-    tripled(140).map((value, index) => (index % 7 === 3 ? 'no luck' : value)),
-  );
+  expect(
+    results.map((result) => ('error' in result ? result.error.message : result.value)),
+  ).toEqual(tripled(140).map((value, index) => (index % 7 === 3 ? 'no luck' : value)));
   isBroken = false;
   await net.settle(job.retry());
   expect(await net.settle(job.values())).toEqual(tripled(140));
@@ -81,14 +85,20 @@ test('a group in which everything fails cannot fail an item', async () => {
   expect(net.tabs[4]!.started).not.toEqual([]);
 });
 
-test.each([2, 'adaptive'] as const)('with redundancy %s a liar in another group is outvoted', async (redundancy) => {
-  const script = (index: number, tab: string) => ({ ms: 2_000, value: tab === 'tab 5' ? -1 : 3 * index });
-  const net = await TestNetwork.open('checked', { groups: 3, size: 4, script });
-  const results = await net.settle((await net.map(150, { redundancy })).results());
-  expect(results.map((result) => 'value' in result && result.value)).toEqual(tripled(150));
-  expect(results.filter(({ checked }) => checked === 'agreed').length).toBeGreaterThan(140);
-  expect(net.tabs.slice(1).filter(({ started }) => started.length === 0)).toHaveLength(0);
-});
+test.each([2, 'adaptive'] as const)(
+  'with redundancy %s a liar in another group is outvoted',
+  async (redundancy) => {
+    const script = (index: number, tab: string) => ({
+      ms: 2_000,
+      value: tab === 'tab 5' ? -1 : 3 * index,
+    });
+    const net = await TestNetwork.open('checked', { groups: 3, size: 4, script });
+    const results = await net.settle((await net.map(150, { redundancy })).results());
+    expect(results.map((result) => 'value' in result && result.value)).toEqual(tripled(150));
+    expect(results.filter(({ checked }) => checked === 'agreed').length).toBeGreaterThan(140);
+    expect(net.tabs.slice(1).filter(({ started }) => started.length === 0)).toHaveLength(0);
+  },
+);
 
 test('an item continues from its checkpoint in another group', async () => {
   let steps = 0;
@@ -96,7 +106,9 @@ test('an item continues from its checkpoint in another group', async () => {
   const net = await TestNetwork.open('checkpoints', { groups: 3, viewers: 3, script: () => chain });
   const job = await net.map(1, { checkpoints: true, limits: { itemMs: 300_000 } });
   await net.eventually(() => steps > 80);
-  const first = net.inGroups(net.tabs.find(({ started }) => started.length > 0)!.kernel.self.group());
+  const first = net.inGroups(
+    net.tabs.find(({ started }) => started.length > 0)!.kernel.self.group(),
+  );
   await net.settle(Promise.all(first.map(({ lull }) => lull.donate(false))));
   expect(await net.settle(job.values())).toEqual([chainResultOf(chain)]);
   expect(steps).toBeLessThan(135);
@@ -109,11 +121,17 @@ test('two submitters share the network equally, and a small job overtakes them',
   expect(await net.settle((await net.map(2)).values(), 30_000)).toEqual(tripled(2));
   await net.settle(Promise.all([first.pause(), second.pause()]));
   await net.clock.advance(8_000);
-  for (const { progress } of [first, second]) expect(progress.committed / net.runs).toBeGreaterThan(0.42);
+  for (const { progress } of [first, second])
+    expect(progress.committed / net.runs).toBeGreaterThan(0.42);
 });
 
 test("a job is not starved by another submitter's long items", async () => {
-  const net = await TestNetwork.open('long turns', { groups: 2, size: 2, viewers: 2, script: tripleIn(200_000) });
+  const net = await TestNetwork.open('long turns', {
+    groups: 2,
+    size: 2,
+    viewers: 2,
+    script: tripleIn(200_000),
+  });
   const limits = { itemMs: 600_000 };
   await net.map(500, { limits });
   await net.clock.advance(20_000);

@@ -1,6 +1,13 @@
-// Runs the signaling server's real group placement on the virtual clock. A joining tab learns its group, members and neighbours; once a second groups are merged, split and sent their neighbours. Every shard holds a full replica: joins and leaves are broadcast, and applied at the same time in the same order.
+// Runs the signaling server's real group placement on the virtual clock. A joining tab learns its
+// group, members and neighbours; once a second groups are merged, split and sent their neighbours.
+// Every shard holds a full replica: joins and leaves are broadcast, and applied at the same time in
+// the same order.
 import { defaultServerLimits } from '../../../../signaling/limits.ts';
-import { GroupRegistry, type GroupJoinRequest, type DirectoryMember } from '../../../../signaling/directory/groups.ts';
+import {
+  GroupRegistry,
+  type GroupJoinRequest,
+  type DirectoryMember,
+} from '../../../../signaling/directory/groups.ts';
 import { Tracker } from '../../../../signaling/directory/tracker.ts';
 import type { GroupId, PeerId, StoreId } from '../../../kernel/lib/ids.ts';
 import type {
@@ -60,7 +67,11 @@ export class ScaleDirectory {
     /** Whether other shards receive each change before it is due; see `takeChanges`. */
     private readonly shared = false,
   ) {
-    this.#groups = new GroupRegistry({ ...defaultServerLimits, groupPeersMax: options.groupPeersMax, groupsPerNetworkMax: Infinity });
+    this.#groups = new GroupRegistry({
+      ...defaultServerLimits,
+      groupPeersMax: options.groupPeersMax,
+      groupsPerNetworkMax: Infinity,
+    });
     this.#tracker = new Tracker({
       clock,
       // Every shard of a run must draw the same samples.
@@ -86,7 +97,14 @@ export class ScaleDirectory {
           if (session !== undefined) session.tracker = listener;
         },
         send: (request) => {
-          if (session?.over === false) this.#submit({ t: 'track', at: this.clock.now(), rank, peer: session.join.peer, request });
+          if (session?.over === false)
+            this.#submit({
+              t: 'track',
+              at: this.clock.now(),
+              rank,
+              peer: session.join.peer,
+              request,
+            });
         },
       },
       start: (join, listener) => {
@@ -152,12 +170,19 @@ export class ScaleDirectory {
         const proven = await this.options.verify(join.identity, challenge, proof);
         if (session.over) return;
         if (!proven) {
-          this.#deliverLater(session, () => session.listener.state('refused', 'The proof of identity does not fit.'));
+          this.#deliverLater(session, () =>
+            session.listener.state('refused', 'The proof of identity does not fit.'),
+          );
           return;
         }
         session.proven = true;
         const { network, peer, identity, store, lastGroup } = join;
-        this.#submit({ t: 'join', at: this.clock.now(), rank: session.rank, wish: { network, peer, identity, store, lastGroup } });
+        this.#submit({
+          t: 'join',
+          at: this.clock.now(),
+          rank: session.rank,
+          wish: { network, peer, identity, store, lastGroup },
+        });
       });
     });
   }
@@ -193,13 +218,18 @@ export class ScaleDirectory {
     const placement = this.#groups.join(wish, this.clock.now());
     if (placement.kind !== 'placed') {
       if (session !== undefined)
-        this.#deliverLater(session, () => session.listener.state('refused', `There is no place: ${placement.kind}.`));
+        this.#deliverLater(session, () =>
+          session.listener.state('refused', `There is no place: ${placement.kind}.`),
+        );
       return;
     }
     const { member, others } = placement;
     this.#members.set(wish.peer, member);
     if (others.length === 0)
-      this.#sentNeighbours.set(member.group, JSON.stringify(this.#groups.neighbourhoodOf(wish.network, member.group)));
+      this.#sentNeighbours.set(
+        member.group,
+        JSON.stringify(this.#groups.neighbourhoodOf(wish.network, member.group)),
+      );
     if (session !== undefined) {
       const around = this.#groups.neighbourhoodOf(wish.network, member.group);
       const entries = others.map(entryOf);
@@ -257,7 +287,10 @@ export class ScaleDirectory {
     }
   }
 
-  #notify(members: readonly DirectoryMember[], deliver: (listener: DirectoryListener) => void): void {
+  #notify(
+    members: readonly DirectoryMember[],
+    deliver: (listener: DirectoryListener) => void,
+  ): void {
     for (const { peer } of members) {
       const session = this.#sessions.get(peer);
       if (session !== undefined) this.#deliverLater(session, () => deliver(session.listener));
@@ -272,4 +305,7 @@ export class ScaleDirectory {
   }
 }
 
-const entryOf = ({ peer, store }: { peer: PeerId; store: StoreId | null }): DirectoryEntry => ({ peer, store });
+const entryOf = ({ peer, store }: { peer: PeerId; store: StoreId | null }): DirectoryEntry => ({
+  peer,
+  store,
+});

@@ -1,10 +1,14 @@
-// A link between two tabs of a large-scale run. Each end has a control and a data plane. The remote end is in the same thread or on another shard.
+// A link between two tabs of a large-scale run. Each end has a control and a data plane. The remote
+// end is in the same thread or on another shard.
 import type { PeerId } from '../../../kernel/lib/ids.ts';
 import type { Channel, Link } from '../../../kernel/platform.ts';
 import { tokenBytes } from './object-binding.ts';
 import type { ScaleNetwork, ScaleTransport } from './network.ts';
 
-/** The size of an object-binding frame on the control plane. A chunk of any other size is not such a frame. */
+/**
+ * The size of an object-binding frame on the control plane. A chunk of any other size is not such a
+ * frame.
+ */
 export const frameChunkBytes = tokenBytes + 1;
 const messageBytesMax = 256 * 1024;
 
@@ -65,7 +69,9 @@ export class LinkEnd implements Link {
   }
 
   get isCut(): boolean {
-    return !this.closed && this.transport.side !== (this.#remoteEnd?.transport.side ?? this.#remoteSide);
+    return (
+      !this.closed && this.transport.side !== (this.#remoteEnd?.transport.side ?? this.#remoteSide)
+    );
   }
 
   /** Whether delivery to this end is blocked. */
@@ -152,7 +158,9 @@ class Plane implements Channel, Wire {
 
   send(message: Uint8Array): void {
     if (message.length > messageBytesMax)
-      throw new RangeError(`a message of ${message.length} bytes exceeds the limit of ${messageBytesMax}`);
+      throw new RangeError(
+        `a message of ${message.length} bytes exceeds the limit of ${messageBytesMax}`,
+      );
     const { closed, transport, network } = this.end;
     if (closed || transport.dead) return network.discard(message);
     if (this.reused || message.length !== frameChunkBytes) network.traffic.raw(message.length);

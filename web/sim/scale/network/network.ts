@@ -1,4 +1,6 @@
-// An in-memory network for very many tabs, which implements `Transport` of platform.ts. Simulates crashes, partitions, and loss as on a data channel: a lost message is retransmitted late and blocks those behind it.
+// An in-memory network for very many tabs, which implements `Transport` of platform.ts. Simulates
+// crashes, partitions, and loss as on a data channel: a lost message is retransmitted late and
+// blocks those behind it.
 import type { PeerId } from '../../../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
 import { connectTimeoutMs } from '../../../kernel/limits.ts';
@@ -14,7 +16,10 @@ export interface ScaleNetworkOptions {
   /** The one-way delay of each message, and the maximum extra delay. */
   readonly delayMs: number;
   readonly jitterMs: number;
-  /** The minimum delay to another shard; default `delayMs`. A longer one lets shards synchronise less often. */
+  /**
+   * The minimum delay to another shard; default `delayMs`. A longer one lets shards synchronise
+   * less often.
+   */
   readonly crossingMs?: number;
   /** The share of messages lost. Each is resent after `retransmitMs`, with exponential backoff. */
   readonly lossShare: number;
@@ -30,7 +35,10 @@ export interface ScaleNetworkOptions {
   readonly shards?: number;
 }
 
-/** An event for another shard, due at time `at` of the shared clock, at least `crossingMs` after it is sent. */
+/**
+ * An event for another shard, due at time `at` of the shared clock, at least `crossingMs` after it
+ * is sent.
+ */
 export type CrossShardEvent =
   /** The tab starts or stops listening on the sending shard. */
   | { readonly t: 'here'; readonly peer: PeerId; readonly is: boolean }
@@ -42,7 +50,12 @@ export type CrossShardEvent =
       readonly to: PeerId;
       readonly binding: Uint8Array;
     }
-  | { readonly t: 'dialled'; readonly at: number; readonly link: string; readonly is: 'up' | 'absent' | 'cut' }
+  | {
+      readonly t: 'dialled';
+      readonly at: number;
+      readonly link: string;
+      readonly is: 'up' | 'absent' | 'cut';
+    }
   /** A payload on one plane of a link: bytes, a frame, or neither for the end of the link. */
   | {
       readonly t: 'said';
@@ -100,7 +113,10 @@ export class ScaleNetwork {
     }
   }
 
-  /** The tab's process dies: it sends and receives nothing, and its peers notice only after `noticeMs`. */
+  /**
+   * The tab's process dies: it sends and receives nothing, and its peers notice only after
+   * `noticeMs`.
+   */
   crash(peer: PeerId): void {
     const transport = this.#listening.get(peer);
     if (transport === undefined) return;
@@ -109,7 +125,8 @@ export class ScaleNetwork {
     transport.dead = true;
     transport.onLink = undefined;
     const at = this.clock.now() + this.options.noticeMs;
-    for (const { link, shard } of transport.ends) if (shard !== undefined) this.cross(shard, { t: 'over', at, link });
+    for (const { link, shard } of transport.ends)
+      if (shard !== undefined) this.cross(shard, { t: 'over', at, link });
     this.clock.after(this.options.noticeMs, () => {
       for (const end of [...transport.ends]) end.closeBothEnds();
     });
@@ -125,7 +142,8 @@ export class ScaleNetwork {
   /** Schedules the events received from `shard`. */
   receiveCrossings(shard: number, crossings: readonly CrossShardEvent[]): void {
     for (const crossing of crossings) {
-      if (crossing.t !== 'here') this.clock.after(crossing.at - this.clock.now(), () => this.#arrive(shard, crossing));
+      if (crossing.t !== 'here')
+        this.clock.after(crossing.at - this.clock.now(), () => this.#arrive(shard, crossing));
       else if (crossing.is) this.#shardOfPeer.set(crossing.peer, shard);
       else this.#shardOfPeer.delete(crossing.peer);
     }
@@ -164,24 +182,35 @@ export class ScaleNetwork {
   #dialFrom(dialling: PendingDial): void {
     const { near, to } = dialling;
     const shard = near.self === undefined || near.dead ? undefined : this.#shardOfPeer.get(to);
-    if (shard === undefined || near.self === undefined) return void this.clock.after(this.delay(), () => this.#connect(dialling));
+    if (shard === undefined || near.self === undefined)
+      return void this.clock.after(this.delay(), () => this.#connect(dialling));
     const link = `${this.options.shard ?? 0} ${this.#links++}`;
     const binding = this.random.bytes(32);
     this.#dialling.set(link, { ...dialling, binding });
-    return this.cross(shard, { t: 'dial', at: this.clock.now() + this.crossingDelay(), link, from: near.self, to, binding });
+    return this.cross(shard, {
+      t: 'dial',
+      at: this.clock.now() + this.crossingDelay(),
+      link,
+      from: near.self,
+      to,
+      binding,
+    });
   }
 
   /** The two tabs are partitioned. Like ICE, retry until the dial times out. */
   #retryDial(dialling: PendingDial): void {
     if (this.clock.now() + checkEveryMs >= dialling.until)
-      this.clock.after(Math.max(0, dialling.until - this.clock.now()), () => dialling.resolve(tooLate));
+      this.clock.after(Math.max(0, dialling.until - this.clock.now()), () =>
+        dialling.resolve(tooLate),
+      );
     else this.clock.after(checkEveryMs, () => this.#dialFrom(dialling));
   }
 
   #connect(dialling: PendingDial): void {
     const { near, to, resolve } = dialling;
     const far = this.#listening.get(to);
-    if (far?.onLink === undefined || near.onLink === undefined || near.dead || far === near) return resolve(absent);
+    if (far?.onLink === undefined || near.onLink === undefined || near.dead || far === near)
+      return resolve(absent);
     if (far.side !== near.side) return this.#retryDial(dialling);
     const binding = this.random.bytes(32);
     const end = new LinkEnd(this, near, far.self!, binding, true);
@@ -197,18 +226,23 @@ export class ScaleNetwork {
     else list.push(crossing);
   }
 
-  /** Sends a payload to another shard. A frame's token is meaningless there, so the frame itself is sent. */
+  /**
+   * Sends a payload to another shard. A frame's token is meaningless there, so the frame itself is
+   * sent.
+   */
   sendToShard(shard: number, link: string, data: boolean, at: number, payload: LinkPayload): void {
     const { frames } = this.options;
     const about = { t: 'said' as const, at, link, data };
     if (payload === 'end') this.cross(shard, about);
-    else if (data || payload.length !== frameChunkBytes || frames === undefined) this.cross(shard, { ...about, bytes: payload });
+    else if (data || payload.length !== frameChunkBytes || frames === undefined)
+      this.cross(shard, { ...about, bytes: payload });
     else this.cross(shard, { ...about, frame: frames.decode(payload.subarray(1)) });
   }
 
   /** Releases an undelivered payload. */
   discard(payload: LinkPayload): void {
-    if (payload !== 'end' && payload.length === frameChunkBytes) this.options.frames?.drop(payload.subarray(1));
+    if (payload !== 'end' && payload.length === frameChunkBytes)
+      this.options.frames?.drop(payload.subarray(1));
   }
 
   removeLink(link: string): void {
@@ -216,7 +250,8 @@ export class ScaleNetwork {
   }
 
   #broadcast(crossing: CrossShardEvent): void {
-    for (let shard = 0; shard < (this.options.shards ?? 1); shard++) if (shard !== this.options.shard) this.cross(shard, crossing);
+    for (let shard = 0; shard < (this.options.shards ?? 1); shard++)
+      if (shard !== this.options.shard) this.cross(shard, crossing);
   }
 
   #arrive(shard: number, crossing: Exclude<CrossShardEvent, { t: 'here' }>): void {
@@ -232,17 +267,25 @@ export class ScaleNetwork {
         const end = this.#crossShardLinks.get(link);
         if (end === undefined) return;
         const { frames } = this.options;
-        const payload = frame === undefined || frames === undefined ? (bytes ?? 'end') : chunkOf(frames.put(frame as Frame));
+        const payload =
+          frame === undefined || frames === undefined
+            ? (bytes ?? 'end')
+            : chunkOf(frames.put(frame as Frame));
         (data ? end.data : end.control).arrive(payload);
       }
     }
   }
 
-  #onDial(shard: number, { link, from, to, binding }: Extract<CrossShardEvent, { t: 'dial' }>): void {
+  #onDial(
+    shard: number,
+    { link, from, to, binding }: Extract<CrossShardEvent, { t: 'dial' }>,
+  ): void {
     const at = this.clock.now() + this.crossingDelay();
     const transport = this.#listening.get(to);
-    if (transport?.onLink === undefined) return this.cross(shard, { t: 'dialled', at, link, is: 'absent' });
-    if (transport.side !== this.sideOf(from)) return this.cross(shard, { t: 'dialled', at, link, is: 'cut' });
+    if (transport?.onLink === undefined)
+      return this.cross(shard, { t: 'dialled', at, link, is: 'absent' });
+    if (transport.side !== this.sideOf(from))
+      return this.cross(shard, { t: 'dialled', at, link, is: 'cut' });
     this.cross(shard, { t: 'dialled', at, link, is: 'up' });
     const end = new LinkEnd(this, transport, from, binding, false, shard, link);
     // No message may overtake the reply to the dial.
@@ -295,14 +338,16 @@ export class ScaleTransport implements Transport {
 
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
     if (this.self !== undefined) return Promise.resolve(success(undefined));
-    if (!this.network.listen(self, this)) return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
+    if (!this.network.listen(self, this))
+      return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
     this.self = self;
     this.onLink = onLink;
     return Promise.resolve(success(undefined));
   }
 
   dial(peer: PeerId): Promise<Outcome<Link>> {
-    if (this.self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+    if (this.self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     return this.network.dial(this, peer);
   }
 
@@ -310,13 +355,18 @@ export class ScaleTransport implements Transport {
     return this.self !== undefined;
   }
 
-  dialThrough(peer: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>> {
-    if (this.self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+  dialThrough(
+    peer: PeerId,
+    carry: (offer: string) => Promise<Outcome<string>>,
+  ): Promise<Outcome<Link>> {
+    if (this.self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     return this.network.offers.dial(this.self, peer, carry, () => this.network.dial(this, peer));
   }
 
   answer(peer: PeerId, offer: string): Promise<Outcome<string>> {
-    if (this.self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+    if (this.self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     return Promise.resolve(this.network.offers.answer(this.self, peer, offer));
   }
 

@@ -1,9 +1,14 @@
-// Passes frames between the tabs of one process by reference: the frame waits here, and the wire carries only its number. Frames can be frozen, to expose a sender or receiver that mutates a shared object.
+// Passes frames between the tabs of one process by reference: the frame waits here, and the wire
+// carries only its number. Frames can be frozen, to expose a sender or receiver that mutates a
+// shared object.
 import type { Binding } from '../../../kernel/network/binding.ts';
 import type { Frame } from '../../../kernel/protocol/transport/frame.ts';
 import type { TrafficMeter } from './traffic-meter.ts';
 
-/** Frames that are never decoded, because their link closed, are dropped after two generations of this size. */
+/**
+ * Frames that are never decoded, because their link closed, are dropped after two generations of
+ * this size.
+ */
 const generationSize = 1_000_000;
 export const tokenBytes = 4;
 
@@ -56,7 +61,13 @@ export class ObjectBinding implements Binding {
 }
 
 function deepFreeze<T>(value: T): T {
-  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value;
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    ArrayBuffer.isView(value) ||
+    Object.isFrozen(value)
+  )
+    return value;
   Object.freeze(value);
   for (const part of Object.values(value)) deepFreeze(part);
   return value;

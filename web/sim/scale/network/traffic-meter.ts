@@ -1,4 +1,5 @@
-// Counts every message, and encodes a sample to estimate the bytes. So frames can be passed by reference, and the byte count is still within a fraction of a percent.
+// Counts every message, and encodes a sample to estimate the bytes. So frames can be passed by
+// reference, and the byte count is still within a fraction of a percent.
 import { encodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
 import type { Frame } from '../../../kernel/protocol/transport/frame.ts';
 
@@ -47,8 +48,16 @@ export class TrafficMeter {
   }
 
   snapshot(): TrafficCounts {
-    const kinds = [...this.#kinds].map(([name, { messages, bytes }]) => [name, messages, bytes] as const);
-    return { messages: this.messages, rawBytes: this.rawBytes, sampled: this.#sampled, sampledBytes: this.#sampledBytes, kinds };
+    const kinds = [...this.#kinds].map(
+      ([name, { messages, bytes }]) => [name, messages, bytes] as const,
+    );
+    return {
+      messages: this.messages,
+      rawBytes: this.rawBytes,
+      sampled: this.#sampled,
+      sampledBytes: this.#sampledBytes,
+      kinds,
+    };
   }
 
   static merge(parts: readonly TrafficCounts[], sampleEvery: number): TrafficMeter {
@@ -65,13 +74,20 @@ export class TrafficMeter {
 
   /** The estimated total, including raw bytes. */
   get bytes(): number {
-    return Math.round(this.rawBytes + (this.#sampled === 0 ? 0 : (this.#sampledBytes / this.#sampled) * this.messages));
+    return Math.round(
+      this.rawBytes +
+        (this.#sampled === 0 ? 0 : (this.#sampledBytes / this.#sampled) * this.messages),
+    );
   }
 
   /** Estimated messages and bytes per kind of frame, largest first. */
   kinds(): { readonly name: string; readonly messages: number; readonly bytes: number }[] {
     return [...this.#kinds]
-      .map(([name, { messages, bytes }]) => ({ name, messages: messages * this.sampleEvery, bytes: bytes * this.sampleEvery }))
+      .map(([name, { messages, bytes }]) => ({
+        name,
+        messages: messages * this.sampleEvery,
+        bytes: bytes * this.sampleEvery,
+      }))
       .toSorted((a, b) => b.bytes - a.bytes);
   }
 }

@@ -1,20 +1,34 @@
-// Shims for the Worker APIs that WebAssembly loaders expect, bundled into jobs that need them (assets.ts). They run as the job's own code and read only its shared files, so they give a job no extra access.
+// Shims for the Worker APIs that WebAssembly loaders expect, bundled into jobs that need them
+// (assets.ts). They run as the job's own code and read only its shared files, so they give a job no
+// extra access.
 
 /** Provided by worker/engines/js.ts. */
 type ReadSharedFile = (path: string) => Promise<Uint8Array<ArrayBuffer>> | undefined;
 
 const base = new URL(import.meta.url);
 
-/** Packages compute the location of their files in many ways, including CDN URLs, so those files are found by name alone. */
+/**
+ * Packages compute the location of their files in many ways, including CDN URLs, so those files are
+ * found by name alone.
+ */
 async function read(address: unknown): Promise<Uint8Array<ArrayBuffer>> {
   const url = new URL(address instanceof Request ? address.url : String(address), base);
-  const readShared = Reflect.get(globalThis, Symbol.for('lull.readSharedFile')) as ReadSharedFile | undefined;
-  if (readShared === undefined) throw new TypeError("This donor's Lull is too old for this job. Update the site or reload it.");
+  const readShared = Reflect.get(globalThis, Symbol.for('lull.readSharedFile')) as
+    | ReadSharedFile
+    | undefined;
+  if (readShared === undefined)
+    throw new TypeError("This donor's Lull is too old for this job. Update the site or reload it.");
   const path = decodeURIComponent(url.pathname.slice(1));
   const isLocal = url.origin === base.origin;
-  const bytes = (isLocal ? readShared(path) : undefined) ?? readShared(`.lull/assets/${path.split('/').at(-1)}`);
+  const bytes =
+    (isLocal ? readShared(path) : undefined) ??
+    readShared(`.lull/assets/${path.split('/').at(-1)}`);
   if (bytes !== undefined) return bytes;
-  throw new TypeError(isLocal ? `The job has no file "${path}". Add it with --shared.` : `Jobs have no network: ${url.href}`);
+  throw new TypeError(
+    isLocal
+      ? `The job has no file "${path}". Add it with --shared.`
+      : `Jobs have no network: ${url.href}`,
+  );
 }
 
 class Request {
@@ -63,7 +77,8 @@ class Response {
 
 /** A write that seemed to succeed would lose data. */
 function checkMethod(method = 'GET'): void {
-  if (!/^(?:GET|HEAD)$/i.test(method)) throw new TypeError(`Jobs have no network, so ${method} requests are not possible.`);
+  if (!/^(?:GET|HEAD)$/i.test(method))
+    throw new TypeError(`Jobs have no network, so ${method} requests are not possible.`);
 }
 
 async function fetch(address: unknown, options?: Request['options']): Promise<Response> {
@@ -81,14 +96,19 @@ class XMLHttpRequest {
 
   open(method: string, address: unknown, isAsync = true): void {
     checkMethod(method);
-    if (!isAsync) throw new TypeError(`Jobs cannot read ${String(address)} synchronously. Use fetch() or task.read().`);
+    if (!isAsync)
+      throw new TypeError(
+        `Jobs cannot read ${String(address)} synchronously. Use fetch() or task.read().`,
+      );
     this.#address = address;
   }
 
   send(): void {
     const load = async () => {
       const response = await fetch(this.#address);
-      this.response = await (this.responseType === 'arraybuffer' ? response.arrayBuffer() : response.text());
+      this.response = await (this.responseType === 'arraybuffer'
+        ? response.arrayBuffer()
+        : response.text());
       this.status = 200;
     };
     load().then(
@@ -110,7 +130,9 @@ Object.assign(globalThis, {
     value: (value: unknown) => value === globalThis,
   }),
   importScripts(address: unknown) {
-    throw new TypeError(`Jobs cannot load ${String(address)} with importScripts(). Import it instead.`);
+    throw new TypeError(
+      `Jobs cannot load ${String(address)} with importScripts(). Import it instead.`,
+    );
   },
 });
 

@@ -1,14 +1,20 @@
-// A Worker shim, bundled into jobs that start a package's own Worker, as DuckDB does. A job has one thread, so the script runs on it, with a global scope that differs from the job's only in messaging. Only scripts bundled with the job can be started.
+// A Worker shim, bundled into jobs that start a package's own Worker, as DuckDB does. A job has one
+// thread, so the script runs on it, with a global scope that differs from the job's only in
+// messaging. Only scripts bundled with the job can be started.
 
 type Listener = (event: object) => void;
 type Scope = Record<PropertyKey, unknown>;
 
-/** A classic script as a function of the globals that differ (assets.ts). Returns what it has assigned to a bare `onmessage`. */
+/**
+ * A classic script as a function of the globals that differ (assets.ts). Returns what it has
+ * assigned to a bare `onmessage`.
+ */
 type Script = (scope: Scope) => Listener | undefined;
 
 const scripts = new Map<string, Script>();
 
-export const registerScript = (name: string, script: Script): void => void scripts.set(name, script);
+export const registerScript = (name: string, script: Script): void =>
+  void scripts.set(name, script);
 
 class Endpoint {
   onmessage: Listener | null | undefined = null;
@@ -19,10 +25,12 @@ class Endpoint {
     this.#listeners.set(type, (this.#listeners.get(type) ?? new Set<Listener>()).add(listener));
   };
 
-  removeEventListener = (type: string, listener: Listener): void => void this.#listeners.get(type)?.delete(listener);
+  removeEventListener = (type: string, listener: Listener): void =>
+    void this.#listeners.get(type)?.delete(listener);
 
   emit(type: 'message' | 'error', fields: object): void {
-    for (const listener of [this[`on${type}`], ...(this.#listeners.get(type) ?? [])]) listener?.call(this, { type, ...fields });
+    for (const listener of [this[`on${type}`], ...(this.#listeners.get(type) ?? [])])
+      listener?.call(this, { type, ...fields });
   }
 }
 
@@ -32,15 +40,23 @@ class Worker extends Endpoint {
 
   constructor(address: unknown) {
     super();
-    const script = scripts.get(new URL(String(address), import.meta.url).pathname.split('/').at(-1)!);
+    const script = scripts.get(
+      new URL(String(address), import.meta.url).pathname.split('/').at(-1)!,
+    );
     if (script === undefined)
-      throw new TypeError(`A job can start only Workers whose scripts were bundled with it, not ${String(address)}.`);
-    const own = Object.assign(this.#inside, { postMessage: this.#senderTo(this), close: () => this.terminate() });
+      throw new TypeError(
+        `A job can start only Workers whose scripts were bundled with it, not ${String(address)}.`,
+      );
+    const own = Object.assign(this.#inside, {
+      postMessage: this.#senderTo(this),
+      close: () => this.terminate(),
+    });
     const ownerOf = (key: PropertyKey): object => (Object.hasOwn(own, key) ? own : globalThis);
     const scope: Scope = new Proxy(
       {},
       {
-        get: (_, key): unknown => (key === 'self' || key === 'globalThis' ? scope : Reflect.get(ownerOf(key), key)),
+        get: (_, key): unknown =>
+          key === 'self' || key === 'globalThis' ? scope : Reflect.get(ownerOf(key), key),
         set: (_, key, value) => Reflect.set(ownerOf(key), key, value),
         has: (_, key) => key in ownerOf(key),
       },
@@ -59,7 +75,10 @@ class Worker extends Endpoint {
 
   #senderTo(receiver: Endpoint) {
     return (message: unknown, options?: Transferable[] | StructuredSerializeOptions): void => {
-      const data = structuredClone(message, Array.isArray(options) ? { transfer: options } : options);
+      const data = structuredClone(
+        message,
+        Array.isArray(options) ? { transfer: options } : options,
+      );
       this.#later(() => receiver.emit('message', { data }));
     };
   }

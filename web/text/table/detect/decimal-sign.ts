@@ -1,4 +1,5 @@
-// Infers the decimal sign of a table. Weak evidence becomes a question, and an inference that may surprise becomes a note.
+// Infers the decimal sign of a table. Weak evidence becomes a question, and an inference that may
+// surprise becomes a note.
 import { isMissingValue, isNumeric, parseCellNumber, type DecimalSign } from '../parse-number.ts';
 import type { Separator } from '../separators.ts';
 import type { ColumnPosition } from './header.ts';
@@ -24,9 +25,15 @@ interface Decimal {
   readonly notes?: ReadonlyMap<string, string>;
 }
 
-export function detectDecimalSign(body: Omit<TableBody, 'sign'>, columns: readonly ColumnPosition[], separator: Separator): Decimal {
+export function detectDecimalSign(
+  body: Omit<TableBody, 'sign'>,
+  columns: readonly ColumnPosition[],
+  separator: Separator,
+): Decimal {
   const all = columns.flatMap((column) => evidenceIn(body, column, separator) ?? []);
-  const [point, comma, both, pairs] = ['.', ',', 'both', 'pairs'].map((wanted) => all.find(({ kind }) => kind === wanted));
+  const [point, comma, both, pairs] = ['.', ',', 'both', 'pairs'].map((wanted) =>
+    all.find(({ kind }) => kind === wanted),
+  );
   if (point && (comma ?? pairs)) return both ? ask(both) : ask(point, comma ?? pairs);
   if (pairs && !comma) return ask(pairs, both);
 
@@ -45,12 +52,19 @@ export function detectDecimalSign(body: Omit<TableBody, 'sign'>, columns: readon
   const grouped = all.find(({ cell }) => !cell.includes(sign));
   if (grouped && !isProven && !(sign === '.' && usual === '.')) return ask(grouped);
 
-  const mayBeLists = (numbers: readonly string[]) => mayBePairs(numbers) || (!isProven && !numbers.some((cell) => cell.startsWith('0,')));
+  const mayBeLists = (numbers: readonly string[]) =>
+    mayBePairs(numbers) || (!isProven && !numbers.some((cell) => cell.startsWith('0,')));
   const notes = all
-    .filter(({ cell, numbers }) => !cell.includes(sign) || (sign === ',' && (usual !== ',' || mayBeLists(numbers))))
+    .filter(
+      ({ cell, numbers }) =>
+        !cell.includes(sign) || (sign === ',' && (usual !== ',' || mayBeLists(numbers))),
+    )
     .map(({ name, cell }) => {
       const reading = `In column ${excerpt(name)}, ${excerpt(cell)} is read as ${parseCellNumber(cell, sign)}.`;
-      return [name, `${reading} If that is wrong, set the decimal sign, or set the type to text.`] as const;
+      return [
+        name,
+        `${reading} If that is wrong, set the decimal sign, or set the type to text.`,
+      ] as const;
     });
   return { sign, notes: new Map(notes) };
 }
@@ -61,17 +75,29 @@ function evidenceIn(
   separator: Separator,
 ): Evidence | undefined {
   const cellAt = (row: number) => grid.cells[row]![at] ?? '';
-  const row = rows.findLast((i) => parseCellNumber(cellAt(i), '.') !== parseCellNumber(cellAt(i), ','));
+  const row = rows.findLast(
+    (i) => parseCellNumber(cellAt(i), '.') !== parseCellNumber(cellAt(i), ','),
+  );
   if (row === undefined) return undefined;
   const cell = cellAt(row);
   // R's write.csv2 quotes text such as "1.2".
-  if (quotesMarkText && grid.quoted[row]?.[at] === true && !cell.includes(',') && separator === ';') return undefined;
+  if (quotesMarkText && grid.quoted[row]?.[at] === true && !cell.includes(',') && separator === ';')
+    return undefined;
 
   const present = rows.map(cellAt).filter((each) => !isMissingValue(each));
   const numbers = present.filter(isNumeric);
-  // A few other cells may be units or footnotes, but 1,2,3 or 1.2.3 shows a column of lists or versions.
-  const hasSequences = numbers.length < present.length && present.some((each) => /^\d+(?:[.,]\d+){2,}$/.test(each) && !isNumeric(each));
-  if (numbers.length * 2 <= present.length || hasSequences || areAddresses(numbers) || areLists(numbers)) return undefined;
+  // A few other cells may be units or footnotes, but 1,2,3 or 1.2.3 shows a column of lists or
+  // versions.
+  const hasSequences =
+    numbers.length < present.length &&
+    present.some((each) => /^\d+(?:[.,]\d+){2,}$/.test(each) && !isNumeric(each));
+  if (
+    numbers.length * 2 <= present.length ||
+    hasSequences ||
+    areAddresses(numbers) ||
+    areLists(numbers)
+  )
+    return undefined;
 
   const example = { cell, name, row: row + 1, numbers };
   if (separator !== ';' && mayBePairs(numbers)) return { ...example, kind: 'pairs' };
@@ -81,12 +107,15 @@ function evidenceIn(
   if (sign === undefined) return undefined;
   if (second) return { ...example, kind: 'both' };
   // A cell that would be read as thousands is the one to show.
-  const shown = rows.find((i) => !cellAt(i).includes(sign) && /[.,]/.test(cellAt(i)) && isNumeric(cellAt(i))) ?? row;
+  const shown =
+    rows.find((i) => !cellAt(i).includes(sign) && /[.,]/.test(cellAt(i)) && isNumeric(cellAt(i))) ??
+    row;
   return { ...example, kind: sign, cell: cellAt(shown), row: shown + 1 };
 }
 
 function ask(shown: Evidence, other?: Evidence): Decimal {
-  const words = (sign: DecimalSign, { cell }: Evidence) => `"${cell}" is ${parseCellNumber(cell, sign) ?? 'text'}`;
+  const words = (sign: DecimalSign, { cell }: Evidence) =>
+    `"${cell}" is ${parseCellNumber(cell, sign) ?? 'text'}`;
   const choice = (value: DecimalSign) => ({
     value,
     words: `${value === '.' ? 'A point' : 'A comma'}: ${words(value, shown)}${other === undefined ? '' : `, ${words(value, other)}`}`,

@@ -1,4 +1,5 @@
-// Guesses the code page of text that is neither UTF-8 nor UTF-16. Files do not declare it, so each guess has sample words for the user to recognise.
+// Guesses the code page of text that is neither UTF-8 nor UTF-16. Files do not declare it, so each
+// guess has sample words for the user to recognise.
 
 export interface EncodingGuess {
   readonly encoding: string;
@@ -6,11 +7,22 @@ export interface EncodingGuess {
   readonly words: string;
 }
 
-const codePages = ['windows-1252', 'macintosh', 'windows-1250', 'windows-1251', 'gb18030', 'shift_jis', 'euc-kr'];
+const codePages = [
+  'windows-1252',
+  'macintosh',
+  'windows-1250',
+  'windows-1251',
+  'gb18030',
+  'shift_jis',
+  'euc-kr',
+];
 const searchedBytes = 1024 * 1024;
 const wordsMax = 6;
 
-/** Returns the distinct guesses, the likeliest first. Returns none for ASCII, and for mostly valid UTF-8, which no code page would decode correctly. */
+/**
+ * Returns the distinct guesses, the likeliest first. Returns none for ASCII, and for mostly valid
+ * UTF-8, which no code page would decode correctly.
+ */
 export function guessEncodings(bytes: Uint8Array): EncodingGuess[] {
   const head = bytes.subarray(0, searchedBytes);
   const asUtf8 = new TextDecoder().decode(head);
@@ -22,7 +34,8 @@ export function guessEncodings(bytes: Uint8Array): EncodingGuess[] {
   for (const encoding of codePages) {
     const decoder = new TextDecoder(encoding);
     const read = words.map((word) => decoder.decode(word)).join(', ');
-    if (!/[\uFFFD\x80-\x9f]/.test(read) && !guesses.has(read)) guesses.set(read, { encoding, words: read });
+    if (!/[\uFFFD\x80-\x9f]/.test(read) && !guesses.has(read))
+      guesses.set(read, { encoding, words: read });
   }
   return [...guesses.values()].toSorted((a, b) => oddness(a) - oddness(b));
 }
@@ -34,7 +47,8 @@ const oddness = ({ words }: EncodingGuess) => words.match(/[^\p{L}\p{M}\p{P}\s]/
 function wordsWithNewBytes(bytes: Uint8Array): Uint8Array[] {
   const seen = new Set<number>();
   const words: Uint8Array[] = [];
-  const isInWord = (byte: number | undefined) => byte !== undefined && (byte >= 0x80 || /[a-z]/i.test(String.fromCharCode(byte)));
+  const isInWord = (byte: number | undefined) =>
+    byte !== undefined && (byte >= 0x80 || /[a-z]/i.test(String.fromCharCode(byte)));
   for (let at = 0; at < bytes.length && words.length < wordsMax; at++) {
     if (bytes[at]! < 0x80 || seen.has(bytes[at]!)) continue;
     let first = at;

@@ -1,7 +1,14 @@
 // Finds the header row of a table, and names its columns.
 import { isMissingValue, isNumeric } from '../parse-number.ts';
 import type { Separator } from '../separators.ts';
-import { filledCount, rowsSampled, TableError, medianFilledCount, type Cells, type Grid } from '../grid.ts';
+import {
+  filledCount,
+  rowsSampled,
+  TableError,
+  medianFilledCount,
+  type Cells,
+  type Grid,
+} from '../grid.ts';
 import type { TableQuestion } from '../read-table.ts';
 
 export interface ColumnPosition {
@@ -19,20 +26,36 @@ export const looksLikeHeader = (row: readonly string[], below: Cells): boolean =
   !hasNumbers(row) &&
   row.some(
     (cell, at) =>
-      !isMissingValue(cell) && !isNumeric(cell) && below.filter((other) => isNumeric(other[at] ?? '')).length * 2 > below.length,
+      !isMissingValue(cell) &&
+      !isNumeric(cell) &&
+      below.filter((other) => isNumeric(other[at] ?? '')).length * 2 > below.length,
   );
 
-/** R's write.table omits the field above its row names. R and pandas recognise that by the same rule. */
+/**
+ * R's write.table omits the field above its row names. R and pandas recognise that by the same
+ * rule.
+ */
 export const hasRowNames = (names: readonly string[], rows: Cells): boolean =>
-  names.length > 0 && rows.every((row) => row.length === names.length + 1) && rows.some((row) => row.at(-1) !== '');
+  names.length > 0 &&
+  rows.every((row) => row.length === names.length + 1) &&
+  rows.some((row) => row.at(-1) !== '');
 
 /** NumPy's savetxt writes its header as a comment: "# a b" or "# a,b". */
-export function withoutCommentSign(names: readonly string[], below: Cells, separator: Separator): readonly string[] {
+export function withoutCommentSign(
+  names: readonly string[],
+  below: Cells,
+  separator: Separator,
+): readonly string[] {
   if (!names[0]?.startsWith('#')) return names;
   const data = below.filter((row) => !row[0]?.startsWith('#'));
-  if (separator === ' ') return names[0] === '#' && data.every((row) => row.length < names.length) ? names.slice(1) : names;
+  if (separator === ' ')
+    return names[0] === '#' && data.every((row) => row.length < names.length)
+      ? names.slice(1)
+      : names;
   // In "# of cells", and in tables with text, the sign more likely means "number".
-  const isComment = /^# (?!of )/i.test(names[0]) && data.every((row) => row.every((cell) => isNumeric(cell) || isMissingValue(cell)));
+  const isComment =
+    /^# (?!of )/i.test(names[0]) &&
+    data.every((row) => row.every((cell) => isNumeric(cell) || isMissingValue(cell)));
   return isComment ? names.with(0, names[0].slice(1).trim()) : names;
 }
 
@@ -48,7 +71,10 @@ export function detectHeader(
       sentence,
       choices: values.map((value) => ({
         value,
-        words: value === 0 ? 'No header: all rows are data' : `Row ${value}: ${cells[value - 1]!.filter((cell) => cell !== '').join(', ')}`,
+        words:
+          value === 0
+            ? 'No header: all rows are data'
+            : `Row ${value}: ${cells[value - 1]!.filter((cell) => cell !== '').join(', ')}`,
       })),
     },
   });
@@ -59,19 +85,27 @@ export function detectHeader(
   if (top !== undefined && rest[0] === top + 1 && hasRowNames(cells[top]!, body)) {
     const isQuoted = [top, ...rest].every((i) => quoted[i]?.[0] === true);
     const mayBeTitle = looksLikeHeader(body[0]!, body.slice(1));
-    if (!mayBeTitle && (isQuoted || (hasNumbers(body[0]!) && !hasNumbers(cells[top]!)))) return { header: top + 1 };
-    if (!mayBeTitle || cells[top]!.length > 1) return ask(whichRow, mayBeTitle ? [top + 2, top + 1] : [top + 1, top + 2]);
+    if (!mayBeTitle && (isQuoted || (hasNumbers(body[0]!) && !hasNumbers(cells[top]!))))
+      return { header: top + 1 };
+    if (!mayBeTitle || cells[top]!.length > 1)
+      return ask(whichRow, mayBeTitle ? [top + 2, top + 1] : [top + 1, top + 2]);
   }
 
   // The header is the first row that is about as full as the others: titles fill a cell or two.
   const usual = medianFilledCount(cells, filled);
   // R's write.csv and pandas leave the cell above the row names empty.
   const lacksOnlyFirst = (row: readonly string[]) => row[0] === '' && filledCount(row) + 1 >= usual;
-  const at = filled.findIndex((i) => filledCount(cells[i]!) * 2 > usual || lacksOnlyFirst(cells[i]!));
+  const at = filled.findIndex(
+    (i) => filledCount(cells[i]!) * 2 > usual || lacksOnlyFirst(cells[i]!),
+  );
   const [row, below] = [filled[at]!, filled.slice(at + 1, at + 1 + rowsSampled)];
-  const [names, next = [], ...others] = [row, ...below].map((i) => cells[i]!) as [readonly string[], ...Cells];
+  const [names, next = [], ...others] = [row, ...below].map((i) => cells[i]!) as [
+    readonly string[],
+    ...Cells,
+  ];
   // A comment that contains the separator is as full as a header.
-  if (top !== undefined && top > row && looksLikeHeader(cells[top]!, body)) return ask(whichRow, [top + 1, row + 1]);
+  if (top !== undefined && top > row && looksLikeHeader(cells[top]!, body))
+    return ask(whichRow, [top + 1, row + 1]);
   // A row of groups above the names leaves some of them out.
   const hasGaps = next.some((cell, i) => cell !== '' && (names[i] ?? '') === '');
   if (hasGaps && (lacksOnlyFirst(names) ? looksLikeHeader(next, others) : !hasNumbers(next)))
@@ -79,21 +113,38 @@ export function detectHeader(
   // Where the cells below a year are years too, it may be one of them.
   const isName = (cell: string, column: number) =>
     !isNumeric(cell) ||
-    (quoted[row]?.[column] === true && isNumeric(next[column] ?? '') && quoted[below[0]!]?.[column] !== true) ||
-    (isYear(cell) && below.some((i) => (cells[i]![column] ?? '') !== '' && !isYear(cells[i]![column]!)));
+    (quoted[row]?.[column] === true &&
+      isNumeric(next[column] ?? '') &&
+      quoted[below[0]!]?.[column] !== true) ||
+    (isYear(cell) &&
+      below.some((i) => (cells[i]![column] ?? '') !== '' && !isYear(cells[i]![column]!)));
   if (names.every(isName)) return { header: row + 1 };
   // A header with unnamed columns is no fuller than a title.
   const above = at > 0 ? [filled[at - 1]! + 1] : [];
   const isData = below.length === 0 || names.every((cell) => cell === '' || isNumeric(cell));
-  return ask(`Row ${row + 1} has numbers. Are they column names?`, [...above, ...(isData ? [0, row + 1] : [row + 1, 0])]);
+  return ask(`Row ${row + 1} has numbers. Are they column names?`, [
+    ...above,
+    ...(isData ? [0, row + 1] : [row + 1, 0]),
+  ]);
 }
 
-/** Returns the columns that have a name or a value. @throws TableError if a row has cells that belong to no column */
-export function nameColumns(cells: Cells, data: readonly number[], names: readonly string[], separator: Separator): ColumnPosition[] {
+/**
+ * Returns the columns that have a name or a value.
+ * @throws TableError if a row has cells that belong to no column
+ */
+export function nameColumns(
+  cells: Cells,
+  data: readonly number[],
+  names: readonly string[],
+  separator: Separator,
+): ColumnPosition[] {
   const counts: number[] = [];
-  for (const i of data) for (const [at, cell] of cells[i]!.entries()) if (cell !== '') counts[at] = (counts[at] ?? 0) + 1;
+  for (const i of data)
+    for (const [at, cell] of cells[i]!.entries())
+      if (cell !== '') counts[at] = (counts[at] ?? 0) + 1;
   const named = names.findLastIndex((name) => name !== '') + 1;
-  const stray = named === 0 ? -1 : counts.findIndex((count, at) => at >= named && count * 2 < data.length);
+  const stray =
+    named === 0 ? -1 : counts.findIndex((count, at) => at >= named && count * 2 < data.length);
   if (stray >= 0) {
     const row = data.find((i) => (cells[i]![stray] ?? '') !== '')!;
     throw new TableError(

@@ -1,4 +1,5 @@
-// The owner's operations on an app: host, change, move, compare replicas, restart and end. All of them throw FaultError.
+// The owner's operations on an app: host, change, move, compare replicas, restart and end. All of
+// them throw FaultError.
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
@@ -63,26 +64,50 @@ export class AppOwner {
   }
 
   async #firstDraft(manifest: AppManifest): Promise<RegisteredApp> {
-    const nonce = (await this.#needsOlderKeeper(manifest)) ? manifest.nonce : certifiedNoncePrefix + manifest.nonce.slice(16);
-    const draft = (v: AppManifest['v']) => this.#sign(encodeManifest({ ...manifest, nonce, v }), { number: 1, members: [], state: null });
+    const nonce = (await this.#needsOlderKeeper(manifest))
+      ? manifest.nonce
+      : certifiedNoncePrefix + manifest.nonce.slice(16);
+    const draft = (v: AppManifest['v']) =>
+      this.#sign(encodeManifest({ ...manifest, nonce, v }), {
+        number: 1,
+        members: [],
+        state: null,
+      });
     const latest = await draft(2);
-    const isPlain = manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
+    const isPlain =
+      manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
     // Tabs of an older version can keep and call a plain app if its manifest has version 1.
-    const replies = isPlain ? await Promise.all(this.registry.groupMembers.map(({ peer }) => this.#requestKeep(latest, peer))) : [];
-    return replies.some((reply) => !reply.ok && reply.fault.code === 'malformed') ? draft(1) : latest;
+    const replies = isPlain
+      ? await Promise.all(
+          this.registry.groupMembers.map(({ peer }) => this.#requestKeep(latest, peer)),
+        )
+      : [];
+    return replies.some((reply) => !reply.ok && reply.fault.code === 'malformed')
+      ? draft(1)
+      : latest;
   }
 
-  /** With `fromSnapshot`, restarts even if no log can be reached. With `history`, goes back to a log that a restart has fenced off. */
-  async restart(id: AppId, { fromSnapshot, history }: Omit<RequestOf<typeof appsContract, 'apps', 'replace'>, 'app'>): Promise<void> {
+  /**
+   * With `fromSnapshot`, restarts even if no log can be reached. With `history`, goes back to a log
+   * that a restart has fenced off.
+   */
+  async restart(
+    id: AppId,
+    { fromSnapshot, history }: Omit<RequestOf<typeof appsContract, 'apps', 'replace'>, 'app'>,
+  ): Promise<void> {
     const { context, registry } = this;
     const { clock } = context.platform;
     await context.ask(membershipContract, 'members', 'lookup', {});
     const current = await this.#requireOwned(id);
     if (history !== undefined && history > current.signed.history.number)
-      throw new FaultError('not-found', `The app has no history ${history}: its latest is ${current.signed.history.number}.`);
+      throw new FaultError(
+        'not-found',
+        `The app has no history ${history}: its latest is ${current.signed.history.number}.`,
+      );
     let survey = await surveyLogs(context, registry, current, history);
     // Tabs that have just opened need a moment to be found, and a majority to elect a leader.
-    const isUndecided = () => survey.found === 'nothing' || (survey.found === 'log' && survey.isMajority);
+    const isUndecided = () =>
+      survey.found === 'nothing' || (survey.found === 'log' && survey.isMajority);
     for (const until = clock.now() + surveyMs; isUndecided() && clock.now() < until;) {
       await this.#pause();
       survey = await surveyLogs(context, registry, current, history);
@@ -92,8 +117,18 @@ export class AppOwner {
     if (survey.found === 'leader') return;
     if (survey.found === 'log') {
       const { peer, log } = survey;
-      const app = this.#broadcast(await this.#sign(signed.manifest, { number, members: [successorOf(log)], state: log.state }, revision));
-      for (const until = clock.now() + findMembersMs; registry.requireLive(id).standing === null; await this.#pause()) {
+      const app = this.#broadcast(
+        await this.#sign(
+          signed.manifest,
+          { number, members: [successorOf(log)], state: log.state },
+          revision,
+        ),
+      );
+      for (
+        const until = clock.now() + findMembersMs;
+        registry.requireLive(id).standing === null;
+        await this.#pause()
+      ) {
         if (clock.now() > until)
           throw new FaultError(
             'unreachable',
@@ -104,18 +139,27 @@ export class AppOwner {
       }
       return;
     }
-    if (history !== undefined) throw new FaultError('unreachable', `No keeper with a log of history ${history} is online.`);
+    if (history !== undefined)
+      throw new FaultError('unreachable', `No keeper with a log of history ${history} is online.`);
     if (survey.found === 'nothing' && fromSnapshot !== true)
-      throw new FaultError('unreachable', noLogMessage + (survey.earlier === undefined ? '' : ` Or go back to history ${survey.earlier}.`));
+      throw new FaultError(
+        'unreachable',
+        noLogMessage +
+          (survey.earlier === undefined ? '' : ` Or go back to history ${survey.earlier}.`),
+      );
     const state = standing?.state ?? signed.history.state;
-    if (survey.found === 'nothing' && standing === null && state === null) throw new FaultError('unreachable', noSnapshotMessage);
+    if (survey.found === 'nothing' && standing === null && state === null)
+      throw new FaultError('unreachable', noSnapshotMessage);
     await this.#launch(() => this.#sign(signed.manifest, { number, members: [], state }, revision));
   }
 
   async end(id: AppId): Promise<void> {
     const app = await this.#requireOwned(id);
     const { manifest, history } = app.signed;
-    if (!hasAppEnded(app)) this.#broadcast(await this.#sign(manifest, { number: history.number + 1, members: [], state: null }));
+    if (!hasAppEnded(app))
+      this.#broadcast(
+        await this.#sign(manifest, { number: history.number + 1, members: [], state: null }),
+      );
   }
 
   change(id: AppId, change: AppChange): Promise<AppManifest> {
@@ -123,12 +167,21 @@ export class AppOwner {
       const { context } = this;
       const app = await this.#requireOwned(id);
       const manifest = encodeManifest(applyChange(app.manifest, change));
-      const revision = { manifest, signature: await context.platform.signer.sign(revisionStatement(id, manifest)) };
+      const revision = {
+        manifest,
+        signature: await context.platform.signer.sign(revisionStatement(id, manifest)),
+      };
       const updated = await applyRevision(context.platform, { ...app, standing: null }, revision);
       const denied = change.code === undefined ? undefined : this.whyDenied(updated);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const send = (peer: PeerId) =>
-        context.ask(appsContract, 'revisions', 'submit', { app: id, revision }, { peer, timeoutMs: slowRequestMs });
+        context.ask(
+          appsContract,
+          'revisions',
+          'submit',
+          { app: id, revision },
+          { peer, timeoutMs: slowRequestMs },
+        );
       await this.primaries.request(id, send, (reply) => reply.done);
       return this.#broadcast(updated).manifest;
     });
@@ -142,11 +195,22 @@ export class AppOwner {
     const members = appMembersOf(app);
     const people = await this.#groupOf(members[0]);
     const keepers = people.filter(({ peer }) => members.includes(peer));
-    const nonKeepers = people.filter(({ identity }) => !keepers.some((one) => one.identity === identity));
+    const nonKeepers = people.filter(
+      ({ identity }) => !keepers.some((one) => one.identity === identity),
+    );
     const to =
-      target ?? (await this.#findWilling(app, initialMemberCandidates([...nonKeepers, ...keepers], new Set(members.slice(0, 1))), 1))[0];
-    if (to === undefined) throw new FaultError('unreachable', 'No other donor is available to keep the app.');
-    const send = (peer: PeerId) => this.context.ask(appsContract, 'moves', 'submit', { app: id, to }, { peer });
+      target ??
+      (
+        await this.#findWilling(
+          app,
+          initialMemberCandidates([...nonKeepers, ...keepers], new Set(members.slice(0, 1))),
+          1,
+        )
+      )[0];
+    if (to === undefined)
+      throw new FaultError('unreachable', 'No other donor is available to keep the app.');
+    const send = (peer: PeerId) =>
+      this.context.ask(appsContract, 'moves', 'submit', { app: id, to }, { peer });
     await this.primaries.request(id, send, (reply) => reply.done, slowRequestMs);
     return to;
   }
@@ -154,12 +218,23 @@ export class AppOwner {
   /** Queries the primary first. The followers respond once they have reached the same index. */
   async replicaHashes(id: AppId): Promise<{ peer: PeerId; index: number; hash: string }[]> {
     const ask = async (peer: PeerId, from: number) => {
-      const reply = await this.context.ask(appsContract, 'copies', 'get', { app: id, from }, { peer, timeoutMs: slowRequestMs / 4 });
+      const reply = await this.context.ask(
+        appsContract,
+        'copies',
+        'get',
+        { app: id, from },
+        { peer, timeoutMs: slowRequestMs / 4 },
+      );
       return reply.ok ? [{ ...reply.value.body, peer }] : [];
     };
-    const [primary, ...others] = appMembersOf(await this.#requireOwned(id)).filter((peer) => this.registry.isAlive(peer));
+    const [primary, ...others] = appMembersOf(await this.#requireOwned(id)).filter((peer) =>
+      this.registry.isAlive(peer),
+    );
     const first = primary === undefined ? [] : await ask(primary, 0);
-    return [first, ...(await Promise.all(others.map((peer) => ask(peer, first[0]?.index ?? 0))))].flat();
+    return [
+      first,
+      ...(await Promise.all(others.map((peer) => ask(peer, first[0]?.index ?? 0)))),
+    ].flat();
   }
 
   /** An app moves within the group of its primary, which need not be the owner's. */
@@ -173,19 +248,34 @@ export class AppOwner {
   async #requireOwned(id: AppId): Promise<RegisteredApp> {
     await this.registry.find(id);
     const app = this.registry.get(id) ?? this.registry.requireLive(id);
-    if (app.manifest.owner !== this.context.self.identity) throw new FaultError('refused', 'Only the owner can manage this app.');
+    if (app.manifest.owner !== this.context.self.identity)
+      throw new FaultError('refused', 'Only the owner can manage this app.');
     await this.registry.refresh(app);
     return this.registry.get(id) ?? app;
   }
 
-  /** Whether one of the first candidates runs a release without certificates. Other peers cannot weaken the app by posing as one. */
+  /**
+   * Whether one of the first candidates runs a release without certificates. Other peers cannot
+   * weaken the app by posing as one.
+   */
   async #needsOlderKeeper({ replicas, codeHash: anyApp }: AppManifest): Promise<boolean> {
-    const candidates = initialMemberCandidates(this.registry.groupMembers, new Set()).slice(0, replicas);
-    return (await Promise.all(candidates.map((peer) => this.#isOlderRelease(anyApp, peer)))).includes(true);
+    const candidates = initialMemberCandidates(this.registry.groupMembers, new Set()).slice(
+      0,
+      replicas,
+    );
+    return (
+      await Promise.all(candidates.map((peer) => this.#isOlderRelease(anyApp, peer)))
+    ).includes(true);
   }
 
   async #isOlderRelease(app: AppId, peer: PeerId): Promise<boolean> {
-    const reply = await this.context.ask(appsContract, 'certificates', 'get', { app }, { peer, timeoutMs: keepRequestTimeoutMs });
+    const reply = await this.context.ask(
+      appsContract,
+      'certificates',
+      'get',
+      { app },
+      { peer, timeoutMs: keepRequestTimeoutMs },
+    );
     return !reply.ok && reply.fault.code === 'unknown-uri';
   }
 
@@ -198,13 +288,22 @@ export class AppOwner {
       // Checked on every attempt: a new deny list may reach the donors before it reaches this tab.
       const denied = this.whyDenied(draft);
       if (denied !== undefined) throw new FaultError('refused', denied);
-      const members = await this.#findWilling(draft, initialMemberCandidates(this.registry.groupMembers, new Set()), manifest.replicas);
+      const members = await this.#findWilling(
+        draft,
+        initialMemberCandidates(this.registry.groupMembers, new Set()),
+        manifest.replicas,
+      );
       if (members.length > 0) {
-        const app = this.#broadcast(await this.#sign(signed.manifest, { ...signed.history, members }, revision));
+        const app = this.#broadcast(
+          await this.#sign(signed.manifest, { ...signed.history, members }, revision),
+        );
         // The owner may close the tab as soon as this resolves.
         await Promise.all(
           members.map((peer) =>
-            this.context.ask(appsContract, 'apps', 'update', toWireApp(app), { peer, timeoutMs: keepRequestTimeoutMs }),
+            this.context.ask(appsContract, 'apps', 'update', toWireApp(app), {
+              peer,
+              timeoutMs: keepRequestTimeoutMs,
+            }),
           ),
         );
         return app;
@@ -222,7 +321,12 @@ export class AppOwner {
     for (const peer of peers) {
       if (willing.length >= max) break;
       const reply = await this.#requestKeep(app, peer);
-      if (reply.ok && reply.value.body.keeps && !(isCertified(app) && (await this.#isOlderRelease(app.id, peer)))) willing.push(peer);
+      if (
+        reply.ok &&
+        reply.value.body.keeps &&
+        !(isCertified(app) && (await this.#isOlderRelease(app.id, peer)))
+      )
+        willing.push(peer);
     }
     return willing;
   }
@@ -243,13 +347,20 @@ export class AppOwner {
 
   async #sign(manifest: Uint8Array, history: History, revision?: Revision): Promise<RegisteredApp> {
     const { platform } = this.context;
-    return verifyApp(platform, { app: await signApp(platform, manifest, history), standing: null, revision });
+    return verifyApp(platform, {
+      app: await signApp(platform, manifest, history),
+      standing: null,
+      revision,
+    });
   }
 
   #broadcast(update: RegisteredApp): RegisteredApp {
     const { registry } = this;
     // Its members may be in another group.
-    const peers = new Set([...registry.groupMembers.map(({ peer }) => peer), ...appMembersOf(registry.get(update.id) ?? update)]);
+    const peers = new Set([
+      ...registry.groupMembers.map(({ peer }) => peer),
+      ...appMembersOf(registry.get(update.id) ?? update),
+    ]);
     const app = registry.merge(update);
     registry.gossip(app, [...peers]);
     return app;
@@ -259,17 +370,29 @@ export class AppOwner {
 function encodeManifest(manifest: AppManifest): Uint8Array {
   const bytes = encodeWire(manifest);
   if (bytes.length > appManifestBytesMax)
-    throw new FaultError('too-large', 'The app has too many files or callers, or their names are too long.');
+    throw new FaultError(
+      'too-large',
+      'The app has too many files or callers, or their names are too long.',
+    );
   return bytes;
 }
 
-function applyChange(manifest: AppManifest, { allow, revoke, ...settings }: AppChange): AppManifest {
+function applyChange(
+  manifest: AppManifest,
+  { allow, revoke, ...settings }: AppChange,
+): AppManifest {
   const { callers: before = [], version = 1 } = manifest;
   if (revoke !== undefined && !before.some(({ name }) => name === revoke))
     throw new FaultError('not-found', `The app has no caller named "${revoke}".`);
-  const callers = [...before.filter(({ name }) => name !== revoke && name !== allow?.name), ...(allow ? [allow] : [])];
+  const callers = [
+    ...before.filter(({ name }) => name !== revoke && name !== allow?.name),
+    ...(allow ? [allow] : []),
+  ];
   if (callers.length > appCallersMax)
-    throw new FaultError('too-large', `An app can have at most ${appCallersMax} callers. Several people can share a credential.`);
+    throw new FaultError(
+      'too-large',
+      `An app can have at most ${appCallersMax} callers. Several people can share a credential.`,
+    );
   return {
     ...manifest,
     ...Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined)),

@@ -1,7 +1,15 @@
-// Sends this tab's calls to one app. Only one batch is in flight, which keeps the calls in order. A retry reuses its sequence number, so the app applies it only once.
+// Sends this tab's calls to one app. Only one batch is in flight, which keeps the calls in order. A
+// retry reuses its sequence number, so the app applies it only once.
 import { FaultError } from '../../../lib/outcome.ts';
 import { callTimeoutMs } from '../../../limits.ts';
-import { callBytesMax, callsStatement, callsPerBatchMax, type AppResponse, type AppId, type Pass } from '../../../protocol/app.ts';
+import {
+  callBytesMax,
+  callsStatement,
+  callsPerBatchMax,
+  type AppResponse,
+  type AppId,
+  type Pass,
+} from '../../../protocol/app.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { PrimaryRouter } from './primary-router.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
@@ -18,7 +26,9 @@ interface PendingCall {
 
 export class AppCaller {
   readonly #queue: PendingCall[] = [];
-  /** Based on the wall clock, so it also increases when the kernel restarts with the same peer id. */
+  /**
+   * Based on the wall clock, so it also increases when the kernel restarts with the same peer id.
+   */
   #sequence: number;
   #isDraining = false;
 
@@ -32,7 +42,11 @@ export class AppCaller {
   }
 
   call(call: Uint8Array, pass: Pass | undefined): Promise<AppResponse> {
-    if (call.length > callBytesMax) throw new FaultError('too-large', `The call exceeds the limit of ${callBytesMax / 1024} KiB.`);
+    if (call.length > callBytesMax)
+      throw new FaultError(
+        'too-large',
+        `The call exceeds the limit of ${callBytesMax / 1024} KiB.`,
+      );
     return new Promise((resolve, reject) => {
       this.#queue.push({ call, pass, resolve, reject });
       void this.#drain();
@@ -46,10 +60,12 @@ export class AppCaller {
     while (this.#queue.length > 0) {
       const batch = this.#takeBatch();
       try {
-        for (const [index, answer] of (await this.#send(batch)).entries()) batch[index]!.resolve(answer);
+        for (const [index, answer] of (await this.#send(batch)).entries())
+          batch[index]!.resolve(answer);
       } catch (error) {
         // Later calls may depend on one whose outcome is unknown, so they are not sent.
-        const queued = error instanceof FaultError && error.code === 'refused' ? [] : this.#queue.splice(0);
+        const queued =
+          error instanceof FaultError && error.code === 'refused' ? [] : this.#queue.splice(0);
         for (const { reject } of [...batch, ...queued]) reject(error);
       }
     }
@@ -60,7 +76,10 @@ export class AppCaller {
     const key = this.#queue[0]!.pass?.key;
     let bytes = 0;
     const count = this.#queue.findIndex(
-      ({ call, pass }, index) => index >= callsPerBatchMax || (bytes += call.length) > callBatchBytesMax || pass?.key !== key,
+      ({ call, pass }, index) =>
+        index >= callsPerBatchMax ||
+        (bytes += call.length) > callBatchBytesMax ||
+        pass?.key !== key,
     );
     return this.#queue.splice(0, count < 0 ? this.#queue.length : count);
   }
@@ -69,13 +88,25 @@ export class AppCaller {
     const { app, context } = this;
     const { self, platform } = context;
     const { manifest } = this.registry.requireLive(app);
-    const unsigned = { caller: self.peer, identity: self.identity, number: ++this.#sequence, calls: batch.map(({ call }) => call) };
-    const calls = { ...unsigned, signature: await platform.signer.sign(callsStatement(app, unsigned)) };
+    const unsigned = {
+      caller: self.peer,
+      identity: self.identity,
+      number: ++this.#sequence,
+      calls: batch.map(({ call }) => call),
+    };
+    const calls = {
+      ...unsigned,
+      signature: await platform.signer.sign(callsStatement(app, unsigned)),
+    };
     const { pass } = batch[0]!;
     const request = { app, calls, ...(pass && manifest.v > 1 && { pass }) };
     const { body, buffers } = await this.primaries.request(
       app,
-      (peer) => context.ask(appsContract, 'calls', 'submit', request, { peer, timeoutMs: manifest.callMs + callTimeoutMs }),
+      (peer) =>
+        context.ask(appsContract, 'calls', 'submit', request, {
+          peer,
+          timeoutMs: manifest.callMs + callTimeoutMs,
+        }),
       ({ answers }) => answers?.length === batch.length,
     );
     return body.answers!.map(({ ok, data }) => ({ ok, data: buffers[data] ?? new Uint8Array(0) }));

@@ -12,7 +12,8 @@ const timeoutMsDefault = 30_000;
 /** Gives up sooner while no majority is reachable. */
 const noMajorityTimeoutMs = 10_000;
 
-export const olderMemberMessage = 'A keeper of this app runs an older version of Lull, and has to reload its tab first.';
+export const olderMemberMessage =
+  'A keeper of this app runs an older version of Lull, and has to reload its tab first.';
 
 export interface PrimaryRedirect {
   readonly primary: PeerId | null;
@@ -39,7 +40,11 @@ export class PrimaryRouter {
     return new Set(this.#waiters.values());
   }
 
-  /** Returns the first reply that `isDone`. @throws FaultError 'refused' with the primary's message, 'unreachable' with the cause, or 'not-found' */
+  /**
+   * Returns the first reply that `isDone`.
+   * @throws FaultError 'refused' with the primary's message, 'unreachable' with the cause, or
+   * 'not-found'
+   */
   async request<T extends PrimaryRedirect>(
     id: AppId,
     send: (peer: PeerId) => Promise<Outcome<Answer<T>>>,
@@ -54,7 +59,10 @@ export class PrimaryRouter {
       if (!this.running) throw new FaultError('unreachable', 'This tab was rejoining the network.');
       const app = registry.requireLive(id);
       const problem = registry.problemOf(app);
-      if (clock.now() - beganAt >= (problem === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs))
+      if (
+        clock.now() - beganAt >=
+        (problem === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs)
+      )
         throw new FaultError('unreachable', problem || why);
       const hasMoved = () => registry.get(id)?.standing?.primary !== app.standing?.primary;
       const members = appMembersOf(app).filter((member) => registry.isAlive(member));
@@ -62,8 +70,10 @@ export class PrimaryRouter {
       const wasHinted = hint !== null;
       hint = null;
       const reply: Outcome<Answer<T>> | undefined =
-        peer && (await this.#waitUnless(id, send(peer), () => hasMoved() || !registry.isAlive(peer)));
-      if (reply?.ok === false && reply.fault.code === 'refused') throw new FaultError('refused', reply.fault.message);
+        peer &&
+        (await this.#waitUnless(id, send(peer), () => hasMoved() || !registry.isAlive(peer)));
+      if (reply?.ok === false && reply.fault.code === 'refused')
+        throw new FaultError('refused', reply.fault.message);
       if (reply?.ok === false && reply.fault.code === 'unknown-uri') why = olderMemberMessage;
       if (reply?.ok) {
         const body: T = reply.value.body;
@@ -76,7 +86,11 @@ export class PrimaryRouter {
       }
       // Pausing breaks a redirect loop between two members with stale views.
       if (hint === null || wasHinted)
-        await this.#waitUnless(id, new Promise<void>((resolve) => void clock.after(retryMs, resolve)), hasMoved);
+        await this.#waitUnless(
+          id,
+          new Promise<void>((resolve) => void clock.after(retryMs, resolve)),
+          hasMoved,
+        );
       if (hasMoved()) [tries, hint] = [-1, null];
     }
   }

@@ -1,7 +1,12 @@
 // Chooses what a forced restart continues from: the most up-to-date log that can be reached.
 import type { PeerId } from '../../../lib/ids.ts';
 import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
-import { isCertified, isAppMember, appMembersOf, type RegisteredApp } from '../registry/registered-app.ts';
+import {
+  isCertified,
+  isAppMember,
+  appMembersOf,
+  type RegisteredApp,
+} from '../registry/registered-app.ts';
 import { comparePositions } from '../raft/raft-types.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
 
@@ -9,7 +14,12 @@ export type LogSurvey =
   /** The app has a leader, so a restart could only lose calls. */
   | { readonly found: 'leader' }
   /** `isMajority`: the members that responded can elect a leader by themselves. */
-  | { readonly found: 'log'; readonly peer: PeerId; readonly log: LogStatus; readonly isMajority: boolean }
+  | {
+      readonly found: 'log';
+      readonly peer: PeerId;
+      readonly log: LogStatus;
+      readonly isMajority: boolean;
+    }
   /** The app was last kept by a release without on-disk logs, so only its snapshot remains. */
   | { readonly found: 'snapshot' }
   /** `earlier`: the latest history of which a fenced log is online. */
@@ -23,14 +33,26 @@ export async function surveyLogs(
   history: number | undefined,
 ): Promise<LogSurvey> {
   const { id } = app;
-  const peers = new Set([context.self.peer, ...registry.groupMembers.map(({ peer }) => peer), ...(await registry.distantPeers(id))]);
+  const peers = new Set([
+    context.self.peer,
+    ...registry.groupMembers.map(({ peer }) => peer),
+    ...(await registry.distantPeers(id)),
+  ]);
   const replies = await Promise.all(
     [...peers].map(async (peer) => {
-      const reply = await context.ask(appsContract, 'log', 'query', { app: id, ...(history && { history }) }, { peer });
-      const isOlderMember = !reply.ok && reply.fault.code === 'unknown-uri' && appMembersOf(app).includes(peer);
+      const reply = await context.ask(
+        appsContract,
+        'log',
+        'query',
+        { app: id, ...(history && { history }) },
+        { peer },
+      );
+      const isOlderMember =
+        !reply.ok && reply.fault.code === 'unknown-uri' && appMembersOf(app).includes(peer);
       const { log, legacy } = reply.ok ? reply.value.body : { log: null, legacy: isOlderMember };
       const isClaim = log !== null || legacy;
-      if (isClaim && isCertified(app) && !(await registry.certificates.verify(app, peer))) return { peer, log: null, legacy: false };
+      if (isClaim && isCertified(app) && !(await registry.certificates.verify(app, peer)))
+        return { peer, log: null, legacy: false };
       if (isClaim && peer !== context.self.peer) await registry.pull(id, peer);
       return { peer, log, legacy };
     }),
@@ -40,7 +62,11 @@ export async function surveyLogs(
   // Without certificates, a log of the current history counts only from known members.
   const logs = replies
     .flatMap(({ peer, log }) =>
-      log !== null && (isCertified(app) || isAppMember(app, peer) || isAppMember(latest, peer) || log.history < number)
+      log !== null &&
+      (isCertified(app) ||
+        isAppMember(app, peer) ||
+        isAppMember(latest, peer) ||
+        log.history < number)
         ? [{ peer, log }]
         : [],
     )
@@ -49,7 +75,8 @@ export async function surveyLogs(
   const candidates = logs.filter(({ log }) => log.history === (history ?? number));
   const [best] = candidates;
   if (best === undefined) {
-    const isLegacy = history === undefined && logs.length === 0 && replies.some(({ legacy }) => legacy);
+    const isLegacy =
+      history === undefined && logs.length === 0 && replies.some(({ legacy }) => legacy);
     return isLegacy ? { found: 'snapshot' } : { found: 'nothing', earlier: logs[0]?.log.history };
   }
   if (candidates.some(({ log }) => log.leads)) return { found: 'leader' };

@@ -10,10 +10,17 @@ import type { KeeperManager } from '../keeper/keeper-manager.ts';
 import { hasAppEnded, verifyApp, applyRevision, toWireApp } from '../registry/registered-app.ts';
 import type { OperatorRules } from '../registry/operator-rules.ts';
 import type { AppOwner } from '../client/app-owner.ts';
-import { olderMemberMessage, type PrimaryRouter, type PrimaryRedirect } from '../client/primary-router.ts';
+import {
+  olderMemberMessage,
+  type PrimaryRouter,
+  type PrimaryRedirect,
+} from '../client/primary-router.ts';
 import { keeperForOwner, verifyCalls } from './guards.ts';
 
-export interface AppClientHandlerDeps extends Pick<KeeperDeps, 'context' | 'registry' | 'hindrance' | 'whyDenied'> {
+export interface AppClientHandlerDeps extends Pick<
+  KeeperDeps,
+  'context' | 'registry' | 'hindrance' | 'whyDenied'
+> {
   readonly keepers: KeeperManager;
   readonly owner: AppOwner;
   readonly primaries: PrimaryRouter;
@@ -26,8 +33,11 @@ type ClientResource = 'apps' | 'owned' | 'revisions' | 'moves' | 'calls' | 'usag
 
 const noBytes = new Uint8Array(0);
 
-export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handlers<typeof appsContract>, ClientResource> {
-  const { context, registry, keepers, owner, primaries, rules, hindrance, whyDenied, loaded } = deps;
+export function createAppClientHandlers(
+  deps: AppClientHandlerDeps,
+): Pick<Handlers<typeof appsContract>, ClientResource> {
+  const { context, registry, keepers, owner, primaries, rules, hindrance, whyDenied, loaded } =
+    deps;
   const { self, platform } = context;
   const { signer } = platform;
   const { running } = keepers;
@@ -38,7 +48,10 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
     const keeper = running.get(id);
     if (keeper?.isBrokenEverywhere) throw new FaultError('refused', keeper.problem);
     const primary = keeper?.primary ?? registry.get(id)?.standing?.primary ?? null;
-    return { primary: primary === self.peer ? null : primary, why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem) };
+    return {
+      primary: primary === self.peer ? null : primary,
+      why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem),
+    };
   };
 
   const whyNotCalled = (id: AppId) => {
@@ -48,13 +61,18 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
 
   return {
     apps: {
-      create: async ({ manifest }) => ({ app: (await owner.host({ ...manifest, owner: self.identity })).id }),
+      create: async ({ manifest }) => ({
+        app: (await owner.host({ ...manifest, owner: self.identity })).id,
+      }),
       delete: ({ app }) => owner.end(app).then(() => ({})),
       replace: ({ app, ...options }) => owner.restart(app, options).then(() => ({})),
       query: async (received) => {
         const app = await verifyApp(platform, { ...received, standing: null });
         await loaded();
-        const isWelcome = (hindrance(app) ?? 'store') === 'store' && whyDenied(app) === undefined && app.manifest.network === self.network;
+        const isWelcome =
+          (hindrance(app) ?? 'store') === 'store' &&
+          whyDenied(app) === undefined &&
+          app.manifest.network === self.network;
         return { keeps: isWelcome && (await keepers.reserve(app.id)) };
       },
       update: (received, call) => registry.onGossip(received, call).then(() => ({})),
@@ -68,11 +86,15 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
     owned: {
       lookup: async () => {
         await context.ask(membershipContract, 'members', 'lookup', {});
-        await registry.findOwn(registry.groupMembers.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+        await registry.findOwn(
+          registry.groupMembers.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+        );
         return {};
       },
       query: (_, { identity }) => ({
-        apps: registry.all.filter((app) => app.manifest.owner === identity && !hasAppEnded(app)).map(({ id }) => id),
+        apps: registry.all
+          .filter((app) => app.manifest.owner === identity && !hasAppEnded(app))
+          .map(({ id }) => id),
       }),
     },
     revisions: {
@@ -107,9 +129,13 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
         return new WithBuffers({ ok, data: 0 }, [data]);
       },
       submit: async ({ app, calls, pass }, { from }) => {
-        if (calls.caller !== from) throw new FaultError('refused', 'The calls belong to a different tab.');
+        if (calls.caller !== from)
+          throw new FaultError('refused', 'The calls belong to a different tab.');
         await verifyCalls(signer, app, calls);
-        if (pass !== undefined && !(await signer.verify(pass.key, passStatement(app, calls.identity), pass.signature)))
+        if (
+          pass !== undefined &&
+          !(await signer.verify(pass.key, passStatement(app, calls.identity), pass.signature))
+        )
           throw new FaultError('refused', 'The pass was issued to a different identity.');
         // Not a refusal, which would promise that no earlier attempt of these calls was applied.
         const why = whyNotCalled(app);
@@ -117,7 +143,11 @@ export function createAppClientHandlers(deps: AppClientHandlerDeps): Pick<Handle
         const answers = await running.get(app)?.replica.submit(calls, pass?.key);
         if (answers instanceof FaultError) throw answers;
         if (answers === undefined) return { answers: null, ...redirect(app) };
-        const body = { answers: answers.map(({ ok }, data) => ({ ok, data })), primary: self.peer, why: '' };
+        const body = {
+          answers: answers.map(({ ok }, data) => ({ ok, data })),
+          primary: self.peer,
+          why: '',
+        };
         return new WithBuffers(
           body,
           answers.map(({ data }) => data),

@@ -1,4 +1,5 @@
-// Handles the requests that keep an app's replicas consistent: Raft messages, certificates, state comparisons, forks and snapshots.
+// Handles the requests that keep an app's replicas consistent: Raft messages, certificates, state
+// comparisons, forks and snapshots.
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import type { AppId } from '../../../protocol/app.ts';
@@ -10,7 +11,10 @@ import { isCertified, appMembersOf, type RegisteredApp } from '../registry/regis
 import type { AppOwner } from '../client/app-owner.ts';
 import { keeperForOwner, verifyCalls } from './guards.ts';
 
-export interface AppReplicationHandlerDeps extends Pick<KeeperDeps, 'context' | 'registry' | 'forks'> {
+export interface AppReplicationHandlerDeps extends Pick<
+  KeeperDeps,
+  'context' | 'registry' | 'forks'
+> {
   readonly keepers: KeeperManager;
   readonly owner: AppOwner;
   /** Resolves once the stored apps and logs are loaded. */
@@ -20,7 +24,9 @@ export interface AppReplicationHandlerDeps extends Pick<KeeperDeps, 'context' | 
 
 type ReplicationResource = 'certificates' | 'copies' | 'forks' | 'states' | 'log';
 
-export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): Pick<Handlers<typeof appsContract>, ReplicationResource> {
+export function createAppReplicationHandlers(
+  deps: AppReplicationHandlerDeps,
+): Pick<Handlers<typeof appsContract>, ReplicationResource> {
   const { context, registry, forks, keepers, owner, loaded, dropState } = deps;
   const { self } = context;
   const { signer } = context.platform;
@@ -29,7 +35,8 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
   /** @throws FaultError unless the sender leads an app that this tab keeps */
   const keeperForPrimary = (id: AppId, { from }: Call): Keeper => {
     const keeper = running.get(id);
-    if (keeper?.primary !== from) throw new FaultError('refused', 'Only the primary of the app can make this request.');
+    if (keeper?.primary !== from)
+      throw new FaultError('refused', 'Only the primary of the app can make this request.');
     return keeper;
   };
 
@@ -38,11 +45,13 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
       get: async ({ app }) => {
         await loaded();
         const certificate = registry.certificates.own(registry.requireLive(app));
-        if (certificate === undefined) throw new FaultError('not-found', 'This tab has never been a keeper of the app.');
+        if (certificate === undefined)
+          throw new FaultError('not-found', 'This tab has never been a keeper of the app.');
         return certificate;
       },
       update: async ({ app, certificate }) => {
-        if (!keepers.expects(app)) throw new FaultError('refused', 'This tab is not a keeper of the app.');
+        if (!keepers.expects(app))
+          throw new FaultError('refused', 'This tab is not a keeper of the app.');
         await registry.certificates.accept(registry.requireLive(app), certificate);
         registry.persist(app);
         return {};
@@ -56,12 +65,14 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
       query: async ({ app }) => ({ copies: await owner.replicaHashes(app) }),
       get: async ({ app, from }, call) => {
         const copy = await keeperForOwner(running, app, call)?.replica.stateHash(from, true);
-        if (copy === undefined) throw new FaultError('not-found', 'The app is not running in this tab.');
+        if (copy === undefined)
+          throw new FaultError('not-found', 'The app is not running in this tab.');
         return { peer: self.peer, ...copy };
       },
       lookup: async ({ app, index }, call) => {
         const copy = await keeperForPrimary(app, call).replica.stateHash(index, false);
-        if (copy?.index !== index) throw new FaultError('not-found', 'This replica is not at the requested log index.');
+        if (copy?.index !== index)
+          throw new FaultError('not-found', 'This replica is not at the requested log index.');
         return { hash: copy.hash };
       },
       replace: ({ app, index }, call) => {
@@ -73,7 +84,10 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
       get: ({ app, history }) => forks.get(app, history),
       update: async ({ app: id, lastCall }, { from }) => {
         const keeper = running.get(id);
-        if (keeper !== undefined && (!isCertified(keeper.app) || (await registry.certificates.verify(keeper.app, from))))
+        if (
+          keeper !== undefined &&
+          (!isCertified(keeper.app) || (await registry.certificates.verify(keeper.app, from)))
+        )
           forks.compare(id, keeper.label.history, lastCall);
         return {};
       },
@@ -89,10 +103,15 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
       update: async ({ app: id, history, message, sender, recipient }, { from }) => {
         if (!keepers.expects(id)) return {};
         if (message.t === 'append')
-          await Promise.all(message.entries.flatMap(({ body }) => (body?.kind === 'calls' ? [verifyCalls(signer, id, body.calls)] : [])));
+          await Promise.all(
+            message.entries.flatMap(({ body }) =>
+              body?.kind === 'calls' ? [verifyCalls(signer, id, body.calls)] : [],
+            ),
+          );
         const app = registry.get(id);
         if (app?.signed.history.number !== history) return {};
-        if (message.t === 'append' && recipient === undefined && appMembersOf(app).includes(from)) keepers.join(app, true);
+        if (message.t === 'append' && recipient === undefined && appMembersOf(app).includes(from))
+          keepers.join(app, true);
         running.get(id)?.receive(from, message, sender, recipient);
         return {};
       },
@@ -100,7 +119,10 @@ export function createAppReplicationHandlers(deps: AppReplicationHandlerDeps): P
         await loaded();
         if (member !== undefined) running.get(id)?.onMemberAddress(from, member);
         const app = registry.get(id);
-        return { log: keepers.status(id, history), legacy: app !== undefined && registry.legacy.includes(app) };
+        return {
+          log: keepers.status(id, history),
+          legacy: app !== undefined && registry.legacy.includes(app),
+        };
       },
     },
   };

@@ -1,11 +1,19 @@
-// Detects whether a forced restart lost calls. The keeper whose log was chosen records where the new history forks from the old one. Tabs with a fenced log report their last call to the primary, which compares it with that position. Followers copy the primary's record.
+// Detects whether a forced restart lost calls. The keeper whose log was chosen records where the
+// new history forks from the old one. Tabs with a fenced log report their last call to the primary,
+// which compares it with that position. Followers copy the primary's record.
 import * as v from 'valibot';
 import type { PeerId } from '../../../lib/ids.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { WriteOp } from '../../../platform.ts';
 import type { AppId } from '../../../protocol/app.ts';
-import { appsContract, forksMax, lineageSchema, type HistoryPosition, type Lineage } from '../../../protocol/contracts/apps.ts';
+import {
+  appsContract,
+  forksMax,
+  lineageSchema,
+  type HistoryPosition,
+  type Lineage,
+} from '../../../protocol/contracts/apps.ts';
 import { comparePositions } from '../raft/raft-types.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 
@@ -22,7 +30,10 @@ export class ForkTracker {
     const prefix = this.#key('');
     const stored = await this.context.platform.storage.entries('meta', prefix);
     for (const [key, value] of stored.ok ? stored.value : []) {
-      const records = parse(recordsSchema, value instanceof Uint8Array ? decodeWire(value) : undefined);
+      const records = parse(
+        recordsSchema,
+        value instanceof Uint8Array ? decodeWire(value) : undefined,
+      );
       if (records.success) this.#lineages.set(key.slice(prefix.length), new Map(records.output));
     }
   }
@@ -36,10 +47,14 @@ export class ForkTracker {
     this.#merge(app, history, { forks: [...this.get(app, fork.history).forks, fork], ahead: [] });
   }
 
-  /** Called on the primary. If the fork was not recorded, as after a restart from a snapshot, every call counts as lost. */
+  /**
+   * Called on the primary. If the fork was not recorded, as after a restart from a snapshot, every
+   * call counts as lost.
+   */
   compare(app: AppId, history: number, lastCall: HistoryPosition): void {
     const fork = this.get(app, history).forks.find((one) => one.history === lastCall.history);
-    const isAhead = lastCall.history < history && (fork === undefined || comparePositions(lastCall, fork) > 0);
+    const isAhead =
+      lastCall.history < history && (fork === undefined || comparePositions(lastCall, fork) > 0);
     if (isAhead) this.#merge(app, history, { forks: [], ahead: [lastCall.history] });
   }
 
@@ -67,10 +82,16 @@ export class ForkTracker {
 
   #merge(app: AppId, history: number, added: Lineage): void {
     const before = this.get(app, history);
-    const forks = added.forks.length > before.forks.length ? added.forks.slice(-forksMax) : before.forks;
-    const ahead = [...new Set([...before.ahead, ...added.ahead])].toSorted((a, b) => a - b).slice(-forksMax);
+    const forks =
+      added.forks.length > before.forks.length ? added.forks.slice(-forksMax) : before.forks;
+    const ahead = [...new Set([...before.ahead, ...added.ahead])]
+      .toSorted((a, b) => a - b)
+      .slice(-forksMax);
     if (forks === before.forks && ahead.join() === before.ahead.join()) return;
-    const lineages = (this.#lineages.get(app) ?? new Map<number, Lineage>()).set(history, { forks, ahead });
+    const lineages = (this.#lineages.get(app) ?? new Map<number, Lineage>()).set(history, {
+      forks,
+      ahead,
+    });
     this.#lineages.set(app, lineages);
     this.#write({ table: 'meta', key: this.#key(app), value: encodeWire([...lineages]) });
   }

@@ -1,12 +1,25 @@
-// Manages the Raft logs in this store, and a `Keeper` for each log that may run. A log outlives its keeper: it is discarded only when the app has ended or its members have replaced it. A log fenced off by a restart is retained, so that the owner can go back to it.
+// Manages the Raft logs in this store, and a `Keeper` for each log that may run. A log outlives its
+// keeper: it is discarded only when the app has ended or its members have replaced it. A log fenced
+// off by a restart is retained, so that the owner can go back to it.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { successorOf, type AppId } from '../../../protocol/app.ts';
-import { appsContract, appsMax, type HistoryPosition, type LogStatus } from '../../../protocol/contracts/apps.ts';
+import {
+  appsContract,
+  appsMax,
+  type HistoryPosition,
+  type LogStatus,
+} from '../../../protocol/contracts/apps.ts';
 import { Keeper, type KeeperDeps } from './keeper.ts';
 import { hasAppEnded, appMembersOf, type RegisteredApp } from '../registry/registered-app.ts';
 import { LogQuota } from '../raft/log-quota.ts';
-import { logLabelOf, LogStore, type AppLog, type LogHeader, type LogLabel } from '../raft/log-store.ts';
+import {
+  logLabelOf,
+  LogStore,
+  type AppLog,
+  type LogHeader,
+  type LogLabel,
+} from '../raft/log-store.ts';
 import type { OperatorRules } from '../registry/operator-rules.ts';
 
 /** How many apps one tab keeps, including its user's own. A store node runs none of them. */
@@ -32,7 +45,11 @@ export class KeeperManager {
     private readonly changed: () => void,
   ) {
     const { self, platform } = deps.context;
-    this.#store = new LogStore(platform.storage, `${self.network}/${self.identity}`, new LogQuota(deps.context, platform.clock));
+    this.#store = new LogStore(
+      platform.storage,
+      `${self.network}/${self.identity}`,
+      new LogQuota(deps.context, platform.clock),
+    );
   }
 
   /** A second tab leaves the logs to the store's leader tab. */
@@ -61,14 +78,30 @@ export class KeeperManager {
     return this.running.has(id) || this.#reserved.has(id);
   }
 
-  /** Starts a new log. Being named as a member is not enough: this tab must have agreed in `reserve`. */
+  /**
+   * Starts a new log. Being named as a member is not enough: this tab must have agreed in
+   * `reserve`.
+   */
   join(app: RegisteredApp, joining: boolean): void {
     const { id, signed, manifest } = app;
     const { number: history, members, state } = signed.history;
     if (this.hasCurrentLog(id) || !this.#reserved.has(id) || !this.#hasCapacityFor(id)) return;
     this.#reserved.delete(id);
-    const label = { app: id, origin: history, member: this.deps.context.self.peer, history, expires: manifest.expires };
-    this.#start(app, { ...label, term: 0, votedFor: undefined, joining, snapshot: { index: 0, term: 0, members, state }, entries: [] });
+    const label = {
+      app: id,
+      origin: history,
+      member: this.deps.context.self.peer,
+      history,
+      expires: manifest.expires,
+    };
+    this.#start(app, {
+      ...label,
+      term: 0,
+      votedFor: undefined,
+      joining,
+      snapshot: { index: 0, term: 0, members, state },
+      entries: [],
+    });
   }
 
   hasCurrentLog(id: AppId): boolean {
@@ -77,7 +110,9 @@ export class KeeperManager {
 
   /** The snapshots on which fenced logs build. */
   fencedSnapshots(id: AppId): (ObjectId | null)[] {
-    return this.#store.logsOf(id).flatMap((log) => (this.#isFenced(log) ? [log.snapshot.state] : []));
+    return this.#store
+      .logsOf(id)
+      .flatMap((log) => (this.#isFenced(log) ? [log.snapshot.state] : []));
   }
 
   /** The status of the latest log, or of the `requested` history. */
@@ -90,7 +125,14 @@ export class KeeperManager {
     }
     const header = this.#store.logsOf(id).find(({ history }) => (requested ?? history) === history);
     if (header === undefined) return null;
-    return { member: header.member, history: header.history, last: header.last, members: [], leads: false, state: header.snapshot.state };
+    return {
+      member: header.member,
+      history: header.history,
+      last: header.last,
+      members: [],
+      leads: false,
+      state: header.snapshot.state,
+    };
   }
 
   /** Called periodically, and when an app's history or the donor's settings change. */
@@ -99,7 +141,11 @@ export class KeeperManager {
     const { registry } = this.deps;
     for (const [id, keeper] of this.running) {
       const app = registry.get(id);
-      if (app?.signed.history.number !== keeper.label.history || this.rules.whyDenied(app) !== undefined) this.#stop(id);
+      if (
+        app?.signed.history.number !== keeper.label.history ||
+        this.rules.whyDenied(app) !== undefined
+      )
+        this.#stop(id);
       else if (keeper.isRemoved) {
         void this.#store.discard(keeper.label);
         this.#stop(id);
@@ -108,8 +154,10 @@ export class KeeperManager {
     for (const header of this.#store.headers.values()) {
       if (this.running.has(header.app) || this.#store.isBusy(header)) continue;
       const app = registry.get(header.app);
-      const isOver = app !== undefined && (hasAppEnded(app) || this.rules.whyDenied(app) !== undefined);
-      if (isOver || header.expires < this.deps.platform.clock.wall()) void this.#store.discard(header);
+      const isOver =
+        app !== undefined && (hasAppEnded(app) || this.rules.whyDenied(app) !== undefined);
+      if (isOver || header.expires < this.deps.platform.clock.wall())
+        void this.#store.discard(header);
       else if (app !== undefined && mayResume(header, app)) void this.#resume(header);
     }
     this.#store.quota.tick(this.#store.usedBytes, this.running.size > 0);
@@ -121,8 +169,10 @@ export class KeeperManager {
     this.#forkSyncAt = platform.clock.now() + forkSyncEveryMs;
     forks.retain((id) => this.running.has(id) || this.#store.logsOf(id).length > 0);
     for (const [id, { label, primary, replica }] of this.running)
-      if (label.history > 1 && primary !== undefined && !replica.raft.isLeader) void forks.copyFrom(primary, id, label.history);
-    for (const header of this.#store.headers.values()) if (this.#isFenced(header)) void this.#reportFenced(header);
+      if (label.history > 1 && primary !== undefined && !replica.raft.isLeader)
+        void forks.copyFrom(primary, id, label.history);
+    for (const header of this.#store.headers.values())
+      if (this.#isFenced(header)) void this.#reportFenced(header);
   }
 
   async #reportFenced(header: LogHeader): Promise<void> {
@@ -136,15 +186,25 @@ export class KeeperManager {
     await registry.refresh(registered);
     const app = registry.get(registered.id) ?? registered;
     // A restart from a snapshot includes a log that has no calls after it.
-    const isIncluded = header.snapshot.state === app.signed.history.state && lastCall.index === header.snapshot.index;
+    const isIncluded =
+      header.snapshot.state === app.signed.history.state &&
+      lastCall.index === header.snapshot.index;
     const [primary] = appMembersOf(app);
-    if (!isIncluded && primary !== undefined) context.tell(appsContract, 'forks', 'update', { app: app.id, lastCall }, primary);
+    if (!isIncluded && primary !== undefined)
+      context.tell(appsContract, 'forks', 'update', { app: app.id, lastCall }, primary);
   }
 
   #hasCapacityFor(id: AppId): boolean {
-    const current = [...this.#store.headers.values()].filter((log) => !this.#isFenced(log)).map(({ app }) => app);
-    const max = this.deps.platform.profileRole === 'store' ? appsKeptMax.storeNode : appsKeptMax.tab;
-    return this.#isOpen && new Set([...this.running.keys(), ...current, id]).size <= max && this.#store.logsOf(id).length < logsPerAppMax;
+    const current = [...this.#store.headers.values()]
+      .filter((log) => !this.#isFenced(log))
+      .map(({ app }) => app);
+    const max =
+      this.deps.platform.profileRole === 'store' ? appsKeptMax.storeNode : appsKeptMax.tab;
+    return (
+      this.#isOpen &&
+      new Set([...this.running.keys(), ...current, id]).size <= max &&
+      this.#store.logsOf(id).length < logsPerAppMax
+    );
   }
 
   #isFenced(label: LogLabel): boolean {
@@ -165,9 +225,22 @@ export class KeeperManager {
     const { snapshot } = log;
     const [member, term] = [successorOf(log), log.term + 1];
     const after = snapshot.index + log.entries.length;
-    const forced = { term, votedFor: member, joining: false, snapshot, after, entries: [{ term, body: null, members: [member] }] };
-    this.deps.forks.begin(app.id, history, { history: log.history, index: after, term: (log.entries.at(-1) ?? snapshot).term });
-    const written = await this.#store.write({ ...logLabelOf(log), member, history }, forced, () => this.deps.registry.writeOpFor(app));
+    const forced = {
+      term,
+      votedFor: member,
+      joining: false,
+      snapshot,
+      after,
+      entries: [{ term, body: null, members: [member] }],
+    };
+    this.deps.forks.begin(app.id, history, {
+      history: log.history,
+      index: after,
+      term: (log.entries.at(-1) ?? snapshot).term,
+    });
+    const written = await this.#store.write({ ...logLabelOf(log), member, history }, forced, () =>
+      this.deps.registry.writeOpFor(app),
+    );
     if (written.ok) this.tick();
   }
 
@@ -178,7 +251,8 @@ export class KeeperManager {
     registry.persist(app.id);
     // After a restart the history no longer names this member, but its log may still be requested.
     const certificate = registry.certificates.own(app);
-    if (certificate !== undefined) registry.certificates.accept(app, certificate).catch(() => undefined);
+    if (certificate !== undefined)
+      registry.certificates.accept(app, certificate).catch(() => undefined);
     keeper.tick();
     this.changed();
   }
@@ -201,4 +275,5 @@ function lastCallIn({ history, snapshot, entries }: AppLog & LogLabel): HistoryP
 const isChosen = (label: LogLabel, { signed: { history: next } }: RegisteredApp) =>
   next.number > label.history && next.members[0] === successorOf(label);
 
-const mayResume = (label: LogLabel, app: RegisteredApp) => label.history === app.signed.history.number || isChosen(label, app);
+const mayResume = (label: LogLabel, app: RegisteredApp) =>
+  label.history === app.signed.history.number || isChosen(label, app);

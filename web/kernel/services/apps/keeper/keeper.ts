@@ -1,4 +1,6 @@
-// One app that this tab keeps, as a member of its Raft cluster. A follower reports its condition to the primary. The primary announces its leadership, replaces members, and transfers leadership when the app is moved or cannot run here.
+// One app that this tab keeps, as a member of its Raft cluster. A follower reports its condition to
+// the primary. The primary announces its leadership, replaces members, and transfers leadership
+// when the app is moved or cannot run here.
 import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
@@ -14,9 +16,25 @@ import { MemberAddresses } from './member-addresses.ts';
 import { DivergenceCheck } from '../snapshots/divergence-check.ts';
 import type { ForkTracker } from './fork-tracker.ts';
 import type { AppInstanceDeps } from '../replica/app-instance.ts';
-import { isCertified, isSameIdentity, appMembersOf, type RegisteredApp } from '../registry/registered-app.ts';
-import { logLabelOf, storageLimitMessage, type AppLog, type LogLabel, type LogStore } from '../raft/log-store.ts';
-import { isAvailableDonor, nextMembershipChange, replicasWithStoreMin, type VoterStatus } from './membership-plan.ts';
+import {
+  isCertified,
+  isSameIdentity,
+  appMembersOf,
+  type RegisteredApp,
+} from '../registry/registered-app.ts';
+import {
+  logLabelOf,
+  storageLimitMessage,
+  type AppLog,
+  type LogLabel,
+  type LogStore,
+} from '../raft/log-store.ts';
+import {
+  isAvailableDonor,
+  nextMembershipChange,
+  replicasWithStoreMin,
+  type VoterStatus,
+} from './membership-plan.ts';
 import { comparePositions, type MemberId, type LogPosition } from '../raft/raft-types.ts';
 import { noMajorityMessage, type AppsContext, type AppRegistry } from '../registry/app-registry.ts';
 import { AppReplica, type AppMessage } from '../replica/replica.ts';
@@ -24,7 +42,10 @@ import { AppObjectRetention } from '../snapshots/object-retention.ts';
 
 /** A peer that refused to keep the app is not asked again for this long. */
 const refusalCooldownMs = 10_000;
-/** After this long without contact a member is replaced, and a replica that is not a member gives up. */
+/**
+ * After this long without contact a member is replaced, and a replica that is not a member gives
+ * up.
+ */
 const absentAfterMs = 3_000;
 const abandonedAfterMs = 60_000;
 /** A move is cancelled unless the owner repeats the request within this time. */
@@ -32,7 +53,8 @@ const moveTimeoutMs = 3_000;
 export const keepRequestTimeoutMs = 2_000;
 
 const logFullMessage = `The app is refusing calls because its log cannot grow. ${storageLimitMessage} Raise the limit or add another donor.`;
-const chainTooLongMessage = 'This app has changed keepers too often and cannot recruit new ones until its owner opens a tab.';
+const chainTooLongMessage =
+  'This app has changed keepers too often and cannot recruit new ones until its owner opens a tab.';
 
 export interface KeeperDeps extends AppInstanceDeps {
   readonly context: AppsContext;
@@ -77,9 +99,17 @@ export class Keeper {
         app: () => this.app,
         persist: async (unstable) => {
           // If the others have not committed it by the time of a retry, they need this member.
-          const blocksCommit = this.#diskProblem !== undefined && unstable.after >= this.replica.raft.commitIndex;
-          const written = await store.write(this.label, unstable, () => registry.writeOpFor(this.app), blocksCommit);
-          this.#diskProblem = written.ok ? undefined : `The app's log cannot be written. ${written.fault.message}`;
+          const blocksCommit =
+            this.#diskProblem !== undefined && unstable.after >= this.replica.raft.commitIndex;
+          const written = await store.write(
+            this.label,
+            unstable,
+            () => registry.writeOpFor(this.app),
+            blocksCommit,
+          );
+          this.#diskProblem = written.ok
+            ? undefined
+            : `The app's log cannot be written. ${written.fault.message}`;
           // Reported before the acknowledgement, so that the primary stops sending.
           if (store.quota.isFull) this.#report();
           return written.ok;
@@ -87,13 +117,20 @@ export class Keeper {
         send: (to, message) => this.#send(to, message),
         changed: () => this.#announce(),
         hasCapacity: () => this.#hasCapacity,
-        hasOlderRelease: () => this.addresses.includesOlderRelease(this.app, this.#presentFollowers),
+        hasOlderRelease: () =>
+          this.addresses.includesOlderRelease(this.app, this.#presentFollowers),
         dropState: (state) => {
-          const peers = [...registry.groupMembers.map(({ peer }) => peer), ...this.#followers.map((one) => this.addresses.peerOf(one))];
-          for (const peer of new Set(peers)) context.tell(appsContract, 'states', 'delete', { app: initial.id, state }, peer);
+          const peers = [
+            ...registry.groupMembers.map(({ peer }) => peer),
+            ...this.#followers.map((one) => this.addresses.peerOf(one)),
+          ];
+          for (const peer of new Set(peers))
+            context.tell(appsContract, 'states', 'delete', { app: initial.id, state }, peer);
         },
         compareReplicas: (index, hash) => {
-          const running = this.#presentFollowers.filter((one) => this.#conditions.get(one) === 'ready');
+          const running = this.#presentFollowers.filter(
+            (one) => this.#conditions.get(one) === 'ready',
+          );
           return this.#divergence.compare(
             index,
             hash,
@@ -118,7 +155,11 @@ export class Keeper {
   get condition(): ReplicaCondition {
     const { broken, isReady } = this.replica;
     const hindrance = this.deps.hindrance(this.app);
-    if (hindrance !== 'leaving' && (this.#diskProblem !== undefined || this.deps.store.quota.isFull)) return 'full';
+    if (
+      hindrance !== 'leaving' &&
+      (this.#diskProblem !== undefined || this.deps.store.quota.isFull)
+    )
+      return 'full';
     return hindrance ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
   }
 
@@ -129,21 +170,48 @@ export class Keeper {
     const silenceMs = this.#now() - this.#lastContactAt;
     if (raft.isLeader || silenceMs <= absentAfterMs) return false;
     const isCurrent = (position: LogPosition) => comparePositions(position, raft.last) >= 0;
-    const [{ reported }, standing, isMember] = [this.addresses, this.#trustedStatus, raft.neededMembers.includes(member)];
-    // A learner may have been promoted just before its leader left, so it waits for a leader's confirmation or a long timeout.
-    if (reported && isCurrent(reported.last) && !reported.members.includes(member) && (isMember || reported.leads)) return true;
-    if (standing && isCurrent(standing) && !standing.members.some((peer) => isSameIdentity(peer, member))) return true;
+    const [{ reported }, standing, isMember] = [
+      this.addresses,
+      this.#trustedStatus,
+      raft.neededMembers.includes(member),
+    ];
+    // A learner may have been promoted just before its leader left, so it waits for a leader's
+    // confirmation or a long timeout.
+    if (
+      reported &&
+      isCurrent(reported.last) &&
+      !reported.members.includes(member) &&
+      (isMember || reported.leads)
+    )
+      return true;
+    if (
+      standing &&
+      isCurrent(standing) &&
+      !standing.members.some((peer) => isSameIdentity(peer, member))
+    )
+      return true;
     return !isMember && (raft.joining || silenceMs > abandonedAfterMs);
   }
 
-  /** Why callers get no response here, or what else is wrong; '' if they only need to wait or call the primary. */
+  /**
+   * Why callers get no response here, or what else is wrong; '' if they only need to wait or call
+   * the primary.
+   */
   get problem(): string {
     const { raft, broken, snapshotSchedule: saves } = this.replica;
-    if (!raft.isLeader) return (this.#diskProblem ?? (raft.leader === undefined ? noMajorityMessage : '')).slice(0, whyCharsMax);
+    if (!raft.isLeader)
+      return (this.#diskProblem ?? (raft.leader === undefined ? noMajorityMessage : '')).slice(
+        0,
+        whyCharsMax,
+      );
     const hindrance = this.deps.hindrance(this.app);
-    if (hindrance === 'leaving') return 'The keepers of this app have chosen to stop running it, and no other donor is available.';
-    if (hindrance !== undefined) return 'The keepers of this app are using their machines, and no other donor is available.';
-    const exhausted = this.deps.registry.certificates.isExhausted(this.app) ? chainTooLongMessage : '';
+    if (hindrance === 'leaving')
+      return 'The keepers of this app have chosen to stop running it, and no other donor is available.';
+    if (hindrance !== undefined)
+      return 'The keepers of this app are using their machines, and no other donor is available.';
+    const exhausted = this.deps.registry.certificates.isExhausted(this.app)
+      ? chainTooLongMessage
+      : '';
     return (
       this.#diskProblem ??
       broken ??
@@ -155,24 +223,44 @@ export class Keeper {
   /** Whether the app runs on none of its members, so that retrying will not help. */
   get isBrokenEverywhere(): boolean {
     const { raft, broken } = this.replica;
-    const hasFailed = (member: MemberId) => ['broken', 'store'].includes(this.#conditionOf(member) ?? '');
+    const hasFailed = (member: MemberId) =>
+      ['broken', 'store'].includes(this.#conditionOf(member) ?? '');
     return raft.isLeader && broken !== undefined && this.#presentFollowers.every(hasFailed);
   }
 
   /** Tabs of an older version never report their condition. */
   get hasOlderMember(): boolean {
-    return this.app.manifest.v === 1 && this.#presentFollowers.some((member) => !this.#conditions.has(member));
+    return (
+      this.app.manifest.v === 1 &&
+      this.#presentFollowers.some((member) => !this.#conditions.has(member))
+    );
   }
 
   /** `sender` and `recipient` are member ids, which default to the peer ids. */
-  receive(peer: PeerId, message: AppMessage, sender = peer, recipient = this.deps.context.self.peer): void {
+  receive(
+    peer: PeerId,
+    message: AppMessage,
+    sender = peer,
+    recipient = this.deps.context.self.peer,
+  ): void {
     const { raft } = this.replica;
     // Responses count only from replication targets, which include the learner.
-    const isReply = message.t === 'appended' && message.term <= raft.term && raft.replicatesTo(sender);
+    const isReply =
+      message.t === 'appended' && message.term <= raft.term && raft.replicatesTo(sender);
     const named = raft.joining ? appMembersOf(this.app) : (this.#trustedStatus?.members ?? []);
-    const isKnown = isReply || raft.members.includes(sender) || named.includes(peer) || this.addresses.reported?.members.includes(sender);
-    if (recipient !== this.label.member || !(isKnown || this.#isSuccessor(peer, message)) || !this.addresses.set(sender, peer)) return;
-    // A removed replica with a higher term rejects every append, and the primary ignores it. It must time out to rejoin as a new one.
+    const isKnown =
+      isReply ||
+      raft.members.includes(sender) ||
+      named.includes(peer) ||
+      this.addresses.reported?.members.includes(sender);
+    if (
+      recipient !== this.label.member ||
+      !(isKnown || this.#isSuccessor(peer, message)) ||
+      !this.addresses.set(sender, peer)
+    )
+      return;
+    // A removed replica with a higher term rejects every append, and the primary ignores it. It
+    // must time out to rejoin as a new one.
     if (message.t === 'append' && message.term >= raft.term) this.#lastContactAt = this.#now();
     raft.receive(sender, message);
   }
@@ -191,7 +279,9 @@ export class Keeper {
 
   /** @throws FaultError if `to` cannot keep the app */
   moveTo(to: PeerId): void {
-    const present = [this.label.member, ...this.#presentFollowers].map((member) => this.addresses.peerOf(member));
+    const present = [this.label.member, ...this.#presentFollowers].map((member) =>
+      this.addresses.peerOf(member),
+    );
     const target = this.deps.registry.groupMembers.find(({ peer }) => peer === to);
     if (!isAvailableDonor(target) || this.#refusedAt.has(to))
       throw new FaultError('refused', 'The target tab is not available to keep the app.');
@@ -207,18 +297,26 @@ export class Keeper {
     const { raft } = replica;
     replica.tick();
     replica.setAllowed(deps.hindrance(app) === undefined);
-    for (const [peer, at] of this.#refusedAt) if (this.#now() - at > refusalCooldownMs) this.#refusedAt.delete(peer);
-    for (const member of this.#conditions.keys()) if (!raft.isLeader || !raft.replicatesTo(member)) this.#conditions.delete(member);
-    if (this.#move !== undefined && (!raft.isLeader || this.#now() > this.#move.until)) this.#move = undefined;
+    for (const [peer, at] of this.#refusedAt)
+      if (this.#now() - at > refusalCooldownMs) this.#refusedAt.delete(peer);
+    for (const member of this.#conditions.keys())
+      if (!raft.isLeader || !raft.replicatesTo(member)) this.#conditions.delete(member);
+    if (this.#move !== undefined && (!raft.isLeader || this.#now() > this.#move.until))
+      this.#move = undefined;
     this.#report();
-    const missing = this.#followers.filter((member) => (raft.isLeader ? this.#isAbsent(member) : !raft.hasLeader));
+    const missing = this.#followers.filter((member) =>
+      raft.isLeader ? this.#isAbsent(member) : !raft.hasLeader,
+    );
     this.addresses.locate(app, missing);
     if (!raft.joining) this.#retention.retain(app.manifest, raft.snapshot.state);
     this.#repairMembership();
     this.#announce();
   }
 
-  /** Whether the sender is a leader or candidate that joined while this member was away. Raft resends the message, by which time its certificate is verified. */
+  /**
+   * Whether the sender is a leader or candidate that joined while this member was away. Raft
+   * resends the message, by which time its certificate is verified.
+   */
   #isSuccessor(peer: PeerId, { t }: AppMessage): boolean {
     const { certificates } = this.deps.registry;
     if (t === 'vote' || t === 'appended') return false;
@@ -226,19 +324,29 @@ export class Keeper {
     return certificates.isTrusted(this.app, peer);
   }
 
-  /** Without certificates, honest tabs relay unverified claims. A log is then discarded only on a first-hand report from a member that leads. */
+  /**
+   * Without certificates, honest tabs relay unverified claims. A log is then discarded only on a
+   * first-hand report from a member that leads.
+   */
   get #trustedStatus(): ReplicaSetStatus | null {
     const { standing, source } = this.app;
     if (isCertified(this.app)) return standing;
     const isFirstHand = source !== undefined && source === standing?.primary;
-    return isFirstHand && this.replica.raft.neededMembers.some((member) => isSameIdentity(member, source)) ? standing : null;
+    return isFirstHand &&
+      this.replica.raft.neededMembers.some((member) => isSameIdentity(member, source))
+      ? standing
+      : null;
   }
 
   /** Whether a majority that includes this member can store more calls. */
   get #hasCapacity(): boolean {
     const full = this.#followers.filter((member) => this.#conditions.get(member) === 'full');
-    const withCapacity = 1 + this.#presentFollowers.filter((member) => !full.includes(member)).length;
-    return !this.deps.store.quota.isFull && (full.length === 0 || 2 * withCapacity > this.replica.raft.members.length);
+    const withCapacity =
+      1 + this.#presentFollowers.filter((member) => !full.includes(member)).length;
+    return (
+      !this.deps.store.quota.isFull &&
+      (full.length === 0 || 2 * withCapacity > this.replica.raft.members.length)
+    );
   }
 
   get #followers(): MemberId[] {
@@ -258,13 +366,28 @@ export class Keeper {
     const { member: sender, history } = this.label;
     const peer = this.addresses.peerOf(recipient);
     // Older tabs reject these fields and never need them: their member id is always their peer id.
-    const names = { ...(sender !== context.self.peer && { sender }), ...(recipient !== peer && { recipient }) };
-    context.tell(appsContract, 'log', 'update', { app: this.initial.id, history, message: message as never, ...names }, peer);
+    const names = {
+      ...(sender !== context.self.peer && { sender }),
+      ...(recipient !== peer && { recipient }),
+    };
+    context.tell(
+      appsContract,
+      'log',
+      'update',
+      { app: this.initial.id, history, message: message as never, ...names },
+      peer,
+    );
   }
 
   #report(): void {
     if (!this.replica.raft.isLeader && this.primary !== undefined)
-      this.deps.context.tell(appsContract, 'copies', 'update', { app: this.initial.id, condition: this.condition }, this.primary);
+      this.deps.context.tell(
+        appsContract,
+        'copies',
+        'update',
+        { app: this.initial.id, condition: this.condition },
+        this.primary,
+      );
   }
 
   #isAbsent(member: MemberId): boolean {
@@ -278,25 +401,32 @@ export class Keeper {
   #statusOf(member: MemberId): VoterStatus {
     if (this.#isAbsent(member)) return this.addresses.lost.has(member) ? 'leaving' : 'absent';
     const condition = this.#conditionOf(member);
-    if (condition === 'store' || (condition === 'leaving' && member !== this.label.member)) return condition;
+    if (condition === 'store' || (condition === 'leaving' && member !== this.label.member))
+      return condition;
     const peer = this.addresses.peerOf(member);
     if (condition === undefined && this.deps.storeNodes().includes(peer)) return 'store';
     const donor = this.deps.registry.groupMembers.find((one) => one.peer === peer);
-    const isUnfit = ['busy', 'leaving', 'broken', 'full'].includes(condition ?? '') || (donor !== undefined && !isAvailableDonor(donor));
+    const isUnfit =
+      ['busy', 'leaving', 'broken', 'full'].includes(condition ?? '') ||
+      (donor !== undefined && !isAvailableDonor(donor));
     return isUnfit ? 'unfit' : 'fit';
   }
 
   #isReady(member: MemberId): boolean {
     const condition = this.#conditions.get(member);
     if (condition !== undefined || this.app.manifest.v > 1) return condition === 'ready';
-    return this.replica.raft.hasCaughtUp(member) && isAvailableDonor(this.deps.registry.groupMembers.find((one) => one.peer === member));
+    return (
+      this.replica.raft.hasCaughtUp(member) &&
+      isAvailableDonor(this.deps.registry.groupMembers.find((one) => one.peer === member))
+    );
   }
 
   #announce(): void {
     const { app, deps } = this;
     const { raft, asleep } = this.replica;
     if (!raft.hasCommittedInTerm || app.signed.history.number !== this.label.history) return;
-    const warning = `${deps.forks.warning(app.id, this.label.history)} ${this.replica.warning}`.trim();
+    const warning =
+      `${deps.forks.warning(app.id, this.label.history)} ${this.replica.warning}`.trim();
     const problem = this.problem || (warning && (warningPrefix + warning).slice(0, whyCharsMax));
     const standing: ReplicaSetStatus = {
       term: raft.term,
@@ -307,12 +437,21 @@ export class Keeper {
       asleep,
       ...(problem !== '' && app.manifest.v > 1 && { problem }),
     };
-    if (equalBytes(encodeWire(standing), encodeWire({ ...app.standing, index: standing.index }))) return;
+    if (equalBytes(encodeWire(standing), encodeWire({ ...app.standing, index: standing.index })))
+      return;
     // Members may be in other groups, and so may one that has just been removed.
-    const present = appMembersOf(app).filter((peer) => !this.#isAbsent(this.addresses.memberAt(peer)));
+    const present = appMembersOf(app).filter(
+      (peer) => !this.#isAbsent(this.addresses.memberAt(peer)),
+    );
     const followers = this.#presentFollowers.map((member) => this.addresses.peerOf(member));
-    const peers = new Set([...deps.registry.groupMembers.map(({ peer }) => peer), ...present, ...followers]);
-    deps.registry.gossip(deps.registry.merge({ ...app, standing, source: standing.primary }), [...peers]);
+    const peers = new Set([
+      ...deps.registry.groupMembers.map(({ peer }) => peer),
+      ...present,
+      ...followers,
+    ]);
+    deps.registry.gossip(deps.registry.merge({ ...app, standing, source: standing.primary }), [
+      ...peers,
+    ]);
   }
 
   #repairMembership(): void {
@@ -321,7 +460,9 @@ export class Keeper {
     const { addresses, deps } = this;
     const self = this.label.member;
     const to = this.#move && addresses.memberAt(this.#move.to);
-    const staying = this.#presentFollowers.filter((member) => this.#conditionOf(member) !== 'leaving');
+    const staying = this.#presentFollowers.filter(
+      (member) => this.#conditionOf(member) !== 'leaving',
+    );
     const cannotRun = !['ready', 'starting'].includes(this.condition);
     const transferTarget =
       staying.find((member) => (member === to || cannotRun) && this.#isReady(member)) ??
@@ -329,9 +470,16 @@ export class Keeper {
       staying.find((member) => this.condition === 'store' && this.#conditionOf(member) === 'busy');
     if (transferTarget !== undefined) return this.replica.transferLeadership(transferTarget);
     const { replicas } = this.app.manifest;
-    const voters = raft.members.map((member) => ({ peer: addresses.peerOf(member), status: this.#statusOf(member) }));
+    const voters = raft.members.map((member) => ({
+      peer: addresses.peerOf(member),
+      status: this.#statusOf(member),
+    }));
     const isTargetMember = to !== undefined && raft.members.includes(to);
-    if (to !== undefined && !voters.some(({ status }) => status === 'leaving') && (isTargetMember || voters.length <= replicas))
+    if (
+      to !== undefined &&
+      !voters.some(({ status }) => status === 'leaving') &&
+      (isTargetMember || voters.length <= replicas)
+    )
       return void (isTargetMember || this.#recruit(this.#move!.to));
     const change = nextMembershipChange({
       self: deps.context.self.peer,
@@ -343,11 +491,18 @@ export class Keeper {
     });
     if (change === undefined) raft.setLearner(undefined);
     else if ('remove' in change)
-      raft.reconfigure(raft.members.filter((member) => member === self || addresses.peerOf(member) !== change.remove));
+      raft.reconfigure(
+        raft.members.filter(
+          (member) => member === self || addresses.peerOf(member) !== change.remove,
+        ),
+      );
     else void this.#recruit(change.invite);
   }
 
-  /** Adds `peer` as a learner while the app runs here, and promotes it to a voter once it has caught up. */
+  /**
+   * Adds `peer` as a learner while the app runs here, and promotes it to a voter once it has caught
+   * up.
+   */
   async #recruit(peer: PeerId): Promise<void> {
     const { context, registry } = this.deps;
     const { raft } = this.replica;
@@ -356,10 +511,14 @@ export class Keeper {
     if (raft.replicatesTo(peer)) {
       const condition = this.#conditions.get(peer);
       // If a replica is missing, a member that only has the log is still useful.
-      const isNeeded = condition === 'store' || 1 + this.#presentFollowers.length < this.app.manifest.replicas;
-      if (condition === 'broken' || condition === 'full' || condition === 'leaving') this.#refusedAt.set(peer, this.#now());
-      // With too many members, the next primary removes the last one other than itself: after a move, this tab.
-      else if (isNeeded ? raft.hasCaughtUp(peer) : this.#isReady(peer)) raft.reconfigure([...this.#followers, self, peer]);
+      const isNeeded =
+        condition === 'store' || 1 + this.#presentFollowers.length < this.app.manifest.replicas;
+      if (condition === 'broken' || condition === 'full' || condition === 'leaving')
+        this.#refusedAt.set(peer, this.#now());
+      // With too many members, the next primary removes the last one other than itself: after a
+      // move, this tab.
+      else if (isNeeded ? raft.hasCaughtUp(peer) : this.#isReady(peer))
+        raft.reconfigure([...this.#followers, self, peer]);
       return;
     }
     if (this.#isRecruiting) return;
@@ -384,6 +543,9 @@ export class Keeper {
     const { context, registry } = this.deps;
     if (isCertified(this.app)) return registry.certificates.issue(this.app, peer);
     // Older tabs follow only a member whose id is its peer id.
-    return this.label.member === context.self.peer || !(await this.addresses.includesOlderRelease(this.app, [peer]));
+    return (
+      this.label.member === context.self.peer ||
+      !(await this.addresses.includesOlderRelease(this.app, [peer]))
+    );
   }
 }

@@ -1,4 +1,5 @@
-// Maps an app's Raft members to their current peers. A member is a log on a disk; each page load of its store is a new peer, possibly in another group.
+// Maps an app's Raft members to their current peers. A member is a log on a disk; each page load of
+// its store is a new peer, possibly in another group.
 import type { PeerId } from '../../../lib/ids.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
@@ -38,7 +39,8 @@ export class MemberAddresses {
 
   /** Returns false unless `peer` has the member's identity: no other identity may act for it. */
   set(member: MemberId, peer: PeerId): boolean {
-    if (!isSameIdentity(member, peer) || (member === this.self && peer !== this.context.self.peer)) return false;
+    if (!isSameIdentity(member, peer) || (member === this.self && peer !== this.context.self.peer))
+      return false;
     this.lost.delete(member);
     if (this.#peers.get(member) === peer) return true;
     for (const [other, address] of this.#peers) if (address === peer) this.#peers.delete(other);
@@ -48,22 +50,34 @@ export class MemberAddresses {
     return true;
   }
 
-  /** Probes for these members: in this group immediately, in other groups with backoff. Probing also opens the links that Raft messages need. */
+  /**
+   * Probes for these members: in this group immediately, in other groups with backoff. Probing also
+   * opens the links that Raft messages need.
+   */
   locate(app: RegisteredApp, missing: readonly MemberId[]): void {
     const now = this.context.platform.clock.now();
     if (missing.length === 0) return void (this.#search = { at: 0, backoffMs: searchBackoffMsMin });
     const probe = (peers: readonly PeerId[]) => {
-      for (const peer of peers) if (missing.some((member) => isSameIdentity(member, peer))) void this.#probe(app, peer);
+      for (const peer of peers)
+        if (missing.some((member) => isSameIdentity(member, peer))) void this.#probe(app, peer);
     };
     probe(this.registry.groupMembers.map(({ peer }) => peer));
     if (now < this.#search.at) return undefined;
-    this.#search = { at: now + this.#search.backoffMs, backoffMs: Math.min(searchBackoffMsMax, 2 * this.#search.backoffMs) };
+    this.#search = {
+      at: now + this.#search.backoffMs,
+      backoffMs: Math.min(searchBackoffMsMax, 2 * this.#search.backoffMs),
+    };
     return void this.registry.distantPeers(app.id).then(probe);
   }
 
   /** Whether one of these members runs a release that keeps no log on disk. */
-  async includesOlderRelease({ id }: RegisteredApp, members: readonly MemberId[]): Promise<boolean> {
-    const replies = await Promise.all(members.map((member) => this.#query(id, this.peerOf(member))));
+  async includesOlderRelease(
+    { id }: RegisteredApp,
+    members: readonly MemberId[],
+  ): Promise<boolean> {
+    const replies = await Promise.all(
+      members.map((member) => this.#query(id, this.peerOf(member))),
+    );
     return replies.some((reply) => !reply.ok && reply.fault.code === 'unknown-uri');
   }
 
@@ -78,7 +92,8 @@ export class MemberAddresses {
     const expected = this.memberAt(peer);
     if (log?.history === signed.history.number) {
       this.set(log.member, peer);
-      const ahead = this.reported === undefined ? 1 : comparePositions(log.last, this.reported.last);
+      const ahead =
+        this.reported === undefined ? 1 : comparePositions(log.last, this.reported.last);
       if (log.members.length > 0 && (ahead > 0 || (ahead === 0 && log.leads))) this.reported = log;
     }
     if (log?.member === expected) return;

@@ -1,10 +1,18 @@
 import { expect, test } from 'vitest';
 import { identityId, peerId, type PeerId } from '../../../lib/ids.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { initialMemberCandidates, nextMembershipChange, type VoterStatus } from './membership-plan.ts';
+import {
+  initialMemberCandidates,
+  nextMembershipChange,
+  type VoterStatus,
+} from './membership-plan.ts';
 
-const peerOf = (person: number, tab = 0) => peerId(`${person.toString(16).padStart(32, '0')}-${tab.toString(16).padStart(16, '0')}`);
-const member = (person: number, { tab = 0, workers = 1, status = 'alive' as Member['status'] } = {}): Member => ({
+const peerOf = (person: number, tab = 0) =>
+  peerId(`${person.toString(16).padStart(32, '0')}-${tab.toString(16).padStart(16, '0')}`);
+const member = (
+  person: number,
+  { tab = 0, workers = 1, status = 'alive' as Member['status'] } = {},
+): Member => ({
   peer: peerOf(person, tab),
   identity: identityId(person.toString(16).padStart(64, '0')),
   store: null,
@@ -34,17 +42,26 @@ const change = (
   });
 
 test('recruits distinct donors that are available', () => {
-  const people = [member(1), member(1, { tab: 1 }), member(2, { workers: 0 }), member(3), member(4)];
+  const people = [
+    member(1),
+    member(1, { tab: 1 }),
+    member(2, { workers: 0 }),
+    member(3),
+    member(4),
+  ];
   expect(initialMemberCandidates(people, new Set([peerOf(4)]))).toEqual([peerOf(1), peerOf(3)]);
   expect(change(['fit'], people)).toEqual({ invite: peerOf(3) });
   expect(change(['fit'], people, { refused: [peerOf(3), peerOf(4)] })).toBeUndefined();
 });
 
-test.each(['absent', 'unfit'] as const)('a member that is %s is removed only once it has been replaced', (status) => {
-  expect(change(['fit', status, 'fit'], [member(1), member(3)])).toBeUndefined();
-  expect(change(['fit', status, 'fit'], [member(4)])).toEqual({ invite: peerOf(4) });
-  expect(change(['fit', status, 'fit', 'fit'], [member(4)])).toEqual({ remove: peerOf(2) });
-});
+test.each(['absent', 'unfit'] as const)(
+  'a member that is %s is removed only once it has been replaced',
+  (status) => {
+    expect(change(['fit', status, 'fit'], [member(1), member(3)])).toBeUndefined();
+    expect(change(['fit', status, 'fit'], [member(4)])).toEqual({ invite: peerOf(4) });
+    expect(change(['fit', status, 'fit', 'fit'], [member(4)])).toEqual({ remove: peerOf(2) });
+  },
+);
 
 test('removes a leaving member immediately, provided that a majority remains', () => {
   expect(change(['fit', 'leaving', 'fit'], [])).toEqual({ remove: peerOf(2) });

@@ -1,12 +1,18 @@
-// Counts Raft logs against the donor's storage limit by reserving space in the store. The headroom lets calls in flight finish, and leadership be transferred, after the limit is reached.
+// Counts Raft logs against the donor's storage limit by reserving space in the store. The headroom
+// lets calls in flight finish, and leadership be transferred, after the limit is reached.
 import type { Clock } from '../../../platform.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Bus } from '../../../service.ts';
 
 const headroomBytes = 1024 * 1024;
-/** The primary starts no further call while this much is uncommitted, so that what is in flight fits in the headroom. */
+/**
+ * The primary starts no further call while this much is uncommitted, so that what is in flight fits
+ * in the headroom.
+ */
 export const uncommittedBytesMax = headroomBytes / 4;
-/** Reservations are refreshed because the limit may have changed, or the store may have freed space. */
+/**
+ * Reservations are refreshed because the limit may have changed, or the store may have freed space.
+ */
 const refreshMs = 5_000;
 
 export class LogQuota {
@@ -21,7 +27,10 @@ export class LogQuota {
     private readonly clock: Clock,
   ) {}
 
-  /** Whether there is space for another log. The space stays reserved for a while, so that the log can start. */
+  /**
+   * Whether there is space for another log. The space stays reserved for a while, so that the log
+   * can start.
+   */
   async reserveNewLog(usedBytes: number): Promise<boolean> {
     this.#refreshAt = this.clock.now() + refreshMs;
     await this.#reserve(usedBytes, usedBytes + 2 * headroomBytes);
@@ -29,10 +38,15 @@ export class LogQuota {
     return !this.isFull;
   }
 
-  /** Whether logs of `usedBytes` may grow by `addedBytes`. Lowering the limit removes the headroom. Entries that `blockCommit` may overdraw by that much once, because leadership could not be transferred without them. */
+  /**
+   * Whether logs of `usedBytes` may grow by `addedBytes`. Lowering the limit removes the headroom.
+   * Entries that `blockCommit` may overdraw by that much once, because leadership could not be
+   * transferred without them.
+   */
   async admit(usedBytes: number, addedBytes: number, blockCommit: boolean): Promise<boolean> {
     const needed = usedBytes + addedBytes;
-    if (this.isFull || needed + headroomBytes > this.#reservedBytes) await this.#reserve(usedBytes, needed + 2 * headroomBytes);
+    if (this.isFull || needed + headroomBytes > this.#reservedBytes)
+      await this.#reserve(usedBytes, needed + 2 * headroomBytes);
     this.isFull = needed + headroomBytes > this.#reservedBytes;
     if (!this.isFull) this.#overdraftBytes = 0;
     if (needed <= this.#reservedBytes) return true;
@@ -51,7 +65,10 @@ export class LogQuota {
   }
 
   async #reserve(usedBytes: number, wantedBytes: number): Promise<void> {
-    const reply = await this.bus.ask(blocksContract, 'reservation', 'replace', { usedBytes, wantedBytes });
+    const reply = await this.bus.ask(blocksContract, 'reservation', 'replace', {
+      usedBytes,
+      wantedBytes,
+    });
     if (reply.ok) this.#reservedBytes = reply.value.body.grantedBytes;
   }
 }

@@ -1,4 +1,5 @@
-// Persists this store's Raft logs: a header per log and a row per entry. The table `meta` is written with strict durability.
+// Persists this store's Raft logs: a header per log and a row per entry. The table `meta` is
+// written with strict durability.
 import * as v from 'valibot';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
@@ -6,7 +7,13 @@ import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { Storage, WriteOp } from '../../../platform.ts';
-import { entrySchema, positionSchema, snapshotSchema, type AppId, type AppLogCommand } from '../../../protocol/app.ts';
+import {
+  entrySchema,
+  positionSchema,
+  snapshotSchema,
+  type AppId,
+  type AppLogCommand,
+} from '../../../protocol/app.ts';
 import { amount, hashSchema, natural, peerIdSchema } from '../../../protocol/schemas.ts';
 import type { LogQuota } from './log-quota.ts';
 import type { PersistentState } from './raft-types.ts';
@@ -30,7 +37,13 @@ const headerSchema = v.strictObject({
 export type LogHeader = v.InferOutput<typeof headerSchema>;
 /** Identifies a log and its member. */
 export type LogLabel = Pick<LogHeader, 'app' | 'origin' | 'member' | 'history' | 'expires'>;
-export const logLabelOf = ({ app, origin, member, history, expires }: LogLabel): LogLabel => ({ app, origin, member, history, expires });
+export const logLabelOf = ({ app, origin, member, history, expires }: LogLabel): LogLabel => ({
+  app,
+  origin,
+  member,
+  history,
+  expires,
+});
 export type AppLog = PersistentState<AppLogCommand, ObjectId | null>;
 
 type LogId = string;
@@ -63,7 +76,10 @@ export class LogStore {
   ) {}
 
   get usedBytes(): number {
-    return [...this.headers.values()].reduce((sum, { bytes }) => sum + headerBytes + bytes, this.#writingBytes);
+    return [...this.headers.values()].reduce(
+      (sum, { bytes }) => sum + headerBytes + bytes,
+      this.#writingBytes,
+    );
   }
 
   /** Reads the headers. */
@@ -79,7 +95,9 @@ export class LogStore {
 
   /** The latest history first. */
   logsOf(app: AppId): LogHeader[] {
-    return [...this.headers.values()].filter((header) => header.app === app).toSorted((a, b) => b.history - a.history);
+    return [...this.headers.values()]
+      .filter((header) => header.app === app)
+      .toSorted((a, b) => b.history - a.history);
   }
 
   /** Undefined if there is no log, or entries are missing. */
@@ -90,15 +108,24 @@ export class LogStore {
       const found = await this.storage.entries('meta', this.#entryKey(id, ''));
       if (!found.ok) return found;
       const byKey = new Map(found.value);
-      const records = indexes(header.snapshot.index, header.last.index).map((at) => [at, byKey.get(this.#entryKey(id, at))] as const);
+      const records = indexes(header.snapshot.index, header.last.index).map(
+        (at) => [at, byKey.get(this.#entryKey(id, at))] as const,
+      );
       const entries = records.map(([, record]) => decoded(entrySchema, record));
       if (!entries.every((entry) => entry !== undefined)) return success(undefined);
-      this.#sizes.set(id, new Map(records.map(([at, record]) => [at, (record as Uint8Array).length])));
+      this.#sizes.set(
+        id,
+        new Map(records.map(([at, record]) => [at, (record as Uint8Array).length])),
+      );
       return success({ ...header, votedFor: header.votedFor, entries });
     });
   }
 
-  /** `extra` is written atomically with the first header of a history. Only calls are refused for lack of space: the other entries are small, and are needed to free space or to transfer leadership. */
+  /**
+   * `extra` is written atomically with the first header of a history. Only calls are refused for
+   * lack of space: the other entries are small, and are needed to free space or to transfer
+   * leadership.
+   */
   write(
     label: LogLabel,
     unstable: UnstableState<AppLogCommand, ObjectId | null>,
@@ -110,12 +137,17 @@ export class LogStore {
       const before = this.headers.get(id);
       const sizes = this.#sizes.get(id) ?? new Map<number, number>();
       const index = after + entries.length;
-      const term = entries.at(-1)?.term ?? (index === snapshot.index ? snapshot.term : before!.last.term);
+      const term =
+        entries.at(-1)?.term ?? (index === snapshot.index ? snapshot.term : before!.last.term);
       const obsolete = before
-        ? [...indexes(before.snapshot.index, Math.min(snapshot.index, after, before.last.index)), ...indexes(after, before.last.index)]
+        ? [
+            ...indexes(before.snapshot.index, Math.min(snapshot.index, after, before.last.index)),
+            ...indexes(after, before.last.index),
+          ]
         : [];
       const records = entries.map((entry) => encodeWire(entry));
-      const growth = totalLength(records) - obsolete.reduce((sum, at) => sum + (sizes.get(at) ?? 0), 0);
+      const growth =
+        totalLength(records) - obsolete.reduce((sum, at) => sum + (sizes.get(at) ?? 0), 0);
       const hasCalls = entries.some(({ body }) => body?.kind === 'calls');
       if (hasCalls && growth > 0 && !(await this.quota.admit(this.usedBytes, growth, blocksCommit)))
         return failure('storage', storageLimitMessage);
@@ -129,8 +161,14 @@ export class LogStore {
       this.#writingBytes += Math.max(0, growth);
       const written = await this.storage.write([
         ...(before?.history === label.history ? [] : [extra()]),
-        ...obsolete.filter((at) => at <= after || at > index).map((at) => deletion(this.#entryKey(id, at))),
-        ...records.map((value, i): WriteOp => ({ table: 'meta', key: this.#entryKey(id, after + 1 + i), value })),
+        ...obsolete
+          .filter((at) => at <= after || at > index)
+          .map((at) => deletion(this.#entryKey(id, at))),
+        ...records.map((value, i): WriteOp => ({
+          table: 'meta',
+          key: this.#entryKey(id, after + 1 + i),
+          value,
+        })),
         { table: 'meta', key: this.#headerKey(id), value: encodeWire(header) },
       ]);
       this.#writingBytes -= Math.max(0, growth);
@@ -146,7 +184,9 @@ export class LogStore {
   discard(label: LogLabel): Promise<Outcome<void>> {
     return this.#serialize(label, async (id) => {
       const keys = await this.storage.keys('meta', this.#entryKey(id, ''));
-      const written = keys.ok ? await this.storage.write([this.#headerKey(id), ...keys.value].map(deletion)) : keys;
+      const written = keys.ok
+        ? await this.storage.write([this.#headerKey(id), ...keys.value].map(deletion))
+        : keys;
       if (written.ok) for (const map of [this.headers, this.#sizes]) map.delete(id);
       return written;
     });
@@ -176,4 +216,5 @@ export class LogStore {
   }
 }
 
-const indexes = (after: number, upTo: number) => Array.from({ length: Math.max(0, upTo - after) }, (_, i) => after + 1 + i);
+const indexes = (after: number, upTo: number) =>
+  Array.from({ length: Math.max(0, upTo - after) }, (_, i) => after + 1 + i);

@@ -1,4 +1,5 @@
-// The in-memory entries of a Raft log, with the snapshot that precedes them and the configurations that they contain.
+// The in-memory entries of a Raft log, with the snapshot that precedes them and the configurations
+// that they contain.
 import type { RaftEntry, MemberId, LogPosition, RaftSnapshot } from './raft-types.ts';
 
 export class RaftLog<T, S> {
@@ -16,7 +17,10 @@ export class RaftLog<T, S> {
   }
 
   get last(): LogPosition {
-    return { index: this.#snapshot.index + this.#entries.length, term: (this.#entries.at(-1) ?? this.#snapshot).term };
+    return {
+      index: this.#snapshot.index + this.#entries.length,
+      term: (this.#entries.at(-1) ?? this.#snapshot).term,
+    };
   }
 
   /** The entries after `after`, up to and including `upTo`. */
@@ -25,28 +29,41 @@ export class RaftLog<T, S> {
   }
 
   termAt(index: number): number | undefined {
-    return index === this.#snapshot.index ? this.#snapshot.term : this.#entries[index - this.#snapshot.index - 1]?.term;
+    return index === this.#snapshot.index
+      ? this.#snapshot.term
+      : this.#entries[index - this.#snapshot.index - 1]?.term;
   }
 
   membersAt(index: number): readonly MemberId[] {
-    return this.#configurations.findLast((configuration) => configuration.index <= index)?.members ?? this.#snapshot.members;
+    return (
+      this.#configurations.findLast((configuration) => configuration.index <= index)?.members ??
+      this.#snapshot.members
+    );
   }
 
   push(entry: RaftEntry<T>): void {
     this.#entries.push(entry);
-    if (entry.members !== undefined) this.#configurations.push({ index: this.last.index, members: entry.members });
+    if (entry.members !== undefined)
+      this.#configurations.push({ index: this.last.index, members: entry.members });
   }
 
   truncateAfter(index: number): void {
     this.#entries.length = index - this.#snapshot.index;
-    this.#configurations = this.#configurations.filter((configuration) => configuration.index <= index);
+    this.#configurations = this.#configurations.filter(
+      (configuration) => configuration.index <= index,
+    );
   }
 
-  /** Keeps the entries that follow the snapshot, if this log agrees with it: they may have been acknowledged. */
+  /**
+   * Keeps the entries that follow the snapshot, if this log agrees with it: they may have been
+   * acknowledged.
+   */
   install(snapshot: RaftSnapshot<S>): void {
     const agrees = this.termAt(snapshot.index) === snapshot.term;
     this.#entries = agrees ? this.slice(snapshot.index) : [];
-    this.#configurations = this.#configurations.filter(({ index }) => agrees && index > snapshot.index);
+    this.#configurations = this.#configurations.filter(
+      ({ index }) => agrees && index > snapshot.index,
+    );
     this.#snapshot = snapshot;
   }
 }

@@ -1,7 +1,11 @@
-// The state and messages of raft.ts. The types are named as in the Raft paper; field names and tags are fixed by the wire format.
+// The state and messages of raft.ts. The types are named as in the Raft paper; field names and tags
+// are fixed by the wire format.
 import type { PeerId } from '../../../lib/ids.ts';
 
-/** Identifies one log on one disk by the id of the peer that created it. It survives page loads, and a store that has lost the log can only rejoin as a new member. */
+/**
+ * Identifies one log on one disk by the id of the peer that created it. It survives page loads, and
+ * a store that has lost the log can only rejoin as a new member.
+ */
 export type MemberId = PeerId;
 
 /** Two logs that have the same position have the same entries up to it. */
@@ -11,7 +15,8 @@ export interface LogPosition {
 }
 
 /** Positive if `a` is more up to date than `b` (§5.4.1). */
-export const comparePositions = (a: LogPosition, b: LogPosition): number => a.term - b.term || a.index - b.index;
+export const comparePositions = (a: LogPosition, b: LogPosition): number =>
+  a.term - b.term || a.index - b.index;
 
 export interface RaftEntry<T> {
   readonly term: number;
@@ -30,7 +35,10 @@ export interface RaftSnapshot<S> extends LogPosition {
 export interface PersistentState<T, S> {
   readonly term: number;
   readonly votedFor: MemberId | undefined;
-  /** Does not vote until it has caught up: it may have been a member earlier in this page load, and have discarded its log. */
+  /**
+   * Does not vote until it has caught up: it may have been a member earlier in this page load, and
+   * have discarded its log.
+   */
   readonly joining: boolean;
   readonly snapshot: RaftSnapshot<S>;
   /** The first is at `snapshot.index + 1`. */
@@ -80,4 +88,10 @@ export interface TimeoutNow {
   readonly term: number;
 }
 
-export type RaftMessage<T, S> = RequestVote | VoteResponse | AppendEntries<T> | InstallSnapshot<S> | AppendResponse | TimeoutNow;
+export type RaftMessage<T, S> =
+  | RequestVote
+  | VoteResponse
+  | AppendEntries<T>
+  | InstallSnapshot<S>
+  | AppendResponse
+  | TimeoutNow;

@@ -1,4 +1,7 @@
-// Simulates members, callers and a network that partitions, delays and drops. The app appends each call to a list and responds with its position. A history is linearizable if no position is assigned twice, no acknowledged call is lost, and a call that began after a response comes after it.
+// Simulates members, callers and a network that partitions, delays and drops. The app appends each
+// call to a list and responds with its position. A history is linearizable if no position is
+// assigned twice, no acknowledged call is lost, and a call that began after a response comes after
+// it.
 import { expect, test } from 'vitest';
 import { peerId, type PeerId } from '../../../lib/ids.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
@@ -40,12 +43,23 @@ interface Faults {
 }
 
 const peerOf = (n: number) => peerId(`${n.toString(16).padStart(32, '0')}-${'0'.repeat(16)}`);
-const initial = <S>(snapshot: RaftSnapshot<S>) => ({ term: 0, votedFor: undefined, joining: false, snapshot, entries: [] });
+const initial = <S>(snapshot: RaftSnapshot<S>) => ({
+  term: 0,
+  votedFor: undefined,
+  joining: false,
+  snapshot,
+  entries: [],
+});
 const same = (a: Call, b: Call) => a.caller === b.caller && a.number === b.number;
 const keyOf = ({ caller, number }: Call) => `${caller}/${number}`;
 
-/** One minute with three callers, while the members are killed, replaced, restarted and partitioned. */
-async function minute(seed: string, { tamper = (message) => message, doesAgain = false, recall = (disk) => disk }: Faults = {}) {
+/**
+ * One minute with three callers, while the members are killed, replaced, restarted and partitioned.
+ */
+async function minute(
+  seed: string,
+  { tamper = (message) => message, doesAgain = false, recall = (disk) => disk }: Faults = {},
+) {
   const clock = new VirtualClock();
   const random = seededRandom(seed);
   const pick = <T>(list: readonly T[]) => list[Math.floor(random.fraction() * list.length)]!;
@@ -55,7 +69,12 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
   const differences: string[] = [];
   /** How long the list is after each entry, and its last call. */
   const states = new Map<number, string>();
-  const first: RaftSnapshot<List> = { index: 0, term: 0, members: [1, 2, 3].map(peerOf), state: [] };
+  const first: RaftSnapshot<List> = {
+    index: 0,
+    term: 0,
+    members: [1, 2, 3].map(peerOf),
+    state: [],
+  };
   let faults = true;
   let made = 0;
 
@@ -106,7 +125,8 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
               tab.waiting.get(key)?.(tab.places.get(key)!);
             }
             const state = `${tab.list.length} ${JSON.stringify(tab.list.at(-1))}`;
-            if ((states.get(index) ?? state) !== state) differences.push(`Two members differ at ${index}.`);
+            if ((states.get(index) ?? state) !== state)
+              differences.push(`Two members differ at ${index}.`);
             states.set(index, state);
             const { list } = tab;
             if (index % 40 === 0) tab.log.compact(index, [...list]);
@@ -154,8 +174,11 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     if (primary === undefined) return;
     const { log } = primary;
     const gone = log.members.find((peer) => !tabs.has(peer));
-    if (gone !== undefined && log.members.length > 2) return void log.reconfigure(log.members.filter((peer) => peer !== gone));
-    const fresh = [...tabs.values()].find(({ peer }) => !log.members.includes(peer) && !cutOff.has(peer));
+    if (gone !== undefined && log.members.length > 2)
+      return void log.reconfigure(log.members.filter((peer) => peer !== gone));
+    const fresh = [...tabs.values()].find(
+      ({ peer }) => !log.members.includes(peer) && !cutOff.has(peer),
+    );
     if (log.members.length >= 3 || fresh === undefined) return;
     log.setLearner(fresh.peer);
     if (log.hasCaughtUp(fresh.peer)) log.reconfigure([...log.members, fresh.peer]);
@@ -167,7 +190,9 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
     const primary = [...tabs.values()].find(({ log }) => log.isLeader);
     // One at a time: if a majority of a configuration is gone for good, the log cannot continue.
     const named = primary?.log.members.join();
-    const isWhole = primary?.log.members.length === 3 && primary.log.members.every((peer) => tabs.get(peer)?.log.members.join() === named);
+    const isWhole =
+      primary?.log.members.length === 3 &&
+      primary.log.members.every((peer) => tabs.get(peer)?.log.members.join() === named);
     if (random.fraction() < 0.4) {
       const share = pick([0.5, 1]);
       for (const { peer, log } of [...tabs.values()].filter(() => random.fraction() < share)) {
@@ -181,7 +206,10 @@ async function minute(seed: string, { tamper = (message) => message, doesAgain =
       tabs.delete(victim.peer);
       add();
     } else if (cutOff.size > 0) cutOff.clear();
-    else cutOff.add(primary !== undefined && random.fraction() < 0.7 ? primary.peer : pick([...tabs.keys()]));
+    else
+      cutOff.add(
+        primary !== undefined && random.fraction() < 0.7 ? primary.peer : pick([...tabs.keys()]),
+      );
   };
   clock.after(1_000, strike);
   clock.after(55_000, () => {
@@ -200,7 +228,9 @@ function fault({ done, tabs, differences }: Awaited<ReturnType<typeof minute>>):
   if (primary === undefined) return 'Nobody leads.';
   const { list } = primary;
   if (new Set(list.map(keyOf)).size !== list.length) return 'A call was done twice.';
-  const lost = done.find((call) => list[call.place] === undefined || !same(list[call.place]!, call));
+  const lost = done.find(
+    (call) => list[call.place] === undefined || !same(list[call.place]!, call),
+  );
   if (lost !== undefined) return `Call ${keyOf(lost)} was answered and is not at its place.`;
   let begunLast = -Infinity;
   for (const { began, ended } of done.toSorted((a, b) => a.place - b.place)) {
@@ -228,31 +258,59 @@ test('stays linearizable under crashes, partitions and delays', async () => {
 });
 
 test('the checker catches a leader that was elected without all acknowledged entries', async () => {
-  const isBlind = (message: Message): Message => (message.t === 'ask' ? { ...message, last: { term: 1e6, index: 1e6 } } : message);
+  const isBlind = (message: Message): Message =>
+    message.t === 'ask' ? { ...message, last: { term: 1e6, index: 1e6 } } : message;
   const found = await Promise.all(seeds.map((seed) => judged(seed, { tamper: isBlind })));
   expect(found.filter((what) => what !== '').length).toBeGreaterThan(0);
 });
 
 test('the checker catches a call that was applied twice', async () => {
-  const found = await Promise.all(seeds.slice(0, 5).map((seed) => judged(seed, { doesAgain: true })));
+  const found = await Promise.all(
+    seeds.slice(0, 5).map((seed) => judged(seed, { doesAgain: true })),
+  );
   expect(found.filter((what) => what !== '').length).toBeGreaterThan(0);
 });
 
 test('the checker catches members that lose their entries', async () => {
-  const found = await Promise.all(seeds.slice(0, 3).map((seed) => judged(seed, { recall: (disk) => ({ ...disk, entries: [] }) })));
+  const found = await Promise.all(
+    seeds.slice(0, 3).map((seed) => judged(seed, { recall: (disk) => ({ ...disk, entries: [] }) })),
+  );
   expect(found).toContainEqual(expect.stringMatching(/differ|not at its place/));
 });
 
 test('a vote is sent only once it is on disk, and binds the member after a restart', async () => {
   const clock = new VirtualClock();
   const [self, first, second] = [peerOf(1), peerOf(2), peerOf(3)];
-  let disk: PersistentState<string, null> = initial({ index: 0, term: 0, members: [self, first, second], state: null });
+  let disk: PersistentState<string, null> = initial({
+    index: 0,
+    term: 0,
+    members: [self, first, second],
+    state: null,
+  });
   const sent: RaftMessage<string, null>[] = [];
   const ignore = () => undefined;
-  const persist = (state: typeof disk) => new Promise<boolean>((resolve) => void clock.after(100, () => resolve(Boolean((disk = state)))));
-  const deps = { self, clock, random: seededRandom(self), persist, committed: ignore, installed: ignore, changed: ignore };
-  const start = () => new Raft<string, null>({ ...deps, send: (_, message) => void sent.push(message) }, disk);
-  const request = { t: 'ask', term: 1, last: { term: 0, index: 0 }, trial: false, handed: false } as const;
+  const persist = (state: typeof disk) =>
+    new Promise<boolean>(
+      (resolve) => void clock.after(100, () => resolve(Boolean((disk = state)))),
+    );
+  const deps = {
+    self,
+    clock,
+    random: seededRandom(self),
+    persist,
+    committed: ignore,
+    installed: ignore,
+    changed: ignore,
+  };
+  const start = () =>
+    new Raft<string, null>({ ...deps, send: (_, message) => void sent.push(message) }, disk);
+  const request = {
+    t: 'ask',
+    term: 1,
+    last: { term: 0, index: 0 },
+    trial: false,
+    handed: false,
+  } as const;
   const before = start();
   before.receive(first, request);
   await clock.advance(99);
@@ -270,7 +328,9 @@ test('replaces a killed primary within two seconds, and does not respond without
   const members = [1, 2, 3].map(peerOf);
   for (const self of members) {
     const send = (to: PeerId, message: RaftMessage<string, null>) =>
-      void clock.after(5, () => (tabs.has(self) ? tabs.get(to)?.receive(self, message) : undefined));
+      void clock.after(5, () =>
+        tabs.has(self) ? tabs.get(to)?.receive(self, message) : undefined,
+      );
     const needs = {
       self,
       clock,
@@ -281,7 +341,10 @@ test('replaces a killed primary within two seconds, and does not respond without
       installed: () => undefined,
       changed: () => undefined,
     };
-    tabs.set(self, new Raft<string, null>(needs, initial({ index: 0, term: 0, members, state: null })));
+    tabs.set(
+      self,
+      new Raft<string, null>(needs, initial({ index: 0, term: 0, members, state: null })),
+    );
   }
   const leader = () => [...tabs.values()].find(({ isLeader: leads }) => leads);
   const kill = () => {
@@ -293,7 +356,9 @@ test('replaces a killed primary within two seconds, and does not respond without
   kill();
   await clock.until(() => leader() !== undefined, 2_000);
   const left = leader()!;
-  [...tabs].filter(([, log]) => log !== left).forEach(([peer, log]) => (log.stop(), tabs.delete(peer)));
+  [...tabs]
+    .filter(([, log]) => log !== left)
+    .forEach(([peer, log]) => (log.stop(), tabs.delete(peer)));
   const before = left.commitIndex;
   left.append('a call');
   await clock.advance(10_000);

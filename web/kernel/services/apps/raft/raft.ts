@@ -1,5 +1,7 @@
-// One member of an app's replicated log: Raft (Ongaro and Ousterhout, 2014), with pre-vote, learners, single-server changes and leadership
-// transfer from Ongaro's thesis. Term, vote and entries are on disk before a message depends on them; changes made during one write share the next.
+// One member of an app's replicated log: Raft (Ongaro and Ousterhout, 2014), with pre-vote,
+// learners, single-server changes and leadership transfer from Ongaro's thesis. Term, vote and
+// entries are on disk before a message depends on them; changes made during one write share the
+// next.
 import type { Cancel, Clock, Random } from '../../../platform.ts';
 import { RaftLog } from './raft-log.ts';
 import {
@@ -23,7 +25,10 @@ export const electionTimeoutMs = 600;
 const entriesPerMessageMax = 16;
 const writeRetryMs = 1_000;
 
-/** The persistent state, with only those entries that are not on disk yet. The first of them is at `after + 1`. */
+/**
+ * The persistent state, with only those entries that are not on disk yet. The first of them is at
+ * `after + 1`.
+ */
 export interface UnstableState<T, S> extends PersistentState<T, S> {
   readonly after: number;
 }
@@ -66,9 +71,15 @@ export class Raft<T, S> {
   #learner: MemberId | undefined;
   #transferTarget: MemberId | undefined;
   #timer: Cancel | undefined;
-  /** The log is on disk up to `index`, and will be up to `writingIndex` when the write in flight succeeds. */
+  /**
+   * The log is on disk up to `index`, and will be up to `writingIndex` when the write in flight
+   * succeeds.
+   */
   readonly #stable: { term: number; index: number; writingIndex: number };
-  /** Callbacks waiting for the next write; undefined if nothing has changed since the last one began. */
+  /**
+   * Callbacks waiting for the next write; undefined if nothing has changed since the last one
+   * began.
+   */
   #nextWrite: (() => void)[] | undefined;
   #currentWrite: (() => void)[] | undefined;
   #retry: Cancel | undefined;
@@ -101,7 +112,10 @@ export class Raft<T, S> {
     return this.isLeader || this.deps.clock.now() - this.#lastContactAt < electionTimeoutMs;
   }
 
-  /** Whether this member leads and has committed an entry of its term, so that it knows every earlier committed entry. */
+  /**
+   * Whether this member leads and has committed an entry of its term, so that it knows every
+   * earlier committed entry.
+   */
   get hasCommittedInTerm(): boolean {
     return this.isLeader && this.#log.termAt(this.#commitIndex) === this.#term;
   }
@@ -130,7 +144,10 @@ export class Raft<T, S> {
     return this.#log.membersAt(Infinity);
   }
 
-  /** The members, and those whose removal is not known to be committed: they must not discard their logs yet. */
+  /**
+   * The members, and those whose removal is not known to be committed: they must not discard their
+   * logs yet.
+   */
   get neededMembers(): readonly MemberId[] {
     return [...new Set([...this.members, ...this.#log.membersAt(this.#commitIndex)])];
   }
@@ -179,22 +196,33 @@ export class Raft<T, S> {
     this.#replicate(member);
   }
 
-  /** Adds or removes one member, so that old and new majorities overlap. False if that is not possible now. */
+  /**
+   * Adds or removes one member, so that old and new majorities overlap. False if that is not
+   * possible now.
+   */
   reconfigure(members: readonly MemberId[]): boolean {
     const before = this.members;
-    const differ = members.filter((one) => !before.includes(one)).length + before.filter((one) => !members.includes(one)).length;
-    // A configuration takes effect immediately, so one without a responsive majority would stop the log for good.
+    const differ =
+      members.filter((one) => !before.includes(one)).length +
+      before.filter((one) => !members.includes(one)).length;
+    // A configuration takes effect immediately, so one without a responsive majority would stop the
+    // log for good.
     const responsive = members.filter(
-      (one) => one === this.deps.self || (this.hasCaughtUp(one) && this.msSinceContact(one) < electionTimeoutMs),
+      (one) =>
+        one === this.deps.self ||
+        (this.hasCaughtUp(one) && this.msSinceContact(one) < electionTimeoutMs),
     );
-    if (differ !== 1 || responsive.length * 2 <= members.length || !this.mayReconfigure) return false;
+    if (differ !== 1 || responsive.length * 2 <= members.length || !this.mayReconfigure)
+      return false;
     this.#learner = undefined;
     this.#propose({ term: this.#term, body: null, members });
     this.deps.changed();
     return true;
   }
 
-  /** Sends TimeoutNow to `member` as soon as it has the whole log. A new entry cancels the transfer. */
+  /**
+   * Sends TimeoutNow to `member` as soon as it has the whole log. A new entry cancels the transfer.
+   */
   transferLeadership(member: MemberId): void {
     if (!this.isLeader) return;
     const hasAll = this.#followers.get(member)?.matchIndex === this.last.index;
@@ -205,7 +233,12 @@ export class Raft<T, S> {
   /** Replaces the entries up to `index` with `state`. */
   compact(index: number, state: S): void {
     if (index <= this.snapshot.index || index > this.#commitIndex) return;
-    this.#log.install({ index, term: this.#log.termAt(index)!, members: this.#log.membersAt(index), state });
+    this.#log.install({
+      index,
+      term: this.#log.termAt(index)!,
+      members: this.#log.membersAt(index),
+      state,
+    });
     this.#persist();
   }
 
@@ -238,7 +271,10 @@ export class Raft<T, S> {
     if (this.#currentWrite === undefined) void Promise.resolve().then(() => this.#write());
   }
 
-  /** Runs once all changes so far are on disk; never if that write fails, which Raft takes for a lost message. */
+  /**
+   * Runs once all changes so far are on disk; never if that write fails, which Raft takes for a
+   * lost message.
+   */
   #whenStable(run: () => void): void {
     const waiting = this.#nextWrite ?? this.#currentWrite;
     if (waiting === undefined) run();
@@ -252,7 +288,14 @@ export class Raft<T, S> {
     this.#stable.writingIndex = this.last.index;
     const after = Math.max(this.#stable.index, snapshot.index);
     const entries = this.#log.slice(after);
-    const written = await this.deps.persist({ term, votedFor: this.#votedFor, joining: this.#joining, snapshot, after, entries });
+    const written = await this.deps.persist({
+      term,
+      votedFor: this.#votedFor,
+      joining: this.#joining,
+      snapshot,
+      after,
+      entries,
+    });
     this.#currentWrite = undefined;
     if (this.#timer === undefined) return;
     if (!written) {
@@ -272,10 +315,14 @@ export class Raft<T, S> {
     this.#stable.writingIndex = Math.min(this.#stable.writingIndex, index);
   }
 
-  #onRequestVote(from: MemberId, { term, last, trial: isPreVote, handed: isTransfer }: RequestVote): void {
+  #onRequestVote(
+    from: MemberId,
+    { term, last, trial: isPreVote, handed: isTransfer }: RequestVote,
+  ): void {
     const { send } = this.deps;
     // A member that cannot hear the leader must not depose it for those who can.
-    if (this.#joining || (this.hasLeader && !isTransfer)) return send(from, { t: 'vote', term: this.#term, trial: isPreVote, yes: false });
+    if (this.#joining || (this.hasLeader && !isTransfer))
+      return send(from, { t: 'vote', term: this.#term, trial: isPreVote, yes: false });
     const isUpToDate = comparePositions(last, this.last) >= 0;
     if (isPreVote) {
       const yes = isUpToDate && term > this.#term;
@@ -306,13 +353,19 @@ export class Raft<T, S> {
     this.#whenStable(() => {
       if (this.#role !== role) return;
       this.#resetElectionTimer();
-      for (const member of this.#otherMembers()) send(member, { t: 'ask', term, last: this.last, trial: isPreVote, handed: isTransfer });
+      for (const member of this.#otherMembers())
+        send(member, { t: 'ask', term, last: this.last, trial: isPreVote, handed: isTransfer });
       this.#onVote(self, { t: 'vote', term, trial: isPreVote, yes: true });
     });
   }
 
   #onVote(from: MemberId, { term, trial: isPreVote, yes }: VoteResponse): void {
-    if (this.#role !== (isPreVote ? 'pre-candidate' : 'candidate') || !yes || term !== this.#term + (isPreVote ? 1 : 0)) return;
+    if (
+      this.#role !== (isPreVote ? 'pre-candidate' : 'candidate') ||
+      !yes ||
+      term !== this.#term + (isPreVote ? 1 : 0)
+    )
+      return;
     this.#votes.add(from);
     if (!this.#isMajority((member) => this.#votes.has(member))) return;
     if (isPreVote) this.#campaign('candidate');
@@ -334,7 +387,8 @@ export class Raft<T, S> {
     const isResponsive = (member: MemberId) => this.msSinceContact(member) < 2 * electionTimeoutMs;
     if (this.#learner !== undefined && !isResponsive(this.#learner)) this.#learner = undefined;
     for (const member of this.#followers.keys())
-      if (member !== this.#learner && !this.members.includes(member)) this.#followers.delete(member);
+      if (member !== this.#learner && !this.members.includes(member))
+        this.#followers.delete(member);
     if (!this.#isMajority(isResponsive)) return this.#stepDown(this.#term);
     for (const member of this.#followers.keys()) this.#replicate(member);
     this.#timer?.();
@@ -351,12 +405,15 @@ export class Raft<T, S> {
     });
   }
 
-  /** The leader writes while its followers do, and counts itself only afterwards (thesis, §10.2.1). */
+  /**
+   * The leader writes while its followers do, and counts itself only afterwards (thesis, §10.2.1).
+   */
   #propose(entry: RaftEntry<T>): number {
     this.#transferTarget = undefined;
     this.#log.push(entry);
     this.#persist();
-    for (const member of this.#otherMembers()) if (!this.#followers.has(member)) this.#track(member);
+    for (const member of this.#otherMembers())
+      if (!this.#followers.has(member)) this.#track(member);
     for (const [member, { inFlight }] of this.#followers) if (!inFlight) this.#replicate(member);
     return this.last.index;
   }
@@ -366,15 +423,23 @@ export class Raft<T, S> {
     const previous = progress.nextIndex - 1;
     progress.inFlight = true;
     progress.isProbed = previous >= this.last.index;
-    if (previous < this.snapshot.index) return this.deps.send(member, { t: 'base', term: this.#term, base: this.snapshot });
+    if (previous < this.snapshot.index)
+      return this.deps.send(member, { t: 'base', term: this.#term, base: this.snapshot });
     const entries = this.#log.slice(previous, previous + entriesPerMessageMax);
     const after = { index: previous, term: this.#log.termAt(previous)! };
-    return this.deps.send(member, { t: 'append', term: this.#term, after, entries, committed: this.#commitIndex });
+    return this.deps.send(member, {
+      t: 'append',
+      term: this.#term,
+      after,
+      entries,
+      committed: this.#commitIndex,
+    });
   }
 
   #onAppend(from: MemberId, message: AppendEntries<T> | InstallSnapshot<S>): void {
     const term = this.#term;
-    const respond = (yes: boolean, upTo: number) => this.deps.send(from, { t: 'appended', term, yes, upTo });
+    const respond = (yes: boolean, upTo: number) =>
+      this.deps.send(from, { t: 'appended', term, yes, upTo });
     if (message.term < term) return respond(false, 0);
     this.#lastContactAt = this.deps.clock.now();
     this.#role = 'follower';
@@ -390,9 +455,12 @@ export class Raft<T, S> {
     )
       return respond(false, Math.min(this.last.index, message.after.index - 1));
     const wasWriting = this.#isWriting;
-    const matchIndex = message.t === 'base' ? this.#installSnapshot(message.base) : this.#appendEntries(message);
-    // A slow disk must not look like a dead member, so entries that are already stable are acknowledged immediately.
-    if (wasWriting && this.#stable.term === term) respond(true, Math.min(matchIndex, this.#stable.index));
+    const matchIndex =
+      message.t === 'base' ? this.#installSnapshot(message.base) : this.#appendEntries(message);
+    // A slow disk must not look like a dead member, so entries that are already stable are
+    // acknowledged immediately.
+    if (wasWriting && this.#stable.term === term)
+      respond(true, Math.min(matchIndex, this.#stable.index));
     this.#whenStable(() => this.#term === term && respond(true, matchIndex));
     if (message.t === 'base') return undefined;
     this.#commitUpTo(Math.min(message.committed, matchIndex));
@@ -406,7 +474,8 @@ export class Raft<T, S> {
 
   #installSnapshot(snapshot: RaftSnapshot<S>): number {
     if (snapshot.index <= this.#commitIndex) return this.#commitIndex;
-    if (this.#log.termAt(snapshot.index) !== snapshot.term) this.#invalidateAfter(this.#commitIndex);
+    if (this.#log.termAt(snapshot.index) !== snapshot.term)
+      this.#invalidateAfter(this.#commitIndex);
     this.#log.install(snapshot);
     this.#commitIndex = snapshot.index;
     this.#persist();
@@ -437,7 +506,8 @@ export class Raft<T, S> {
     progress.nextIndex = Math.max(progress.matchIndex + 1, yes ? nextIndex : upTo + 1);
     if (yes) this.#advanceLeaderCommit();
     if (progress.nextIndex > this.last.index) progress.inFlight = false;
-    // A response without progress sends nothing. Otherwise every heartbeat would add another stream of the same entries.
+    // A response without progress sends nothing. Otherwise every heartbeat would add another stream
+    // of the same entries.
     else if (progress.nextIndex !== nextIndex || (yes && progress.isProbed)) this.#replicate(from);
     if (from === this.#transferTarget) this.transferLeadership(from);
   }
@@ -445,11 +515,14 @@ export class Raft<T, S> {
   #advanceLeaderCommit(): void {
     const { members } = this;
     const matches = members
-      .map((member) => (member === this.deps.self ? this.#stable.index : this.#followers.get(member)!.matchIndex))
+      .map((member) =>
+        member === this.deps.self ? this.#stable.index : this.#followers.get(member)!.matchIndex,
+      )
       .toSorted((a, b) => b - a);
     const byMajority = matches[Math.floor(members.length / 2)]!;
     // Entries of earlier terms are committed only with one of this term (§5.4.2).
-    if (byMajority > this.#commitIndex && this.#log.termAt(byMajority) === this.#term) this.#commitUpTo(byMajority);
+    if (byMajority > this.#commitIndex && this.#log.termAt(byMajority) === this.#term)
+      this.#commitUpTo(byMajority);
   }
 
   #commitUpTo(target: number): void {
@@ -475,8 +548,11 @@ export class Raft<T, S> {
     const { clock, random } = this.deps;
     this.#timer?.();
     this.#timer = clock.after(electionTimeoutMs * (1 + random.fraction()), () =>
-      // A slow disk must not abort this member's own election, and a failing one must not disrupt the others.
-      this.#mayCampaign() && !this.#isWriting ? this.#campaign('pre-candidate') : this.#resetElectionTimer(),
+      // A slow disk must not abort this member's own election, and a failing one must not disrupt
+      // the others.
+      this.#mayCampaign() && !this.#isWriting
+        ? this.#campaign('pre-candidate')
+        : this.#resetElectionTimer(),
     );
   }
 

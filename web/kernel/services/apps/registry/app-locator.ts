@@ -2,7 +2,11 @@
 import type { PeerId } from '../../../lib/ids.ts';
 import type { AppId } from '../../../protocol/app.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
-import { sampledGroupsMax, trackerContract, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
+import {
+  sampledGroupsMax,
+  trackerContract,
+  type GroupContacts,
+} from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import { hasAppEnded, type RegisteredApp } from './registered-app.ts';
 
@@ -15,26 +19,35 @@ export class AppLocator {
 
   /** Ended apps stay findable by id, so that their links can report that they have ended. */
   announce(apps: readonly RegisteredApp[]): void {
-    const live = apps.filter((app) => !hasAppEnded(app)).flatMap(({ id, manifest }) => [`app ${id}`, `apps ${manifest.owner}`]);
+    const live = apps
+      .filter((app) => !hasAppEnded(app))
+      .flatMap(({ id, manifest }) => [`app ${id}`, `apps ${manifest.owner}`]);
     const keys = [...live, ...apps.filter(hasAppEnded).map(({ id }) => `app ${id}`)];
     void this.bus.ask(trackerContract, 'keys', 'replace', { owner: 'apps', keys, shared: false });
   }
 
   async peersKnowing(id: AppId, perGroup = contactsPerGroup): Promise<PeerId[]> {
-    return (await this.#lookup(`app ${id}`)).groups.flatMap(({ contacts }) => contacts.slice(0, perGroup));
+    return (await this.#lookup(`app ${id}`)).groups.flatMap(({ contacts }) =>
+      contacts.slice(0, perGroup),
+    );
   }
 
   /** This identity's apps in other groups and at `members`, each with a peer that knows it. */
   async ownApps(members: readonly PeerId[]): Promise<{ id: AppId; peer: PeerId }[]> {
-    const contactsByGroup = new Map<string, readonly PeerId[]>(members.map((peer) => [peer, [peer]]));
+    const contactsByGroup = new Map<string, readonly PeerId[]>(
+      members.map((peer) => [peer, [peer]]),
+    );
     for (let round = 0; round < ownerLookupsMax; round++) {
       const { groups, online } = await this.#lookup(`apps ${this.bus.self.identity}`);
-      // Every tab does this periodically, and most own nothing: that is not worth a call to each neighbour.
+      // Every tab does this periodically, and most own nothing: that is not worth a call to each
+      // neighbour.
       if (!online) break;
       for (const { group, contacts } of groups) contactsByGroup.set(group, contacts);
       if (groups.length < sampledGroupsMax) break;
     }
-    return (await Promise.all([...contactsByGroup.values()].map((contacts) => this.#ownAppsAt(contacts)))).flat();
+    return (
+      await Promise.all([...contactsByGroup.values()].map((contacts) => this.#ownAppsAt(contacts)))
+    ).flat();
   }
 
   async #ownAppsAt(contacts: readonly PeerId[]): Promise<{ id: AppId; peer: PeerId }[]> {

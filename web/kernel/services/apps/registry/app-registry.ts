@@ -1,11 +1,17 @@
-// The known apps and the primary of each, gossiped among the tabs of a group. Owners and keepers also persist them, so that an app survives the closing of all tabs.
+// The known apps and the primary of each, gossiped among the tabs of a group. Owners and keepers
+// also persist them, so that an app survives the closing of all tabs.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { AppId } from '../../../protocol/app.ts';
-import { appsContract, appsMax, toldAppSchema, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
+import {
+  appsContract,
+  appsMax,
+  toldAppSchema,
+  type AppAnnouncement,
+} from '../../../protocol/contracts/apps.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../../service.ts';
 import type { WriteOp } from '../../../platform.ts';
@@ -32,11 +38,15 @@ const findTimeoutMs = 6_000;
 const reachablePeersMax = 8 * appsMax;
 const findEveryMs = 250;
 
-export const noMajorityMessage = "A majority of the app's keepers is unreachable. It responds again when they are back.";
+export const noMajorityMessage =
+  "A majority of the app's keepers is unreachable. It responds again when they are back.";
 
 export class AppRegistry {
   groupMembers: readonly Member[] = [];
-  /** The members of each neighbouring group. Bridges report who is alive there, which saves probing them. */
+  /**
+   * The members of each neighbouring group. Bridges report who is alive there, which saves probing
+   * them.
+   */
   neighbourMembers: readonly (readonly PeerId[])[] = [];
   readonly #apps = new Map<AppId, RegisteredApp>();
   /** Apps that this identity owns or has kept. */
@@ -72,7 +82,11 @@ export class AppRegistry {
   /** @throws FaultError 'not-found' */
   requireLive(id: AppId): RegisteredApp {
     const app = this.#apps.get(id);
-    if (app === undefined) throw new FaultError('not-found', 'The app was not found on any online peer. It may have expired.');
+    if (app === undefined)
+      throw new FaultError(
+        'not-found',
+        'The app was not found on any online peer. It may have expired.',
+      );
     if (hasAppEnded(app)) throw new FaultError('not-found', 'The owner has ended this app.');
     return app;
   }
@@ -87,25 +101,44 @@ export class AppRegistry {
     }
   }
 
-  /** Finds this identity's apps in all groups, and refreshes the known ones. `members` are queried too, because their gossip may not have reached a new tab yet. */
+  /**
+   * Finds this identity's apps in all groups, and refreshes the known ones. `members` are queried
+   * too, because their gossip may not have reached a new tab yet.
+   */
   async findOwn(members: readonly PeerId[] = []): Promise<void> {
-    const own = () => this.all.filter((app) => app.manifest.owner === this.context.self.identity && !hasAppEnded(app));
+    const own = () =>
+      this.all.filter(
+        (app) => app.manifest.owner === this.context.self.identity && !hasAppEnded(app),
+      );
     const known = own();
     const unknown = (await this.#locator.ownApps(members)).filter(({ id }) => !this.#apps.has(id));
-    await Promise.all([...unknown.map(({ id, peer }) => this.#poll(id, [peer])), ...known.map((app) => this.refresh(app))]);
-    for (const app of own()) if (this.isAlive(appMembersOf(app)[0]!)) void this.certificates.renew(app);
+    await Promise.all([
+      ...unknown.map(({ id, peer }) => this.#poll(id, [peer])),
+      ...known.map((app) => this.refresh(app)),
+    ]);
+    for (const app of own())
+      if (this.isAlive(appMembersOf(app)[0]!)) void this.certificates.renew(app);
   }
 
   isAlive(peer: PeerId): boolean {
-    return isAliveIn(this.groupMembers, peer) || this.#isInNeighbourGroup(peer) || this.#reachable.get(peer) === true;
+    return (
+      isAliveIn(this.groupMembers, peer) ||
+      this.#isInNeighbourGroup(peer) ||
+      this.#reachable.get(peer) === true
+    );
   }
 
   /** Peers of other groups that may keep the app. */
   async distantPeers(id: AppId): Promise<PeerId[]> {
-    return (await this.#locator.peersKnowing(id, Infinity)).filter((peer) => !this.#isInGroup(peer));
+    return (await this.#locator.peersKnowing(id, Infinity)).filter(
+      (peer) => !this.#isInGroup(peer),
+    );
   }
 
-  /** Polls the members of an app that are in other groups, and searches for it again if most of them are gone. */
+  /**
+   * Polls the members of an app that are in other groups, and searches for it again if most of them
+   * are gone.
+   */
   async refresh(app: RegisteredApp): Promise<void> {
     const members = appMembersOf(app);
     if (this.#isInGroup(members[0]!) && this.problemOf(app) !== noMajorityMessage) return;
@@ -113,7 +146,8 @@ export class AppRegistry {
       app.id,
       members.filter((peer) => !this.#isInGroup(peer)),
     );
-    if (!answered || this.problemOf(this.#apps.get(app.id) ?? app) === noMajorityMessage) await this.#search(app.id);
+    if (!answered || this.problemOf(this.#apps.get(app.id) ?? app) === noMajorityMessage)
+      await this.#search(app.id);
   }
 
   problemOf(app: RegisteredApp): string {
@@ -123,31 +157,61 @@ export class AppRegistry {
     return appWarningOf(app) === '' ? (app.standing?.problem ?? '') : '';
   }
 
-  /** Gossips to members that have just joined or returned. Returns whether any member joined or left. */
+  /**
+   * Gossips to members that have just joined or returned. Returns whether any member joined or
+   * left.
+   */
   setGroupMembers(members: readonly Member[]): boolean {
     const before = this.groupMembers;
-    const fresh = members.filter(({ peer, status }) => status === 'alive' && !isAliveIn(before, peer)).map(({ peer }) => peer);
+    const fresh = members
+      .filter(({ peer, status }) => status === 'alive' && !isAliveIn(before, peer))
+      .map(({ peer }) => peer);
     this.groupMembers = members;
     for (const { peer } of members) this.#reachable.delete(peer);
     // An app that runs far away is listed for its owner, not for the owner's group.
-    for (const app of this.#stored()) if (!appMembersOf(app).some((peer) => this.#reachable.get(peer))) this.gossip(app, fresh);
-    return fresh.length > 0 || before.some(({ peer, status }) => status === 'alive' && !isAliveIn(members, peer));
+    for (const app of this.#stored())
+      if (!appMembersOf(app).some((peer) => this.#reachable.get(peer))) this.gossip(app, fresh);
+    return (
+      fresh.length > 0 ||
+      before.some(({ peer, status }) => status === 'alive' && !isAliveIn(members, peer))
+    );
   }
 
-  gossip(app: RegisteredApp, peers: readonly PeerId[] = this.groupMembers.map(({ peer }) => peer)): void {
+  gossip(
+    app: RegisteredApp,
+    peers: readonly PeerId[] = this.groupMembers.map(({ peer }) => peer),
+  ): void {
     const { context } = this;
-    for (const peer of peers) if (peer !== context.self.peer) void context.ask(appsContract, 'apps', 'update', toWireApp(app), { peer });
+    for (const peer of peers)
+      if (peer !== context.self.peer)
+        void context.ask(appsContract, 'apps', 'update', toWireApp(app), { peer });
   }
 
-  async onGossip(received: AppAnnouncement, { from, identity }: Pick<Call, 'from' | 'identity'>): Promise<void> {
+  async onGossip(
+    received: AppAnnouncement,
+    { from, identity }: Pick<Call, 'from' | 'identity'>,
+  ): Promise<void> {
     const app = { ...(await verifyApp(this.context.platform, received)), source: from };
     if (isCertified(app)) return this.#mergeVerified(app, from, true);
-    // Without certificates, an unverified report can only be checked against the known members, if any of them is online.
+    // Without certificates, an unverified report can only be checked against the known members, if
+    // any of them is online.
     const known = this.merge(this.#apps.has(app.id) ? { ...app, standing: null } : app);
-    const witnesses = appMembersOf(known).filter((peer) => peer !== this.context.self.peer && this.isAlive(peer));
-    const isOrphan = witnesses.length === 0 && !appMembersOf(known).includes(this.context.self.peer);
-    if (isOrphan || isAppMember(known, from) || from === this.leaderOf(app.id) || identity === app.manifest.owner) this.merge(app);
-    else if (app.standing !== null && (known.standing === null || !isNewerStatus(known.standing, app.standing)))
+    const witnesses = appMembersOf(known).filter(
+      (peer) => peer !== this.context.self.peer && this.isAlive(peer),
+    );
+    const isOrphan =
+      witnesses.length === 0 && !appMembersOf(known).includes(this.context.self.peer);
+    if (
+      isOrphan ||
+      isAppMember(known, from) ||
+      from === this.leaderOf(app.id) ||
+      identity === app.manifest.owner
+    )
+      this.merge(app);
+    else if (
+      app.standing !== null &&
+      (known.standing === null || !isNewerStatus(known.standing, app.standing))
+    )
       await Promise.all(witnesses.map((peer) => this.pull(app.id, peer)));
   }
 
@@ -155,24 +219,39 @@ export class AppRegistry {
   async pull(id: AppId, peer: PeerId, followsHints = true): Promise<boolean> {
     const received = await this.context.ask(appsContract, 'apps', 'get', { app: id }, { peer });
     this.#setReachable(peer, received.ok || received.fault.code === 'not-found');
-    const app = received.ok ? await verifyApp(this.context.platform, received.value.body).catch(() => undefined) : undefined;
+    const app = received.ok
+      ? await verifyApp(this.context.platform, received.value.body).catch(() => undefined)
+      : undefined;
     if (app?.id !== id) return false;
     // Members that a distant peer names count as alive until a request to them fails.
     if (this.#reachable.has(peer))
-      for (const member of appMembersOf(app)) if (!this.#reachable.has(member)) this.#setReachable(member, true);
+      for (const member of appMembersOf(app))
+        if (!this.#reachable.has(member)) this.#setReachable(member, true);
     if (isCertified(app)) await this.#mergeVerified({ ...app, source: peer }, peer, followsHints);
     else this.merge({ ...app, source: peer });
     return true;
   }
 
-  /** A status is trusted only from the owner or a keeper. From any other peer it is only a hint about whom to query. */
-  async #mergeVerified(received: RegisteredApp, from: PeerId, followsHints: boolean): Promise<void> {
+  /**
+   * A status is trusted only from the owner or a keeper. From any other peer it is only a hint
+   * about whom to query.
+   */
+  async #mergeVerified(
+    received: RegisteredApp,
+    from: PeerId,
+    followsHints: boolean,
+  ): Promise<void> {
     const bare = { ...received, standing: null };
     const before = this.#apps.get(received.id);
     const known = before === undefined ? bare : this.merge(bare);
-    if (received.standing !== null && (await this.certificates.verify(known, from))) return void this.merge(received);
+    if (received.standing !== null && (await this.certificates.verify(known, from)))
+      return void this.merge(received);
     const { standing } = this.merge(bare);
-    if (followsHints && received.standing !== null && (standing === null || !isNewerStatus(standing, received.standing)))
+    if (
+      followsHints &&
+      received.standing !== null &&
+      (standing === null || !isNewerStatus(standing, received.standing))
+    )
       void this.#poll(received.id, appMembersOf(received), false);
   }
 
@@ -182,16 +261,24 @@ export class AppRegistry {
     const before = this.#apps.get(received.id);
     // A member knows its leader, whatever term another peer has claimed.
     const isFirstHand =
-      received.standing !== null && received.source === received.standing.primary && received.source === this.leaderOf(received.id);
+      received.standing !== null &&
+      received.source === received.standing.primary &&
+      received.source === this.leaderOf(received.id);
     const isRefuted =
-      isFirstHand && before?.standing?.primary !== received.source && before?.signed.history.number === received.signed.history.number;
-    const app = before === undefined ? received : mergeApps(isRefuted ? { ...before, standing: null } : before, received);
+      isFirstHand &&
+      before?.standing?.primary !== received.source &&
+      before?.signed.history.number === received.signed.history.number;
+    const app =
+      before === undefined
+        ? received
+        : mergeApps(isRefuted ? { ...before, standing: null } : before, received);
     if (app === before || app.manifest.network !== self.network) return app;
     if (before === undefined && this.#apps.size >= appsMax) this.#evict(this.#evictionCandidate());
     this.#apps.set(app.id, app);
     if (app.manifest.owner === self.identity) this.#persisted.add(app.id);
     if (this.#persisted.has(app.id)) void platform.storage.write([this.writeOpFor(app)]);
-    if (this.#persisted.has(app.id) && app.signed.history.number !== before?.signed.history.number) this.#announce();
+    if (this.#persisted.has(app.id) && app.signed.history.number !== before?.signed.history.number)
+      this.#announce();
     this.changed(app, before);
     return app;
   }
@@ -213,8 +300,13 @@ export class AppRegistry {
     const written = await platform.storage.entries('meta', this.#key(''));
     const apps: RegisteredApp[] = [];
     for (const [, value] of written.ok ? written.value : []) {
-      const received = parse(toldAppSchema, value instanceof Uint8Array ? decodeWire(value) : undefined);
-      const app = received.success ? await verifyApp(platform, received.output).catch(() => undefined) : undefined;
+      const received = parse(
+        toldAppSchema,
+        value instanceof Uint8Array ? decodeWire(value) : undefined,
+      );
+      const app = received.success
+        ? await verifyApp(platform, received.output).catch(() => undefined)
+        : undefined;
       if (app?.manifest.network === this.context.self.network) apps.push(app);
     }
     if (written.ok) await this.legacy.load(apps);
@@ -226,7 +318,9 @@ export class AppRegistry {
 
   /** Returns whether any app had expired. */
   evictExpired(): boolean {
-    const expired = this.all.filter(({ manifest }) => manifest.expires < this.context.platform.clock.wall());
+    const expired = this.all.filter(
+      ({ manifest }) => manifest.expires < this.context.platform.clock.wall(),
+    );
     for (const app of expired) this.#evict(app);
     return expired.length > 0;
   }
@@ -234,7 +328,12 @@ export class AppRegistry {
   async #search(id: AppId): Promise<void> {
     const announcers = await this.#locator.peersKnowing(id);
     // Older tabs announce nothing, but can still be found in neighbouring groups.
-    await this.#poll(id, announcers.length > 0 ? announcers : this.neighbourMembers.flatMap((peers) => peers.slice(0, contactsPerGroup)));
+    await this.#poll(
+      id,
+      announcers.length > 0
+        ? announcers
+        : this.neighbourMembers.flatMap((peers) => peers.slice(0, contactsPerGroup)),
+    );
   }
 
   /** Resolves as soon as one of `peers` knows the app, or with false once none does. */
@@ -242,7 +341,9 @@ export class AppRegistry {
     return new Promise((resolve) => {
       const polls = peers.map(async (peer) => {
         const key = `${id} ${peer}`;
-        const poll = this.#polls.get(key) ?? this.pull(id, peer, followsHints).finally(() => this.#polls.delete(key));
+        const poll =
+          this.#polls.get(key) ??
+          this.pull(id, peer, followsHints).finally(() => this.#polls.delete(key));
         this.#polls.set(key, poll);
         if (await poll) resolve(true);
       });
@@ -251,7 +352,8 @@ export class AppRegistry {
   }
 
   #setReachable(peer: PeerId, reachable: boolean): void {
-    if (this.#isInGroup(peer) || this.#isInNeighbourGroup(peer)) return void this.#reachable.delete(peer);
+    if (this.#isInGroup(peer) || this.#isInNeighbourGroup(peer))
+      return void this.#reachable.delete(peer);
     if (this.#reachable.get(peer) === reachable) return;
     this.#reachable.set(peer, reachable);
     evictOldest(this.#reachable, reachablePeersMax);
@@ -278,7 +380,11 @@ export class AppRegistry {
   #evictionCandidate(): RegisteredApp {
     const { all } = this;
     const { peer } = this.context.self;
-    return all.find((app) => hasAppEnded(app) || !this.#persisted.has(app.id)) ?? all.find((app) => !isAppMember(app, peer)) ?? all.at(-1)!;
+    return (
+      all.find((app) => hasAppEnded(app) || !this.#persisted.has(app.id)) ??
+      all.find((app) => !isAppMember(app, peer)) ??
+      all.at(-1)!
+    );
   }
 
   #evict({ id }: RegisteredApp): void {
@@ -294,13 +400,18 @@ export class AppRegistry {
   }
 }
 
-const isAliveIn = (members: readonly Member[], peer: PeerId) => members.some((one) => one.peer === peer && one.status === 'alive');
+const isAliveIn = (members: readonly Member[], peer: PeerId) =>
+  members.some((one) => one.peer === peer && one.status === 'alive');
 
 /** Returns `before` itself if nothing is new. */
 function mergeApps(before: RegisteredApp, received: RegisteredApp): RegisteredApp {
   const ahead = received.signed.history.number - before.signed.history.number;
   const newer =
-    ahead > 0 || (ahead === 0 && received.standing !== null && isNewerStatus(received.standing, before.standing)) ? received : before;
-  const { manifest, revision } = revisionOf(received.manifest) > revisionOf(before.manifest) ? received : before;
+    ahead > 0 ||
+    (ahead === 0 && received.standing !== null && isNewerStatus(received.standing, before.standing))
+      ? received
+      : before;
+  const { manifest, revision } =
+    revisionOf(received.manifest) > revisionOf(before.manifest) ? received : before;
   return manifest === newer.manifest ? newer : { ...newer, manifest, revision };
 }

@@ -1,9 +1,12 @@
-// Tracks apps that this store last saw under a release without on-disk logs. Only their snapshot remains, so a restart may continue from it. For any other app, a missing log means that its keepers are not back yet.
+// Tracks apps that this store last saw under a release without on-disk logs. Only their snapshot
+// remains, so a restart may continue from it. For any other app, a missing log means that its
+// keepers are not back yet.
 import type { ServiceContext } from '../../../service.ts';
 import type { appsContract } from '../../../protocol/contracts/apps.ts';
 import { isAppMember, type RegisteredApp } from './registered-app.ts';
 
-const markOf = ({ id, signed, standing }: RegisteredApp) => [id, signed.history.number, standing?.term, standing?.index].join(' ');
+const markOf = ({ id, signed, standing }: RegisteredApp) =>
+  [id, signed.history.number, standing?.term, standing?.index].join(' ');
 
 export class LegacyApps {
   #marks: readonly unknown[] = [];
@@ -24,6 +27,9 @@ export class LegacyApps {
   /** An owner that has never seen a snapshot cannot be sure that there is none. */
   includes(app: RegisteredApp): boolean {
     const state = app.standing?.state ?? app.signed.history.state;
-    return this.#marks.includes(markOf(app)) && (state !== null || isAppMember(app, this.context.self.peer));
+    return (
+      this.#marks.includes(markOf(app)) &&
+      (state !== null || isAppMember(app, this.context.self.peer))
+    );
   }
 }

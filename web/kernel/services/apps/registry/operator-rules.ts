@@ -1,4 +1,5 @@
-// Applies the operator's deny list and restrictions to apps. Each method returns a message, or undefined if the rule does not apply.
+// Applies the operator's deny list and restrictions to apps. Each method returns a message, or
+// undefined if the rule does not apply.
 import type { DeniedState } from '../../../protocol/contracts/abuse.ts';
 import { Denied, nothingDenied } from '../../../protocol/operator/deny-list.ts';
 import { noRestrictions, Restrictions } from '../../../protocol/operator/restrictions.ts';
@@ -19,12 +20,17 @@ export class OperatorRules {
   }
 
   whyNotHosted(app: RegisteredApp): string | undefined {
-    return this.whyDenied(app) ?? this.#restrictions.whyRefused('host', app.manifest.owner, app.manifest);
+    return (
+      this.whyDenied(app) ?? this.#restrictions.whyRefused('host', app.manifest.owner, app.manifest)
+    );
   }
 
   /** Members keep the log of a suspended app, without a sandbox. */
   whyNotRun(app: RegisteredApp): string | undefined {
-    return this.whyDenied(app) ?? this.#restrictions.whySuspended('host', app.manifest.owner, app.manifest);
+    return (
+      this.whyDenied(app) ??
+      this.#restrictions.whySuspended('host', app.manifest.owner, app.manifest)
+    );
   }
 
   /** An outdated version may still run, because an upgrade needs it to export its state. */

@@ -1,4 +1,5 @@
-// An app as the registry knows it (its signed manifest, history and last reported status), and functions to sign and verify one.
+// An app as the registry knows it (its signed manifest, history and last reported status), and
+// functions to sign and verify one.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
@@ -17,7 +18,11 @@ import {
   type Revision,
   type SignedApp,
 } from '../../../protocol/app.ts';
-import { warningPrefix, type ReplicaSetStatus, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
+import {
+  warningPrefix,
+  type ReplicaSetStatus,
+  type AppAnnouncement,
+} from '../../../protocol/contracts/apps.ts';
 
 export interface RegisteredApp {
   readonly id: AppId;
@@ -38,9 +43,14 @@ export function parseAppManifest({ manifest }: SignedApp | Revision): AppManifes
 }
 
 export const revisionOf = ({ revision = 0 }: AppManifest): number => revision;
-export const hasAppEnded = ({ signed }: RegisteredApp): boolean => signed.history.members.length === 0;
-/** False if tabs of an older release may keep it: they hold no certificates. A revision cannot change this. */
-export const isCertified = ({ manifest }: RegisteredApp): boolean => manifest.nonce.startsWith(certifiedNoncePrefix);
+export const hasAppEnded = ({ signed }: RegisteredApp): boolean =>
+  signed.history.members.length === 0;
+/**
+ * False if tabs of an older release may keep it: they hold no certificates. A revision cannot
+ * change this.
+ */
+export const isCertified = ({ manifest }: RegisteredApp): boolean =>
+  manifest.nonce.startsWith(certifiedNoncePrefix);
 export const toWireApp = ({ signed, standing, revision }: RegisteredApp): AppAnnouncement => ({
   app: signed,
   standing,
@@ -60,7 +70,11 @@ export async function verifyApp(
   const id = hexOf(await digest.sha256(signed.manifest));
   const isSignedByOwner =
     (await signer.verify(manifest.owner, appStatement(id), signed.signature)) &&
-    (await signer.verify(manifest.owner, historyStatement(id, signed.history), signed.historySignature));
+    (await signer.verify(
+      manifest.owner,
+      historyStatement(id, signed.history),
+      signed.historySignature,
+    ));
   if (!isSignedByOwner) throw new FaultError('refused', 'The app is not signed by its owner.');
   const app = { id, manifest, signed, standing, revision: undefined };
   return revision === undefined ? app : applyRevision(platform, app, revision);
@@ -68,13 +82,27 @@ export async function verifyApp(
 
 const immutableFields = ['owner', 'network', 'nonce', 'runtime', 'createdAt', 'expires'] as const;
 
-/** Returns the app with this revision. @throws FaultError unless its owner has signed the revision */
-export async function applyRevision({ signer }: Pick<Platform, 'signer'>, app: RegisteredApp, revision: Revision): Promise<RegisteredApp> {
+/**
+ * Returns the app with this revision.
+ * @throws FaultError unless its owner has signed the revision
+ */
+export async function applyRevision(
+  { signer }: Pick<Platform, 'signer'>,
+  app: RegisteredApp,
+  revision: Revision,
+): Promise<RegisteredApp> {
   const manifest = parseAppManifest(revision);
-  if (!(await signer.verify(app.manifest.owner, revisionStatement(app.id, revision.manifest), revision.signature)))
+  if (
+    !(await signer.verify(
+      app.manifest.owner,
+      revisionStatement(app.id, revision.manifest),
+      revision.signature,
+    ))
+  )
     throw new FaultError('refused', 'The revision is not signed by the owner of the app.');
   const changed = immutableFields.find((field) => manifest[field] !== app.manifest[field]);
-  if (changed !== undefined) throw new FaultError('refused', `An app cannot change its "${changed}".`);
+  if (changed !== undefined)
+    throw new FaultError('refused', `An app cannot change its "${changed}".`);
   return { ...app, manifest, revision };
 }
 
@@ -95,17 +123,33 @@ export async function signApp(
 
 /** Whether `next` is at least as recent as `before`. */
 export const isNewerStatus = (next: ReplicaSetStatus, before: ReplicaSetStatus | null): boolean =>
-  before === null || next.term > before.term || (next.term === before.term && next.index >= before.index);
+  before === null ||
+  next.term > before.term ||
+  (next.term === before.term && next.index >= before.index);
 
-/** The snapshot that is no longer needed. Only reports from one term are reliably ordered: a new primary may still name an older snapshot. */
-export const replacedState = (before: ReplicaSetStatus | null, next: ReplicaSetStatus | null): ObjectId | null =>
-  before !== null && next?.term === before.term && next.index > before.index && next.state !== before.state ? before.state : null;
+/**
+ * The snapshot that is no longer needed. Only reports from one term are reliably ordered: a new
+ * primary may still name an older snapshot.
+ */
+export const replacedState = (
+  before: ReplicaSetStatus | null,
+  next: ReplicaSetStatus | null,
+): ObjectId | null =>
+  before !== null &&
+  next?.term === before.term &&
+  next.index > before.index &&
+  next.state !== before.state
+    ? before.state
+    : null;
 
 /** The members in the order to try them: the primary first. */
 export const appMembersOf = ({ signed, standing }: RegisteredApp): readonly PeerId[] =>
-  standing === null ? signed.history.members : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)];
+  standing === null
+    ? signed.history.members
+    : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)];
 
 export const isSameIdentity = (a: PeerId, b: PeerId): boolean => a.slice(0, 32) === b.slice(0, 32);
 
 /** Whether the identity of `peer` keeps the app, possibly under an earlier peer id. */
-export const isAppMember = (app: RegisteredApp, peer: PeerId): boolean => appMembersOf(app).some((member) => isSameIdentity(member, peer));
+export const isAppMember = (app: RegisteredApp, peer: PeerId): boolean =>
+  appMembersOf(app).some((member) => isSameIdentity(member, peer));

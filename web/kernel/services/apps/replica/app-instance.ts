@@ -1,4 +1,5 @@
-// A running app: the state machine that log entries are applied to. The same entries produce the same state on every member.
+// A running app: the state machine that log entries are applied to. The same entries produce the
+// same state on every member.
 import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
@@ -51,7 +52,10 @@ export interface AppInstanceDeps {
 export class AppInstance {
   /** Has the revision applied here, which may not be the latest. */
   app: RegisteredApp;
-  readonly lastResponses = new Map<PeerId, { readonly number: number; readonly answers: AppResponses }>();
+  readonly lastResponses = new Map<
+    PeerId,
+    { readonly number: number; readonly answers: AppResponses }
+  >();
   #sandbox: AppSandbox;
   /** Takes over at the next upgrade. Created in advance so that `kill` always reaches it. */
   #spareSandbox: AppSandbox;
@@ -71,8 +75,10 @@ export class AppInstance {
   }
 
   async restore(saved: SavedApp | undefined): Promise<void> {
-    if (saved?.revision) this.app = await applyRevision(this.deps.platform, this.app, saved.revision);
-    for (const [caller, number, answers] of saved?.answered ?? []) this.lastResponses.set(caller, { number, answers });
+    if (saved?.revision)
+      this.app = await applyRevision(this.deps.platform, this.app, saved.revision);
+    for (const [caller, number, answers] of saved?.answered ?? [])
+      this.lastResponses.set(caller, { number, answers });
     await this.#open(this.#sandbox, this.app);
     if (saved?.state) await this.#sandbox.runOne({ kind: 'restore', state: saved.state });
   }
@@ -89,7 +95,9 @@ export class AppInstance {
   ): Promise<{ readonly answers: AppResponses; readonly used: ResourceUsage }[]> {
     const items = turns.flatMap(({ calls, at, chance, failed }) =>
       calls.calls.flatMap((call, place): AppItem[] =>
-        failed.some((one) => one.call === place) ? [] : [{ kind: 'call', call, caller: calls.identity, at, chance, place, isNew }],
+        failed.some((one) => one.call === place)
+          ? []
+          : [{ kind: 'call', call, caller: calls.identity, at, chance, place, isNew }],
       ),
     );
     const results = await this.#sandbox.run(items, careful);
@@ -110,18 +118,28 @@ export class AppInstance {
         inputBytes: totalLength(calls.calls),
         outputBytes: totalLength(answers.map(({ data }) => data)),
       };
-      return { answers, used: results.slice(first, next).reduce<ResourceUsage>((sum, { used }) => addUsed(sum, used), sizes) };
+      return {
+        answers,
+        used: results
+          .slice(first, next)
+          .reduce<ResourceUsage>((sum, { used }) => addUsed(sum, used), sizes),
+      };
     });
   }
 
-  /** Switches to a revised manifest, in a new sandbox if necessary. After a failure the instance is unusable. */
+  /**
+   * Switches to a revised manifest, in a new sandbox if necessary. After a failure the instance is
+   * unusable.
+   */
   async revise({ revision, at, chance }: RevisionCommand): Promise<void> {
     const next = await applyRevision(this.deps.platform, this.app, revision);
     const isUpgrade = next.manifest.version !== this.app.manifest.version;
     if (isUpgrade || !hasSameSandboxSettings(this.app.manifest, next.manifest)) {
       const sandbox = this.#spareSandbox;
       await this.#open(sandbox, next);
-      const state = await this.#state(isUpgrade ? { kind: 'retire', at, chance } : { kind: 'save' });
+      const state = await this.#state(
+        isUpgrade ? { kind: 'retire', at, chance } : { kind: 'save' },
+      );
       if (isUpgrade) await sandbox.runOne({ kind: 'inherit', state, at, chance });
       else if (state !== null) await sandbox.runOne({ kind: 'restore', state });
       this.#sandbox.kill();
@@ -131,12 +149,17 @@ export class AppInstance {
   }
 
   async save(): Promise<SavedApp> {
-    const answered = [...this.lastResponses].map(([caller, { number, answers }]) => [caller, number, answers] as const);
+    const answered = [...this.lastResponses].map(
+      ([caller, { number, answers }]) => [caller, number, answers] as const,
+    );
     return { state: await this.#state({ kind: 'save' }), answered, revision: this.app.revision };
   }
 
   async variables(): Promise<Variables> {
-    const parsed = parse(variablesSchema, decodeValue(await this.#sandbox.runOne({ kind: 'variables' })));
+    const parsed = parse(
+      variablesSchema,
+      decodeValue(await this.#sandbox.runOne({ kind: 'variables' })),
+    );
     return parsed.success ? parsed.output : { kind: 'custom' };
   }
 
@@ -160,7 +183,9 @@ export const hasSameSandboxSettings = (a: AppManifest, b: AppManifest) =>
 const sandboxJobOf = ({ id, manifest }: RegisteredApp, code: Uint8Array): SandboxJob => ({
   runtime: manifest.runtime,
   code,
-  ...(manifest.shared && { shared: manifest.shared.map(({ role, path, bytes }) => ({ role, path, bytes })) }),
+  ...(manifest.shared && {
+    shared: manifest.shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
+  }),
   args: argsOf(manifest),
   seed: id,
   epochMs: manifest.createdAt,

@@ -5,7 +5,11 @@ import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import type { Sandbox, SandboxInstance } from '../../../platform.ts';
 import { appResponseBytesMax, unsaveableStateError, type AppItem } from '../../../protocol/app.ts';
-import type { FileRange, SandboxEvent, SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
+import type {
+  FileRange,
+  SandboxEvent,
+  SandboxJob,
+} from '../../../protocol/sandbox/sandbox-types.ts';
 import type { CoreLeases } from './core-leases.ts';
 
 /** The sandbox and its state are gone. `done`: how many items had completed. */
@@ -20,7 +24,8 @@ export class SandboxLostError extends Error {
 
 export const sandboxStoppedMessage = 'The sandbox was stopped.';
 /** Whether this tab stopped the sandbox, which says nothing about the app. */
-export const isSandboxStopped = (error: unknown): boolean => error instanceof SandboxLostError && error.message === sandboxStoppedMessage;
+export const isSandboxStopped = (error: unknown): boolean =>
+  error instanceof SandboxLostError && error.message === sandboxStoppedMessage;
 
 export interface AppItemResult {
   /** An encoded value; empty if there is an `error`. */
@@ -29,7 +34,8 @@ export interface AppItemResult {
   readonly used: ResourceUsage;
 }
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);
 
 export class AppSandbox {
   #sandbox: SandboxInstance | undefined;
@@ -42,15 +48,23 @@ export class AppSandbox {
   constructor(private readonly cores: CoreLeases) {}
 
   /** @throws SandboxLostError if the code cannot be loaded or no sandbox can be opened */
-  open(sandbox: Sandbox, job: SandboxJob, read: (range: FileRange) => Promise<readonly Uint8Array[]>): Promise<void> {
-    // The program must not see a read fail: it may succeed on another member, and their states would diverge.
+  open(
+    sandbox: Sandbox,
+    job: SandboxJob,
+    read: (range: FileRange) => Promise<readonly Uint8Array[]>,
+  ): Promise<void> {
+    // The program must not see a read fail: it may succeed on another member, and their states
+    // would diverge.
     const readOrDie = (range: FileRange) =>
       read(range).then(success, (error: unknown) => {
         this.kill(messageOf(error));
         return failure('not-found', messageOf(error));
       });
     const load = async () => {
-      const opened = await sandbox.open(job, { event: (event) => this.#onEvent(event), read: readOrDie });
+      const opened = await sandbox.open(job, {
+        event: (event) => this.#onEvent(event),
+        read: readOrDie,
+      });
       if (opened.ok) this.#sandbox = opened.value;
       else this.kill(opened.fault.message);
       if (this.#lost !== undefined) this.#sandbox?.kill();
@@ -58,7 +72,11 @@ export class AppSandbox {
     return this.cores.use(() => this.#startAndWait(load));
   }
 
-  /** Runs the items in order. `careful`: each is reported separately, so that it can be blamed and metered. @throws SandboxLostError */
+  /**
+   * Runs the items in order. `careful`: each is reported separately, so that it can be blamed and
+   * metered.
+   * @throws SandboxLostError
+   */
   async run(items: readonly AppItem[], careful = true): Promise<AppItemResult[]> {
     if (items.length === 0) return [];
     const first = this.#next;
@@ -67,8 +85,17 @@ export class AppSandbox {
     const encoded = items.map((item) => encodeValue(item));
     let end = 0;
     const ends = Uint32Array.from(encoded, ({ length }) => (end += length));
-    const inputs = { kind: 'packed', encoding: 'value', bytes: concatBytes(encoded), ends } as const;
-    await this.cores.use(() => this.#startAndWait(() => this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful })));
+    const inputs = {
+      kind: 'packed',
+      encoding: 'value',
+      bytes: concatBytes(encoded),
+      ends,
+    } as const;
+    await this.cores.use(() =>
+      this.#startAndWait(() =>
+        this.#sandbox!.run({ first, end: this.#next, offset: 0, inputs, careful }),
+      ),
+    );
     this.#items = [];
     return this.#results.splice(0);
   }
@@ -97,7 +124,8 @@ export class AppSandbox {
 
   #onEvent(event: SandboxEvent): void {
     if (event.type === 'ready' || event.type === 'finished') this.#waiting?.resolve();
-    if (event.type === 'failed') this.kill(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`);
+    if (event.type === 'failed')
+      this.kill(`The code cannot be loaded. ${event.error.name}: ${event.error.message}`);
     if (event.type === 'dead') this.kill(event.message);
     if (event.type !== 'results') return;
     const { bytes, ends, errors, first, tookMs, metered } = event.results;
@@ -106,11 +134,18 @@ export class AppSandbox {
       const thrown = errors.find(({ index }) => index === first + position);
       const item = this.#items[this.#results.length];
       // The call has changed the state, so only a new sandbox can undo it.
-      if (thrown?.name === unsaveableStateError && item?.kind === 'call' && item.isNew === true) return this.kill(thrown.message);
+      if (thrown?.name === unsaveableStateError && item?.kind === 'call' && item.isNew === true)
+        return this.kill(thrown.message);
       const isTooLarge = item?.kind === 'call' && end - from > appResponseBytesMax;
-      const error = isTooLarge ? 'The answer has more than 1 MiB.' : thrown && `${thrown.name}: ${thrown.message}`;
+      const error = isTooLarge
+        ? 'The answer has more than 1 MiB.'
+        : thrown && `${thrown.name}: ${thrown.message}`;
       const used = { ...(position === 0 && metered?.used), cpuMs: tookMs[position] };
-      this.#results.push({ data: bytes.slice(from, error === undefined ? end : from), error, used });
+      this.#results.push({
+        data: bytes.slice(from, error === undefined ? end : from),
+        error,
+        used,
+      });
     }
   }
 }

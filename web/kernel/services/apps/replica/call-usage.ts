@@ -1,4 +1,5 @@
-// Sums the usage of an app's calls. The primary writes its measurements into the log, so every member computes the same lines and a failover loses none.
+// Sums the usage of an app's calls. The primary writes its measurements into the log, so every
+// member computes the same lines and a failover loses none.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { addUsed, monthOf } from '../../../lib/usage/resource-usage.ts';
 import type { AppLogCommand } from '../../../protocol/app.ts';
@@ -9,14 +10,25 @@ const activeWindowMs = 10_000;
 
 const keyOf = ({ month, giver, taker }: Omit<UsageLine, 'used'>) => `${month} ${giver} ${taker}`;
 
-/** Identities are free, so once half of the lines are taken, new callers are attributed to the `owner`. */
-export function addCallUsage(before: readonly UsageLine[], turns: readonly (AppLogCommand | null)[], owner: IdentityId): UsageLine[] {
+/**
+ * Identities are free, so once half of the lines are taken, new callers are attributed to the
+ * `owner`.
+ */
+export function addCallUsage(
+  before: readonly UsageLine[],
+  turns: readonly (AppLogCommand | null)[],
+  owner: IdentityId,
+): UsageLine[] {
   const lines = new Map(before.map((line) => [keyOf(line), line]));
   for (const turn of turns) {
     if (turn?.kind !== 'calls' || turn.metered === undefined) continue;
     const own = { month: monthOf(turn.at), giver: turn.metered.giver, taker: turn.calls.identity };
-    const line = lines.has(keyOf(own)) || lines.size < usageLinesMax / 2 ? own : { ...own, taker: owner };
-    lines.set(keyOf(line), { ...line, used: addUsed(lines.get(keyOf(line))?.used ?? {}, turn.metered.used) });
+    const line =
+      lines.has(keyOf(own)) || lines.size < usageLinesMax / 2 ? own : { ...own, taker: owner };
+    lines.set(keyOf(line), {
+      ...line,
+      used: addUsed(lines.get(keyOf(line))?.used ?? {}, turn.metered.used),
+    });
   }
   return [...lines.values()].slice(-usageLinesMax);
 }

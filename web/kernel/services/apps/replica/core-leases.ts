@@ -1,9 +1,12 @@
-// Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps and jobs together stay within the donor's limits.
+// Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps
+// and jobs together stay within the donor's limits.
 import type { Cancel } from '../../../platform.ts';
 import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 
-/** How long an idle core stays leased, so that the next call need not wait for a job's part to end. */
+/**
+ * How long an idle core stays leased, so that the next call need not wait for a job's part to end.
+ */
 const lingerMs = 10_000;
 /** While jobs have no core at all, a lease ends after this time, between two calls. */
 const timeSliceMs = 1_000;
@@ -33,11 +36,16 @@ export class CoreLeases {
   }
 
   setRuns(runs: readonly Running[]): void {
-    this.#areJobsStarved = runs.some(({ phase }) => phase === 'waiting') && !runs.some(({ phase }) => phase === 'running');
+    this.#areJobsStarved =
+      runs.some(({ phase }) => phase === 'waiting') &&
+      !runs.some(({ phase }) => phase === 'running');
     if (this.#leases.size > 0) this.#schedule();
   }
 
-  /** Runs `work` on a core. The core then pauses to respect the donor's share of time, but the result does not wait for that. */
+  /**
+   * Runs `work` on a core. The core then pauses to respect the donor's share of time, but the
+   * result does not wait for that.
+   */
   async use(work: () => Promise<void>): Promise<void> {
     const { clock } = this.context.platform;
     const lease = await new Promise<CoreLease>((resolve) => {
@@ -63,7 +71,8 @@ export class CoreLeases {
   #schedule(): void {
     const { clock } = this.context.platform;
     const now = clock.now();
-    // With no core allowed the sandboxes are killed, but queued work still has to run to notice that.
+    // With no core allowed the sandboxes are killed, but queued work still has to run to notice
+    // that.
     const leasesMax = Math.max(1, this.#allowed);
     for (const lease of this.#leasesIn('idle'))
       if (this.#leases.size > leasesMax || this.#expiryOf(lease) <= now) this.#release(lease);
@@ -71,8 +80,13 @@ export class CoreLeases {
         lease.state = 'busy';
         this.#waiting.shift()!(lease);
       } else if (this.#allowed === 0) this.#release(lease);
-    for (const lease of this.#leasesIn('requested').slice(this.#waiting.length)) this.#release(lease);
-    while (this.#leases.size < leasesMax && this.#leasesIn('requested').length < this.#waiting.length) void this.#acquire();
+    for (const lease of this.#leasesIn('requested').slice(this.#waiting.length))
+      this.#release(lease);
+    while (
+      this.#leases.size < leasesMax &&
+      this.#leasesIn('requested').length < this.#waiting.length
+    )
+      void this.#acquire();
     this.#timer?.();
     const dueAt = Math.min(...this.#leasesIn('idle').map((lease) => this.#expiryOf(lease)));
     this.#timer = dueAt === Infinity ? undefined : clock.after(dueAt - now, () => this.#schedule());
@@ -90,7 +104,13 @@ export class CoreLeases {
     const lease: CoreLease = { id: this.#nextId++, state: 'requested', grantedAt: 0, usedAt: 0 };
     this.#leases.add(lease);
     // This fails only where no executor runs, and then there are no jobs to share with.
-    await this.context.ask(executorContract, 'cores', 'create', { lease: lease.id }, { timeoutMs: acquireTimeoutMs });
+    await this.context.ask(
+      executorContract,
+      'cores',
+      'create',
+      { lease: lease.id },
+      { timeoutMs: acquireTimeoutMs },
+    );
     lease.grantedAt = this.context.platform.clock.now();
     this.#free(lease);
   }

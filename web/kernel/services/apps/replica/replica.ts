@@ -3,15 +3,27 @@
 //   primary     applies new calls and revisions first, then appends them, and responds once they commit
 //   followers   apply committed entries
 //
-// So a call that crashes the sandbox is never applied from the log. When leadership changes, the old primary discards its instance, and with it any uncommitted effects.
+// So a call that crashes the sandbox is never applied from the log. When leadership changes, the
+// old primary discards its instance, and with it any uncommitted effects.
 import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
-import type { Calls, CallsCommand, ClockAndSeed, Revision, AppLogCommand } from '../../../protocol/app.ts';
+import type {
+  Calls,
+  CallsCommand,
+  ClockAndSeed,
+  Revision,
+  AppLogCommand,
+} from '../../../protocol/app.ts';
 import type { UsageLine } from '../../../protocol/usage.ts';
 import { whyCallerRefused } from './access-control.ts';
-import { captureState, HiddenStateCheck, isLogWorthRetaining, type ReplacedLog } from '../snapshots/hidden-state-check.ts';
+import {
+  captureState,
+  HiddenStateCheck,
+  isLogWorthRetaining,
+  type ReplacedLog,
+} from '../snapshots/hidden-state-check.ts';
 import { AppInstance, hasSameSandboxSettings, type AppResponses } from './app-instance.ts';
 import { parseAppManifest, revisionOf, type RegisteredApp } from '../registry/registered-app.ts';
 import { uncommittedBytesMax } from '../raft/log-quota.ts';
@@ -28,7 +40,9 @@ import { VariableMonitor } from '../snapshots/variable-monitor.ts';
 const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
 const turnsPerBatchMax = 64;
-/** After this many consecutive failures a replica counts as broken, and retries only occasionally. */
+/**
+ * After this many consecutive failures a replica counts as broken, and retries only occasionally.
+ */
 const failuresMax = 3;
 const retryMs = 500;
 const brokenRetryMs = 10_000;
@@ -38,12 +52,17 @@ const transferMsMax = 1_000;
 export type AppMessage = RaftMessage<AppLogCommand, ObjectId | null>;
 
 export interface AppReplicaDeps
-  extends SnapshotDeps, Pick<RaftDeps<AppLogCommand, ObjectId | null>, 'self' | 'persist' | 'send' | 'changed'> {
+  extends
+    SnapshotDeps,
+    Pick<RaftDeps<AppLogCommand, ObjectId | null>, 'self' | 'persist' | 'send' | 'changed'> {
   /** The latest known version of the app. */
   app(): RegisteredApp;
   /** Whether the members can store more calls. */
   hasCapacity(): boolean;
-  /** Called when the leader takes a snapshot at `index`. Resolves to whether a replica differs, and so needs that snapshot. */
+  /**
+   * Called when the leader takes a snapshot at `index`. Resolves to whether a replica differs, and
+   * so needs that snapshot.
+   */
   compareReplicas(index: number, hash: Promise<string | undefined>): Promise<boolean>;
 }
 
@@ -68,14 +87,20 @@ export class AppReplica {
   callsServed = 0;
   readonly #calls: QueuedCalls[] = [];
   readonly #revisions: QueuedRevision[] = [];
-  #inspections: { readonly from: number; readonly inspect: (instance: AppInstance | undefined) => Promise<void> }[] = [];
+  #inspections: {
+    readonly from: number;
+    readonly inspect: (instance: AppInstance | undefined) => Promise<void>;
+  }[] = [];
   /** The reply callbacks of all pending requests. */
   readonly #waiting = new Set<(nothing: undefined) => void>();
   /** Replies that are sent, in order, once the entry `index` is committed. */
   readonly #heldReplies: { readonly index: number; readonly release: () => void }[] = [];
   readonly #users = new ActiveUsers();
   /** Caches the usage in a snapshot, so that it is read at most once. */
-  #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = { state: null, lines: [] };
+  #savedUsage: { readonly state: ObjectId | null; readonly lines: readonly UsageLine[] } = {
+    state: null,
+    lines: [],
+  };
   #instance: AppInstance | undefined;
   readonly #scratchInstances: ScratchInstances;
   readonly #snapshots: SnapshotWriter;
@@ -107,7 +132,9 @@ export class AppReplica {
     this.#variables = new VariableMonitor(clock);
     this.#scratchInstances = new ScratchInstances(deps);
     this.#snapshots = new SnapshotWriter(deps, this.#scratchInstances);
-    this.#hiddenState = new HiddenStateCheck(this.#scratchInstances, (bytes) => this.#snapshots.hash(bytes));
+    this.#hiddenState = new HiddenStateCheck(this.#scratchInstances, (bytes) =>
+      this.#snapshots.hash(bytes),
+    );
     this.raft = new Raft(
       {
         clock,
@@ -137,7 +164,8 @@ export class AppReplica {
     return (
       !this.raft.joining &&
       this.#resetAt === Infinity &&
-      (this.asleep || this.#lastApplied >= Math.max(this.#warmAt, this.raft.commitIndex - turnsPerBatchMax))
+      (this.asleep ||
+        this.#lastApplied >= Math.max(this.#warmAt, this.raft.commitIndex - turnsPerBatchMax))
     );
   }
 
@@ -150,7 +178,10 @@ export class AppReplica {
     return this.#variables.warning(this.deps.app().manifest.version);
   }
 
-  /** While the donor does not allow computing, the replica only stores the log. The sandbox is dead when `setAllowed(false)` returns. */
+  /**
+   * While the donor does not allow computing, the replica only stores the log. The sandbox is dead
+   * when `setAllowed(false)` returns.
+   */
   setAllowed(isAllowed: boolean): void {
     this.#allowed = isAllowed;
     if (isAllowed) return void this.#work();
@@ -165,8 +196,12 @@ export class AppReplica {
 
   /** Called periodically, to sleep, take snapshots and retry. */
   tick(): void {
-    const isIdle = !this.#working && this.#waiting.size === 0 && this.#now() - this.#usedAt >= sleepAfterMs;
-    if (isIdle && (!this.snapshotSchedule.isPending || this.broken !== undefined || !this.raft.isLeader)) {
+    const isIdle =
+      !this.#working && this.#waiting.size === 0 && this.#now() - this.#usedAt >= sleepAfterMs;
+    if (
+      isIdle &&
+      (!this.snapshotSchedule.isPending || this.broken !== undefined || !this.raft.isLeader)
+    ) {
       this.#awake = false;
       this.#killInstance();
     }
@@ -182,16 +217,24 @@ export class AppReplica {
     return this.#enqueue((reply) => this.#revisions.push({ revision, reply }));
   }
 
-  /** The hash of the state at the entry `from`, or soon after. Undefined if the app does not run here, or is asleep and `wake` is false. */
+  /**
+   * The hash of the state at the entry `from`, or soon after. Undefined if the app does not run
+   * here, or is asleep and `wake` is false.
+   */
   stateHash(from: number, wake: boolean): Promise<{ index: number; hash: string } | undefined> {
-    const runs = this.#allowed && this.broken === undefined && (wake || this.#instance !== undefined);
+    const runs =
+      this.#allowed && this.broken === undefined && (wake || this.#instance !== undefined);
     if (!runs || this.#inspections.length >= queuedMax) return Promise.resolve(undefined);
     const hashOf = async (instance: AppInstance) => ({
       index: this.#lastApplied,
       hash: await this.#snapshots.hash((await instance.save()).state),
     });
     return new Promise((resolve) => {
-      this.#inspections.push({ from, inspect: async (instance) => resolve(instance && (await hashOf(instance).catch(() => undefined))) });
+      this.#inspections.push({
+        from,
+        inspect: async (instance) =>
+          resolve(instance && (await hashOf(instance).catch(() => undefined))),
+      });
       if (wake) this.#wake();
       else void this.#work();
     });
@@ -208,11 +251,17 @@ export class AppReplica {
     const { state } = this.raft.snapshot;
     const turns = this.#turnsUpTo(index);
     if (this.#savedUsage.state !== state)
-      this.#savedUsage = { state, lines: (state && (await this.deps.objects.readEnvelope(state)).usage) ?? [] };
+      this.#savedUsage = {
+        state,
+        lines: (state && (await this.deps.objects.readEnvelope(state)).usage) ?? [],
+      };
     return addCallUsage(this.#savedUsage.lines, turns, this.deps.app().manifest.owner);
   }
 
-  /** Finishes the running calls, holds back the rest, and transfers leadership to `peer`. Callers then retry there. */
+  /**
+   * Finishes the running calls, holds back the rest, and transfers leadership to `peer`. Callers
+   * then retry there.
+   */
   transferLeadership(peer: MemberId): void {
     if (this.#instance === undefined) return this.raft.transferLeadership(peer);
     this.#transferTarget = { peer, until: this.#now() + transferMsMax };
@@ -220,7 +269,8 @@ export class AppReplica {
   }
 
   #enqueue<T>(add: (reply: (value: Reply<T>) => void) => void): Promise<Reply<T>> {
-    if (!this.raft.isLeader || !this.#allowed || this.#waiting.size >= queuedMax) return Promise.resolve(undefined);
+    if (!this.raft.isLeader || !this.#allowed || this.#waiting.size >= queuedMax)
+      return Promise.resolve(undefined);
     return new Promise((resolve) => {
       const reply = (value: Reply<T>) => {
         this.#waiting.delete(reply);
@@ -236,7 +286,9 @@ export class AppReplica {
   /** The turns after the snapshot. */
   #turnsUpTo(index: number): (AppLogCommand | null)[] {
     const { snapshot, uncommitted } = this.raft;
-    return [...this.raft.committedAfter(snapshot.index), ...uncommitted].slice(0, index - snapshot.index).map(({ body }) => body);
+    return [...this.raft.committedAfter(snapshot.index), ...uncommitted]
+      .slice(0, index - snapshot.index)
+      .map(({ body }) => body);
   }
 
   #logUpTo(index: number): ReplacedLog {
@@ -244,7 +296,10 @@ export class AppReplica {
   }
 
   #uncommittedBytes(): number {
-    return this.raft.uncommitted.reduce((sum, { body }) => sum + (body?.kind === 'calls' ? totalLength(body.calls.calls) : 0), 0);
+    return this.raft.uncommitted.reduce(
+      (sum, { body }) => sum + (body?.kind === 'calls' ? totalLength(body.calls.calls) : 0),
+      0,
+    );
   }
 
   #now(): number {
@@ -259,11 +314,14 @@ export class AppReplica {
 
   #onCommitted({ body }: RaftEntry<AppLogCommand>, index: number): void {
     this.snapshotSchedule.onCommitted(body);
-    while (this.#heldReplies.length > 0 && this.#heldReplies[0]!.index <= index) this.#heldReplies.shift()!.release();
+    while (this.#heldReplies.length > 0 && this.#heldReplies[0]!.index <= index)
+      this.#heldReplies.shift()!.release();
     if (body?.kind === 'saved') {
       if (this.raft.isLeader) void this.#snapshots.release(this.raft.snapshot.state, body.state);
       this.raft.compact(body.index, body.state);
-      this.snapshotSchedule.onCompacted(this.raft.committedAfter(this.raft.snapshot.index).map((entry) => entry.body));
+      this.snapshotSchedule.onCompacted(
+        this.raft.committedAfter(this.raft.snapshot.index).map((entry) => entry.body),
+      );
       this.deps.changed();
     }
     if (body === null) this.deps.changed();
@@ -311,50 +369,73 @@ export class AppReplica {
     if (this.#instance === undefined) return;
     this.#killInstance();
     const count = this.#failures.count + 1;
-    this.#failures = { count, why: messageOf(error), retryAt: this.#now() + (count < failuresMax ? retryMs : brokenRetryMs) };
+    this.#failures = {
+      count,
+      why: messageOf(error),
+      retryAt: this.#now() + (count < failuresMax ? retryMs : brokenRetryMs),
+    };
     if (count >= failuresMax) this.#abortPending();
   }
 
   #nextStep(): Promise<void> | undefined {
     const { raft } = this;
-    if (!this.#allowed || !this.#awake || raft.joining || this.#now() < this.#failures.retryAt) return undefined;
+    if (!this.#allowed || !this.#awake || raft.joining || this.#now() < this.#failures.retryAt)
+      return undefined;
     // An instance that has diverged or fallen behind the snapshot restarts from the snapshot.
-    if (this.#instance !== undefined && (this.#lastApplied < raft.snapshot.index || this.#resetAt <= raft.snapshot.index))
+    if (
+      this.#instance !== undefined &&
+      (this.#lastApplied < raft.snapshot.index || this.#resetAt <= raft.snapshot.index)
+    )
       this.#killInstance();
     const instance = this.#instance;
     if (instance === undefined) return this.#start();
     if (this.#lastApplied >= this.#warmAt) this.#failures.count = 0;
-    const inspection = this.#inspections.findIndex(({ from }) => Math.max(from, this.#warmAt) <= this.#lastApplied);
+    const inspection = this.#inspections.findIndex(
+      ({ from }) => Math.max(from, this.#warmAt) <= this.#lastApplied,
+    );
     if (inspection >= 0) return this.#inspections.splice(inspection, 1)[0]!.inspect(instance);
     if (this.#lastApplied < raft.commitIndex) return this.#applyCommitted(instance);
     // Entries proposed by an earlier instance are applied here once they are committed.
-    if (!raft.hasCommittedInTerm || raft.uncommitted.slice(this.#lastApplied - raft.commitIndex).some(({ body }) => changesState(body)))
+    if (
+      !raft.hasCommittedInTerm ||
+      raft.uncommitted
+        .slice(this.#lastApplied - raft.commitIndex)
+        .some(({ body }) => changesState(body))
+    )
       return undefined;
     if (this.#transferTarget !== undefined && this.#now() < this.#transferTarget.until) {
       raft.transferLeadership(this.#transferTarget.peer);
       return undefined;
     }
-    // After a restart the snapshot may predate the owner's last change, such as a revoked credential.
+    // After a restart the snapshot may predate the owner's last change, such as a revoked
+    // credential.
     const { manifest, revision } = this.deps.app();
     if (revision !== undefined && revisionOf(manifest) > revisionOf(instance.app.manifest))
       return this.#proposeRevision(instance, revision);
     if (this.#revisions.length > 0) return this.#handleRevision(instance, this.#revisions.shift()!);
     if (this.snapshotSchedule.isDue(!this.deps.hasCapacity())) return this.#takeSnapshot(instance);
-    if (this.#variables.isDue(instance, this.#lastApplied)) return this.#variables.check(instance, this.#lastApplied);
-    return this.#calls.length > 0 && this.#uncommittedBytes() < uncommittedBytesMax ? this.#proposeCalls(instance) : undefined;
+    if (this.#variables.isDue(instance, this.#lastApplied))
+      return this.#variables.check(instance, this.#lastApplied);
+    return this.#calls.length > 0 && this.#uncommittedBytes() < uncommittedBytesMax
+      ? this.#proposeCalls(instance)
+      : undefined;
   }
 
   async #start(): Promise<void> {
     const { index, state } = this.raft.snapshot;
     const instance = (this.#instance = new AppInstance(this.deps.app(), this.deps));
     await instance.start(state);
-    if (this.#instance === instance) [this.#lastApplied, this.#warmAt] = [index, this.raft.commitIndex];
+    if (this.#instance === instance)
+      [this.#lastApplied, this.#warmAt] = [index, this.raft.commitIndex];
   }
 
   async #applyCommitted(instance: AppInstance): Promise<void> {
     const from = this.#lastApplied;
     // The batch ends at the next entry with a pending inspection.
-    const count = Math.min(turnsPerBatchMax, ...this.#inspections.map((one) => one.from - from).filter((ahead) => ahead > 0));
+    const count = Math.min(
+      turnsPerBatchMax,
+      ...this.#inspections.map((one) => one.from - from).filter((ahead) => ahead > 0),
+    );
     const turns = this.raft
       .committedAfter(from)
       .slice(0, count)
@@ -363,7 +444,8 @@ export class AppReplica {
     const revision = turns.findIndex((turn) => turn?.kind === 'revised');
     if (revision >= 0) turns.length = Math.max(1, revision);
     if (turns[0]?.kind === 'revised') await instance.revise(turns[0]);
-    // The primary has already blamed and metered these calls. A careful run is slower, but tolerates a busy machine better.
+    // The primary has already blamed and metered these calls. A careful run is slower, but
+    // tolerates a busy machine better.
     else
       await instance.call(
         turns.filter((turn) => turn?.kind === 'calls'),
@@ -379,7 +461,10 @@ export class AppReplica {
     return { at: this.#lastTimestamp, chance: hexOf(random.bytes(32)) };
   }
 
-  /** Appends a turn that the instance applied in `term`. If that leadership has ended, kills the instance and returns false. */
+  /**
+   * Appends a turn that the instance applied in `term`. If that leadership has ended, kills the
+   * instance and returns false.
+   */
   #append(instance: AppInstance, term: number, turn: AppLogCommand): boolean {
     if (this.#instance !== instance || !this.raft.isLeader || this.raft.term !== term) {
       this.#killInstance();
@@ -389,7 +474,10 @@ export class AppReplica {
     return true;
   }
 
-  /** Takes the queued calls to apply next, at most one batch per caller. Replies to duplicates and refused calls. */
+  /**
+   * Takes the queued calls to apply next, at most one batch per caller. Replies to duplicates and
+   * refused calls.
+   */
   #takeBatch({ lastResponses: answered, app }: AppInstance): QueuedCalls[] {
     const taken = new Map<PeerId, QueuedCalls>();
     let bytes = this.#uncommittedBytes();
@@ -397,7 +485,8 @@ export class AppReplica {
       const { calls, credential, reply } = queued;
       const last = answered.get(calls.caller);
       const refusal = whyCallerRefused(app.manifest, calls.identity, credential);
-      if (taken.has(calls.caller) || taken.size >= turnsPerBatchMax || bytes >= uncommittedBytesMax) this.#calls.push(queued);
+      if (taken.has(calls.caller) || taken.size >= turnsPerBatchMax || bytes >= uncommittedBytesMax)
+        this.#calls.push(queued);
       else if (last !== undefined && calls.number <= last.number)
         this.#whenCommitted(() => reply(calls.number === last.number ? last.answers : undefined));
       else if (refusal !== undefined) reply(new FaultError('refused', refusal));
@@ -419,15 +508,25 @@ export class AppReplica {
   async #proposeCalls(instance: AppInstance): Promise<void> {
     const { term } = this.raft;
     const taken = this.#takeBatch(instance);
-    const turns = taken.map(({ calls, failed }): CallsCommand => ({ kind: 'calls', calls, ...this.#moment(), failed }));
+    const turns = taken.map(({ calls, failed }): CallsCommand => ({
+      kind: 'calls',
+      calls,
+      ...this.#moment(),
+      failed,
+    }));
     try {
-      for (const [position, { answers, used }] of (await instance.call(turns, { isNew: true })).entries()) {
+      for (const [position, { answers, used }] of (
+        await instance.call(turns, { isNew: true })
+      ).entries()) {
         const turn = turns[position]!;
         const metered = {
           giver: this.deps.platform.signer.identity,
           used: { ...used, users: this.#users.count(turn.calls.identity, this.#now()) },
         };
-        if (!this.#append(instance, term, instance.app.manifest.v > 1 ? { ...turn, metered } : turn)) return;
+        if (
+          !this.#append(instance, term, instance.app.manifest.v > 1 ? { ...turn, metered } : turn)
+        )
+          return;
         this.#whenCommitted(() => {
           this.callsServed += answers.length;
           taken[position]!.reply(answers);
@@ -444,20 +543,25 @@ export class AppReplica {
     const { manifest, revision: current } = instance.app;
     const isRepeat = current !== undefined && equalBytes(current.manifest, revision.manifest);
     if (!isRepeat && revisionOf(parseAppManifest(revision)) !== revisionOf(manifest) + 1)
-      return reply(new FaultError('refused', 'The app has just been changed from another tab. Try again.'));
+      return reply(
+        new FaultError('refused', 'The app has just been changed from another tab. Try again.'),
+      );
     try {
       const next = parseAppManifest(revision);
       if (manifest.runtime === 'js') await this.#variables.check(instance, this.#lastApplied);
       // New settings need a new sandbox, which receives only the saved state.
       if (next.version === manifest.version && !hasSameSandboxSettings(manifest, next)) {
         const captured = await captureState(instance);
-        if (captured.variables.kind === 'changed') await this.#hiddenState.run(captured, this.#logUpTo(this.#lastApplied));
+        if (captured.variables.kind === 'changed')
+          await this.#hiddenState.run(captured, this.#logUpTo(this.#lastApplied));
       }
       if (!isRepeat) await this.#proposeRevision(instance, revision);
       if (this.#instance === instance) this.#whenCommitted(() => reply(true));
     } catch (error) {
       this.#killInstance();
-      reply(new FaultError('refused', `${messageOf(error).slice(0, 240)} The app was left unchanged.`));
+      reply(
+        new FaultError('refused', `${messageOf(error).slice(0, 240)} The app was left unchanged.`),
+      );
     }
   }
 
@@ -479,12 +583,21 @@ export class AppReplica {
       hashing.catch(() => undefined),
     );
     // Calls wait while the state is captured, but not while it is checked and stored.
-    void Promise.all([capturing, hashing, instance.app.manifest.v > 1 ? this.usage(index) : undefined])
+    void Promise.all([
+      capturing,
+      hashing,
+      instance.app.manifest.v > 1 ? this.usage(index) : undefined,
+    ])
       .then(async ([captured, hash, usage]): Promise<SnapshotOutcome | undefined> => {
         const { app, saved, variables } = captured;
         if (this.#instance !== instance) return undefined;
         await this.#hiddenState.run(captured, log);
-        if (this.snapshotSchedule.mayPostpone && this.deps.hasCapacity() && isLogWorthRetaining(variables, log) && !(await diverges))
+        if (
+          this.snapshotSchedule.mayPostpone &&
+          this.deps.hasCapacity() &&
+          isLogWorthRetaining(variables, log) &&
+          !(await diverges)
+        )
           return { postponed: true };
         const object = await this.#snapshots.store(app, { ...saved, usage }, hash, raft);
         if (this.#instance !== instance) return undefined;
@@ -493,22 +606,34 @@ export class AppReplica {
         if (raft.term === term) raft.append({ kind: 'saved', index, state: object });
         return undefined;
       })
-      .then(end, (error: unknown) => end(this.#allowed && !isSandboxStopped(error) ? { failure: messageOf(error) } : undefined));
-    await capturing.catch((error: unknown) => error instanceof SandboxLostError && this.#killInstance());
+      .then(end, (error: unknown) =>
+        end(this.#allowed && !isSandboxStopped(error) ? { failure: messageOf(error) } : undefined),
+      );
+    await capturing.catch(
+      (error: unknown) => error instanceof SandboxLostError && this.#killInstance(),
+    );
   }
 }
 
-const changesState = (turn: AppLogCommand | null): turn is Exclude<AppLogCommand, { kind: 'saved' }> =>
-  turn !== null && turn.kind !== 'saved';
+const changesState = (
+  turn: AppLogCommand | null,
+): turn is Exclude<AppLogCommand, { kind: 'saved' }> => turn !== null && turn.kind !== 'saved';
 
 /** Returns the calls for a retry, with the one that crashed the sandbox marked as failed. */
-function markCrashedCall(taken: readonly QueuedCalls[], { done, message }: SandboxLostError): QueuedCalls[] {
+function markCrashedCall(
+  taken: readonly QueuedCalls[],
+  { done, message }: SandboxLostError,
+): QueuedCalls[] {
   let left = done;
   return taken.map((queued) => {
     const { calls, failed } = queued;
-    const open = calls.calls.map((_, position) => position).filter((position) => !failed.some((one) => one.call === position));
+    const open = calls.calls
+      .map((_, position) => position)
+      .filter((position) => !failed.some((one) => one.call === position));
     const culprit = open[left];
     left -= open.length;
-    return culprit === undefined ? queued : { ...queued, failed: [...failed, { call: culprit, message: message.slice(0, 1_000) }] };
+    return culprit === undefined
+      ? queued
+      : { ...queued, failed: [...failed, { call: culprit, message: message.slice(0, 1_000) }] };
   });
 }

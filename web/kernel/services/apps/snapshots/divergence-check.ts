@@ -1,4 +1,6 @@
-// Detects diverged replicas. When the leader takes a snapshot, the followers hash their state at the same entry. One that differs is reset to the snapshot, because callers have already seen the leader's state.
+// Detects diverged replicas. When the leader takes a snapshot, the followers hash their state at
+// the same entry. One that differs is reset to the snapshot, because callers have already seen the
+// leader's state.
 import type { PeerId } from '../../../lib/ids.ts';
 import { callMsMax, type AppId } from '../../../protocol/app.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
@@ -16,12 +18,22 @@ export class DivergenceCheck {
     private readonly app: AppId,
   ) {}
 
-  /** Sends the requests immediately, before the followers receive later entries. `hash` is undefined if the leader could not save its own state. Returns true if a follower differs. */
-  async compare(index: number, hash: Promise<string | undefined>, followers: readonly PeerId[]): Promise<boolean> {
+  /**
+   * Sends the requests immediately, before the followers receive later entries. `hash` is undefined
+   * if the leader could not save its own state. Returns true if a follower differs.
+   */
+  async compare(
+    index: number,
+    hash: Promise<string | undefined>,
+    followers: readonly PeerId[],
+  ): Promise<boolean> {
     const request = { app: this.app, index };
     const verdicts = await Promise.all(
       followers.map(async (peer) => {
-        const reply = await this.bus.ask(appsContract, 'copies', 'lookup', request, { peer, timeoutMs: callMsMax });
+        const reply = await this.bus.ask(appsContract, 'copies', 'lookup', request, {
+          peer,
+          timeoutMs: callMsMax,
+        });
         const own = await hash;
         if (!reply.ok || own === undefined) return 'unknown';
         if (reply.value.body.hash === own) return 'same';

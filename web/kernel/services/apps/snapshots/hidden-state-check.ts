@@ -1,4 +1,7 @@
-// Detects whether a JavaScript app holds data that a snapshot would lose. One instance is restored from the new snapshot and another replays the log that it replaces. Both then receive the log's calls again, and must return the same responses and reach the same state. Repeated writes could refill a lost variable before it is read, so the calls are also tried in reverse order.
+// Detects whether a JavaScript app holds data that a snapshot would lose. One instance is restored
+// from the new snapshot and another replays the log that it replaces. Both then receive the log's
+// calls again, and must return the same responses and reach the same state. Repeated writes could
+// refill a lost variable before it is read, so the calls are also tried in reverse order.
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app.ts';
 import type { AppInstance, SavedApp } from '../replica/app-instance.ts';
@@ -34,9 +37,13 @@ export const captureState = async (instance: AppInstance): Promise<CapturedState
 });
 
 const callsIn = ({ turns }: ReplacedLog) => turns.filter((turn) => turn?.kind === 'calls');
-const cpuMsOf = (log: ReplacedLog) => callsIn(log).reduce((sum, { metered }) => sum + (metered?.used.cpuMs ?? 1), 0);
+const cpuMsOf = (log: ReplacedLog) =>
+  callsIn(log).reduce((sum, { metered }) => sum + (metered?.used.cpuMs ?? 1), 0);
 
-/** Changed variables may be a cache, or data that no call has read yet, so the log is retained while that is cheap. */
+/**
+ * Changed variables may be a cache, or data that no call has read yet, so the log is retained while
+ * that is cheap.
+ */
 export const isLogWorthRetaining = (variables: Variables, log: ReplacedLog): boolean =>
   variables.kind === 'changed' && cpuMsOf(log) <= retainedCpuMsMax;
 
@@ -50,7 +57,10 @@ export class HiddenStateCheck {
     private readonly hash: (bytes: Uint8Array | null) => Promise<string>,
   ) {}
 
-  /** Discards a passed check: another leader may find hidden state that this one missed, and retain the log because of it. */
+  /**
+   * Discards a passed check: another leader may find hidden state that this one missed, and retain
+   * the log because of it.
+   */
   invalidate(): void {
     this.#passedVersion = undefined;
   }
@@ -61,12 +71,17 @@ export class HiddenStateCheck {
     // A compiled program is saved with all its memory.
     if (runtime !== 'js' || callsIn(log).length === 0) return;
     const isSuspect = this.#passedVersion !== version || captured.variables.kind === 'changed';
-    const isCheap = cpuMsOf(log) <= routineMax.cpuMs && (captured.saved.state?.length ?? 0) <= routineMax.stateBytes;
+    const isCheap =
+      cpuMsOf(log) <= routineMax.cpuMs &&
+      (captured.saved.state?.length ?? 0) <= routineMax.stateBytes;
     if (this.#failedVersion !== version && (isSuspect || isCheap)) {
       const throwIfAborted = this.scratchInstances.guard();
       // Repeating a call may crash the sandbox, which proves nothing.
-      const differsAfter = (calls: readonly CallsCommand[]) => this.#differs(captured, log, calls, throwIfAborted).catch(() => false);
-      const differs = (await differsAfter(callsIn(log))) || (isSuspect && (await differsAfter(reversed(callsIn(log)))));
+      const differsAfter = (calls: readonly CallsCommand[]) =>
+        this.#differs(captured, log, calls, throwIfAborted).catch(() => false);
+      const differs =
+        (await differsAfter(callsIn(log))) ||
+        (isSuspect && (await differsAfter(reversed(callsIn(log)))));
       throwIfAborted();
       if (differs) this.#failedVersion = version;
       else this.#passedVersion = version;
@@ -86,7 +101,9 @@ export class HiddenStateCheck {
         await prepare(instance);
         const seen = await this.#responseHashes(instance, calls);
         // The output of an app's custom `save` may depend on its memory layout.
-        return variables.kind === 'custom' ? seen : [...seen, await this.hash((await instance.save()).state)];
+        return variables.kind === 'custom'
+          ? seen
+          : [...seen, await this.hash((await instance.save()).state)];
       });
     };
     const restored = () => observe((instance) => instance.restore(saved));
@@ -102,8 +119,14 @@ export class HiddenStateCheck {
   async #responseHashes(instance: AppInstance, turns: readonly CallsCommand[]): Promise<string[]> {
     const hashes: string[] = [];
     for (let at = 0; at < turns.length; at += turnsPerBatchMax) {
-      const results = await instance.call(turns.slice(at, at + turnsPerBatchMax), { careful: false });
-      hashes.push(...(await Promise.all(results.flatMap(({ answers }) => answers.map(({ data }) => this.hash(data))))));
+      const results = await instance.call(turns.slice(at, at + turnsPerBatchMax), {
+        careful: false,
+      });
+      hashes.push(
+        ...(await Promise.all(
+          results.flatMap(({ answers }) => answers.map(({ data }) => this.hash(data))),
+        )),
+      );
     }
     return hashes;
   }

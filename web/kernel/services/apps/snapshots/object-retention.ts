@@ -1,4 +1,6 @@
-// Stores complete copies of what a member needs to wake an app: its code, programs and snapshot. The group's erasure-coded slices are not enough, because a majority of the members may return long before their holders.
+// Stores complete copies of what a member needs to wake an app: its code, programs and snapshot.
+// The group's erasure-coded slices are not enough, because a majority of the members may return
+// long before their holders.
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { Platform } from '../../../platform.ts';
 import type { AppManifest } from '../../../protocol/app.ts';
@@ -19,7 +21,12 @@ export class AppObjectRetention {
   retain({ code, shared = [] }: AppManifest, snapshot: ObjectId | null): void {
     const { clock, profileRole } = this.platform;
     // A tab fetches data files as they are read.
-    const files = [code, ...shared.filter(({ role }) => role !== 'data' || profileRole === 'store').map(({ object }) => object)];
+    const files = [
+      code,
+      ...shared
+        .filter(({ role }) => role !== 'data' || profileRole === 'store')
+        .map(({ object }) => object),
+    ];
     const key = [snapshot, ...files].join();
     if (key === this.#retained || clock.now() < this.#notBefore) return;
     this.#notBefore = Infinity;

@@ -3,7 +3,11 @@ import type { AppLogCommand } from '../../../protocol/app.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 
-const turnOf = (mebibytes: number) => ({ kind: 'calls', calls: { calls: [{ length: mebibytes * 2 ** 20 }] } }) as unknown as AppLogCommand;
+const turnOf = (mebibytes: number) =>
+  ({
+    kind: 'calls',
+    calls: { calls: [{ length: mebibytes * 2 ** 20 }] },
+  }) as unknown as AppLogCommand;
 
 test('a postponed snapshot lets the app sleep, and becomes due before the log can fill', () => {
   const plan = new SnapshotSchedule(new VirtualClock());

@@ -1,4 +1,5 @@
-// Decides when the primary takes a snapshot. A snapshot compacts the log, but calls wait while the state is copied.
+// Decides when the primary takes a snapshot. A snapshot compacts the log, but calls wait while the
+// state is copied.
 import type { Clock } from '../../../platform.ts';
 import type { AppLogCommand } from '../../../protocol/app.ts';
 
@@ -43,13 +44,23 @@ export class SnapshotSchedule {
   /** `isLogFull`: the log may not grow. */
   isDue(isLogFull: boolean): boolean {
     const isOverdue = this.#isPostponed && !this.mayPostpone;
-    return isOverdue || this.clock.now() >= Math.max(isLogFull && this.#bytes > 0 ? 0 : this.#dueAt, this.#notBefore);
+    return (
+      isOverdue ||
+      this.clock.now() >= Math.max(isLogFull && this.#bytes > 0 ? 0 : this.#dueAt, this.#notBefore)
+    );
   }
 
   onCommitted(turn: AppLogCommand | null): void {
     if (turn === null || turn.kind === 'saved') return;
-    this.#bytes += turn.kind === 'calls' ? turn.calls.calls.reduce((sum, { length }) => sum + length, entryBytes) : entryBytes;
-    this.#dueAt = Math.min(this.#dueAt, this.clock.now() + (this.#bytes > snapshotAfterBytes && !this.#isPostponed ? 0 : snapshotAfterMs));
+    this.#bytes +=
+      turn.kind === 'calls'
+        ? turn.calls.calls.reduce((sum, { length }) => sum + length, entryBytes)
+        : entryBytes;
+    this.#dueAt = Math.min(
+      this.#dueAt,
+      this.clock.now() +
+        (this.#bytes > snapshotAfterBytes && !this.#isPostponed ? 0 : snapshotAfterMs),
+    );
   }
 
   /** The log has been compacted, and these turns remain. */
@@ -58,14 +69,22 @@ export class SnapshotSchedule {
     for (const turn of remaining) this.onCommitted(turn);
   }
 
-  /** Nothing is due until the returned function is called, with the outcome if no snapshot was taken. */
+  /**
+   * Nothing is due until the returned function is called, with the outcome if no snapshot was
+   * taken.
+   */
   begin(): (outcome?: SnapshotOutcome) => void {
     const [beganAt, bytes] = [this.clock.now(), this.#bytes];
     [this.#notBefore, this.#isPostponed] = [Infinity, false];
     return (outcome) => {
       const now = this.clock.now();
-      this.problem = outcome && 'failure' in outcome ? `The app's state cannot be saved. ${outcome.failure}` : '';
-      this.#notBefore = now + Math.max(cooldownFactor * (now - beganAt), outcome === undefined ? 1_000 : snapshotAfterMs);
+      this.problem =
+        outcome && 'failure' in outcome
+          ? `The app's state cannot be saved. ${outcome.failure}`
+          : '';
+      this.#notBefore =
+        now +
+        Math.max(cooldownFactor * (now - beganAt), outcome === undefined ? 1_000 : snapshotAfterMs);
       if (outcome === undefined || 'failure' in outcome) return;
       this.#isPostponed = true;
       if (this.#bytes === bytes) this.#dueAt = Infinity;

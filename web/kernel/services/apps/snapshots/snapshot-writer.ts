@@ -1,4 +1,5 @@
-// Stores and verifies the leader's snapshots. A large state is a separate object, so that the next snapshot can refer to it if it has not changed.
+// Stores and verifies the leader's snapshots. A large state is a separate object, so that the next
+// snapshot can refer to it if it has not changed.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { AppInstanceDeps, SavedApp } from '../replica/app-instance.ts';
@@ -34,22 +35,39 @@ export class SnapshotWriter {
   }
 
   /** @throws FaultError */
-  async store({ id, manifest }: RegisteredApp, saved: SavedApp, hash: string, { members, snapshot }: LogView): Promise<ObjectId> {
+  async store(
+    { id, manifest }: RegisteredApp,
+    saved: SavedApp,
+    hash: string,
+    { members, snapshot }: LogView,
+  ): Promise<ObjectId> {
     const { objects, hasOlderRelease } = this.deps;
     const put = (content: Parameters<typeof objects.writeSnapshot>[1]) =>
       objects.writeSnapshot(id, content, manifest.expires, Math.min(1, members.length - 1));
-    if ((saved.state?.length ?? 0) <= inlineBytesMax || (await hasOlderRelease())) return put(saved);
+    if ((saved.state?.length ?? 0) <= inlineBytesMax || (await hasOlderRelease()))
+      return put(saved);
     const previous = await objects.referenceIn(snapshot.state).catch(() => undefined);
-    // Dropped objects are not accepted again, so a state that recurs must get a new id: the callers' numbers differ.
+    // Dropped objects are not accepted again, so a state that recurs must get a new id: the
+    // callers' numbers differ.
     const numbers = saved.answered.map(([caller, number]) => [caller, number, []] as const);
-    const reference = previous?.hash === hash ? previous : { hash, object: await put({ state: saved.state, answered: numbers }) };
+    const reference =
+      previous?.hash === hash
+        ? previous
+        : { hash, object: await put({ state: saved.state, answered: numbers }) };
     return put({ ...saved, state: null, reference });
   }
 
-  /** Once the log is compacted, a failing `restore` would lose all of the app's data. So a restore is tested for new code, and as the state grows. */
+  /**
+   * Once the log is compacted, a failing `restore` would lose all of the app's data. So a restore
+   * is tested for new code, and as the state grows.
+   */
   async verify(app: RegisteredApp, snapshot: ObjectId, saved: SavedApp): Promise<void> {
     const [{ code }, bytes] = [app.manifest, saved.state?.length ?? 0];
-    if (this.#verified?.code === code && bytes <= Math.max(inlineBytesMax, 1.25 * this.#verified.bytes)) return;
+    if (
+      this.#verified?.code === code &&
+      bytes <= Math.max(inlineBytesMax, 1.25 * this.#verified.bytes)
+    )
+      return;
     await this.scratchInstances.run(app, (instance) => instance.start(snapshot));
     this.#verified = { code, bytes };
   }
@@ -57,7 +75,9 @@ export class SnapshotWriter {
   /** Drops the state of a snapshot that has been replaced, unless the next refers to it too. */
   async release(before: ObjectId | null, next: ObjectId): Promise<void> {
     const { objects, dropState } = this.deps;
-    const [old, current] = await Promise.all([before, next].map((id) => objects.referenceIn(id))).catch(() => []);
+    const [old, current] = await Promise.all(
+      [before, next].map((id) => objects.referenceIn(id)),
+    ).catch(() => []);
     if (old !== undefined && old.object !== current?.object) dropState(old.object);
   }
 }

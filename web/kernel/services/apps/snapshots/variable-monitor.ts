@@ -1,4 +1,5 @@
-// Warns the owner when a JavaScript app's calls change variables outside `state`, soon after the first change.
+// Warns the owner when a JavaScript app's calls change variables outside `state`, soon after the
+// first change.
 import type { Clock } from '../../../platform.ts';
 import type { AppInstance } from '../replica/app-instance.ts';
 
@@ -19,14 +20,20 @@ export class VariableMonitor {
   /** `index`: the last entry that the instance has applied. */
   isDue({ app: { manifest } }: AppInstance, index: number): boolean {
     const isKnown = this.#changed?.version === (manifest.version ?? 1);
-    return manifest.runtime === 'js' && !isKnown && index !== this.#checkedIndex && this.clock.now() >= this.#notBefore;
+    return (
+      manifest.runtime === 'js' &&
+      !isKnown &&
+      index !== this.#checkedIndex &&
+      this.clock.now() >= this.#notBefore
+    );
   }
 
   async check(instance: AppInstance, index: number): Promise<void> {
     const startedAt = this.clock.now();
     [this.#checkedIndex, this.#notBefore] = [index, startedAt + retryMs];
     const variables = await instance.variables();
-    if (variables.kind === 'changed') this.#changed = { name: variables.name, version: instance.app.manifest.version ?? 1 };
+    if (variables.kind === 'changed')
+      this.#changed = { name: variables.name, version: instance.app.manifest.version ?? 1 };
     const now = this.clock.now();
     this.#notBefore = now + Math.max(intervalMsMin, restFactor * (now - startedAt));
   }
@@ -36,6 +43,8 @@ export class VariableMonitor {
     const changed = this.#changed;
     if (changed?.version === version)
       return `Calls change ${changed.name}, which is not part of \`state\`: \`configure\`, an upgrade or a long log resets it. Move it into \`state\`, unless it is only a cache.`;
-    return changed?.version === version - 1 ? `The last upgrade did not carry over ${changed.name}, which was not part of \`state\`.` : '';
+    return changed?.version === version - 1
+      ? `The last upgrade did not carry over ${changed.name}, which was not part of \`state\`.`
+      : '';
   }
 }

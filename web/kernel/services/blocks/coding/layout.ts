@@ -11,9 +11,13 @@ export interface Coding {
 }
 
 /** Small objects have one segment, which is always copied. */
-export const isSmall = ({ size, segments }: Pick<ObjectManifest, 'size' | 'segments'>) => segments.length <= 1 && size <= smallBytesMax;
+export const isSmall = ({ size, segments }: Pick<ObjectManifest, 'size' | 'segments'>) =>
+  segments.length <= 1 && size <= smallBytesMax;
 
-/** The coding for a group in which this many distinct identities store data. For k = 1, n is the number of copies. Otherwise the manifest lists n slices, and each identity gets one. */
+/**
+ * The coding for a group in which this many distinct identities store data. For k = 1, n is the
+ * number of copies. Otherwise the manifest lists n slices, and each identity gets one.
+ */
 export function codingFor(identities: number, small: boolean): Coding {
   if (small) return { k: 1, n: smallCopiesFor(identities) };
   const k = kFor(identities);
@@ -39,9 +43,13 @@ export function layoutOf(manifest: ObjectManifest, recoding: Recoding | undefine
     k,
     n,
     by,
-    hash: (segment, index) => (k === 1 ? segments[segment]!.hash : hexOf(listed(segment).subarray(32 * index, 32 * index + 32))),
+    hash: (segment, index) =>
+      k === 1
+        ? segments[segment]!.hash
+        : hexOf(listed(segment).subarray(32 * index, 32 * index + 32)),
   };
 }
 
 /** The indexes under which slices are held. For k = 1 every copy is slice 0. */
-export const indexesOf = ({ k, n }: Coding): readonly number[] => (k === 1 ? [0] : Array.from({ length: n }, (_, i) => i));
+export const indexesOf = ({ k, n }: Coding): readonly number[] =>
+  k === 1 ? [0] : Array.from({ length: n }, (_, i) => i);

@@ -19,8 +19,12 @@ test('is the SHA-256 of up to one leaf, and otherwise of the tag and the leaf ha
     const short = bytes.subarray(0, size);
     expect(await leafHash(testDigest, short)).toBe(sha256(short).toString('hex'));
   }
-  const leaves = [0, 1, 2, 3].map((i) => sha256(bytes.subarray(i * leafBytes, (i + 1) * leafBytes)));
-  expect(await leafHash(testDigest, bytes)).toBe(sha256(new TextEncoder().encode('lull leaves 1'), ...leaves).toString('hex'));
+  const leaves = [0, 1, 2, 3].map((i) =>
+    sha256(bytes.subarray(i * leafBytes, (i + 1) * leafBytes)),
+  );
+  expect(await leafHash(testDigest, bytes)).toBe(
+    sha256(new TextEncoder().encode('lull leaves 1'), ...leaves).toString('hex'),
+  );
 });
 
 test('does not depend on how the bytes are chunked', async () => {

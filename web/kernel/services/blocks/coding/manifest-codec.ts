@@ -1,10 +1,16 @@
-// Encodes, parses and verifies manifests and re-codings. An object's id is the SHA-256 of its encoded manifest, so those bytes are stored and forwarded unchanged.
+// Encodes, parses and verifies manifests and re-codings. An object's id is the SHA-256 of its
+// encoded manifest, so those bytes are stored and forwarded unchanged.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { objectId, type ObjectId } from '../../../lib/ids.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Digest, Platform } from '../../../platform.ts';
-import { objectManifestSchema, recodingSchema, type ObjectManifest, type Recoding } from '../../../protocol/objects/object-manifest.ts';
+import {
+  objectManifestSchema,
+  recodingSchema,
+  type ObjectManifest,
+  type Recoding,
+} from '../../../protocol/objects/object-manifest.ts';
 import type { SignedRecoding } from '../holdings/slots.ts';
 
 /** 4 096 segments with the hashes of 16 slices each are 2.4 MiB. */
@@ -25,7 +31,11 @@ export function parseManifest(bytes: Uint8Array): ObjectManifest | undefined {
   const { size, segments, k, n, holders } = parsed.output;
   const sum = segments.reduce((total, segment) => total + segment.size, 0);
   const listed = hashesLengthOf(k, n);
-  const fits = sum === size && k <= n && holders.length <= n && segments.every(({ slices }) => slices.length === listed);
+  const fits =
+    sum === size &&
+    k <= n &&
+    holders.length <= n &&
+    segments.every(({ slices }) => slices.length === listed);
   return fits ? parsed.output : undefined;
 }
 
@@ -52,7 +62,13 @@ export async function recodingMessage(digest: Digest, bytes: Uint8Array): Promis
 }
 
 /** Undefined unless the bytes are a re-coding that its author has signed. */
-export async function verifyRecoding({ signer, digest }: Platform, { bytes, signature }: SignedRecoding): Promise<Recoding | undefined> {
+export async function verifyRecoding(
+  { signer, digest }: Platform,
+  { bytes, signature }: SignedRecoding,
+): Promise<Recoding | undefined> {
   const recoding = parseRecoding(bytes);
-  return recoding && (await signer.verify(recoding.by, await recodingMessage(digest, bytes), signature)) ? recoding : undefined;
+  return recoding &&
+    (await signer.verify(recoding.by, await recodingMessage(digest, bytes), signature))
+    ? recoding
+    : undefined;
 }

@@ -1,4 +1,5 @@
-// Creates and verifies re-codings. A re-coding is a signed list of an object's slice hashes under another k. It is verified before anything is dropped because of it.
+// Creates and verifies re-codings. A re-coding is a signed list of an object's slice hashes under
+// another k. It is verified before anything is dropped because of it.
 import { bytesOfHex, concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
@@ -12,13 +13,20 @@ import type { SignedRecoding } from '../holdings/slots.ts';
 export const falseRecodingMessage = 'A re-coding lists slices that do not belong to the object.';
 
 /** The hash of slice `index` of a segment, from the 32-byte hashes of all its slices. */
-export const hashAt = (hashes: Uint8Array, index: number) => hexOf(hashes.subarray(32 * index, 32 * index + 32));
+export const hashAt = (hashes: Uint8Array, index: number) =>
+  hexOf(hashes.subarray(32 * index, 32 * index + 32));
 
 /** All slices of a segment under k, and their concatenated hashes. */
-export async function slicesOf(platform: Platform, segment: Uint8Array, k: number): Promise<{ slices: Uint8Array[]; hashes: Uint8Array }> {
+export async function slicesOf(
+  platform: Platform,
+  segment: Uint8Array,
+  k: number,
+): Promise<{ slices: Uint8Array[]; hashes: Uint8Array }> {
   if (k === 1) return { slices: [segment], hashes: new Uint8Array() };
   const slices = await platform.coder.encode(segment, k, nMaxOf(k));
-  const hashes = await Promise.all(slices.map(async (slice) => bytesOfHex(await leafHash(platform.digest, slice))));
+  const hashes = await Promise.all(
+    slices.map(async (slice) => bytesOfHex(await leafHash(platform.digest, slice))),
+  );
   return { slices, hashes: concatBytes(hashes) };
 }
 
@@ -35,7 +43,10 @@ export async function signRecoding(
   return { signed: { bytes, signature }, recoding };
 }
 
-/** Whether a re-coding lists the object's real slices. Each segment is read, verified against the manifest and coded again. Rejects if `segmentOf` does. */
+/**
+ * Whether a re-coding lists the object's real slices. Each segment is read, verified against the
+ * manifest and coded again. Rejects if `segmentOf` does.
+ */
 export async function isRecodingCorrect(
   platform: Platform,
   recoding: Recoding,

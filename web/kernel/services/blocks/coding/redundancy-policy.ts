@@ -9,7 +9,10 @@ const steps = [
   { from: 0, k: 1, n: 3 },
 ] as const;
 
-/** Small objects are replicated, because for them messages cost more than bytes. Copies are not dropped when donors leave, because most return. */
+/**
+ * Small objects are replicated, because for them messages cost more than bytes. Copies are not
+ * dropped when donors leave, because most return.
+ */
 const copySteps = [
   { from: 16, copies: copiesMax },
   { from: 12, copies: 5 },
@@ -24,4 +27,5 @@ export const kFor = (identities: number): number => steps.find(({ from }) => ide
 /** How many slices of a segment are worth having, if there are enough identities. */
 export const nMaxOf = (k: number): number => steps.find((step) => step.k <= k)!.n;
 
-export const smallCopiesFor = (identities: number): number => copySteps.find(({ from }) => identities >= from)!.copies;
+export const smallCopiesFor = (identities: number): number =>
+  copySteps.find(({ from }) => identities >= from)!.copies;

@@ -9,7 +9,9 @@ import { packBundle } from '../write/bundle-writer.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
-export function createBundleHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'bundles'> {
+export function createBundleHandlers(
+  components: BlocksComponents,
+): Pick<BlocksHandlers, 'bundles'> {
   const { state, uploads, holdings, admission, locations, reader, bundles } = components;
 
   /** Announcements may be late, so an object that seems lost is probed. */
@@ -24,7 +26,13 @@ export function createBundleHandlers(components: BlocksComponents): Pick<BlocksH
         await state.loaded;
         admission.checkExpiry(expires);
         const missing: ObjectId[] = [];
-        const segments = packBundle(bundles, isAvailable, objects, bufferOf(call, header, bundleHeaderBytesMax), missing);
+        const segments = packBundle(
+          bundles,
+          isAvailable,
+          objects,
+          bufferOf(call, header, bundleHeaderBytesMax),
+          missing,
+        );
         const put = uploads.create({ name: '', type: bundleType, expires, owner });
         const { id } = uploads.onPlaced(await put.storeAll(segments));
         return { id, missing };

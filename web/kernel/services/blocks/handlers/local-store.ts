@@ -1,4 +1,5 @@
-// Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for other members, full copies, and reserved space.
+// Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for
+// other members, full copies, and reserved space.
 import { FaultError } from '../../../lib/outcome.ts';
 import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
 import { ignoreFault } from '../../../lib/async/concurrency.ts';
@@ -10,22 +11,39 @@ import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
 export function createStoreHandlers(
   components: BlocksComponents,
-): Pick<BlocksHandlers, 'manifests' | 'slices' | 'recodings' | 'holdings' | 'reservation' | 'copies' | 'backups'> {
-  const { platform, self, state, own, store, holdings, admission, locations, bundles, copier, repair } = components;
+): Pick<
+  BlocksHandlers,
+  'manifests' | 'slices' | 'recodings' | 'holdings' | 'reservation' | 'copies' | 'backups'
+> {
+  const {
+    platform,
+    self,
+    state,
+    own,
+    store,
+    holdings,
+    admission,
+    locations,
+    bundles,
+    copier,
+    repair,
+  } = components;
   return {
     manifests: {
       insert: async ({ manifest }, call) => {
         await state.loaded;
         const bytes = bufferOf(call, manifest, segmentBytesMax);
         const parsed = parseManifest(bytes);
-        if (parsed === undefined) throw new FaultError('malformed', 'The object manifest is invalid.');
+        if (parsed === undefined)
+          throw new FaultError('malformed', 'The object manifest is invalid.');
         await admission.admitManifest(call, bytes, parsed);
         return {};
       },
       get: async ({ id }) => {
         await state.loaded;
         const bytes = store.manifestBytes(id);
-        if (bytes === undefined) throw new FaultError('not-found', 'This tab does not have the object.');
+        if (bytes === undefined)
+          throw new FaultError('not-found', 'This tab does not have the object.');
         return new WithBuffers({ manifest: 0 }, [bytes]);
       },
     },
@@ -37,18 +55,25 @@ export function createStoreHandlers(
       },
       create: async ({ slices }, call) => {
         await state.loaded;
-        const kept = await Promise.all(slices.map((slice) => admission.admitSlice(slice, call, true).then(() => true, ignoreFault)));
+        const kept = await Promise.all(
+          slices.map((slice) =>
+            admission.admitSlice(slice, call, true).then(() => true, ignoreFault),
+          ),
+        );
         return { kept: slices.flatMap((_, i) => (kept[i] === true ? [i] : [])) };
       },
       get: async ({ hash }) => {
         await state.loaded;
         const pieces = await store.chunks(hash);
-        if (pieces === undefined) throw new FaultError('not-found', 'This tab does not have the slice.');
+        if (pieces === undefined)
+          throw new FaultError('not-found', 'This tab does not have the slice.');
         return new WithBuffers({}, splitBuffers(pieces, dataChunkBytes, buffersPerMessageMax));
       },
       query: async ({ hashes, kept }) => {
         await state.loaded;
-        const held = hashes.flatMap((hash, i) => ((kept === true ? store.isRetained(hash) : store.has(hash)) ? [i] : []));
+        const held = hashes.flatMap((hash, i) =>
+          (kept === true ? store.isRetained(hash) : store.has(hash)) ? [i] : [],
+        );
         return { held, store: own.store() };
       },
     },
@@ -57,14 +82,19 @@ export function createStoreHandlers(
         await state.loaded;
         const bytes = bufferOf(call, recoding, segmentBytesMax);
         const parsed = await verifyRecoding(platform, { bytes, signature });
-        if (parsed === undefined) throw new FaultError('malformed', 'The re-coding is invalid, or not signed by its author.');
+        if (parsed === undefined)
+          throw new FaultError(
+            'malformed',
+            'The re-coding is invalid, or not signed by its author.',
+          );
         await admission.admitRecoding(call, { bytes, signature }, parsed);
         return {};
       },
       get: async ({ object, k }) => {
         await state.loaded;
         const signed = store.signedRecoding(object, k);
-        if (signed === undefined) throw new FaultError('not-found', 'This tab does not have the re-coding.');
+        if (signed === undefined)
+          throw new FaultError('not-found', 'This tab does not have the re-coding.');
         return new WithBuffers({ recoding: 0, signature: signed.signature }, [signed.bytes]);
       },
     },

@@ -8,7 +8,9 @@ import { bufferOf } from '../store/admission.ts';
 import { combineGroupHealth } from '../holdings/object-health.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
-export function createObjectHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'objects' | 'puts' | 'segments' | 'locations'> {
+export function createObjectHandlers(
+  components: BlocksComponents,
+): Pick<BlocksHandlers, 'objects' | 'puts' | 'segments' | 'locations'> {
   const {
     platform,
     self,
@@ -35,7 +37,11 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
         admission.checkExpiry(settings.expires);
         const buffers = segments.map((index) => copyOf(bufferOf(call, index, segmentBytesMax)));
         if (buffers.length === 1 && buffers[0]!.length <= smallBytesMax)
-          return uploads.onPlaced(unwrap(await placer.placeSmall(buffers[0]!, settings, coded ? platform.coder : undefined)));
+          return uploads.onPlaced(
+            unwrap(
+              await placer.placeSmall(buffers[0]!, settings, coded ? platform.coder : undefined),
+            ),
+          );
         const put = uploads.create(settings);
         const added = await Promise.all(buffers.map((buffer) => put.add(buffer)));
         const refused = added.find(({ ok }) => !ok);
@@ -44,7 +50,11 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
       },
       get: async ({ id, shared }) => {
         await state.loaded;
-        return { manifest: shared ? await swarm.manifest(id) : (await bundles.encodedManifest(id)).manifest };
+        return {
+          manifest: shared
+            ? await swarm.manifest(id)
+            : (await bundles.encodedManifest(id)).manifest,
+        };
       },
       lookup: async ({ id: member, abroad: includeRemote = false }) => {
         await state.loaded;
@@ -52,7 +62,10 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
         const { k, n, type } = await reader.manifest(id);
         const here = currentHealth(id, k, n);
         // Bundles are stored by other groups, even if the submitter's browser has a copy too.
-        const there = includeRemote && (here.online < here.k || type === bundleType) ? await remoteReader.health(id) : undefined;
+        const there =
+          includeRemote && (here.online < here.k || type === bundleType)
+            ? await remoteReader.health(id)
+            : undefined;
         return {
           ...here,
           ...(there && combineGroupHealth(here, there)),
@@ -62,7 +75,9 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
       },
       drop: async ({ ids: requested, type }) => {
         await state.loaded;
-        const ids = requested.filter((id) => type === undefined || store.facts(id)?.type.split(';')[0] === type);
+        const ids = requested.filter(
+          (id) => type === undefined || store.facts(id)?.type.split(';')[0] === type,
+        );
         await admission.ban(ids);
         return {};
       },
@@ -79,7 +94,18 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
           if (of === 'kept' && heldHereBytes === 0 && size > 0) continue;
           if (objects.length === max) return { objects, next: objects.at(-1)!.id };
           const { copies: _, ...health } = currentHealth(id, facts.k, facts.n);
-          objects.push({ id, name, type, size, expires, by, mine, heldHereBytes, ...health, repairing: repair.repairing(id) });
+          objects.push({
+            id,
+            name,
+            type,
+            size,
+            expires,
+            by,
+            mine,
+            heldHereBytes,
+            ...health,
+            repairing: repair.repairing(id),
+          });
         }
         return { objects, next: null };
       },
@@ -108,7 +134,8 @@ export function createObjectHandlers(components: BlocksComponents): Pick<BlocksH
       get: async ({ object, segment, pin, lent, shared }) => {
         await state.loaded;
         const pieces = await (shared ? swarm : bundles).chunks(object, segment, pin ?? false);
-        // A reader that does not merely borrow the bytes gets a copy, because it may transfer them to a Worker.
+        // A reader that does not merely borrow the bytes gets a copy, because it may transfer them
+        // to a Worker.
         return new WithBuffers({ data: 0 }, lent === true ? pieces : [concatBytes(pieces)]);
       },
     },

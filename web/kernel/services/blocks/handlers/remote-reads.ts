@@ -1,20 +1,28 @@
-// Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm tree.
+// Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm
+// tree.
 import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
 import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
 import type { BlocksComponents, BlocksHandlers } from '../components.ts';
 
-export function createRemoteReadHandlers(components: BlocksComponents): Pick<BlocksHandlers, 'abroad' | 'swarm'> {
+export function createRemoteReadHandlers(
+  components: BlocksComponents,
+): Pick<BlocksHandlers, 'abroad' | 'swarm'> {
   const { state, remoteReader, reader, swarm, currentHealth } = components;
   return {
     abroad: {
       lookup: async ({ id }) => {
         await state.loaded;
-        return remoteReader.serve(async () => new WithBuffers({ manifest: 0 }, [(await reader.manifestInGroup(id)).bytes]));
+        return remoteReader.serve(
+          async () => new WithBuffers({ manifest: 0 }, [(await reader.manifestInGroup(id)).bytes]),
+        );
       },
       get: async ({ object, segment }) => {
         await state.loaded;
-        return remoteReader.serve(async () => new WithBuffers({ data: 0 }, [(await reader.segmentInGroup(object, segment)).slice()]));
+        return remoteReader.serve(
+          async () =>
+            new WithBuffers({ data: 0 }, [(await reader.segmentInGroup(object, segment)).slice()]),
+        );
       },
       query: async ({ id }) => {
         await state.loaded;
@@ -33,7 +41,10 @@ export function createRemoteReadHandlers(components: BlocksComponents): Pick<Blo
         const served = await swarm.serve(request, from);
         return 'peer' in served
           ? { referral: served }
-          : new WithBuffers({ referral: null }, splitBuffers(served, dataChunkBytes, buffersPerMessageMax));
+          : new WithBuffers(
+              { referral: null },
+              splitBuffers(served, dataChunkBytes, buffersPerMessageMax),
+            );
       },
     },
   };

@@ -4,28 +4,51 @@ import { identityId, makePeerId, objectId, storeId } from '../../../lib/ids.ts';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { HoldingsIndex, type StoreLeader } from './holdings-index.ts';
-import { bucketCount, decodeSlots, digestBytes, encodeSlots, pageFor, SlotSet } from './slot-set.ts';
+import {
+  bucketCount,
+  decodeSlots,
+  digestBytes,
+  encodeSlots,
+  pageFor,
+  SlotSet,
+} from './slot-set.ts';
 import type { Slot } from './slots.ts';
 
 const limits = { identityMax: 1_000, allMax: 10_000, identityShare: 100, denialsMax: 4 };
 const slotBy = (number: number, k = 1, index = 0): Slot => ({
   // The first byte spreads them over a few buckets, the rest tells them apart.
-  object: objectId((number % 7).toString(16).padStart(2, '0') + number.toString(16).padStart(8, '0').repeat(8).slice(0, 62)),
+  object: objectId(
+    (number % 7).toString(16).padStart(2, '0') +
+      number.toString(16).padStart(8, '0').repeat(8).slice(0, 62),
+  ),
   k,
   index,
 });
 const speaker = (number: number, identity = number): StoreLeader => {
   const id = identityId(identity.toString(16).padStart(2, '0').repeat(32));
-  return { peer: makePeerId(id, new Uint8Array(8).fill(number)), identity: id, store: storeId(number.toString(16).padStart(32, '0')) };
+  return {
+    peer: makePeerId(id, new Uint8Array(8).fill(number)),
+    identity: id,
+    store: storeId(number.toString(16).padStart(32, '0')),
+  };
 };
 const slotArbitrary = fc
   .tuple(fc.nat(60), fc.constantFrom([1, 0], [2, 0], [2, 5], [4, 15]))
   .map(([number, [k, index]]) => slotBy(number, k, index));
 
-/** Queries until nothing differs, as `HoldingsSync` does. @returns the number of slots transferred */
-function catchUp(book: HoldingsIndex, { peer }: StoreLeader, theirs: SlotSet, slotsMax = 8): number {
+/**
+ * Queries until nothing differs, as `HoldingsSync` does.
+ * @returns the number of slots transferred
+ */
+function catchUp(
+  book: HoldingsIndex,
+  { peer }: StoreLeader,
+  theirs: SlotSet,
+  slotsMax = 8,
+): number {
   let travelled = 0;
-  let digests: Uint8Array = book.slotsOf(peer)!.size === 0 ? new Uint8Array() : book.slotsOf(peer)!.digest();
+  let digests: Uint8Array =
+    book.slotsOf(peer)!.size === 0 ? new Uint8Array() : book.slotsOf(peer)!.digest();
   let from = 0;
   for (let turn = 0; turn <= bucketCount + 1; turn++) {
     const { same, buckets, slots, next } = pageFor(theirs, digests, from, slotsMax);
@@ -63,11 +86,13 @@ describe('a set of slots', () => {
   });
 
   it('distinguishes indexes, codings and objects', () => {
-    const digests = [slotBy(1, 2, 0), slotBy(1, 2, 1), slotBy(1, 4, 0), slotBy(2, 2, 0)].map((slot) => {
-      const set = new SlotSet();
-      set.add(slot);
-      return set.digest().join(',');
-    });
+    const digests = [slotBy(1, 2, 0), slotBy(1, 2, 1), slotBy(1, 4, 0), slotBy(2, 2, 0)].map(
+      (slot) => {
+        const set = new SlotSet();
+        set.add(slot);
+        return set.digest().join(',');
+      },
+    );
     expect(new Set(digests).size).toBe(4);
   });
 });
@@ -76,20 +101,24 @@ describe('the indexed slots of a member', () => {
   it('converge through queries after any lost updates', () => {
     const change = fc.record({ add: fc.boolean(), slot: slotArbitrary, lost: fc.boolean() });
     fc.assert(
-      fc.property(fc.array(change, { maxLength: 120 }), fc.integer({ min: 10, max: 40 }), (changes, slotsMax) => {
-        const book = new HoldingsIndex(limits);
-        const member = speaker(1);
-        book.setMembers([member]);
-        const theirs = new SlotSet();
-        for (const { add, slot, lost } of changes) {
-          if (!(add ? theirs.add(slot) : theirs.delete(slot)) || lost) continue;
-          book.update(member.peer, add ? [slot] : [], add ? [] : [slot]);
-        }
-        catchUp(book, member, theirs, slotsMax);
-        expect(contents(book.slotsOf(member.peer)!)).toEqual(contents(theirs));
-        expect(pageFor(theirs, book.slotsOf(member.peer)!.digest(), 0, slotsMax).same).toBe(true);
-        expect(book.size).toBe(theirs.size);
-      }),
+      fc.property(
+        fc.array(change, { maxLength: 120 }),
+        fc.integer({ min: 10, max: 40 }),
+        (changes, slotsMax) => {
+          const book = new HoldingsIndex(limits);
+          const member = speaker(1);
+          book.setMembers([member]);
+          const theirs = new SlotSet();
+          for (const { add, slot, lost } of changes) {
+            if (!(add ? theirs.add(slot) : theirs.delete(slot)) || lost) continue;
+            book.update(member.peer, add ? [slot] : [], add ? [] : [slot]);
+          }
+          catchUp(book, member, theirs, slotsMax);
+          expect(contents(book.slotsOf(member.peer)!)).toEqual(contents(theirs));
+          expect(pageFor(theirs, book.slotsOf(member.peer)!.digest(), 0, slotsMax).same).toBe(true);
+          expect(book.size).toBe(theirs.size);
+        },
+      ),
     );
   });
 
@@ -99,7 +128,8 @@ describe('the indexed slots of a member', () => {
     book.setMembers([member]);
     const theirs = new SlotSet();
     const random = seededRandom('many objects');
-    for (let i = 0; i < 20_000; i++) theirs.add({ object: objectId(hexOf(random.bytes(32))), k: 1, index: 0 });
+    for (let i = 0; i < 20_000; i++)
+      theirs.add({ object: objectId(hexOf(random.bytes(32))), k: 1, index: 0 });
     expect(catchUp(book, member, theirs, 4_096)).toBe(20_000);
     theirs.add(slotBy(5));
     expect(catchUp(book, member, theirs, 4_096)).toBeLessThan(400);
@@ -165,7 +195,12 @@ describe('the holdings index', () => {
 
   it('skips invalid slots in a message', () => {
     const good = encodeSlots([slotBy(1, 2, 3)]);
-    const bytes = new Uint8Array([...encodeSlots([slotBy(2, 0, 0), slotBy(3, 17, 0), slotBy(4, 2, 16), slotBy(5, 1, 1)]), ...good, 7, 7]);
+    const bytes = new Uint8Array([
+      ...encodeSlots([slotBy(2, 0, 0), slotBy(3, 17, 0), slotBy(4, 2, 16), slotBy(5, 1, 1)]),
+      ...good,
+      7,
+      7,
+    ]);
     expect(decodeSlots(bytes)).toEqual([slotBy(1, 2, 3)]);
     expect(digestBytes).toBe(8);
   });

@@ -1,4 +1,5 @@
-// An index of the slots that members' stores have announced. Pure. Its size is bounded whatever is announced: each identity has a reserved share and a maximum.
+// An index of the slots that members' stores have announced. Pure. Its size is bounded whatever is
+// announced: each identity has a reserved share and a maximum.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { bucketCount, SlotSet, slotOf } from './slot-set.ts';
@@ -30,7 +31,10 @@ export const noChange = (): HoldingsChange => ({ gained: new Set(), lost: new Se
 
 interface Announced extends StoreLeader {
   readonly slots: SlotSet;
-  /** Objects that the member announced but did not have, and until when those announcements are ignored. */
+  /**
+   * Objects that the member announced but did not have, and until when those announcements are
+   * ignored.
+   */
   readonly missing: Map<ObjectId, number>;
 }
 
@@ -93,13 +97,17 @@ export class HoldingsIndex {
     const replaced = new Set(buckets);
     for (const bucket of replaced) {
       if (bucket >= bucketCount) continue;
-      for (const slot of announced.slots.slotsIn(bucket)) if (!next.has(slot)) this.#remove(announced, slot, change);
+      for (const slot of announced.slots.slotsIn(bucket))
+        if (!next.has(slot)) this.#remove(announced, slot, change);
       for (const slot of next.slotsIn(bucket)) this.#add(announced, slot, change);
     }
     return change;
   }
 
-  /** A member did not have an object that it had announced. Its slots of that object are ignored until `until`, or until it announces the object again. */
+  /**
+   * A member did not have an object that it had announced. Its slots of that object are ignored
+   * until `until`, or until it announces the object again.
+   */
   markMissing(peer: PeerId, object: ObjectId, until: number): boolean {
     const announced = this.#leaders.get(peer);
     if (announced === undefined || announced.slots.codes(object).length === 0) return false;
@@ -136,7 +144,10 @@ export class HoldingsIndex {
 
   #hasCapacity(identity: IdentityId): boolean {
     const own = this.#countOf.get(identity) ?? 0;
-    return own < this.limits.identityShare || (own < this.limits.identityMax && this.#count < this.limits.allMax);
+    return (
+      own < this.limits.identityShare ||
+      (own < this.limits.identityMax && this.#count < this.limits.allMax)
+    );
   }
 
   #adjustCount(identity: IdentityId, by: number): void {

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { identityId, makePeerId, objectId, storeId, type ObjectId, type StoreId } from '../../../lib/ids.ts';
+import {
+  identityId,
+  makePeerId,
+  objectId,
+  storeId,
+  type ObjectId,
+  type StoreId,
+} from '../../../lib/ids.ts';
 import { failure, success } from '../../../lib/outcome.ts';
 import { holdingsCheckEveryMs } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
@@ -8,7 +15,13 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Bus, Self } from '../../../service.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
-import { assumedMs, missingMs, HoldingsSync, announceAfterMs, announceEveryMsMax } from './holdings-sync.ts';
+import {
+  assumedMs,
+  missingMs,
+  HoldingsSync,
+  announceAfterMs,
+  announceEveryMsMax,
+} from './holdings-sync.ts';
 import type { Slot } from './slots.ts';
 
 /** A test tab: its own slots, and its index of the others'. */
@@ -29,20 +42,29 @@ class Group {
   /** By 'query' and 'update'. */
   readonly sent = { query: 0, update: 0, bytes: 0 };
   lossShare = 0;
-  /** How many updates went over a link, which loses nothing unless it is cut and has not closed yet. */
+  /**
+   * How many updates went over a link, which loses nothing unless it is cut and has not closed yet.
+   */
   told = 0;
   linked = false;
   cut = false;
 
   add(number: number, slots: readonly Slot[] = [], { loads = true } = {}): Tab {
     const identity = identityId(number.toString(16).padStart(64, '0'));
-    const self: Self = { peer: makePeerId(identity, this.random.bytes(8)), identity, network: 'test', group: () => ({}) as never };
+    const self: Self = {
+      peer: makePeerId(identity, this.random.bytes(8)),
+      identity,
+      network: 'test',
+      group: () => ({}) as never,
+    };
     const own = new Set(slots);
-    let listen: Parameters<ConstructorParameters<typeof HoldingsSync>[2]['onSlots']>[0] = () => undefined;
+    let listen: Parameters<ConstructorParameters<typeof HoldingsSync>[2]['onSlots']>[0] = () =>
+      undefined;
     const ask: Bus['ask'] = async (_, __, verb, request, options) => {
       const to = this.tabs.find(({ self: { peer } }) => peer === options?.peer);
       this.sent[verb as 'query' | 'update']++;
-      for (const value of Object.values(request as object)) this.sent.bytes += value instanceof Uint8Array ? value.length : 8;
+      for (const value of Object.values(request as object))
+        this.sent.bytes += value instanceof Uint8Array ? value.length : 8;
       await new Promise<void>((resolve) => this.clock.after(5, resolve));
       if (to === undefined || !to.here || this.random.fraction() < this.lossShare) {
         await new Promise<void>((resolve) => this.clock.after(options?.timeoutMs ?? 0, resolve));
@@ -62,7 +84,9 @@ class Group {
     const bus: Bus = { self, ask, tell, watch: () => () => undefined };
     const platform = { clock: this.clock, random: this.random } as unknown as Platform;
     const members = () =>
-      this.tabs.filter((other) => other.here && other.self.peer !== self.peer).map((other) => memberOf(other, this.linked));
+      this.tabs
+        .filter((other) => other.here && other.self.peer !== self.peer)
+        .map((other) => memberOf(other, this.linked));
     const storeName = storeId(number.toString(16).padStart(32, '0'));
     const holdings = new HoldingsSync(
       platform,
@@ -164,7 +188,9 @@ describe('holdings', () => {
   it('converge despite any message loss', async () => {
     const group = new Group();
     const all = Array.from({ length: 200 }, () => slot());
-    const tabs = [1, 2, 3, 4, 5].map((number) => group.add(number, all.slice(number * 10, number * 10 + 20)));
+    const tabs = [1, 2, 3, 4, 5].map((number) =>
+      group.add(number, all.slice(number * 10, number * 10 + 20)),
+    );
     group.lossShare = 0.4;
     for (let i = 0; i < 400; i++) {
       const tab = tabs[Math.floor(group.random.fraction() * tabs.length)]!;
@@ -291,13 +317,19 @@ describe('holdings', () => {
     const one = group.add(1);
     const two = group.add(2);
     await group.clock.advance(100);
-    const liar = { store: two.store, removed: new Uint8Array(), digest: new Uint8Array(8).fill(7), added: new Uint8Array() };
+    const liar = {
+      store: two.store,
+      removed: new Uint8Array(),
+      digest: new Uint8Array(8).fill(7),
+      added: new Uint8Array(),
+    };
     group.sent.query = 0;
     for (let i = 0; i < 600; i++) {
       one.holdings.onUpdate(two.self.peer, liar);
       await group.clock.advance(100);
     }
-    // Each truthful response matches, and the next false update triggers another query, at a bounded rate.
+    // Each truthful response matches, and the next false update triggers another query, at a
+    // bounded rate.
     expect(group.sent.query).toBeLessThan(600);
     one.holdings.onUpdate(one.self.peer, liar);
     one.holdings.onUpdate(two.self.peer, { ...liar, store: storeId('f'.repeat(32)) });

@@ -1,7 +1,14 @@
-// Synchronises which slots each member's store has: a full exchange when a member is first seen, then incremental updates. Every update carries a digest, so a lost one is detected and fetched. Readers therefore know the holders without a lookup.
+// Synchronises which slots each member's store has: a full exchange when a member is first seen,
+// then incremental updates. Every update carries a digest, so a lost one is detected and fetched.
+// Readers therefore know the holders without a lookup.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
-import { holdingsAllMax, holdingsCheckEveryMs, holdingsPerIdentityMax, holdingsPerIdentityShare } from '../../../limits.ts';
+import {
+  holdingsAllMax,
+  holdingsCheckEveryMs,
+  holdingsPerIdentityMax,
+  holdingsPerIdentityShare,
+} from '../../../limits.ts';
 import type { Cancel, Platform } from '../../../platform.ts';
 import { blocksContract, holdingsPerMessageMax } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -9,14 +16,24 @@ import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
 import type { Bus } from '../../../service.ts';
 import { HoldingsIndex, type HoldingsChange, type StoreLeader } from './holdings-index.ts';
 import { hasStore } from '../write/placement.ts';
-import { bucketCount, codeOf, decodeSlots, encodeSlots, pageFor, SlotSet, slotOf } from './slot-set.ts';
+import {
+  bucketCount,
+  codeOf,
+  decodeSlots,
+  encodeSlots,
+  pageFor,
+  SlotSet,
+  slotOf,
+} from './slot-set.ts';
 import type { Holding, Slot, HoldingsView } from './slots.ts';
 
 type Query = RequestOf<typeof blocksContract, 'holdings', 'query'>;
 type Page = ReplyOf<typeof blocksContract, 'holdings', 'query'>;
 type Update = RequestOf<typeof blocksContract, 'holdings', 'update'>;
 
-/** Changes are batched: briefly while they are rare, and for up to two seconds while they continue. */
+/**
+ * Changes are batched: briefly while they are rare, and for up to two seconds while they continue.
+ */
 export const announceAfterMs = 250;
 export const announceEveryMsMax = 2_000;
 /** A slot that a member has acknowledged counts as held for this long without an announcement. */
@@ -59,7 +76,10 @@ export class HoldingsSync implements HoldingsView {
   readonly #status = new Map<PeerId, Member['status']>();
   readonly #listeners = new Set<(change: HoldingsChange) => void>();
   /** Slots that members have acknowledged and not announced yet, by object. */
-  readonly #assumed = new Map<ObjectId, { readonly peer: PeerId; readonly code: number; readonly until: number }[]>();
+  readonly #assumed = new Map<
+    ObjectId,
+    { readonly peer: PeerId; readonly code: number; readonly until: number }[]
+  >();
   /** Local slots added (`here`) or removed since the last announcement. */
   #unannounced = new Map<string, { readonly slot: Slot; readonly here: boolean }>();
   #announceMs = announceAfterMs;
@@ -95,13 +115,17 @@ export class HoldingsSync implements HoldingsView {
     this.#tickAt = Infinity;
   }
 
-  /** To be called after each membership view. Suspected members keep their slots until they are gone. */
+  /**
+   * To be called after each membership view. Suspected members keep their slots until they are
+   * gone.
+   */
   onView(): void {
     if (!this.#running) return;
     const now = this.platform.clock.now();
     const leaders: StoreLeader[] = this.members().filter(hasStore);
     const { fresh, change } = this.#index.setMembers(leaders);
-    // A tab that stores nothing still needs the holdings of others. Links are recorded below for new members too, because a quiet group may get no further view.
+    // A tab that stores nothing still needs the holdings of others. Links are recorded below for
+    // new members too, because a quiet group may get no further view.
     for (const { peer } of fresh)
       this.#exchanges.set(peer, {
         linked: false,
@@ -117,10 +141,12 @@ export class HoldingsSync implements HoldingsView {
       const exchange = this.#exchanges.get(peer);
       if (exchange === undefined) continue;
       // The last update over the closed link may have been lost.
-      if (exchange.linked && rttMs === null) exchange.queryAt = Math.min(exchange.queryAt, now + announceEveryMsMax);
+      if (exchange.linked && rttMs === null)
+        exchange.queryAt = Math.min(exchange.queryAt, now + announceEveryMsMax);
       exchange.linked = rttMs !== null;
     }
-    for (const peer of this.#exchanges.keys()) if (!this.#status.has(peer)) this.#exchanges.delete(peer);
+    for (const peer of this.#exchanges.keys())
+      if (!this.#status.has(peer)) this.#exchanges.delete(peer);
     if (fresh.length > 0) this.#tick();
     else this.#schedule();
     this.#notifyListeners(change);
@@ -131,18 +157,39 @@ export class HoldingsSync implements HoldingsView {
     this.#listeners.add(listener);
   }
 
-  /** The stores that hold slots of this object: those of alive or suspected members, and this tab's own. */
+  /**
+   * The stores that hold slots of this object: those of alive or suspected members, and this tab's
+   * own.
+   */
   of(object: ObjectId): readonly Holding[] {
     const now = this.platform.clock.now();
     const holdings: Holding[] = this.#index
       .of(object, now)
-      .map(({ peer, identity, store, k, index }) => ({ peer, identity, store, status: this.#status.get(peer) ?? 'suspect', k, index }));
+      .map(({ peer, identity, store, k, index }) => ({
+        peer,
+        identity,
+        store,
+        status: this.#status.get(peer) ?? 'suspect',
+        k,
+        index,
+      }));
     for (const { peer, code, until } of this.#assumed.get(object) ?? []) {
       const { k, index } = slotOf(object, code);
-      if (until <= now || holdings.some((held) => held.peer === peer && held.k === k && held.index === index)) continue;
+      if (
+        until <= now ||
+        holdings.some((held) => held.peer === peer && held.k === k && held.index === index)
+      )
+        continue;
       const member = this.members().find((other) => other.peer === peer);
       if (member?.store === null || member === undefined) continue;
-      holdings.push({ peer, identity: member.identity, store: member.store, status: member.status, k, index });
+      holdings.push({
+        peer,
+        identity: member.identity,
+        store: member.store,
+        status: member.status,
+        k,
+        index,
+      });
     }
     const own = this.ownStore();
     if (own !== null) {
@@ -169,7 +216,9 @@ export class HoldingsSync implements HoldingsView {
   assume(peer: PeerId, slot: Slot): void {
     const until = this.platform.clock.now() + assumedMs;
     const code = codeOf(slot);
-    const others = (this.#assumed.get(slot.object) ?? []).filter((other) => other.peer !== peer || other.code !== code);
+    const others = (this.#assumed.get(slot.object) ?? []).filter(
+      (other) => other.peer !== peer || other.code !== code,
+    );
     this.#assumed.delete(slot.object);
     this.#assumed.set(slot.object, [...others, { peer, code, until }]);
     this.#expireAssumed();
@@ -201,7 +250,8 @@ export class HoldingsSync implements HoldingsView {
     if (exchange !== undefined && !exchange.querying) {
       const now = this.platform.clock.now();
       const agree = sameBytes(this.#index.slotsOf(peer)!.digest(), digest);
-      // Back off if queries do not help, which happens when the member announces more than the index accepts.
+      // Back off if queries do not help, which happens when the member announces more than the
+      // index accepts.
       if (agree) this.#onQueried(exchange, true);
       else
         exchange.queryAt = Math.min(
@@ -244,7 +294,9 @@ export class HoldingsSync implements HoldingsView {
       this.#cancelAnnounce = undefined;
       // The delay doubles while changes continue, and is reset after a quiet period.
       const steady = clock.now() - this.#announcedAt < 2 * this.#announceMs;
-      this.#announceMs = steady ? Math.min(announceEveryMsMax, 2 * this.#announceMs) : announceAfterMs;
+      this.#announceMs = steady
+        ? Math.min(announceEveryMsMax, 2 * this.#announceMs)
+        : announceAfterMs;
       this.#announcedAt = clock.now();
       this.#announce();
     });
@@ -258,7 +310,8 @@ export class HoldingsSync implements HoldingsView {
       const run = changes.slice(at, at + holdingsPerMessageMax);
       const added = encodeSlots(run.filter(({ here }) => here).map(({ slot }) => slot));
       const removed = encodeSlots(run.filter(({ here }) => !here).map(({ slot }) => slot));
-      // With several pages, the digest already covers all of them. A member that does not get the rest in time queries it, and receives it twice.
+      // With several pages, the digest already covers all of them. A member that does not get the
+      // rest in time queries it, and receives it twice.
       for (const { peer, status } of this.members()) {
         const exchange = this.#exchanges.get(peer);
         // A suspected member without a link gets our digest when it is back, and then queries.
@@ -273,12 +326,18 @@ export class HoldingsSync implements HoldingsView {
     if (store === null) return;
     const request = { store, added, removed, digest: this.#own.digest() };
     // A link loses nothing unless it closes, and then the member queries.
-    if (this.#exchanges.get(peer)?.linked === true) return this.bus.tell(blocksContract, 'holdings', 'update', request, peer);
-    const reply = await this.bus.ask(blocksContract, 'holdings', 'update', request, { peer, timeoutMs: requestTimeoutMs });
+    if (this.#exchanges.get(peer)?.linked === true)
+      return this.bus.tell(blocksContract, 'holdings', 'update', request, peer);
+    const reply = await this.bus.ask(blocksContract, 'holdings', 'update', request, {
+      peer,
+      timeoutMs: requestTimeoutMs,
+    });
     const exchange = this.#exchanges.get(peer);
     if (!this.#running || exchange === undefined) return;
     exchange.announceFailures = reply.ok ? 0 : exchange.announceFailures + 1;
-    exchange.announceAt = reply.ok ? Infinity : this.platform.clock.now() + retryMs(exchange.announceFailures);
+    exchange.announceAt = reply.ok
+      ? Infinity
+      : this.platform.clock.now() + retryMs(exchange.announceFailures);
     this.#schedule();
   }
 
@@ -286,7 +345,10 @@ export class HoldingsSync implements HoldingsView {
     const { clock, random } = this.platform;
     exchange.queryFailures = succeeded ? 0 : exchange.queryFailures + 1;
     exchange.queryAt =
-      clock.now() + (succeeded ? holdingsCheckEveryMs * (0.75 + 0.5 * random.fraction()) : retryMs(exchange.queryFailures));
+      clock.now() +
+      (succeeded
+        ? holdingsCheckEveryMs * (0.75 + 0.5 * random.fraction())
+        : retryMs(exchange.queryFailures));
   }
 
   async #query(peer: PeerId, exchange: SyncState): Promise<void> {
@@ -306,10 +368,23 @@ export class HoldingsSync implements HoldingsView {
     let digests: Uint8Array = slots.size === 0 ? new Uint8Array() : slots.digest();
     let from = 0;
     let succeeded = false;
-    // The first response may only report a difference. After that, each page advances by at least one bucket.
+    // The first response may only report a difference. After that, each page advances by at least
+    // one bucket.
     for (let page = 0; page <= bucketCount + 1; page++) {
-      const reply = await this.bus.ask(blocksContract, 'holdings', 'query', { digests, from }, { peer, timeoutMs: requestTimeoutMs });
-      if (!this.#running || !reply.ok || reply.value.body.store !== store || this.#index.slotsOf(peer) !== slots) break;
+      const reply = await this.bus.ask(
+        blocksContract,
+        'holdings',
+        'query',
+        { digests, from },
+        { peer, timeoutMs: requestTimeoutMs },
+      );
+      if (
+        !this.#running ||
+        !reply.ok ||
+        reply.value.body.store !== store ||
+        this.#index.slotsOf(peer) !== slots
+      )
+        break;
       const { same, buckets, entries, next } = reply.value.body;
       const pageChange = this.#index.replace(peer, buckets, decodeSlots(entries));
       for (const object of pageChange.gained) change.gained.add(object);
@@ -369,7 +444,8 @@ export class HoldingsSync implements HoldingsView {
     for (const [object, assumed] of this.#assumed) {
       if (this.#assumed.size <= assumedMax && assumed.some(({ until }) => until > now)) break;
       this.#assumed.delete(object);
-      const unannounced = ({ peer, code }: (typeof assumed)[number]) => !this.#index.slotsOf(peer)?.codes(object).includes(code);
+      const unannounced = ({ peer, code }: (typeof assumed)[number]) =>
+        !this.#index.slotsOf(peer)?.codes(object).includes(code);
       if (assumed.some(unannounced)) lost.add(object);
     }
     if (lost.size > 0) this.#notifyListeners({ gained: new Set(), lost });

@@ -4,7 +4,12 @@ import { objectHealthOf, distinctHoldersOf, lossEstimate } from './object-health
 import type { Holding } from './slots.ts';
 
 /** Identity, k and index. */
-const holding = (person: number, k: number, index: number, status: Holding['status'] = 'alive'): Holding => {
+const holding = (
+  person: number,
+  k: number,
+  index: number,
+  status: Holding['status'] = 'alive',
+): Holding => {
   const identity = identityId(person.toString(16).padStart(64, '0'));
   return {
     peer: makePeerId(identity, new Uint8Array(8)),
@@ -27,10 +32,17 @@ describe('the health of an object', () => {
   });
 
   it('uses the coding with the most slices to spare', () => {
-    const both = [holding(1, 1, 0), holding(2, 1, 0), ...[0, 1, 2, 3].map((index) => holding(index + 1, 2, index))];
+    const both = [
+      holding(1, 1, 0),
+      holding(2, 1, 0),
+      ...[0, 1, 2, 3].map((index) => holding(index + 1, 2, index)),
+    ];
     expect(objectHealthOf(both, 1)).toEqual({ k: 2, held: 4, online: 4, placed: 6 });
     expect(objectHealthOf(both.slice(0, 4), 2)).toMatchObject({ k: 1, held: 2 });
-    expect(objectHealthOf([holding(1, 2, 0), holding(2, 2, 1, 'suspect')], 2)).toMatchObject({ held: 2, online: 1 });
+    expect(objectHealthOf([holding(1, 2, 0), holding(2, 2, 1, 'suspect')], 2)).toMatchObject({
+      held: 2,
+      online: 1,
+    });
     expect(objectHealthOf([], 3)).toEqual({ k: 3, held: 0, online: 0, placed: 0 });
   });
 

@@ -1,10 +1,15 @@
-// Measures an object's redundancy: how many identities hold a distinct slice, and how likely it is to be unreadable.
+// Measures an object's redundancy: how many identities hold a distinct slice, and how likely it is
+// to be unreadable.
 import type { Holding } from './slots.ts';
 
 /** The assumed probability that a holder is offline. */
 export const offlineProbability = 0.3;
 
-/** Under the coding `k`, the largest number of identities that can each be assigned a distinct index that they hold (a maximum matching). Two stores of one identity count once, as do two identities with the same slice. For k = 1 every copy counts. */
+/**
+ * Under the coding `k`, the largest number of identities that can each be assigned a distinct index
+ * that they hold (a maximum matching). Two stores of one identity count once, as do two identities
+ * with the same slice. For k = 1 every copy counts.
+ */
 export function distinctHoldersOf(holdings: readonly Holding[], k: number): number {
   const indexesOf = new Map<string, Set<number>>();
   for (const { identity, k: of, index } of holdings) {
@@ -17,10 +22,12 @@ export function distinctHoldersOf(holdings: readonly Holding[], k: number): numb
 }
 
 /**
- * Who gets which index, found by augmenting paths (Kuhn's algorithm); there are at most 16 indexes. The result does not depend on the order
- * of the input.
+ * Who gets which index, found by augmenting paths (Kuhn's algorithm); there are at most 16 indexes.
+ * The result does not depend on the order of the input.
  */
-export function maximumMatching(indexesOf: ReadonlyMap<string, ReadonlySet<number>>): Map<number, string> {
+export function maximumMatching(
+  indexesOf: ReadonlyMap<string, ReadonlySet<number>>,
+): Map<number, string> {
   const assigned = new Map<number, string>();
   const assign = (identity: string, tried: Set<number>): boolean => {
     for (const index of [...(indexesOf.get(identity) ?? [])].toSorted((a, b) => a - b)) {
@@ -39,7 +46,10 @@ export function maximumMatching(indexesOf: ReadonlyMap<string, ReadonlySet<numbe
 
 export interface ObjectHealth {
   readonly k: number;
-  /** Identities with a distinct slice, suspected ones included, under the coding with the most to spare. */
+  /**
+   * Identities with a distinct slice, suspected ones included, under the coding with the most to
+   * spare.
+   */
   readonly held: number;
   /** Those of them that are not suspected. */
   readonly online: number;
@@ -47,7 +57,10 @@ export interface ObjectHealth {
   readonly placed: number;
 }
 
-/** Picks the coding with the most slices to spare, the smaller k on a tie, and `k` if nothing is held. */
+/**
+ * Picks the coding with the most slices to spare, the smaller k on a tie, and `k` if nothing is
+ * held.
+ */
 export function objectHealthOf(holdings: readonly Holding[], k: number): ObjectHealth {
   const alive = holdings.filter(({ status }) => status === 'alive');
   let best: ObjectHealth = { k, held: 0, online: 0, placed: holdings.length };
@@ -59,7 +72,10 @@ export function objectHealthOf(holdings: readonly Holding[], k: number): ObjectH
   return best;
 }
 
-/** The probability that fewer than k of `held` holders are online, if each is offline with probability `offlineProbability` (a binomial tail). */
+/**
+ * The probability that fewer than k of `held` holders are online, if each is offline with
+ * probability `offlineProbability` (a binomial tail).
+ */
 export function lossEstimate(held: number, k: number): number {
   if (held < k) return 1;
   let sum = 0;
@@ -76,11 +92,21 @@ export const copiesOf = (identities: number, k: number) => Math.floor(identities
 
 type GroupHealth = Readonly<Record<'k' | 'n' | 'held' | 'online' | 'lossEstimate', number>>;
 
-/** Combines the health in this group with that in another that can read the object. Full copies add up; slices do not, because both groups may hold the same ones. */
+/**
+ * Combines the health in this group with that in another that can read the object. Full copies add
+ * up; slices do not, because both groups may hold the same ones.
+ */
 export function combineGroupHealth(here: GroupHealth, there: GroupHealth): GroupHealth {
   if (here.online < here.k) return there;
   const lost = here.lossEstimate * there.lossEstimate;
-  if (here.k > 1 || there.k > 1) return { ...(here.lossEstimate < there.lossEstimate ? here : there), lossEstimate: lost };
+  if (here.k > 1 || there.k > 1)
+    return { ...(here.lossEstimate < there.lossEstimate ? here : there), lossEstimate: lost };
   const held = here.held + there.held;
-  return { k: 1, n: Math.max(there.n, held), held, online: here.online + there.online, lossEstimate: lost };
+  return {
+    k: 1,
+    n: Math.max(there.n, held),
+    held,
+    online: here.online + there.online,
+    lossEstimate: lost,
+  };
 }

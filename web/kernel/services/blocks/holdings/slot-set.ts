@@ -1,4 +1,5 @@
-// The slots of one store, in 256 buckets by the first byte of the object id, each with a digest. Two peers compare digests to find their differences without listing everything.
+// The slots of one store, in 256 buckets by the first byte of the object id, each with a digest.
+// Two peers compare digests to find their differences without listing everything.
 import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
 import { objectId, type ObjectId } from '../../../lib/ids.ts';
 import { slicesPerSegmentMax } from '../../../limits.ts';
@@ -11,18 +12,28 @@ export const digestBytes = 8;
 
 /** A slot's k and index as one number. */
 export const codeOf = ({ k, index }: Pick<Slot, 'k' | 'index'>) => k * 256 + index;
-export const slotOf = (object: ObjectId, code: number): Slot => ({ object, k: code >>> 8, index: code & 255 });
+export const slotOf = (object: ObjectId, code: number): Slot => ({
+  object,
+  k: code >>> 8,
+  index: code & 255,
+});
 
 const bucketOf = (object: ObjectId) => Number.parseInt(object.slice(0, 2), 16);
 
-/** Ids are SHA-256 hashes, so two words of an id mixed with the code distinguish entries. This detects lost messages, not a peer that lies about its own slots. */
+/**
+ * Ids are SHA-256 hashes, so two words of an id mixed with the code distinguish entries. This
+ * detects lost messages, not a peer that lies about its own slots.
+ */
 function mixed(word: number, code: number): number {
   let mix = Math.imul(word ^ Math.imul(code + 1, 0x9e3779b1), 0x85ebca6b);
   mix = Math.imul(mix ^ (mix >>> 15), 0xc2b2ae35);
   return mix ^ (mix >>> 13);
 }
 
-/** A set with fewer objects has no buckets. A tab has many such sets, and a small one is quick to scan. */
+/**
+ * A set with fewer objects has no buckets. A tab has many such sets, and a small one is quick to
+ * scan.
+ */
 const unbucketedMax = 256;
 
 interface Buckets {
@@ -77,7 +88,8 @@ export class SlotSet {
 
   /** The codes of an object's slots. */
   codes(object: ObjectId): readonly number[] {
-    const map = this.#buckets === undefined ? this.#unbucketed : this.#buckets.maps.get(bucketOf(object));
+    const map =
+      this.#buckets === undefined ? this.#unbucketed : this.#buckets.maps.get(bucketOf(object));
     return map?.get(object) ?? none;
   }
 
@@ -103,7 +115,8 @@ export class SlotSet {
   digests(): Uint8Array {
     if (this.#buckets !== undefined) return bytesOfWords(this.#buckets.words);
     const words = new Int32Array(2 * bucketCount);
-    for (const [object, codes] of this.#unbucketed) for (const code of codes) mixInto(words, 2 * bucketOf(object), object, code);
+    for (const [object, codes] of this.#unbucketed)
+      for (const code of codes) mixInto(words, 2 * bucketOf(object), object, code);
     return bytesOfWords(words);
   }
 
@@ -126,16 +139,29 @@ export class SlotSet {
 
   #toggle(object: ObjectId, code: number): void {
     mixInto(this.#all, 0, object, code);
-    if (this.#buckets !== undefined) mixInto(this.#buckets.words, 2 * bucketOf(object), object, code);
+    if (this.#buckets !== undefined)
+      mixInto(this.#buckets.words, 2 * bucketOf(object), object, code);
   }
 }
 
-function mixInto(words: Int32Array | [number, number], at: number, object: ObjectId, code: number): void {
-  for (const lane of [0, 1]) words[at + lane]! ^= mixed(Number.parseInt(object.slice(8 + 8 * lane, 16 + 8 * lane), 16), code);
+function mixInto(
+  words: Int32Array | [number, number],
+  at: number,
+  object: ObjectId,
+  code: number,
+): void {
+  for (const lane of [0, 1])
+    words[at + lane]! ^= mixed(
+      Number.parseInt(object.slice(8 + 8 * lane, 16 + 8 * lane), 16),
+      code,
+    );
 }
 
 const none: readonly number[] = [];
-/** Nearly every object has one slot in a store, and there are hundreds of thousands, so lists of one code are shared. */
+/**
+ * Nearly every object has one slot in a store, and there are hundreds of thousands, so lists of one
+ * code are shared.
+ */
 const singles = new Map<number, readonly number[]>();
 function interned(codes: readonly number[]): readonly number[] {
   const [code] = codes;
@@ -169,7 +195,8 @@ export function decodeSlots(bytes: Uint8Array): Slot[] {
   for (let at = 0; at + holdingBytes <= bytes.length; at += holdingBytes) {
     const k = bytes[at + 32]!;
     const index = bytes[at + 33]!;
-    if (k < 1 || k > slicesPerSegmentMax || index >= slicesPerSegmentMax || (k === 1 && index > 0)) continue;
+    if (k < 1 || k > slicesPerSegmentMax || index >= slicesPerSegmentMax || (k === 1 && index > 0))
+      continue;
     slots.push({ object: objectId(hexOf(bytes.subarray(at, at + 32))), k, index });
   }
   return slots;
@@ -177,19 +204,36 @@ export function decodeSlots(bytes: Uint8Array): Slot[] {
 
 export interface SlotsPage {
   readonly same: boolean;
-  /** The buckets that are listed in full, one byte each. The requester drops whatever else it has in them. */
+  /**
+   * The buckets that are listed in full, one byte each. The requester drops whatever else it has in
+   * them.
+   */
   readonly buckets: Uint8Array<ArrayBuffer>;
   readonly slots: readonly Slot[];
   /** The bucket to continue with; null at the end. */
   readonly next: number | null;
 }
 
-/** The response to a peer that has `digests` of this set: none, the overall one, or one for each bucket. If the overall digest differs, the response asks for the bucket digests (`next` is 0, and no bucket is listed). A page has complete buckets and about `slotsMax` slots; up to four times as many if an attacker has filled one bucket with fake objects. */
-export function pageFor(set: SlotSet, digests: Uint8Array, from: number, slotsMax: number): SlotsPage {
+/**
+ * The response to a peer that has `digests` of this set: none, the overall one, or one for each
+ * bucket. If the overall digest differs, the response asks for the bucket digests (`next` is 0, and
+ * no bucket is listed). A page has complete buckets and about `slotsMax` slots; up to four times as
+ * many if an attacker has filled one bucket with fake objects.
+ */
+export function pageFor(
+  set: SlotSet,
+  digests: Uint8Array,
+  from: number,
+  slotsMax: number,
+): SlotsPage {
   const same: SlotsPage = { same: true, buckets: new Uint8Array(), slots: [], next: null };
-  if (digests.length === digestBytes) return equalAt(digests, set.digest(), 0) ? same : { ...same, same: false, next: 0 };
+  if (digests.length === digestBytes)
+    return equalAt(digests, set.digest(), 0) ? same : { ...same, same: false, next: 0 };
   if (digests.length === 0 && set.size === 0) return same;
-  const existing = digests.length === bucketCount * digestBytes ? digests : new Uint8Array(bucketCount * digestBytes);
+  const existing =
+    digests.length === bucketCount * digestBytes
+      ? digests
+      : new Uint8Array(bucketCount * digestBytes);
   const own = set.digests();
   const buckets: number[] = [];
   const slots: Slot[] = [];

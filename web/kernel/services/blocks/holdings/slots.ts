@@ -4,7 +4,11 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Recoding, signedRecodingSchema } from '../../../protocol/objects/object-manifest.ts';
 import type * as v from 'valibot';
 
-/** One store's share of an object: slice `index` of every segment, in the coding with this k. A slice depends only on its segment, k and the index, so any slot can be computed from the segments. For k = 1 the index is always 0. */
+/**
+ * One store's share of an object: slice `index` of every segment, in the coding with this k. A
+ * slice depends only on its segment, k and the index, so any slot can be computed from the
+ * segments. For k = 1 the index is always 0.
+ */
 export interface Slot {
   readonly object: ObjectId;
   readonly k: number;

@@ -1,4 +1,5 @@
-// Announces this store's objects to the tracker. Every holder announces for itself, so an object stays findable wherever its holders move.
+// Announces this store's objects to the tracker. Every holder announces for itself, so an object
+// stays findable wherever its holders move.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
@@ -15,7 +16,10 @@ import type { SliceStore } from '../store/slice-store.ts';
 
 const batchMs = 2_000;
 const uploadBatchMs = 100;
-/** Every call of a wrapped function stores a short input. Ledgers locate those, so only the latest are announced, at the next refresh. */
+/**
+ * Every call of a wrapped function stores a short input. Ledgers locate those, so only the latest
+ * are announced, at the next refresh.
+ */
 const shortInputsMax = 32;
 
 export class TrackerAnnouncer {
@@ -69,14 +73,25 @@ export class TrackerAnnouncer {
         this.#objects.delete(id);
         continue;
       }
-      // The tracker limits each tab's keys. Holders rank themselves per object, so that together they cover as many as possible.
+      // The tracker limits each tab's keys. Holders rank themselves per object, so that together
+      // they cover as many as possible.
       const holders = this.holdings.of(id).map((holding) => holding.peer);
       const rank = rendezvousRank(id, peer, holders);
       const isCached = !hasSlot && facts.by !== identity;
-      entries.push({ key: trackerKey(isCached ? 'cached' : 'object', id), isCached, rank, isBundle: facts.type === bundleType });
+      entries.push({
+        key: trackerKey(isCached ? 'cached' : 'object', id),
+        isCached,
+        rank,
+        isBundle: facts.type === bundleType,
+      });
     }
     const keys = entries
-      .toSorted((a, b) => Number(a.isCached) - Number(b.isCached) || a.rank - b.rank || Number(a.isBundle) - Number(b.isBundle))
+      .toSorted(
+        (a, b) =>
+          Number(a.isCached) - Number(b.isCached) ||
+          a.rank - b.rank ||
+          Number(a.isBundle) - Number(b.isBundle),
+      )
       .map(({ key }) => key);
     void this.bus.ask(trackerContract, 'keys', 'replace', { owner: 'blocks', keys, shared: false });
   }
@@ -84,7 +99,8 @@ export class TrackerAnnouncer {
   /** @returns whether it should be announced soon */
   #track(id: ObjectId): boolean {
     const facts = this.store.facts(id);
-    if (facts === undefined || isResultType(facts.type) || facts.type.startsWith(checkpointType)) return false;
+    if (facts === undefined || isResultType(facts.type) || facts.type.startsWith(checkpointType))
+      return false;
     const isShortInput = facts.type === itemsType && facts.segments <= 1;
     if (isShortInput) evictOldest(this.#shortInputs.add(id), shortInputsMax);
     else this.#objects.add(id);

@@ -1,4 +1,5 @@
-// An LRU cache of open bundles. Objects inlined in them are read through their bundle, all others directly.
+// An LRU cache of open bundles. Objects inlined in them are read through their bundle, all others
+// directly.
 import type { ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
@@ -38,12 +39,18 @@ export class BundleCache {
   /** @throws FaultError 'malformed', 'not-found' */
   async open(id: ObjectId): Promise<{ header: Uint8Array; objects: ObjectId[] }> {
     const bundle =
-      this.#open.get(id) ?? (await singleFlight(this.#opening, id, () => BundleReader.open(this.platform.digest, this.objectReader, id)));
+      this.#open.get(id) ??
+      (await singleFlight(this.#opening, id, () =>
+        BundleReader.open(this.platform.digest, this.objectReader, id),
+      ));
     this.#touch(bundle);
     this.locations.referencedBy(id, bundle.referenced);
     let header = this.#headers.get(id);
     if (header === undefined) this.#headers.put(id, (header = [await bundle.header()]));
-    return { header: joinBuffers(header), objects: [...bundle.inlined.keys(), ...bundle.referenced] };
+    return {
+      header: joinBuffers(header),
+      objects: [...bundle.inlined.keys(), ...bundle.referenced],
+    };
   }
 
   /** The stored object that holds the bytes of `id`: its bundle, or itself. */
@@ -54,13 +61,16 @@ export class BundleCache {
 
   encodedManifest(id: ObjectId): Promise<EncodedManifest> {
     const loose = () => this.objectReader.encodedManifest(id);
-    return this.store.facts(id) === undefined ? this.#read(id, (bundle) => bundle.manifest(id), loose) : loose();
+    return this.store.facts(id) === undefined
+      ? this.#read(id, (bundle) => bundle.manifest(id), loose)
+      : loose();
   }
 
   chunks(id: ObjectId, segment: number, pin: boolean): Promise<BufferList> {
     const inlined = async (bundle: BundleReader) => {
       const data = segment === 0 ? await bundle.data(id, pin) : undefined;
-      if (data === undefined) throw new FaultError('not-found', `The object has no segment ${segment}.`);
+      if (data === undefined)
+        throw new FaultError('not-found', `The object has no segment ${segment}.`);
       return [data];
     };
     return this.#read<BufferList>(id, inlined, () => this.objectReader.chunks(id, segment, pin));
@@ -70,8 +80,15 @@ export class BundleCache {
     this.#headers.dropIdle();
   }
 
-  /** If every bundle fails, a loose copy may still exist. If that fails too, the bundle's fault is the more informative one. */
-  async #read<T>(id: ObjectId, inlined: (bundle: BundleReader) => Promise<T>, loose: () => Promise<T>): Promise<T> {
+  /**
+   * If every bundle fails, a loose copy may still exist. If that fails too, the bundle's fault is
+   * the more informative one.
+   */
+  async #read<T>(
+    id: ObjectId,
+    inlined: (bundle: BundleReader) => Promise<T>,
+    loose: () => Promise<T>,
+  ): Promise<T> {
     let fault: FaultError | undefined;
     for (const bundle of this.#containing.get(id) ?? []) {
       try {
@@ -92,7 +109,8 @@ export class BundleCache {
     this.#open.set(bundle.id, bundle);
     if (wasOpen) return;
     const alone = [bundle];
-    for (const id of bundle.inlined.keys()) this.#containing.set(id, this.#containing.get(id)?.toSpliced(0, 0, bundle) ?? alone);
+    for (const id of bundle.inlined.keys())
+      this.#containing.set(id, this.#containing.get(id)?.toSpliced(0, 0, bundle) ?? alone);
     this.#indexed += weightOf(bundle);
     for (const oldest of this.#open.values()) {
       if (this.#indexed <= indexedMax) return;

@@ -1,4 +1,5 @@
-// Reads one bundle (protocol/objects/bundle.ts). It is untrusted, so every length is checked, and every member is verified against its id.
+// Reads one bundle (protocol/objects/bundle.ts). It is untrusted, so every length is checked, and
+// every member is verified against its id.
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import { objectId, type ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
@@ -7,7 +8,12 @@ import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { bundleObjectsMax } from '../../../limits.ts';
 import type { Digest } from '../../../platform.ts';
-import { bundleIndexBytesMax, bundleIndexSchema, bundleTrailerBytes, bundleType } from '../../../protocol/objects/bundle.ts';
+import {
+  bundleIndexBytesMax,
+  bundleIndexSchema,
+  bundleTrailerBytes,
+  bundleType,
+} from '../../../protocol/objects/bundle.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
@@ -33,7 +39,11 @@ export class BundleReader {
   ) {}
 
   /** Fetches the index. @throws FaultError 'malformed', 'not-found' */
-  static async open(digest: Digest, objectReader: ObjectReader, id: ObjectId): Promise<BundleReader> {
+  static async open(
+    digest: Digest,
+    objectReader: ObjectReader,
+    id: ObjectId,
+  ): Promise<BundleReader> {
     const reader = new BundleReader(digest, objectReader, id);
     await reader.#readIndex();
     return reader;
@@ -50,19 +60,30 @@ export class BundleReader {
   async manifest(member: ObjectId, pin = false): Promise<EncodedManifest> {
     const { manifestAt, manifestBytes, dataBytes } = this.inlined.get(member)!;
     const bytes = await this.#read(manifestAt, manifestBytes, pin);
-    const manifest = (await idOfManifest(this.digest, bytes)) === member ? parseManifest(bytes) : undefined;
-    if (manifest?.size !== dataBytes || !isSmall(manifest)) throw this.#invalid(`the manifest of ${member} does not match its entry`);
+    const manifest =
+      (await idOfManifest(this.digest, bytes)) === member ? parseManifest(bytes) : undefined;
+    if (manifest?.size !== dataBytes || !isSmall(manifest))
+      throw this.#invalid(`the manifest of ${member} does not match its entry`);
     return { manifest, bytes };
   }
 
-  /** The member's only segment; undefined if it has none. `pin` caches everything needed to read it again after a reload. */
+  /**
+   * The member's only segment; undefined if it has none. `pin` caches everything needed to read it
+   * again after a reload.
+   */
   async data(member: ObjectId, pin: boolean): Promise<Uint8Array | undefined> {
     const { dataAt, dataBytes } = this.inlined.get(member)!;
-    const [{ manifest }, data] = await Promise.all([this.manifest(member, pin), this.#read(dataAt, dataBytes, pin)]);
+    const [{ manifest }, data] = await Promise.all([
+      this.manifest(member, pin),
+      this.#read(dataAt, dataBytes, pin),
+    ]);
     const [segment] = manifest.segments;
     if (segment === undefined) return undefined;
-    if ((await leafHash(this.digest, data)) !== segment.hash) throw this.#invalid(`the data of ${member} does not match its hash`);
-    if (pin) for (const { index } of await this.#segmentsIn(this.#headerAt, Infinity)) await this.objectReader.pin(this.id, index);
+    if ((await leafHash(this.digest, data)) !== segment.hash)
+      throw this.#invalid(`the data of ${member} does not match its hash`);
+    if (pin)
+      for (const { index } of await this.#segmentsIn(this.#headerAt, Infinity))
+        await this.objectReader.pin(this.id, index);
     return data;
   }
 
@@ -72,8 +93,12 @@ export class BundleReader {
     if (type !== bundleType || trailerAt < 0) throw this.#invalid('the object is not a bundle');
     const trailer = await this.#read(trailerAt, bundleTrailerBytes);
     const indexBytes = new DataView(trailer.buffer, trailer.byteOffset).getUint32(0, true);
-    if (indexBytes > Math.min(trailerAt, bundleIndexBytesMax)) throw this.#invalid('its index is too long');
-    const parsed = parse(bundleIndexSchema, decodeWire(await this.#read(trailerAt - indexBytes, indexBytes)));
+    if (indexBytes > Math.min(trailerAt, bundleIndexBytesMax))
+      throw this.#invalid('its index is too long');
+    const parsed = parse(
+      bundleIndexSchema,
+      decodeWire(await this.#read(trailerAt - indexBytes, indexBytes)),
+    );
     if (!parsed.success) throw this.#invalid('its index cannot be parsed');
     const { headerBytes, inlined, referenced } = parsed.output;
     let dataAt = 0;
@@ -86,8 +111,10 @@ export class BundleReader {
     this.referenced = referenced.map((id) => objectId(hexOf(id)));
     this.#headerAt = manifestAt;
     this.#headerBytes = headerBytes;
-    if (manifestAt + headerBytes + indexBytes !== trailerAt) throw this.#invalid('its index does not add up to its size');
-    if (this.count > bundleObjectsMax) throw this.#invalid(`it lists more than ${bundleObjectsMax} objects`);
+    if (manifestAt + headerBytes + indexBytes !== trailerAt)
+      throw this.#invalid('its index does not add up to its size');
+    if (this.count > bundleObjectsMax)
+      throw this.#invalid(`it lists more than ${bundleObjectsMax} objects`);
   }
 
   async #segmentsIn(from: number, end: number) {

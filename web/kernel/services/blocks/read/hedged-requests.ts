@@ -1,12 +1,15 @@
 // Hedged requests: tries candidates in order, and starts another attempt when one is slow.
 import type { Clock } from '../../../platform.ts';
 
-/** Whether another attempt could help, after those in `running` have not delivered for `waitedMs`. Never rejects. */
+/**
+ * Whether another attempt could help, after those in `running` have not delivered for `waitedMs`.
+ * Never rejects.
+ */
 export type MayHedge<T> = (running: readonly T[], waitedMs: number) => Promise<boolean>;
 
 /**
- * The first value that is not undefined; undefined if all attempts fail. The next attempt starts when one fails, or `hedgeMs` after the
- * last began. `attempt` never rejects.
+ * The first value that is not undefined; undefined if all attempts fail. The next attempt starts
+ * when one fails, or `hedgeMs` after the last began. `attempt` never rejects.
  */
 export async function hedgedFirst<T, R>(
   clock: Clock,
@@ -19,7 +22,12 @@ export async function hedgedFirst<T, R>(
   return found.get(0);
 }
 
-/** Finds values for any `count` distinct keys. It runs one attempt for each missing key, in candidate order. Another starts when one fails, and whenever nothing has arrived for `hedgeMs` and `mayHedge` agrees. `attempt` never rejects; undefined means failure. @returns at most `count` values, fewer if the candidates run out */
+/**
+ * Finds values for any `count` distinct keys. It runs one attempt for each missing key, in
+ * candidate order. Another starts when one fails, and whenever nothing has arrived for `hedgeMs`
+ * and `mayHedge` agrees. `attempt` never rejects; undefined means failure.
+ * @returns at most `count` values, fewer if the candidates run out
+ */
 export function hedgedDistinct<T, R>(
   clock: Clock,
   count: number,
@@ -57,7 +65,9 @@ export function hedgedDistinct<T, R>(
       // An attempt finished in the meantime and restarted the timer.
       if (done || period !== periods) return;
       if (!helps) return scheduleHedge();
-      const next = waiting.find((candidate) => useful(candidate) && !isRunning(keyOf(candidate))) ?? waiting.find(useful);
+      const next =
+        waiting.find((candidate) => useful(candidate) && !isRunning(keyOf(candidate))) ??
+        waiting.find(useful);
       if (next !== undefined) start(next);
       restartTimer();
     };
@@ -71,7 +81,8 @@ export function hedgedDistinct<T, R>(
       if (waiting.some(useful)) cancelHedge = clock.after(hedgeMs, () => void hedge());
     };
     const advance = () => {
-      const missing = () => count - found.size - new Set(running.map(keyOf).filter((key) => !found.has(key))).size;
+      const missing = () =>
+        count - found.size - new Set(running.map(keyOf).filter((key) => !found.has(key))).size;
       while (found.size < count && missing() > 0) {
         const next = waiting.find((candidate) => useful(candidate) && !isRunning(keyOf(candidate)));
         if (next === undefined) break;

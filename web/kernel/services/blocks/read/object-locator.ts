@@ -1,28 +1,42 @@
-// Finds which other groups may hold an object, and their contacts. These are only hints: what is read is verified against its hash.
+// Finds which other groups may hold an object, and their contacts. These are only hints: what is
+// read is verified against its hash.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { singleFlight } from '../../../lib/async/concurrency.ts';
 import type { Cancel, Clock } from '../../../platform.ts';
 import { hintedGroupsMax } from '../../../protocol/contracts/blocks.ts';
-import { groupsContract, type GroupsView, type Neighbour } from '../../../protocol/contracts/groups.ts';
+import {
+  groupsContract,
+  type GroupsView,
+  type Neighbour,
+} from '../../../protocol/contracts/groups.ts';
 import { trackerContract, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import { findStoreNodes } from '../../../store-nodes.ts';
 
 const hintsMax = 100_000;
 const cachedGroupsMax = 1_024;
-/** Contacts are reused until they have been idle for this long, so that a series of reads uses the same links. */
+/**
+ * Contacts are reused until they have been idle for this long, so that a series of reads uses the
+ * same links.
+ */
 const contactsIdleMs = 20_000;
 const contactsPerNeighbour = 3;
 
-/** Caches may be partial and are many. They have their own key, so that they cannot crowd the holders out of the tracker's sample. */
+/**
+ * Caches may be partial and are many. They have their own key, so that they cannot crowd the
+ * holders out of the tracker's sample.
+ */
 type KeyKind = 'object' | 'cached';
 export const trackerKey = (kind: KeyKind, id: ObjectId) => `${kind} ${id}`;
 
 export class ObjectLocator {
   readonly #hints = new Map<ObjectId, readonly GroupId[]>();
-  /** The bundle that references a large object. The two travel together, and only the bundle is announced. */
+  /**
+   * The bundle that references a large object. The two travel together, and only the bundle is
+   * announced.
+   */
   readonly #bundles = new Map<ObjectId, ObjectId>();
   readonly #contacts = new Map<GroupId, { readonly contacts: PeerId[]; readonly until: number }>();
   readonly #resolving = new Map<GroupId, Promise<GroupContacts>>();
@@ -45,7 +59,10 @@ export class ObjectLocator {
     for (const id of ids) {
       const earlier = this.#hints.get(id)?.filter((group) => !latest.includes(group)) ?? [];
       this.#hints.delete(id);
-      this.#hints.set(id, earlier.length === 0 ? latest : [...latest, ...earlier].slice(0, hintedGroupsMax));
+      this.#hints.set(
+        id,
+        earlier.length === 0 ? latest : [...latest, ...earlier].slice(0, hintedGroupsMax),
+      );
     }
     evictOldest(this.#hints, hintsMax);
   }
@@ -77,7 +94,11 @@ export class ObjectLocator {
   }
 
   hinted(id: ObjectId): Promise<GroupContacts[]> {
-    return Promise.all(this.hintsOf(id).map((group) => singleFlight(this.#resolving, group, () => this.#resolve(group))));
+    return Promise.all(
+      this.hintsOf(id).map((group) =>
+        singleFlight(this.#resolving, group, () => this.#resolve(group)),
+      ),
+    );
   }
 
   async announced(kind: KeyKind, id: ObjectId): Promise<GroupContacts[]> {
@@ -86,7 +107,9 @@ export class ObjectLocator {
         const reply = await this.bus.ask(trackerContract, 'groups', 'lookup', { key });
         return reply.ok && reply.value.body.online ? reply.value.body.groups : [];
       });
-    return (await Promise.all(this.#withBundle(id).map((each) => lookUp(trackerKey(kind, each))))).flat();
+    return (
+      await Promise.all(this.#withBundle(id).map((each) => lookUp(trackerKey(kind, each))))
+    ).flat();
   }
 
   /** Store nodes hold more objects than the tracker lets them announce. */
@@ -105,7 +128,10 @@ export class ObjectLocator {
   nearby(): GroupContacts[] {
     return this.neighbours().map(({ group, members }) => {
       const peers = members.map(({ peer }) => peer);
-      return { group, contacts: rankByRendezvous(this.bus.self.peer, peers).slice(0, contactsPerNeighbour) };
+      return {
+        group,
+        contacts: rankByRendezvous(this.bus.self.peer, peers).slice(0, contactsPerNeighbour),
+      };
     });
   }
 
@@ -116,9 +142,11 @@ export class ObjectLocator {
 
   async #resolve(group: GroupId): Promise<GroupContacts> {
     const cached = this.#contacts.get(group);
-    if (cached !== undefined && cached.until > this.clock.now()) return { group, contacts: cached.contacts };
+    if (cached !== undefined && cached.until > this.clock.now())
+      return { group, contacts: cached.contacts };
     const reply = await this.bus.ask(trackerContract, 'contacts', 'get', { group });
-    const contacts = reply.ok && reply.value.body.group !== this.bus.self.group() ? reply.value.body.contacts : [];
+    const contacts =
+      reply.ok && reply.value.body.group !== this.bus.self.group() ? reply.value.body.contacts : [];
     this.#cache(group, contacts);
     return { group, contacts };
   }

@@ -1,9 +1,16 @@
-// Reads objects: from memory, from the local store, from any k announced slices, and finally by querying all members and other groups. Every slice and every decoded segment is verified. A peer that sends wrong bytes is reported as a forger and tried last from then on.
+// Reads objects: from memory, from the local store, from any k announced slices, and finally by
+// querying all members and other groups. Every slice and every decoded segment is verified. A peer
+// that sends wrong bytes is reported as a forger and tried last from then on.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { sliceBytes } from '../../../lib/erasure/slices.ts';
-import { prefixOf, joinBuffers, totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
+import {
+  prefixOf,
+  joinBuffers,
+  totalLength,
+  type BufferList,
+} from '../../../lib/bytes/buffer-list.ts';
 import { isResultType } from '../../../lib/usage/result-media-type.ts';
 import { singleFlight } from '../../../lib/async/concurrency.ts';
 import { expiryGraceMs } from '../../../limits.ts';
@@ -16,7 +23,13 @@ import type { RemoteGroupReader } from './remote-group-reader.ts';
 import { ByteCache } from '../store/byte-cache.ts';
 import { indexesOf, isSmall, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
-import { idOfManifest, manifestBytesMax, parseManifest, verifyRecoding, type EncodedManifest } from '../coding/manifest-codec.ts';
+import {
+  idOfManifest,
+  manifestBytesMax,
+  parseManifest,
+  verifyRecoding,
+  type EncodedManifest,
+} from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import { readOrder } from '../write/placement.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';
@@ -55,7 +68,10 @@ export class ObjectReader {
   readonly #recodingRequestedAt = new Map<string, number>();
   /** Objects for which a peer has sent wrong bytes, so that a failed read can say so. */
   readonly #tampered = new Set<ObjectId>();
-  /** Objects last restored from several groups. Their next segments skip the search for one group that has enough. */
+  /**
+   * Objects last restored from several groups. Their next segments skip the search for one group
+   * that has enough.
+   */
   readonly #knownScattered = new Set<ObjectId>();
 
   constructor(
@@ -75,7 +91,10 @@ export class ObjectReader {
   }
 
   async encodedManifest(id: ObjectId): Promise<EncodedManifest> {
-    return this.cachedManifest(id) ?? singleFlight(this.#manifests, id, () => this.#fetchManifest(id, true));
+    return (
+      this.cachedManifest(id) ??
+      singleFlight(this.#manifests, id, () => this.#fetchManifest(id, true))
+    );
   }
 
   cachedManifest(id: ObjectId): EncodedManifest | undefined {
@@ -88,7 +107,10 @@ export class ObjectReader {
     this.#unstored.dropIdle();
   }
 
-  /** Serves another group. Searches this group only, so that requests cannot loop. @throws FaultError 'not-found' */
+  /**
+   * Serves another group. Searches this group only, so that requests cannot loop.
+   * @throws FaultError 'not-found'
+   */
   async manifestInGroup(id: ObjectId): Promise<EncodedManifest> {
     return this.cachedManifest(id) ?? this.#fetchManifest(id, false);
   }
@@ -97,8 +119,12 @@ export class ObjectReader {
   async segmentInGroup(id: ObjectId, index: number): Promise<Uint8Array> {
     const { manifest } = await this.manifestInGroup(id);
     const segment = manifest.segments[index];
-    if (segment === undefined) throw new FaultError('not-found', `The object has no segment ${index}.`);
-    return joinBuffers((await this.store.chunks(segment.hash)) ?? (await this.#readSegment(id, manifest, index, false)));
+    if (segment === undefined)
+      throw new FaultError('not-found', `The object has no segment ${index}.`);
+    return joinBuffers(
+      (await this.store.chunks(segment.hash)) ??
+        (await this.#readSegment(id, manifest, index, false)),
+    );
   }
 
   /** Like `chunks`, as one array. @throws FaultError 'not-found' */
@@ -106,19 +132,29 @@ export class ObjectReader {
     return joinBuffers(await this.chunks(id, index, false));
   }
 
-  /** The verified bytes of a segment. `pin` caches an evictable copy in the store, if that is durable. @throws FaultError 'not-found' */
+  /**
+   * The verified bytes of a segment. `pin` caches an evictable copy in the store, if that is
+   * durable.
+   * @throws FaultError 'not-found'
+   */
   async chunks(id: ObjectId, index: number, pin: boolean): Promise<BufferList> {
     const manifest = await this.manifest(id);
     const segment = manifest.segments[index];
-    if (segment === undefined) throw new FaultError('not-found', `The object has no segment ${index}.`);
+    if (segment === undefined)
+      throw new FaultError('not-found', `The object has no segment ${index}.`);
     const { hash } = segment;
     const chunks =
-      (await this.store.chunks(hash)) ?? (await singleFlight(this.#segments, hash, () => this.#readSegment(id, manifest, index, true)));
+      (await this.store.chunks(hash)) ??
+      (await singleFlight(this.#segments, hash, () =>
+        this.#readSegment(id, manifest, index, true),
+      ));
     if (pin) await this.pin(id, index, chunks);
     return chunks;
   }
 
-  /** Caches an evictable copy of a segment. `chunks` are its verified bytes, if the caller has them. */
+  /**
+   * Caches an evictable copy of a segment. `chunks` are its verified bytes, if the caller has them.
+   */
   async pin(id: ObjectId, index: number, chunks?: BufferList): Promise<void> {
     // An in-memory store would use up the page's own memory.
     if (!this.platform.storage.durable) return;
@@ -128,13 +164,27 @@ export class ObjectReader {
     if (this.store.has(hash)) return;
     await singleFlight(this.#pinning, hash, async () => {
       const segment = joinBuffers(chunks ?? (await this.chunks(id, index, false)));
-      await this.store.storeSlice(hash, segment, { expires: manifest.expires, pinned: true, object: id });
+      await this.store.storeSlice(hash, segment, {
+        expires: manifest.expires,
+        pinned: true,
+        object: id,
+      });
       this.pinned(id);
     });
   }
 
-  /** The slices of one segment under k at the given indexes, in that order, for repair. They are computed from the local segment, else from any k slices of that coding, else from whichever coding restores the segment. @throws FaultError 'not-found' */
-  async slices(id: ObjectId, k: number, index: number, rowIndexes: readonly number[]): Promise<Uint8Array[]> {
+  /**
+   * The slices of one segment under k at the given indexes, in that order, for repair. They are
+   * computed from the local segment, else from any k slices of that coding, else from whichever
+   * coding restores the segment.
+   * @throws FaultError 'not-found'
+   */
+  async slices(
+    id: ObjectId,
+    k: number,
+    index: number,
+    rowIndexes: readonly number[],
+  ): Promise<Uint8Array[]> {
     const manifest = await this.manifest(id);
     const { hash } = manifest.segments[index]!;
     if (k === 1) {
@@ -144,9 +194,20 @@ export class ObjectReader {
     const whole = await this.store.chunks(hash);
     const layout = this.#layoutOf(id, manifest, k);
     if (whole === undefined && layout !== undefined) {
-      const found = await this.#collect(id, manifest, index, layout, this.#sources(id, manifest, k));
+      const found = await this.#collect(
+        id,
+        manifest,
+        index,
+        layout,
+        this.#sources(id, manifest, k),
+      );
       if (found.size === k) {
-        const rows = await this.platform.coder.recover(concatenated(found), k, layout.n, rowIndexes);
+        const rows = await this.platform.coder.recover(
+          concatenated(found),
+          k,
+          layout.n,
+          rowIndexes,
+        );
         const hashes = await Promise.all(rows.map((row) => leafHash(this.platform.digest, row)));
         if (hashes.every((made, i) => made === layout.hash(index, rowIndexes[i]!))) return rows;
         await this.#onFalseCoding(id, layout);
@@ -158,15 +219,27 @@ export class ObjectReader {
   }
 
   /** Restores a segment from any readable coding, and caches it in memory. */
-  async #readSegment(id: ObjectId, manifest: ObjectManifest, index: number, abroad: boolean): Promise<BufferList> {
+  async #readSegment(
+    id: ObjectId,
+    manifest: ObjectManifest,
+    index: number,
+    abroad: boolean,
+  ): Promise<BufferList> {
     const tried = new Set<number>();
-    const attempt = async (k: number, sources: readonly SliceSource[]): Promise<BufferList | undefined> => {
+    const attempt = async (
+      k: number,
+      sources: readonly SliceSource[],
+    ): Promise<BufferList | undefined> => {
       const layout = this.#layoutOf(id, manifest, k);
       if (layout === undefined) return undefined;
       const found = await this.#collect(id, manifest, index, layout, sources);
       return found.size === k ? this.#restore(id, manifest, index, layout, found) : undefined;
     };
-    for (let k = this.#bestCoding(id, manifest, index, tried); k !== undefined; k = this.#bestCoding(id, manifest, index, tried)) {
+    for (
+      let k = this.#bestCoding(id, manifest, index, tried);
+      k !== undefined;
+      k = this.#bestCoding(id, manifest, index, tried)
+    ) {
       tried.add(k);
       if (k !== 1 && k !== manifest.k) await this.fetchRecoding(id, k);
       const segment = await attempt(k, this.#sources(id, manifest, k));
@@ -196,7 +269,9 @@ export class ObjectReader {
       return undefined;
     };
     const byGroup = this.abroad.isHinted(id) ? [inOtherGroups, inGroup] : [inGroup, inOtherGroups];
-    const searches = this.#knownScattered.has(id) ? [everywhere, ...byGroup] : [...byGroup, everywhere];
+    const searches = this.#knownScattered.has(id)
+      ? [everywhere, ...byGroup]
+      : [...byGroup, everywhere];
     for (const search of abroad ? searches : [inGroup]) {
       const found = await search();
       if (found !== undefined) return found;
@@ -210,19 +285,30 @@ export class ObjectReader {
   }
 
   /** The coding with the most slices to spare. Slices in this tab's own store count too. */
-  #bestCoding(id: ObjectId, manifest: ObjectManifest, segment: number, tried: ReadonlySet<number>): number | undefined {
+  #bestCoding(
+    id: ObjectId,
+    manifest: ObjectManifest,
+    segment: number,
+    tried: ReadonlySet<number>,
+  ): number | undefined {
     const ks = new Set([...this.#codings(id, manifest), ...this.holdings.of(id).map(({ k }) => k)]);
     const ranked = [...ks].flatMap((k) => {
       if (tried.has(k)) return [];
       const indexes = new Set(this.#sources(id, manifest, k).map(({ index }) => index));
       const layout = this.#layoutOf(id, manifest, k);
-      if (layout !== undefined) for (const index of indexesOf(layout)) if (this.store.has(layout.hash(segment, index))) indexes.add(index);
-      return indexes.size < k ? [] : [{ k, spare: indexes.size - k + (k === manifest.k ? 0.5 : 0) }];
+      if (layout !== undefined)
+        for (const index of indexesOf(layout))
+          if (this.store.has(layout.hash(segment, index))) indexes.add(index);
+      return indexes.size < k
+        ? []
+        : [{ k, spare: indexes.size - k + (k === manifest.k ? 0.5 : 0) }];
     });
     return ranked.toSorted((a, b) => b.spare - a.spare || a.k - b.k)[0]?.k;
   }
 
-  /** Possible holders of slices under k: those that announce them, and those listed in the manifest. */
+  /**
+   * Possible holders of slices under k: those that announce them, and those listed in the manifest.
+   */
   #sources(id: ObjectId, manifest: ObjectManifest, k: number): SliceSource[] {
     const members = new Map(this.memberView.members().map((member) => [member.peer, member]));
     const sources: SliceSource[] = [];
@@ -233,12 +319,16 @@ export class ObjectReader {
     if (k !== manifest.k) return sources;
     for (const member of members.values()) {
       const index = member.store === null ? -1 : manifest.holders.indexOf(member.store);
-      if (index >= 0 && !sources.some((source) => source.member === member)) sources.push({ member, index: k === 1 ? 0 : index });
+      if (index >= 0 && !sources.some((source) => source.member === member))
+        sources.push({ member, index: k === 1 ? 0 : index });
     }
     return sources;
   }
 
-  /** Fetches and verifies any k slices of a segment. Local slices come first, then data before parity, then the least busy and nearest holders. */
+  /**
+   * Fetches and verifies any k slices of a segment. Local slices come first, then data before
+   * parity, then the least busy and nearest holders.
+   */
   async #collect(
     id: ObjectId,
     manifest: ObjectManifest,
@@ -258,7 +348,9 @@ export class ObjectReader {
     if (found.size === k) return found;
     const order = this.#order([...new Set(sources.map(({ member }) => member))]);
     const rank = ({ member, index }: SliceSource) =>
-      (this.memberView.forgers.has(member.identity) ? 4 : 0) + (member.status === 'alive' ? 0 : 2) + (index < k ? 0 : 1);
+      (this.memberView.forgers.has(member.identity) ? 4 : 0) +
+      (member.status === 'alive' ? 0 : 2) +
+      (index < k ? 0 : 1);
     const candidates = sources
       .filter(({ index }) => index < layout.n && !found.has(index))
       .toSorted((a, b) => rank(a) - rank(b) || order.indexOf(a.member) - order.indexOf(b.member));
@@ -295,7 +387,10 @@ export class ObjectReader {
     const data = Array.from({ length: k }, (_, index) => index);
     if (k > 1) {
       const missing = data.filter((index) => !found.has(index));
-      const made = missing.length === 0 ? [] : await this.platform.coder.recover(concatenated(found), k, n, missing);
+      const made =
+        missing.length === 0
+          ? []
+          : await this.platform.coder.recover(concatenated(found), k, n, missing);
       // The data slices are the segment itself, padded with zeros.
       const chunks = prefixOf(
         data.flatMap((index) => found.get(index) ?? [made[missing.indexOf(index)]!]),
@@ -313,7 +408,10 @@ export class ObjectReader {
     return chunks;
   }
 
-  /** The slices match their listed hashes but the segment is wrong, so the author of the list is to blame. */
+  /**
+   * The slices match their listed hashes but the segment is wrong, so the author of the list is to
+   * blame.
+   */
   async #onFalseCoding(id: ObjectId, { k, by }: SliceLayout): Promise<void> {
     this.#reportForger(by, `the coding ${k} of object ${id}`);
     await this.store.dropRecoding(id, k);
@@ -340,33 +438,48 @@ export class ObjectReader {
     };
     const found =
       this.abroad.isHinted(id) && this.holdings.of(id).length === 0
-        ? await hedgedFirst(this.platform.clock, [inOtherGroups, inGroup], readHedgeMs, (search) => search())
+        ? await hedgedFirst(this.platform.clock, [inOtherGroups, inGroup], readHedgeMs, (search) =>
+            search(),
+          )
         : ((await inGroup()) ?? (await inOtherGroups()));
     if (found === undefined) throw new FaultError('not-found', 'No online peer has this object.');
     return this.acceptManifest(id, found);
   }
 
-  /** Stores or caches a manifest that was verified against `id`. @throws FaultError 'not-found' if it has expired */
+  /**
+   * Stores or caches a manifest that was verified against `id`.
+   * @throws FaultError 'not-found' if it has expired
+   */
   async acceptManifest(id: ObjectId, found: EncodedManifest): Promise<EncodedManifest> {
     const { manifest, bytes } = found;
     if (manifest.expires + expiryGraceMs <= this.platform.clock.wall())
       throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
     const transient = this.abroad.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
-    if (transient || !(await this.store.storeManifest(id, bytes, manifest)).ok) this.#unstored.put(id, [bytes]);
+    if (transient || !(await this.store.storeManifest(id, bytes, manifest)).ok)
+      this.#unstored.put(id, [bytes]);
     return found;
   }
 
   #manifestFromMembers(id: ObjectId): Promise<EncodedManifest | undefined> {
     const holders = new Set(this.holdings.of(id).map(({ peer }) => peer));
-    const order = this.#order(this.memberView.members()).toSorted((a, b) => Number(holders.has(b.peer)) - Number(holders.has(a.peer)));
+    const order = this.#order(this.memberView.members()).toSorted(
+      (a, b) => Number(holders.has(b.peer)) - Number(holders.has(a.peer)),
+    );
     return hedgedFirst(this.platform.clock, order, manifestHedgeMs, async ({ peer, identity }) => {
       const reply = await this.memberView.whileAlive(peer, () =>
-        this.bus.ask(blocksContract, 'manifests', 'get', { id }, { peer, timeoutMs: transferMs(manifestBytesMax) }),
+        this.bus.ask(
+          blocksContract,
+          'manifests',
+          'get',
+          { id },
+          { peer, timeoutMs: transferMs(manifestBytesMax) },
+        ),
       );
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.manifest] : undefined;
       if (bytes === undefined) return undefined;
-      const manifest = (await idOfManifest(this.platform.digest, bytes)) === id ? parseManifest(bytes) : undefined;
+      const manifest =
+        (await idOfManifest(this.platform.digest, bytes)) === id ? parseManifest(bytes) : undefined;
       if (manifest === undefined) this.#reportForger(identity, `manifest ${id}`);
       return manifest === undefined ? undefined : { manifest, bytes };
     });
@@ -376,52 +489,90 @@ export class ObjectReader {
   fetchRecoding(id: ObjectId, k: number): Promise<void> {
     const key = `${id}/${k}`;
     const now = this.platform.clock.now();
-    if (this.store.recoding(id, k) !== undefined || now - (this.#recodingRequestedAt.get(key) ?? -Infinity) < recodingRetryMs)
+    if (
+      this.store.recoding(id, k) !== undefined ||
+      now - (this.#recodingRequestedAt.get(key) ?? -Infinity) < recodingRetryMs
+    )
       return Promise.resolve();
     return singleFlight(this.#recodings, key, async () => {
-      const holding = new Set(this.holdings.of(id).flatMap((held) => (held.k === k ? [held.peer] : [])));
+      const holding = new Set(
+        this.holdings.of(id).flatMap((held) => (held.k === k ? [held.peer] : [])),
+      );
       const order = this.#order(this.memberView.members().filter(({ peer }) => holding.has(peer)));
-      const found = await hedgedFirst(this.platform.clock, order, readHedgeMs, async ({ peer, identity }) => {
-        const reply = await this.memberView.whileAlive(peer, () =>
-          this.bus.ask(blocksContract, 'recodings', 'get', { object: id, k }, { peer, timeoutMs: transferMs(manifestBytesMax) }),
-        );
-        const bytes = reply.ok ? reply.value.buffers[reply.value.body.recoding] : undefined;
-        if (!reply.ok || bytes === undefined) return undefined;
-        const signed = { bytes, signature: reply.value.body.signature };
-        const recoding = await verifyRecoding(this.platform, signed);
-        if (recoding?.object === id && recoding.k === k) return { signed, recoding };
-        this.#reportForger(identity, `the coding ${k} of object ${id}`);
-        return undefined;
-      });
+      const found = await hedgedFirst(
+        this.platform.clock,
+        order,
+        readHedgeMs,
+        async ({ peer, identity }) => {
+          const reply = await this.memberView.whileAlive(peer, () =>
+            this.bus.ask(
+              blocksContract,
+              'recodings',
+              'get',
+              { object: id, k },
+              { peer, timeoutMs: transferMs(manifestBytesMax) },
+            ),
+          );
+          const bytes = reply.ok ? reply.value.buffers[reply.value.body.recoding] : undefined;
+          if (!reply.ok || bytes === undefined) return undefined;
+          const signed = { bytes, signature: reply.value.body.signature };
+          const recoding = await verifyRecoding(this.platform, signed);
+          if (recoding?.object === id && recoding.k === k) return { signed, recoding };
+          this.#reportForger(identity, `the coding ${k} of object ${id}`);
+          return undefined;
+        },
+      );
       if (found !== undefined) {
         await this.store.storeRecoding(found.signed, found.recoding);
         return;
       }
       this.#recodingRequestedAt.set(key, now);
-      for (const [other, at] of this.#recodingRequestedAt) if (now - at >= recodingRetryMs) this.#recodingRequestedAt.delete(other);
+      for (const [other, at] of this.#recodingRequestedAt)
+        if (now - at >= recodingRetryMs) this.#recodingRequestedAt.delete(other);
     });
   }
 
-  async #read(id: ObjectId, { peer, identity }: Member, hash: string, size: number): Promise<BufferList | undefined> {
+  async #read(
+    id: ObjectId,
+    { peer, identity }: Member,
+    hash: string,
+    size: number,
+  ): Promise<BufferList | undefined> {
     const reply = await this.memberView.whileAlive(peer, () =>
-      this.bus.ask(blocksContract, 'slices', 'get', { hash }, { peer, timeoutMs: transferMs(size) }),
+      this.bus.ask(
+        blocksContract,
+        'slices',
+        'get',
+        { hash },
+        { peer, timeoutMs: transferMs(size) },
+      ),
     );
     if (!reply.ok) {
       if (reply.fault.code === 'not-found') this.holdings.reportMissing(peer, id);
       return undefined;
     }
     const { buffers } = reply.value;
-    if (totalLength(buffers) === size && (await leafHash(this.platform.digest, buffers)) === hash) return buffers;
+    if (totalLength(buffers) === size && (await leafHash(this.platform.digest, buffers)) === hash)
+      return buffers;
     this.#reportForger(identity, `slice ${hash}`);
     evictOldest(this.#tampered.add(id), tamperedMax);
     return undefined;
   }
 
-  /** Queries all members for their slices of the segment under any known coding. The result is keyed by k. */
-  async #queryAllMembers(id: ObjectId, manifest: ObjectManifest, segment: number): Promise<Map<number, SliceSource[]>> {
+  /**
+   * Queries all members for their slices of the segment under any known coding. The result is keyed
+   * by k.
+   */
+  async #queryAllMembers(
+    id: ObjectId,
+    manifest: ObjectManifest,
+    segment: number,
+  ): Promise<Map<number, SliceSource[]>> {
     const queried = this.#codings(id, manifest).flatMap((k) => {
       const layout = this.#layoutOf(id, manifest, k);
-      return layout === undefined ? [] : indexesOf(layout).map((index) => ({ k, index, hash: layout.hash(segment, index) }));
+      return layout === undefined
+        ? []
+        : indexesOf(layout).map((index) => ({ k, index, hash: layout.hash(segment, index) }));
     });
     const hashes = queried.map(({ hash }) => hash);
     const sources = new Map<number, SliceSource[]>();
@@ -433,7 +584,8 @@ export class ObjectReader {
         );
         for (const at of reply.ok ? reply.value.body.held : []) {
           const held = queried[at];
-          if (held !== undefined) sources.set(held.k, [...(sources.get(held.k) ?? []), { member, index: held.index }]);
+          if (held !== undefined)
+            sources.set(held.k, [...(sources.get(held.k) ?? []), { member, index: held.index }]);
         }
       }),
     );
@@ -446,7 +598,10 @@ export class ObjectReader {
 
   #reportForger(identity: IdentityId, what: string): void {
     this.memberView.recordForger(identity, what, this.platform.clock.wall());
-    this.platform.report('warning', 'A member sent bytes that do not match the requested hash', { identity, what });
+    this.platform.report('warning', 'A member sent bytes that do not match the requested hash', {
+      identity,
+      what,
+    });
   }
 }
 

@@ -1,4 +1,6 @@
-// Reads objects that this group does not hold from members of other groups, each of which reads within its own group. Responses are verified against the requested hash, so the sender need not be trusted.
+// Reads objects that this group does not hold from members of other groups, each of which reads
+// within its own group. Responses are verified against the requested hash, so the sender need not
+// be trusted.
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { Semaphore } from '../../../lib/async/semaphore.ts';
 import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../limits.ts';
@@ -34,31 +36,65 @@ export class RemoteGroupReader {
   /** The verified, encoded manifest of `id`; undefined if no peer has it. */
   manifest(id: ObjectId): Promise<Uint8Array | undefined> {
     return this.search(id, async (peer) => {
-      const reply = await this.bus.ask(blocksContract, 'abroad', 'lookup', { id }, { peer, timeoutMs: transferMs(manifestBytesMax) });
+      const reply = await this.bus.ask(
+        blocksContract,
+        'abroad',
+        'lookup',
+        { id },
+        { peer, timeoutMs: transferMs(manifestBytesMax) },
+      );
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.manifest] : undefined;
-      return bytes !== undefined && (await idOfManifest(this.platform.digest, bytes)) === id ? bytes : undefined;
+      return bytes !== undefined && (await idOfManifest(this.platform.digest, bytes)) === id
+        ? bytes
+        : undefined;
     });
   }
 
   /** The bytes whose leaf hash is `hash`; undefined if no peer has them. */
-  segment(object: ObjectId, segment: number, { hash, size }: { readonly hash: string; readonly size: number }) {
+  segment(
+    object: ObjectId,
+    segment: number,
+    { hash, size }: { readonly hash: string; readonly size: number },
+  ) {
     // A long timeout gets a direct link. Relaying a large reply would cost a third tab its uplink.
-    const timeoutMs = Math.max(2 * transferMs(size), size > relayFirstBytesMax ? foreignLinkIdleMs : 0);
+    const timeoutMs = Math.max(
+      2 * transferMs(size),
+      size > relayFirstBytesMax ? foreignLinkIdleMs : 0,
+    );
     const attempt = async (peer: PeerId) => {
-      const reply = await this.bus.ask(blocksContract, 'abroad', 'get', { object, segment }, { peer, timeoutMs });
+      const reply = await this.bus.ask(
+        blocksContract,
+        'abroad',
+        'get',
+        { object, segment },
+        { peer, timeoutMs },
+      );
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.data] : undefined;
-      return bytes?.length === size && (await leafHash(this.platform.digest, bytes)) === hash ? bytes : undefined;
+      return bytes?.length === size && (await leafHash(this.platform.digest, bytes)) === hash
+        ? bytes
+        : undefined;
     };
-    const mayHedge = (running: readonly PeerId[], waitedMs: number) => this.memberView.mayHedge(running, waitedMs, hedgeMs);
-    return this.memberView.trackInbound(size, () => this.search(object, attempt, mayHedge, segment));
+    const mayHedge = (running: readonly PeerId[], waitedMs: number) =>
+      this.memberView.mayHedge(running, waitedMs, hedgeMs);
+    return this.memberView.trackInbound(size, () =>
+      this.search(object, attempt, mayHedge, segment),
+    );
   }
 
   /** The object's health in another group that can read it; undefined if none can. */
   health(id: ObjectId) {
     return this.search(id, async (peer) => {
       if (this.memberView.members().some((member) => member.peer === peer)) return undefined;
-      const reply = await this.bus.ask(blocksContract, 'abroad', 'query', { id }, { peer, timeoutMs: 5_000 });
-      return reply.ok && reply.value.body.online >= reply.value.body.k ? reply.value.body : undefined;
+      const reply = await this.bus.ask(
+        blocksContract,
+        'abroad',
+        'query',
+        { id },
+        { peer, timeoutMs: 5_000 },
+      );
+      return reply.ok && reply.value.body.online >= reply.value.body.k
+        ? reply.value.body
+        : undefined;
     });
   }
 
@@ -68,8 +104,9 @@ export class RemoteGroupReader {
   }
 
   /**
-   * Tries members of the hinted groups, then of those that announce the object, then store nodes, then neighbours. `rotation` picks the
-   * contact to start with, which spreads the segments of a large object over several uplinks.
+   * Tries members of the hinted groups, then of those that announce the object, then store nodes,
+   * then neighbours. `rotation` picks the contact to start with, which spreads the segments of a
+   * large object over several uplinks.
    */
   async search<T>(
     id: ObjectId,
@@ -103,9 +140,18 @@ export class RemoteGroupReader {
 }
 
 /** The first contact of each group before the second of any. */
-function interleave(groups: readonly GroupContacts[], rotation: number): Map<PeerId, GroupContacts> {
+function interleave(
+  groups: readonly GroupContacts[],
+  rotation: number,
+): Map<PeerId, GroupContacts> {
   const ranked = groups.flatMap((group) =>
-    group.contacts.map((_, rank, all) => ({ group, rank, peer: all[(rank + rotation) % all.length]! })),
+    group.contacts.map((_, rank, all) => ({
+      group,
+      rank,
+      peer: all[(rank + rotation) % all.length]!,
+    })),
   );
-  return new Map(ranked.toSorted((a, b) => a.rank - b.rank).map(({ peer, group }) => [peer, group]));
+  return new Map(
+    ranked.toSorted((a, b) => a.rank - b.rank).map(({ peer, group }) => [peer, group]),
+  );
 }

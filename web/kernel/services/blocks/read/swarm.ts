@@ -1,5 +1,6 @@
-// Spreads what every donor of a job reads: code and shared files. In each group one member, the gateway, fetches a segment for all. A tab
-// sends a segment to two members and to two other groups, and refers later requests to those, so each segment travels down a binary tree.
+// Spreads what every donor of a job reads: code and shared files. In each group one member, the
+// gateway, fetches a segment for all. A tab sends a segment to two members and to two other groups,
+// and refers later requests to those, so each segment travels down a binary tree.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../../lib/outcome.ts';
@@ -23,7 +24,10 @@ import type { SliceStore } from '../store/slice-store.ts';
 import type { HoldingsView } from '../holdings/slots.ts';
 
 const fanOut = 2;
-/** Gateways per object and group. More would use more uplinks, but each needs its own links to other groups. */
+/**
+ * Gateways per object and group. More would use more uplinks, but each needs its own links to other
+ * groups.
+ */
 const stripes = 6;
 const gatewaysTried = 2;
 const referralsMax = 16;
@@ -49,7 +53,8 @@ interface Segment {
 const timeoutOf = ({ size }: Segment) => (size <= smallBytesMax ? smallTimeoutMs : largeTimeoutMs);
 
 export class Swarm {
-  // Reads wait for gateways, and imports only for other groups. Sharing one map would deadlock members that take each other for the gateway.
+  // Reads wait for gateways, and imports only for other groups. Sharing one map would deadlock
+  // members that take each other for the gateway.
   readonly #reading = new Map<string, Promise<BufferList>>();
   readonly #importing = new Map<string, Promise<BufferList>>();
   /** The peers that got each segment from this tab, separately for members and other groups. */
@@ -69,7 +74,8 @@ export class Swarm {
 
   /** @throws FaultError 'not-found' */
   async manifest(id: ObjectId): Promise<ObjectManifest> {
-    const isNear = this.objectReader.cachedManifest(id) !== undefined || this.holdings.of(id).length > 0;
+    const isNear =
+      this.objectReader.cachedManifest(id) !== undefined || this.holdings.of(id).length > 0;
     const [peer] = isNear || this.locations.neighbours().length === 0 ? [] : this.#gateways(id, 0);
     if (peer === undefined || peer === this.bus.self.peer) return this.objectReader.manifest(id);
     const request = { id, groups: this.locations.hintsOf(id) };
@@ -77,7 +83,10 @@ export class Swarm {
       this.bus.ask(blocksContract, 'swarm', 'lookup', request, { peer, timeoutMs: smallTimeoutMs }),
     );
     const bytes = reply?.buffers[reply.body.manifest];
-    const manifest = bytes && (await idOfManifest(this.platform.digest, bytes)) === id ? parseManifest(bytes) : undefined;
+    const manifest =
+      bytes && (await idOfManifest(this.platform.digest, bytes)) === id
+        ? parseManifest(bytes)
+        : undefined;
     if (bytes && manifest) await this.objectReader.acceptManifest(id, { manifest, bytes });
     return this.objectReader.manifest(id);
   }
@@ -86,18 +95,24 @@ export class Swarm {
   async chunks(id: ObjectId, index: number, pin: boolean): Promise<BufferList> {
     const segment = segmentOf(id, await this.manifest(id), index);
     if (this.#isReadDirectly(segment)) return this.objectReader.chunks(id, index, pin);
-    const chunks = (await this.store.chunks(segment.hash)) ?? (await singleFlight(this.#reading, segment.hash, () => this.#read(segment)));
+    const chunks =
+      (await this.store.chunks(segment.hash)) ??
+      (await singleFlight(this.#reading, segment.hash, () => this.#read(segment)));
     if (pin) await this.objectReader.pin(id, index, chunks);
     return chunks;
   }
 
   async serveManifest(id: ObjectId, groups: readonly GroupId[], from: PeerId): Promise<Uint8Array> {
-    if (!this.#isMember(from)) throw new FaultError('refused', 'A gateway fetches only for members of its own group.');
+    if (!this.#isMember(from))
+      throw new FaultError('refused', 'A gateway fetches only for members of its own group.');
     this.locations.hint([id], groups);
     return (await this.objectReader.encodedManifest(id)).bytes;
   }
 
-  async serve(request: RequestOf<typeof blocksContract, 'swarm', 'get'>, from: PeerId): Promise<BufferList | Referral> {
+  async serve(
+    request: RequestOf<typeof blocksContract, 'swarm', 'get'>,
+    from: PeerId,
+  ): Promise<BufferList | Referral> {
     const { object, segment: index, groups, role, failed } = request;
     const isMember = this.#isMember(from);
     if (isMember && !this.remoteReader.isHinted(object)) this.locations.hint([object], groups);
@@ -106,8 +121,12 @@ export class Swarm {
       : (await this.remoteReader.serve(() => this.objectReader.manifestInGroup(object))).manifest;
     const segment = segmentOf(object, manifest, index);
     const isLarge = segment.size > smallBytesMax;
-    const [gateway] = role === 'contact' && isLarge && failed === undefined ? this.#gateways(object, index, manifest) : [];
-    if (gateway !== undefined && gateway !== this.bus.self.peer) return { peer: gateway, role: 'gateway' };
+    const [gateway] =
+      role === 'contact' && isLarge && failed === undefined
+        ? this.#gateways(object, index, manifest)
+        : [];
+    if (gateway !== undefined && gateway !== this.bus.self.peer)
+      return { peer: gateway, role: 'gateway' };
 
     const children = this.#childrenOf(`${segment.hash} ${isMember}`);
     if (failed !== undefined) children.delete(failed);
@@ -127,21 +146,31 @@ export class Swarm {
     }
   }
 
-  async #provide(segment: Segment, role: Referral['role'], forMember: boolean): Promise<BufferList> {
+  async #provide(
+    segment: Segment,
+    role: Referral['role'],
+    forMember: boolean,
+  ): Promise<BufferList> {
     const { object, index, hash } = segment;
-    const awaited = role === 'relay' ? (forMember ? this.#reading : this.#importing).get(hash) : undefined;
+    const awaited =
+      role === 'relay' ? (forMember ? this.#reading : this.#importing).get(hash) : undefined;
     const chunks = await (awaited ?? this.store.chunks(hash));
     if (chunks !== undefined) return chunks;
     if (role === 'relay') throw new FaultError('not-found', 'This tab no longer has the segment.');
-    if (!forMember) return [await this.remoteReader.serve(() => this.objectReader.segmentInGroup(object, index))];
-    if (!this.#storesForOthers()) throw new FaultError('refused', 'This tab does not fetch data for others.');
+    if (!forMember)
+      return [await this.remoteReader.serve(() => this.objectReader.segmentInGroup(object, index))];
+    if (!this.#storesForOthers())
+      throw new FaultError('refused', 'This tab does not fetch data for others.');
     if (this.#importing.size >= importsMax && !this.#importing.has(hash))
       throw new FaultError('overloaded', 'This tab is fetching too many segments for others.');
     return this.#import(segment);
   }
 
   async #read(segment: Segment): Promise<BufferList> {
-    for (const peer of this.#gateways(segment.object, segment.index, segment.manifest).slice(0, gatewaysTried)) {
+    for (const peer of this.#gateways(segment.object, segment.index, segment.manifest).slice(
+      0,
+      gatewaysTried,
+    )) {
       if (peer === this.bus.self.peer) break;
       const chunks = await this.#descend(segment, { peer, role: 'gateway' });
       if (chunks !== undefined) return chunks;
@@ -149,23 +178,32 @@ export class Swarm {
     return this.#import(segment);
   }
 
-  /** Gets a segment without a gateway: from what this group holds, else from another group's tree, else by any means. */
+  /**
+   * Gets a segment without a gateway: from what this group holds, else from another group's tree,
+   * else by any means.
+   */
   #import(segment: Segment): Promise<BufferList> {
     const { object, index, hash } = segment;
     return singleFlight(this.#importing, hash, async () => {
       const here = await this.objectReader.segmentInGroup(object, index).catch(ignoreFault);
       const attempt = (peer: PeerId) => this.#descend(segment, { peer, role: 'contact' });
-      // Silence is normal while the segment is further up the tree, so only small ones are requested twice.
+      // Silence is normal while the segment is further up the tree, so only small ones are
+      // requested twice.
       const mayHedge = () => Promise.resolve(segment.size <= smallBytesMax);
       const chunks = here
         ? [here]
-        : ((await this.remoteReader.search(object, attempt, mayHedge)) ?? (await this.objectReader.chunks(object, index, false)));
-      if (this.#storesForOthers()) void this.objectReader.pin(object, index, chunks).catch(ignoreFault);
+        : ((await this.remoteReader.search(object, attempt, mayHedge)) ??
+          (await this.objectReader.chunks(object, index, false)));
+      if (this.#storesForOthers())
+        void this.objectReader.pin(object, index, chunks).catch(ignoreFault);
       return chunks;
     });
   }
 
-  /** Follows referrals to a tab that sends the segment. If one fails, this tab asks the referrer to take its position in the tree. */
+  /**
+   * Follows referrals to a tab that sends the segment. If one fails, this tab asks the referrer to
+   * take its position in the tree.
+   */
   async #descend(segment: Segment, start: Referral): Promise<BufferList | undefined> {
     const { object, index, hash, size } = segment;
     const groups = this.locations.hintsOf(object);
@@ -174,12 +212,20 @@ export class Swarm {
     for (let hops = 0; hops < referralsMax && path.length > 0; hops++) {
       const { peer, role } = path.at(-1)!;
       const request = { object, segment: index, groups, role, ...(failed && { failed }) };
-      const send = () => this.bus.ask(blocksContract, 'swarm', 'get', request, { peer, timeoutMs: timeoutOf(segment) });
+      const send = () =>
+        this.bus.ask(blocksContract, 'swarm', 'get', request, {
+          peer,
+          timeoutMs: timeoutOf(segment),
+        });
       const reply = peer === this.bus.self.peer ? undefined : await this.#call(peer, send);
       if (reply?.body.referral) {
         path.push(reply.body.referral);
         failed = undefined;
-      } else if (reply && totalLength(reply.buffers) === size && (await leafHash(this.platform.digest, reply.buffers)) === hash) {
+      } else if (
+        reply &&
+        totalLength(reply.buffers) === size &&
+        (await leafHash(this.platform.digest, reply.buffers)) === hash
+      ) {
         await this.store.cache(hash, reply.buffers);
         return reply.buffers;
       } else {
@@ -200,18 +246,26 @@ export class Swarm {
   #forged(peer: PeerId, hash: string): void {
     this.#avoid(peer);
     const member = this.memberView.members().find((each) => each.peer === peer);
-    if (member !== undefined) this.memberView.recordForger(member.identity, `segment ${hash}`, this.platform.clock.wall());
+    if (member !== undefined)
+      this.memberView.recordForger(member.identity, `segment ${hash}`, this.platform.clock.wall());
   }
 
   #avoid(peer: PeerId): void {
     evictOldest(this.#avoidedUntil.set(peer, this.platform.clock.now() + avoidMs), avoidedMax);
   }
 
-  /** In an order on which all members agree. The author is spared: it has already uploaded every slice. */
+  /**
+   * In an order on which all members agree. The author is spared: it has already uploaded every
+   * slice.
+   */
   #gateways(id: ObjectId, segment: number, manifest?: ObjectManifest): PeerId[] {
     const now = this.platform.clock.now();
     const peers = [this.memberView.own(), ...this.memberView.alive()]
-      .flatMap((member) => (member !== undefined && storesForOthers(member) && member.identity !== manifest?.by ? [member.peer] : []))
+      .flatMap((member) =>
+        member !== undefined && storesForOthers(member) && member.identity !== manifest?.by
+          ? [member.peer]
+          : [],
+      )
       .filter((peer) => (this.#avoidedUntil.get(peer) ?? 0) <= now);
     const ranked = rankByRendezvous(id, peers);
     const first = (segment % stripes) % ranked.length;
@@ -221,7 +275,10 @@ export class Swarm {
   #isReadDirectly({ object, manifest, size }: Segment): boolean {
     const members = this.memberView.members();
     if (size > smallBytesMax && members.length > directReadersMax) return false;
-    return this.holdings.of(object).length > 0 || members.some(({ store }) => store !== null && manifest.holders.includes(store));
+    return (
+      this.holdings.of(object).length > 0 ||
+      members.some(({ store }) => store !== null && manifest.holders.includes(store))
+    );
   }
 
   #childrenOf(key: string): Set<PeerId> {
@@ -242,6 +299,7 @@ export class Swarm {
 
 function segmentOf(object: ObjectId, manifest: ObjectManifest, index: number): Segment {
   const segment = manifest.segments[index];
-  if (segment === undefined) throw new FaultError('not-found', `The object has no segment ${index}.`);
+  if (segment === undefined)
+    throw new FaultError('not-found', `The object has no segment ${index}.`);
   return { object, manifest, index, hash: segment.hash, size: segment.size };
 }

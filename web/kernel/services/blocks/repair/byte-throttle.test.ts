@@ -8,7 +8,8 @@ describe('a throttle', () => {
     const throttle = new ByteThrottle(clock, 1_000, 500);
     const began = clock.now();
     const passed: [number, number][] = [];
-    for (const bytes of [300, 200, 100, 1_000, 50]) void throttle.pass(bytes).then(() => passed.push([bytes, clock.now() - began]));
+    for (const bytes of [300, 200, 100, 1_000, 50])
+      void throttle.pass(bytes).then(() => passed.push([bytes, clock.now() - began]));
     await clock.advance(5_000);
     expect(passed).toEqual([
       [300, 0],

@@ -1,4 +1,5 @@
-// A group with few stores left copies what it holds to a neighbour, its heir, so that the data outlives its last tab.
+// A group with few stores left copies what it holds to a neighbour, its heir, so that the data
+// outlives its last tab.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { GroupId, ObjectId } from '../../../lib/ids.ts';
 import { rankByRendezvous, rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
@@ -17,12 +18,21 @@ import type { HoldingsView } from '../holdings/slots.ts';
 import { ByteThrottle } from './byte-throttle.ts';
 
 const checkEveryMs = 3_000;
-/** A group is draining when at most this many identities store data, and at most half as many as at its peak. */
+/**
+ * A group is draining when at most this many identities store data, and at most half as many as at
+ * its peak.
+ */
 const drainingDonorsMax = 4;
-/** A group that has not shrunk hands over only if it stays this small, because a new one usually fills up. */
+/**
+ * A group that has not shrunk hands over only if it stays this small, because a new one usually
+ * fills up.
+ */
 const smallDonorsMax = 2;
 export const steadyAfterMs = 600_000;
-/** Without urgency an object must be this old, so that results which are about to be bundled are not copied. */
+/**
+ * Without urgency an object must be this old, so that results which are about to be bundled are not
+ * copied.
+ */
 const steadyAgeMs = 300_000;
 const bytesPerSecond = 1024 * 1024;
 const batchBytes = 4 * 1024 * 1024;
@@ -38,7 +48,9 @@ interface HandoverProgress {
 }
 
 const donorsOf = ({ members, states }: Neighbour) =>
-  members.filter(({ store }, i) => store !== null && !['off', 'unknown'].includes(states[i] ?? 'unknown'));
+  members.filter(
+    ({ store }, i) => store !== null && !['off', 'unknown'].includes(states[i] ?? 'unknown'),
+  );
 
 export class GroupHandover {
   readonly #throttle: ByteThrottle;
@@ -80,8 +92,12 @@ export class GroupHandover {
     this.#cancel = clock.after(checkEveryMs, () => this.#check());
     this.#countDonors();
     const isSteady = clock.now() - this.#changedAt >= steadyAfterMs;
-    const hasDrained = this.#peak > 0 && this.#donorCount <= Math.min(drainingDonorsMax, this.#peak / 2);
-    const heir = hasDrained || (isSteady && this.#donorCount <= smallDonorsMax) ? this.#chooseHeir(!isSteady) : null;
+    const hasDrained =
+      this.#peak > 0 && this.#donorCount <= Math.min(drainingDonorsMax, this.#peak / 2);
+    const heir =
+      hasDrained || (isSteady && this.#donorCount <= smallDonorsMax)
+        ? this.#chooseHeir(!isSteady)
+        : null;
     if (heir !== this.#heir) {
       this.#heir = heir;
       this.#transfers = new Map();
@@ -95,19 +111,32 @@ export class GroupHandover {
   #countDonors(): void {
     const group = this.context.self.group();
     const members = [this.memberView.own(), ...this.memberView.members()];
-    const donorCount = new Set(members.flatMap((member) => (member !== undefined && storesForOthers(member) ? [member.identity] : [])))
-      .size;
-    if (group !== this.#group || donorCount !== this.#donorCount) this.#changedAt = this.context.platform.clock.now();
+    const donorCount = new Set(
+      members.flatMap((member) =>
+        member !== undefined && storesForOthers(member) ? [member.identity] : [],
+      ),
+    ).size;
+    if (group !== this.#group || donorCount !== this.#donorCount)
+      this.#changedAt = this.context.platform.clock.now();
     this.#peak = group === this.#group ? Math.max(this.#peak, donorCount) : donorCount;
     this.#group = group;
     this.#donorCount = donorCount;
   }
 
-  /** A neighbour that is safer than this group, or any with a store if time is short. Members that see the same neighbours agree. */
+  /**
+   * A neighbour that is safer than this group, or any with a store if time is short. Members that
+   * see the same neighbours agree.
+   */
   #chooseHeir(isUrgent: boolean): GroupId | null {
     for (const exceeded of [drainingDonorsMax, this.#donorCount, ...(isUrgent ? [0] : [])]) {
-      const groups = this.locations.neighbours().flatMap((neighbour) => (donorsOf(neighbour).length > exceeded ? [neighbour.group] : []));
-      if (groups.length > 0) return groups.find((group) => group === this.#heir) ?? rankByRendezvous(this.context.self.group(), groups)[0]!;
+      const groups = this.locations
+        .neighbours()
+        .flatMap((neighbour) => (donorsOf(neighbour).length > exceeded ? [neighbour.group] : []));
+      if (groups.length > 0)
+        return (
+          groups.find((group) => group === this.#heir) ??
+          rankByRendezvous(this.context.self.group(), groups)[0]!
+        );
     }
     return null;
   }
@@ -121,17 +150,26 @@ export class GroupHandover {
       const peer = rankByRendezvous(self.peer, donors)[this.#failures % donors.length];
       if (this.#heir !== heir || peer === undefined || !this.mayUpload()) return;
       const request = { ids: [...transfers.keys()], groups: [self.group()] };
-      const { ok } = await this.context.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowTransferMsMax });
+      const { ok } = await this.context.ask(blocksContract, 'backups', 'create', request, {
+        peer,
+        timeoutMs: slowTransferMsMax,
+      });
       if (!ok) this.#failures++;
       for (const transfer of transfers.values())
-        transfer.dueAt = ok ? Infinity : platform.clock.now() + backoffMs(++transfer.failures, checkEveryMs, steadyAfterMs);
+        transfer.dueAt = ok
+          ? Infinity
+          : platform.clock.now() + backoffMs(++transfer.failures, checkEveryMs, steadyAfterMs);
     }
   }
 
-  /** Smallest objects first. Batches shrink with each failure, so that one bad object cannot hold back others. */
+  /**
+   * Smallest objects first. Batches shrink with each failure, so that one bad object cannot hold
+   * back others.
+   */
   #dueBatches(ageMsMin: number) {
     const now = this.context.platform.clock.now();
-    for (const id of this.#transfers.keys()) if (this.store.facts(id) === undefined) this.#transfers.delete(id);
+    for (const id of this.#transfers.keys())
+      if (this.store.facts(id) === undefined) this.#transfers.delete(id);
     const due = [];
     for (const id of this.store.objects()) {
       const transfer = this.#transfers.get(id) ?? { seenAt: now, failures: 0, dueAt: now };
@@ -140,9 +178,15 @@ export class GroupHandover {
         due.push({ id, transfer, bytes: Math.max(objectBytesMin, this.store.facts(id)!.size) });
     }
     const batches: { transfers: Map<ObjectId, HandoverProgress>; bytes: number }[] = [];
-    for (const { id, transfer, bytes } of due.toSorted((a, b) => a.transfer.failures - b.transfer.failures || a.bytes - b.bytes)) {
+    for (const { id, transfer, bytes } of due.toSorted(
+      (a, b) => a.transfer.failures - b.transfer.failures || a.bytes - b.bytes,
+    )) {
       let batch = batches.at(-1);
-      if (batch === undefined || batch.bytes + bytes > batchBytes || batch.transfers.size >= batchObjects / 4 ** transfer.failures)
+      if (
+        batch === undefined ||
+        batch.bytes + bytes > batchBytes ||
+        batch.transfers.size >= batchObjects / 4 ** transfer.failures
+      )
         batches.push((batch = { transfers: new Map(), bytes: 0 }));
       batch.transfers.set(id, transfer);
       batch.bytes += bytes;
@@ -150,7 +194,10 @@ export class GroupHandover {
     return batches;
   }
 
-  /** One holder sends each readable object. Checkpoints are left out: only this group's queue refers to them. */
+  /**
+   * One holder sends each readable object. Checkpoints are left out: only this group's queue refers
+   * to them.
+   */
   #isResponsibleFor(id: ObjectId): boolean {
     const { self } = this.context;
     const { type, by } = this.store.facts(id)!;

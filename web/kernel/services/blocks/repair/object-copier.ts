@@ -1,4 +1,5 @@
-// Copies objects from anywhere into this tab's store, including everything that a bundle references. Repair then spreads them in the group.
+// Copies objects from anywhere into this tab's store, including everything that a bundle
+// references. Repair then spreads them in the group.
 import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { Semaphore } from '../../../lib/async/semaphore.ts';
@@ -49,28 +50,39 @@ export class ObjectCopier {
     const storeUnlessHeld = async (id: ObjectId) => {
       const others = this.holdings.of(id).filter(({ peer }) => peer !== call.from);
       const { online, k } = objectHealthOf(others, 1);
-      if (online <= k || this.platform.profileRole === 'store') await this.#store(id, call.identity);
+      if (online <= k || this.platform.profileRole === 'store')
+        await this.#store(id, call.identity);
     };
     await this.#backups.run(() => {
       if (!this.own.keeps()) return this.#delegate(request, call);
       this.locations.hint(request.ids, request.groups);
-      return forEachConcurrently(request.ids, objectsAtOnce, (id) => this.#withReferences(id, storeUnlessHeld));
+      return forEachConcurrently(request.ids, objectsAtOnce, (id) =>
+        this.#withReferences(id, storeUnlessHeld),
+      );
     });
   }
 
   async #delegate(request: { ids: ObjectId[]; groups: GroupId[] }, { from }: Call): Promise<void> {
     const members = this.memberView.members();
     // A member's request is not delegated again, which prevents loops.
-    const candidates = members.some(({ peer }) => peer === from) ? [] : placementOrder(request.ids[0] ?? '', members, new Set());
+    const candidates = members.some(({ peer }) => peer === from)
+      ? []
+      : placementOrder(request.ids[0] ?? '', members, new Set());
     for (const { peer } of candidates.slice(0, delegatesMax)) {
       const reply = await this.memberView.whileAlive(peer, () =>
-        this.bus.ask(blocksContract, 'backups', 'create', request, { peer, timeoutMs: slowTransferMsMax }),
+        this.bus.ask(blocksContract, 'backups', 'create', request, {
+          peer,
+          timeoutMs: slowTransferMsMax,
+        }),
       );
       if (reply.ok) return;
       const { code, message } = reply.fault;
       if (code === 'malformed' || code === 'not-found') throw new FaultError(code, message);
     }
-    throw new FaultError('refused', 'This tab stores no data for others, and found no member of its group to take the backup.');
+    throw new FaultError(
+      'refused',
+      'This tab stores no data for others, and found no member of its group to take the backup.',
+    );
   }
 
   async #withReferences(id: ObjectId, store: (id: ObjectId) => Promise<void>): Promise<void> {
@@ -78,13 +90,17 @@ export class ObjectCopier {
     const bundle = await BundleReader.open(this.platform.digest, this.objectReader, id);
     await store(id);
     // The copy will be relied on, so a forged member must be detected now and not on first read.
-    await forEachConcurrently([...bundle.inlined.keys()], objectsAtOnce, (member) => bundle.data(member, false));
+    await forEachConcurrently([...bundle.inlined.keys()], objectsAtOnce, (member) =>
+      bundle.data(member, false),
+    );
     this.locations.referencedBy(id, bundle.referenced);
     await forEachConcurrently(bundle.referenced, referencesAtOnce, store);
   }
 
   async #store(id: ObjectId, payer?: IdentityId): Promise<void> {
     const encoded = await this.objectReader.encodedManifest(id);
-    await this.admission.admitCopy(id, encoded, payer ?? encoded.manifest.by, (index) => this.objectReader.segment(id, index));
+    await this.admission.admitCopy(id, encoded, payer ?? encoded.manifest.by, (index) =>
+      this.objectReader.segment(id, index),
+    );
   }
 }

@@ -1,4 +1,5 @@
-// Hysteresis for re-coding: decides when the number of identities has been stable for long enough to change k. Pure.
+// Hysteresis for re-coding: decides when the number of identities has been stable for long enough
+// to change k. Pure.
 import { kFor } from '../coding/redundancy-policy.ts';
 
 const ks = [2, 3, 4] as const;
@@ -27,15 +28,24 @@ export class RecodeHysteresis {
 
   /** The highest k for which there have been enough identities for long enough. */
   upK(now: number): number {
-    return Math.max(1, ...ks.filter((k) => now - (this.#since.get(k) ?? Infinity) >= this.upAfterMs));
+    return Math.max(
+      1,
+      ...ks.filter((k) => now - (this.#since.get(k) ?? Infinity) >= this.upAfterMs),
+    );
   }
 
   /** When `upK` may change next; Infinity if time alone will not change it. */
   changesAt(now: number): number {
-    return Math.min(Infinity, ...[...this.#since.values()].map((since) => since + this.upAfterMs).filter((at) => at > now));
+    return Math.min(
+      Infinity,
+      ...[...this.#since.values()].map((since) => since + this.upAfterMs).filter((at) => at > now),
+    );
   }
 
-  /** When a growing group counts as settled. Until then, holders of missing slices may still be returning. */
+  /**
+   * When a growing group counts as settled. Until then, holders of missing slices may still be
+   * returning.
+   */
   settledAt(): number {
     return this.#roseAt + this.settledAfterMs;
   }

@@ -32,13 +32,19 @@ const member = (
 const group = (count: number, over: Record<number, Parameters<typeof member>[1]> = {}) =>
   Array.from({ length: count }, (_, i) => member(i + 1, over[i + 1] ?? {}));
 const holds = (members: readonly Member[], person: number, k: number, index: number): Holding => {
-  const { peer, identity, store, status } = members.find(({ peer: other }) => other === member(person).peer)!;
+  const { peer, identity, store, status } = members.find(
+    ({ peer: other }) => other === member(person).peer,
+  )!;
   return { peer, identity, store: store!, status, k, index };
 };
 const id = objectId('ab'.repeat(32));
 const large: RepairSubject = { id, small: false, k: 2, by: member(1).identity };
 const small: RepairSubject = { ...large, small: true, k: 1 };
-const seenBy = (person: number, members: readonly Member[], over: Partial<RepairContext> = {}): RepairContext => ({
+const seenBy = (
+  person: number,
+  members: readonly Member[],
+  over: Partial<RepairContext> = {},
+): RepairContext => ({
   members,
   ownStore: member(person).store,
   upK: 1,
@@ -46,7 +52,8 @@ const seenBy = (person: number, members: readonly Member[], over: Partial<Repair
   refusing: new Set<PeerId>(),
   ...over,
 });
-const peersOf = (plan: ReturnType<typeof planRepair>) => plan.job?.placements.map(({ to }) => to.peer) ?? [];
+const peersOf = (plan: ReturnType<typeof planRepair>) =>
+  plan.job?.placements.map(({ to }) => to.peer) ?? [];
 
 describe('an object of 2 of 6', () => {
   const nine = group(9);
@@ -76,7 +83,11 @@ describe('an object of 2 of 6', () => {
     const doubted = group(9, { 5: { status: 'suspect' }, 6: { status: 'suspect' } });
     const seen = [1, 2, 3, 4, 5, 6].map((person) => holds(doubted, person, 2, person - 1));
     expect(planRepair(large, seen, seenBy(1, doubted))).toMatchObject({ held: 6, job: undefined });
-    const more = group(9, { 4: { status: 'suspect' }, 5: { status: 'suspect' }, 6: { status: 'suspect' } });
+    const more = group(9, {
+      4: { status: 'suspect' },
+      5: { status: 'suspect' },
+      6: { status: 'suspect' },
+    });
     const few = [1, 2, 3, 4, 5, 6].map((person) => holds(more, person, 2, person - 1));
     const plan = planRepair(large, few, seenBy(1, more));
     expect(plan).toMatchObject({ held: 3, spare: 1 });
@@ -88,17 +99,32 @@ describe('an object of 2 of 6', () => {
   it('is placed on no identity twice, and only on consenting members', () => {
     const members = [
       ...group(4),
-      { ...member(2), peer: makePeerId(member(2).identity, new Uint8Array(8).fill(99)), store: storeId('f'.repeat(32)) },
+      {
+        ...member(2),
+        peer: makePeerId(member(2).identity, new Uint8Array(8).fill(99)),
+        store: storeId('f'.repeat(32)),
+      },
       member(9, { keeps: false }),
     ];
-    const plan = planRepair({ ...large, by: member(9).identity }, [holds(members, 1, 2, 0), holds(members, 2, 2, 1)], seenBy(1, members));
+    const plan = planRepair(
+      { ...large, by: member(9).identity },
+      [holds(members, 1, 2, 0), holds(members, 2, 2, 1)],
+      seenBy(1, members),
+    );
     expect(new Set(peersOf(plan))).toEqual(new Set([3, 4].map((person) => member(person).peer)));
-    expect(planRepair(large, [holds(members, 1, 2, 0), holds(members, 2, 2, 1)], seenBy(1, members)).job?.placements).toHaveLength(2);
+    expect(
+      planRepair(large, [holds(members, 1, 2, 0), holds(members, 2, 2, 1)], seenBy(1, members)).job
+        ?.placements,
+    ).toHaveLength(2);
   });
 
   it('goes to the next member after a refusal', () => {
     const plan = planRepair(large, six.slice(0, 5), seenBy(1, nine));
-    const next = planRepair(large, six.slice(0, 5), seenBy(1, nine, { refusing: new Set(peersOf(plan)) }));
+    const next = planRepair(
+      large,
+      six.slice(0, 5),
+      seenBy(1, nine, { refusing: new Set(peersOf(plan)) }),
+    );
     expect(peersOf(plan)).toHaveLength(1);
     expect(peersOf(next)).toHaveLength(1);
     expect(peersOf(next)).not.toEqual(peersOf(plan));
@@ -119,10 +145,19 @@ describe('an object of 2 of 6', () => {
     const two = [1, 2].map((person) => holds(three, person, 1, 0));
     expect(planRepair(large, [...old, ...two], seenBy(1, three)).release).toBeUndefined();
     const all = [...two, holds(three, 3, 1, 0)];
-    expect(planRepair(large, [...old, ...all], seenBy(1, three)).release).toMatchObject({ k: 2, for: 1 });
+    expect(planRepair(large, [...old, ...all], seenBy(1, three)).release).toMatchObject({
+      k: 2,
+      for: 1,
+    });
     const five = group(5);
     const coded = [1, 2, 3, 4, 5].map((person) => holds(five, person, 2, person));
-    expect(planRepair(large, [...coded, ...[1, 2, 3].map((person) => holds(five, person, 1, 0))], seenBy(1, five)).release).toMatchObject({
+    expect(
+      planRepair(
+        large,
+        [...coded, ...[1, 2, 3].map((person) => holds(five, person, 1, 0))],
+        seenBy(1, five),
+      ).release,
+    ).toMatchObject({
       k: 1,
       for: 2,
     });
@@ -173,7 +208,9 @@ describe('a small object', () => {
     const six = [1, 2, 3, 4, 5, 6].map((person) => holds(members, person, 1, 0));
     expect(planRepair(small, six, seenBy(2, members)).release).toBeUndefined();
     const seven = [...six, holds(members, 7, 1, 0)];
-    const releasing = [1, 2, 3, 4, 5, 6, 7].map((person) => planRepair(small, seven, seenBy(person, members)).release?.rank);
+    const releasing = [1, 2, 3, 4, 5, 6, 7].map(
+      (person) => planRepair(small, seven, seenBy(person, members)).release?.rank,
+    );
     // Its owner's copy is the last to go.
     expect(releasing[0]).toBe(6);
     expect(new Set(releasing)).toEqual(new Set([0, 1, 2, 3, 4, 5, 6]));
@@ -181,7 +218,9 @@ describe('a small object', () => {
 
   it('is never re-coded', () => {
     const members = group(20);
-    expect(planRepair(small, [holds(members, 1, 1, 0)], seenBy(1, members, { upK: 4 })).job?.k).toBe(1);
+    expect(
+      planRepair(small, [holds(members, 1, 1, 0)], seenBy(1, members, { upK: 4 })).job?.k,
+    ).toBe(1);
   });
 });
 
@@ -191,7 +230,10 @@ describe('for arbitrary holdings', () => {
       people: fc.integer({ min: 1, max: 20 }),
       k: fc.constantFrom(1, 2, 3, 4),
       small: fc.boolean(),
-      slots: fc.array(fc.tuple(fc.integer({ min: 1, max: 20 }), fc.constantFrom(1, 2, 3, 4), fc.nat(15)), { maxLength: 30 }),
+      slots: fc.array(
+        fc.tuple(fc.integer({ min: 1, max: 20 }), fc.constantFrom(1, 2, 3, 4), fc.nat(15)),
+        { maxLength: 30 },
+      ),
     });
     fc.assert(
       fc.property(scene, ({ people, k, small: isSmall, slots }) => {
@@ -199,31 +241,41 @@ describe('for arbitrary holdings', () => {
         const facts: RepairSubject = { ...large, small: isSmall, k: isSmall ? 1 : k };
         let holdings = slots
           .filter(([person, of]) => person <= people && (!isSmall || of === 1))
-          .map(([person, of, index]) => holds(members, person, of, of === 1 ? 0 : index % nMaxOf(of)));
+          .map(([person, of, index]) =>
+            holds(members, person, of, of === 1 ? 0 : index % nMaxOf(of)),
+          );
         for (let turn = 0; turn < 6; turn++) {
           const { job } = planRepair(facts, holdings, seenBy(1, members));
           if (job === undefined) break;
           for (const { to, index } of job.placements) {
-            expect(holdings.some((holding) => holding.identity === to.identity && holding.k === job.k)).toBe(false);
+            expect(
+              holdings.some((holding) => holding.identity === to.identity && holding.k === job.k),
+            ).toBe(false);
             holdings = [...holdings, { ...to, k: job.k, index }];
           }
         }
         const filled = planRepair(facts, holdings, seenBy(1, members));
         expect(filled.job).toBeUndefined();
-        const enough = (of: number) => Math.min(isSmall ? smallCopiesFor(people) : nMaxOf(of), people);
+        const enough = (of: number) =>
+          Math.min(isSmall ? smallCopiesFor(people) : nMaxOf(of), people);
         const before = distinctHoldersOf(holdings, filled.k);
         // Stores release one after the other, as the delays ensure.
         for (let turn = 0; turn < 60; turn++) {
           const releasing = members.map(({ store }) => ({
             store,
-            release: planRepair(facts, holdings, { ...seenBy(1, members), ownStore: store }).release,
+            release: planRepair(facts, holdings, { ...seenBy(1, members), ownStore: store })
+              .release,
           }));
           const next = releasing.find(({ release }) => release?.rank === 0);
           if (next === undefined) break;
-          holdings = holdings.filter((holding) => holding.store !== next.store || holding.k !== next.release!.k);
+          holdings = holdings.filter(
+            (holding) => holding.store !== next.store || holding.k !== next.release!.k,
+          );
         }
         const after = planRepair(facts, holdings, seenBy(1, members));
-        expect(distinctHoldersOf(holdings, after.k)).toBeGreaterThanOrEqual(Math.min(before, enough(after.k)));
+        expect(distinctHoldersOf(holdings, after.k)).toBeGreaterThanOrEqual(
+          Math.min(before, enough(after.k)),
+        );
       }),
       { numRuns: 400 },
     );

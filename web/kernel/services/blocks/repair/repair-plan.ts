@@ -1,4 +1,5 @@
-// Plans the repair of one object from the group's holdings: which slots are missing, who should get them, and which local slot is surplus. Pure.
+// Plans the repair of one object from the group's holdings: which slots are missing, who should get
+// them, and which local slot is surplus. Pure.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -22,7 +23,9 @@ export interface RepairContext {
   /** All members that are not gone, this tab included. */
   readonly members: readonly Member[];
   readonly ownStore: StoreId | null;
-  /** The highest k for which there have been enough identities for long enough; 1 if there is none. */
+  /**
+   * The highest k for which there have been enough identities for long enough; 1 if there is none.
+   */
   readonly upK: number;
   /** Whether a shortage of identities currently justifies a lower k. */
   readonly mayLowerK: boolean;
@@ -46,7 +49,9 @@ export interface SlotRelease {
   readonly rank: number;
   /** The coding that makes this slot surplus. */
   readonly for: number;
-  /** A repair is blocked: the store can take a missing slice only after dropping the surplus one. */
+  /**
+   * A repair is blocked: the store can take a missing slice only after dropping the surplus one.
+   */
   readonly urgent: boolean;
 }
 
@@ -69,12 +74,19 @@ const storingIdentitiesOf = (members: readonly Member[], present: readonly Holdi
   new Set([...members.filter(storesForOthers), ...present].map(({ identity }) => identity));
 
 /** The target number of slots, however many members could hold one. */
-export const capacityOf = ({ small }: RepairSubject, k: number, identities: number) => (small ? smallCopiesFor(identities) : nMaxOf(k));
-const capacityMaxOf = ({ small }: RepairSubject, k: number) => (small ? smallCopiesFor(Infinity) : nMaxOf(k));
+export const capacityOf = ({ small }: RepairSubject, k: number, identities: number) =>
+  small ? smallCopiesFor(identities) : nMaxOf(k);
+const capacityMaxOf = ({ small }: RepairSubject, k: number) =>
+  small ? smallCopiesFor(Infinity) : nMaxOf(k);
 
-export function planRepair(facts: RepairSubject, holdings: readonly Holding[], context: RepairContext): RepairPlan {
+export function planRepair(
+  facts: RepairSubject,
+  holdings: readonly Holding[],
+  context: RepairContext,
+): RepairPlan {
   const alive = holdings.filter(({ status }) => status === 'alive');
-  // A suspected member often recovers, so it still counts, unless one or two more losses would lose the object.
+  // A suspected member often recovers, so it still counts, unless one or two more losses would lose
+  // the object.
   const likely = objectHealthOf(holdings, facts.k);
   const strict = distinctHoldersOf(alive, likely.k) <= likely.k + 1;
   const present = strict ? alive : holdings;
@@ -82,22 +94,40 @@ export function planRepair(facts: RepairSubject, holdings: readonly Holding[], c
   const spare = distinctHoldersOf(alive, current) - current;
   const identities = storingIdentitiesOf(context.members, present).size;
   const stores = [...new Set(alive.map(({ store }) => store))];
-  const rank = context.ownStore === null ? stores.length : rendezvousRank(facts.id, context.ownStore, stores);
+  const rank =
+    context.ownStore === null ? stores.length : rendezvousRank(facts.id, context.ownStore, stores);
 
   const targetK = targetKOf(facts, current, identities, context);
   const own = missingSlotsOf(facts, current, holdings, present, context, identities);
   // Moving to a higher k takes long, so an endangered current coding is repaired first.
-  const work = targetK !== current && !(targetK > current && spare <= 1 && own.placements.length > 0) ? targetK : current;
-  const lack = work === current ? own : missingSlotsOf(facts, work, holdings, present, context, identities);
+  const work =
+    targetK !== current && !(targetK > current && spare <= 1 && own.placements.length > 0)
+      ? targetK
+      : current;
+  const lack =
+    work === current ? own : missingSlotsOf(facts, work, holdings, present, context, identities);
   const job = lack.placements.length > 0 ? { k: work, placements: lack.placements } : undefined;
   const release = strict
     ? undefined
-    : releaseFor(facts, current, targetK, alive, context, identities, lack.lacking > 0 && lack.placements.length === 0);
+    : releaseFor(
+        facts,
+        current,
+        targetK,
+        alive,
+        context,
+        identities,
+        lack.lacking > 0 && lack.placements.length === 0,
+      );
   return { k: current, held, lacking: lack.lacking, spare, rank, job, release };
 }
 
 /** The k that the object should be held under. */
-function targetKOf(facts: RepairSubject, current: number, identities: number, { upK, mayLowerK }: RepairContext): number {
+function targetKOf(
+  facts: RepairSubject,
+  current: number,
+  identities: number,
+  { upK, mayLowerK }: RepairContext,
+): number {
   if (facts.small) return 1;
   // With fewer than k + 2 identities, one more loss would leave no slice to spare.
   if (identities < current + 2 && mayLowerK) return Math.min(current, kFor(identities));
@@ -115,15 +145,25 @@ function missingSlotsOf(
   const indexesOf = new Map<IdentityId, Set<number>>();
   for (const holding of present) {
     if (holding.k !== k) continue;
-    indexesOf.set(holding.identity, (indexesOf.get(holding.identity) ?? new Set()).add(holding.index));
+    indexesOf.set(
+      holding.identity,
+      (indexesOf.get(holding.identity) ?? new Set()).add(holding.index),
+    );
   }
   const taken = k === 1 ? new Set<number>() : new Set(maximumMatching(indexesOf).keys());
   const held = k === 1 ? indexesOf.size : taken.size;
   // A store holds one slice, so a holder gets no second one, even while suspected.
-  const without = new Set(holdings.filter((holding) => holding.k === k).map(({ identity }) => identity));
+  const without = new Set(
+    holdings.filter((holding) => holding.k === k).map(({ identity }) => identity),
+  );
   const eligible = placementOrder(facts.id, members, without);
-  const lacking = Math.max(0, Math.min(capacityOf(facts, k, identities), held + eligible.length) - held);
-  const free = Array.from({ length: nMaxOf(k) }, (_, index) => index).filter((index) => !taken.has(index));
+  const lacking = Math.max(
+    0,
+    Math.min(capacityOf(facts, k, identities), held + eligible.length) - held,
+  );
+  const free = Array.from({ length: nMaxOf(k) }, (_, index) => index).filter(
+    (index) => !taken.has(index),
+  );
   const placements = eligible
     .filter(({ peer }) => !refusing.has(peer))
     .slice(0, lacking)
@@ -131,7 +171,10 @@ function missingSlotsOf(
   return { lacking, placements };
 }
 
-/** This store's surplus slot, if any. A slot that would be needed after one more member leaves is never released. */
+/**
+ * This store's surplus slot, if any. A slot that would be needed after one more member leaves is
+ * never released.
+ */
 function releaseFor(
   facts: RepairSubject,
   current: number,
@@ -153,13 +196,23 @@ function releaseFor(
   if (isFull && other !== undefined) return { k: other.k, rank: 0, for: current, urgent: false };
   if (targetK !== current || !own.some(({ k }) => k === current)) return undefined;
   const enough = Math.min(held, capacityMaxOf(facts, current));
-  const surplus = alive.filter((holding) => holding.k === current && heldWithout(holding.store) >= enough);
+  const surplus = alive.filter(
+    (holding) => holding.k === current && heldWithout(holding.store) >= enough,
+  );
   if (!surplus.some(({ store }) => store === ownStore)) return undefined;
   // The owner's slot goes last, and that of a store which no longer consents goes first.
   const consenting = new Set(members.filter(storesForOthers).map(({ store }) => store));
-  const order = (holding: Holding) => (holding.identity === facts.by ? 2 : consenting.has(holding.store) ? 1 : 0);
+  const order = (holding: Holding) =>
+    holding.identity === facts.by ? 2 : consenting.has(holding.store) ? 1 : 0;
   const mine = surplus.find(({ store }) => store === ownStore)!;
-  const same = surplus.filter((holding) => order(holding) === order(mine)).map(({ store }) => store);
+  const same = surplus
+    .filter((holding) => order(holding) === order(mine))
+    .map(({ store }) => store);
   const before = surplus.filter((holding) => order(holding) < order(mine)).length;
-  return { k: current, rank: before + rendezvousRank(`release ${facts.id}`, mine.store, same), for: current, urgent };
+  return {
+    k: current,
+    rank: before + rendezvousRank(`release ${facts.id}`, mine.store, same),
+    for: current,
+    urgent,
+  };
 }

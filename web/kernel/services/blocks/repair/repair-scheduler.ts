@@ -1,6 +1,13 @@
-// Schedules repair. An object is checked whenever its holdings or the membership change. If slices are missing and this tab is the acting steward (rule 8), it places them, most endangered objects first. Each store drops its own surplus slots.
+// Schedules repair. An object is checked whenever its holdings or the membership change. If slices
+// are missing and this tab is the acting steward (rule 8), it places them, most endangered objects
+// first. Each store drops its own surplus slots.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
-import { recodeUpAfterMs, repairBurstBytes, repairBytesPerSecond, stewardDelayMs } from '../../../limits.ts';
+import {
+  recodeUpAfterMs,
+  repairBurstBytes,
+  repairBytesPerSecond,
+  stewardDelayMs,
+} from '../../../limits.ts';
 import type { Cancel, Platform } from '../../../platform.ts';
 import type { Bus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
@@ -13,7 +20,13 @@ import { storesForOthers, hasStore } from '../write/placement.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
 import { SurplusReleaser } from './surplus-releaser.ts';
-import { planRepair, type RepairSubject, type RepairTask, type RepairPlan, type RepairContext } from './repair-plan.ts';
+import {
+  planRepair,
+  type RepairSubject,
+  type RepairTask,
+  type RepairPlan,
+  type RepairContext,
+} from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { Holding } from '../holdings/slots.ts';
 import { ByteThrottle } from './byte-throttle.ts';
@@ -22,11 +35,17 @@ import { ByteThrottle } from './byte-throttle.ts';
 export const settleMs = 500;
 /** How long an object counts as new: its holders are still announcing it. */
 export const freshMs = 3_000;
-/** The uploader of a new object places it on new members after this short delay, because it may have the only copy. */
+/**
+ * The uploader of a new object places it on new members after this short delay, because it may have
+ * the only copy.
+ */
 const newMemberDelayMs = 50;
 /** Delay before retrying a failed repair, or a member that refused. */
 export const retryEveryMs = 15_000;
-/** In a growing group, holders of missing slices may be returning. Repair waits for them until this long after the last join. */
+/**
+ * In a growing group, holders of missing slices may be returning. Repair waits for them until this
+ * long after the last join.
+ */
 export const growthSettleMs = 20_000;
 const growthSettleMsMax = 60_000;
 const objectsPerBatch = 256;
@@ -56,16 +75,24 @@ export class RepairScheduler {
   readonly #facts = new Map<ObjectId, TrackedObject>();
   /** When to check each object next. */
   readonly #due = new Map<ObjectId, number>();
-  /** New objects, and until when their holders may still be announcing them. They are not checked before that. */
+  /**
+   * New objects, and until when their holders may still be announcing them. They are not checked
+   * before that.
+   */
   readonly #fresh = new Map<ObjectId, number>();
   /** Objects to repair, by how many slices they can spare, each queue in order of detection. */
   readonly #queues = new Map<number, Set<ObjectId>>();
   readonly #queuedAt = new Map<ObjectId, number>();
   /** Since when an object has lacked slices without any progress. */
   readonly #lacking = new Map<ObjectId, { since: number; held: number; lacking: number }>();
-  /** Objects that this tab has just uploaded to too few holders. They are repaired without waiting. */
+  /**
+   * Objects that this tab has just uploaded to too few holders. They are repaired without waiting.
+   */
   readonly #short = new Set<ObjectId>();
-  /** Objects that this tab has just uploaded, and until when they count as such. Their holders are known without announcements. */
+  /**
+   * Objects that this tab has just uploaded, and until when they count as such. Their holders are
+   * known without announcements.
+   */
   readonly #justPut = new Map<ObjectId, number>();
   /** Objects stored before this page was loaded. Their other holders may be returning too. */
   readonly #returning = new Set<ObjectId>();
@@ -104,12 +131,26 @@ export class RepairScheduler {
     private readonly isForeign: (id: ObjectId) => boolean,
   ) {
     this.#throttle = new ByteThrottle(platform.clock, repairBytesPerSecond, repairBurstBytes);
-    this.releases = new SurplusReleaser(platform, store, objectReader, this.#throttle, onForged, (facts) => {
-      this.#context = undefined;
-      return this.#planOf(facts).release;
-    });
-    this.#rebuilder = new SliceRebuilder(platform, bus, store, memberView, objectReader, placer, this.#throttle, (id, k) =>
-      this.releases.onFalseRecoding(id, k),
+    this.releases = new SurplusReleaser(
+      platform,
+      store,
+      objectReader,
+      this.#throttle,
+      onForged,
+      (facts) => {
+        this.#context = undefined;
+        return this.#planOf(facts).release;
+      },
+    );
+    this.#rebuilder = new SliceRebuilder(
+      platform,
+      bus,
+      store,
+      memberView,
+      objectReader,
+      placer,
+      this.#throttle,
+      (id, k) => this.releases.onFalseRecoding(id, k),
     );
     holdings.onChange((change) => this.#onHoldingsChanged(change));
   }
@@ -145,7 +186,10 @@ export class RepairScheduler {
     this.releases.stop();
   }
 
-  /** Call after this tab has uploaded an object. If it has too few holders (`short`), it is repaired soon. */
+  /**
+   * Call after this tab has uploaded an object. If it has too few holders (`short`), it is repaired
+   * soon.
+   */
   onUploaded(id: ObjectId, short: boolean): void {
     if (!this.#running) return;
     const now = this.platform.clock.now();
@@ -187,10 +231,12 @@ export class RepairScheduler {
       else if (!this.#suspects.has(peer)) {
         this.#suspects.add(peer);
         // An endangered object is repaired without waiting for the suspicion to be confirmed.
-        for (const id of this.holdings.objectsOf(peer)) if (this.#holds(id)) this.#checkIn(id, settleMs);
+        for (const id of this.holdings.objectsOf(peer))
+          if (this.#holds(id)) this.#checkIn(id, settleMs);
       }
     }
-    for (const peer of this.#suspects) if (!members.some((member) => member.peer === peer)) this.#suspects.delete(peer);
+    for (const peer of this.#suspects)
+      if (!members.some((member) => member.peer === peer)) this.#suspects.delete(peer);
     if (back) {
       for (const id of this.#checkedDuringSuspicion) this.#checkIn(id, settleMs);
       this.#checkedDuringSuspicion.clear();
@@ -203,7 +249,8 @@ export class RepairScheduler {
     if (current !== this.#storesSignature) {
       this.#storesSignature = current;
       this.#scanIn(settleMs);
-      for (const [id, until] of this.#justPut) if (until > clock.now() && this.#holds(id)) this.#checkIn(id, newMemberDelayMs);
+      for (const [id, until] of this.#justPut)
+        if (until > clock.now() && this.#holds(id)) this.#checkIn(id, newMemberDelayMs);
     }
     this.#scheduleTimedScan();
   }
@@ -237,7 +284,10 @@ export class RepairScheduler {
 
   /** Whether this tab holds part of the object, and so shares responsibility for its repair. */
   #holds(id: ObjectId): boolean {
-    return this.holdings.ownSlots(id).length > 0 || (this.store.hasAllSegments(id) && !this.isForeign(id));
+    return (
+      this.holdings.ownSlots(id).length > 0 ||
+      (this.store.hasAllSegments(id) && !this.isForeign(id))
+    );
   }
 
   #checkIn(id: ObjectId, ms: number): void {
@@ -263,7 +313,10 @@ export class RepairScheduler {
     if (!this.#running || at >= this.#checkAt) return;
     this.#cancelCheck?.();
     this.#checkAt = at;
-    this.#cancelCheck = this.platform.clock.after(Math.max(0, at - this.platform.clock.now()), () => void this.#checkDue());
+    this.#cancelCheck = this.platform.clock.after(
+      Math.max(0, at - this.platform.clock.now()),
+      () => void this.#checkDue(),
+    );
   }
 
   /** Checks all due objects, yielding every few hundred. */
@@ -318,7 +371,8 @@ export class RepairScheduler {
     const facts = this.#factsOf(id);
     if (facts === undefined || !this.#holds(id)) return this.#untrack(id);
     const freshUntil = this.#fresh.get(id) ?? 0;
-    if (freshUntil > now && !this.#short.has(id) && (this.#justPut.get(id) ?? 0) <= now) return this.#checkIn(id, freshUntil - now);
+    if (freshUntil > now && !this.#short.has(id) && (this.#justPut.get(id) ?? 0) <= now)
+      return this.#checkIn(id, freshUntil - now);
     this.#fresh.delete(id);
     if (this.#awaitsOthers(facts, now)) return;
     if (this.#suspects.size > 0) this.#checkedDuringSuspicion.add(id);
@@ -352,7 +406,10 @@ export class RepairScheduler {
     return false;
   }
 
-  /** When this tab may act. Each steward waits one delay longer than the previous one, and acts only if there was no progress. */
+  /**
+   * When this tab may act. Each steward waits one delay longer than the previous one, and acts only
+   * if there was no progress.
+   */
   #mayActAt({ id, size }: TrackedObject, { rank, held, lacking, job }: RepairPlan): number {
     const now = this.platform.clock.now();
     let waiting = this.#lacking.get(id);
@@ -405,7 +462,9 @@ export class RepairScheduler {
     while (generation === this.#generation && this.#queues.size > 0) {
       const queue = this.#queues.get(Math.min(...this.#queues.keys()))!;
       const [first] = queue;
-      const batch = this.#isSmall(first!) ? [...queue].slice(0, smallPerBatch).filter((id) => this.#isSmall(id)) : [first!];
+      const batch = this.#isSmall(first!)
+        ? [...queue].slice(0, smallPerBatch).filter((id) => this.#isSmall(id))
+        : [first!];
       for (const id of batch) this.#dequeue(id);
       this.#context = undefined;
       if (this.#isSmall(first!)) await this.#repairSmall(batch, generation);
@@ -425,7 +484,8 @@ export class RepairScheduler {
     const facts = this.#factsOf(id);
     if (facts === undefined) return undefined;
     const plan = this.#planOf(facts);
-    if (plan.job !== undefined && this.#mayActAt(facts, plan) <= this.platform.clock.now()) return { facts, job: plan.job };
+    if (plan.job !== undefined && this.#mayActAt(facts, plan) <= this.platform.clock.now())
+      return { facts, job: plan.job };
     this.#consider(id);
     return undefined;
   }
@@ -440,7 +500,12 @@ export class RepairScheduler {
       this.changed();
     };
     try {
-      const rebuilt = await this.#rebuilder.rebuild(id, job, () => generation === this.#generation, onSent);
+      const rebuilt = await this.#rebuilder.rebuild(
+        id,
+        job,
+        () => generation === this.#generation,
+        onSent,
+      );
       if (generation !== this.#generation) return;
       if (rebuilt.madeRecoding) this.releases.markVerified(id, job.k);
       this.#onRepaired(id, job.k, rebuilt);
@@ -458,7 +523,11 @@ export class RepairScheduler {
       return found === undefined ? [] : [{ id, placements: found.job.placements }];
     });
     const onSent = (bytes: number) => void (this.#doneBytes += bytes);
-    const rebuilt = await this.#rebuilder.replicateSmall(jobs, () => generation === this.#generation, onSent);
+    const rebuilt = await this.#rebuilder.replicateSmall(
+      jobs,
+      () => generation === this.#generation,
+      onSent,
+    );
     if (generation !== this.#generation) return;
     for (const { id } of jobs) {
       const result = rebuilt.get(id);
@@ -468,21 +537,33 @@ export class RepairScheduler {
   }
 
   #onRepaired(id: ObjectId, k: number, { stored, refused }: RebuildResult): void {
-    for (const { to, index } of stored) if (to.peer !== this.bus.self.peer) this.holdings.assume(to.peer, { object: id, k, index });
-    for (const { to } of refused) this.#refusing.set(to.peer, this.platform.clock.now() + retryEveryMs);
+    for (const { to, index } of stored)
+      if (to.peer !== this.bus.self.peer) this.holdings.assume(to.peer, { object: id, k, index });
+    for (const { to } of refused)
+      this.#refusing.set(to.peer, this.platform.clock.now() + retryEveryMs);
     this.#lacking.delete(id);
     if (refused.length === 0) this.#short.delete(id);
-    // After a refusal, other members are tried immediately. Otherwise, check again once the new slots have been announced.
+    // After a refusal, other members are tried immediately. Otherwise, check again once the new
+    // slots have been announced.
     this.#checkIn(id, refused.length > 0 ? 0 : freshMs);
   }
 
   #factsOf(id: ObjectId): TrackedObject | undefined {
     const current = this.#facts.get(id);
-    if (current !== undefined) return current.expires > this.platform.clock.wall() ? current : undefined;
+    if (current !== undefined)
+      return current.expires > this.platform.clock.wall() ? current : undefined;
     const manifest = this.store.manifest(id);
     if (manifest === undefined || manifest.expires <= this.platform.clock.wall()) return undefined;
     const { k, by, size, expires, holders } = manifest;
-    const facts: TrackedObject = { id, small: k === 1 && isSmall(manifest), k, by, size, expires, holders };
+    const facts: TrackedObject = {
+      id,
+      small: k === 1 && isSmall(manifest),
+      k,
+      by,
+      size,
+      expires,
+      holders,
+    };
     if (this.#facts.size >= factsMax) this.#facts.clear();
     this.#facts.set(id, facts);
     return facts;

@@ -1,10 +1,15 @@
-// Rebuilds an object's missing slices and sends them to their new holders, segment by segment. Slices that a member already has are skipped, so an interrupted repair resumes where it stopped.
+// Rebuilds an object's missing slices and sends them to their new holders, segment by segment.
+// Slices that a member already has are skipped, so an interrupted repair resumes where it stopped.
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
 import { buffersPerMessageMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksContract, manifestInlineBytesMax, sliceQueryHashesMax } from '../../../protocol/contracts/blocks.ts';
+import {
+  blocksContract,
+  manifestInlineBytesMax,
+  sliceQueryHashesMax,
+} from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
@@ -57,7 +62,10 @@ interface RebuildTask {
   readonly manifest: ObjectManifest;
   readonly manifestBytes: Uint8Array;
   readonly receivers: readonly Receiver[];
-  /** For each segment, the hashes of its slices: empty for k = 1, undefined until this task has computed them. */
+  /**
+   * For each segment, the hashes of its slices: empty for k = 1, undefined until this task has
+   * computed them.
+   */
   readonly hashes: (Uint8Array | undefined)[];
   readonly signedRecoding: SignedRecoding | undefined;
   readonly isActive: () => boolean;
@@ -82,23 +90,49 @@ export class SliceRebuilder {
    * @param onSent is called with the number of bytes sent
    * @throws FaultError if a segment cannot be read now
    */
-  async rebuild(id: ObjectId, job: RepairTask, isActive: () => boolean, onSent: (bytes: number) => void): Promise<RebuildResult> {
+  async rebuild(
+    id: ObjectId,
+    job: RepairTask,
+    isActive: () => boolean,
+    onSent: (bytes: number) => void,
+  ): Promise<RebuildResult> {
     const manifest = this.store.manifest(id);
     const manifestBytes = this.store.manifestBytes(id);
-    if (manifest === undefined || manifestBytes === undefined) return { stored: [], refused: [], madeRecoding: false };
-    const receivers = job.placements.map((placement): Receiver => ({ ...placement, has: new Set(), failed: false }));
+    if (manifest === undefined || manifestBytes === undefined)
+      return { stored: [], refused: [], madeRecoding: false };
+    const receivers = job.placements.map((placement): Receiver => ({
+      ...placement,
+      has: new Set(),
+      failed: false,
+    }));
     if (job.k !== manifest.k && job.k > 1) await this.objectReader.fetchRecoding(id, job.k);
-    const recoding = job.k === manifest.k || job.k === 1 ? undefined : this.store.recoding(id, job.k);
+    const recoding =
+      job.k === manifest.k || job.k === 1 ? undefined : this.store.recoding(id, job.k);
     const hasHashes = job.k === 1 || job.k === manifest.k || recoding !== undefined;
     const hashes = manifest.segments.map(({ slices }, i) =>
       job.k === 1 ? new Uint8Array() : hasHashes ? (recoding?.slices[i] ?? slices) : undefined,
     );
     const signedRecoding = this.store.signedRecoding(id, job.k);
-    const task: RebuildTask = { id, k: job.k, manifest, manifestBytes, receivers, hashes, signedRecoding, isActive, onSent };
-    if (hasHashes && manifest.segments.length > 1) await Promise.all(receivers.map((receiver) => this.#queryHeld(task, receiver)));
+    const task: RebuildTask = {
+      id,
+      k: job.k,
+      manifest,
+      manifestBytes,
+      receivers,
+      hashes,
+      signedRecoding,
+      isActive,
+      onSent,
+    };
+    if (hasHashes && manifest.segments.length > 1)
+      await Promise.all(receivers.map((receiver) => this.#queryHeld(task, receiver)));
     let next = 0;
     const work = async (): Promise<void> => {
-      while (next < manifest.segments.length && isActive() && receivers.some(({ failed }) => !failed))
+      while (
+        next < manifest.segments.length &&
+        isActive() &&
+        receivers.some(({ failed }) => !failed)
+      )
         await this.#rebuildSegment(task, next++);
     };
     await Promise.all(Array.from({ length: segmentsInFlightMax }, work));
@@ -112,20 +146,35 @@ export class SliceRebuilder {
     };
   }
 
-  /** Sends small objects, batched by receiver. @returns the result for each; objects that cannot be read now are omitted */
+  /**
+   * Sends small objects, batched by receiver.
+   * @returns the result for each; objects that cannot be read now are omitted
+   */
   async replicateSmall(
     jobs: readonly SmallObjectRepair[],
     isActive: () => boolean,
     onSent: (bytes: number) => void,
   ): Promise<Map<ObjectId, RebuildResult>> {
-    const stored = new Map<ObjectId, { stored: SlotPlacement[]; refused: SlotPlacement[]; madeRecoding: false }>();
+    const stored = new Map<
+      ObjectId,
+      { stored: SlotPlacement[]; refused: SlotPlacement[]; madeRecoding: false }
+    >();
     const parcels = new Map<PeerId, { to: StoreMember; slices: SmallSlice[] }>();
     for (const { id, placements } of jobs) {
       const manifest = this.store.manifest(id);
       const manifestBytes = this.store.manifestBytes(id);
       const segment = manifest?.segments[0];
-      const bytes = segment === undefined ? undefined : await this.objectReader.segment(id, 0).catch(() => undefined);
-      if (manifest === undefined || manifestBytes === undefined || segment === undefined || bytes === undefined) continue;
+      const bytes =
+        segment === undefined
+          ? undefined
+          : await this.objectReader.segment(id, 0).catch(() => undefined);
+      if (
+        manifest === undefined ||
+        manifestBytes === undefined ||
+        segment === undefined ||
+        bytes === undefined
+      )
+        continue;
       stored.set(id, { stored: [], refused: [], madeRecoding: false });
       for (const placement of placements) {
         const parcel = parcels.get(placement.to.peer) ?? { to: placement.to, slices: [] };
@@ -151,14 +200,20 @@ export class SliceRebuilder {
         stored.get(id)![kept.has(i) ? 'stored' : 'refused'].push(placement);
       });
     };
-    await Promise.all([...parcels.values()].flatMap(({ to, slices }) => batchesOf(slices).map((batch) => send(to, batch))));
+    await Promise.all(
+      [...parcels.values()].flatMap(({ to, slices }) =>
+        batchesOf(slices).map((batch) => send(to, batch)),
+      ),
+    );
     return stored;
   }
 
   /** @returns the indexes of the slices that were stored durably */
   async #sendBatch(to: StoreMember, batch: readonly SmallSlice[]): Promise<ReadonlySet<number>> {
     if (to.peer === this.bus.self.peer) {
-      const kept = batch.map(({ id, hash, bytes, expires, manifest }) => this.store.storeSlice(hash, bytes, { expires }, [id, manifest]));
+      const kept = batch.map(({ id, hash, bytes, expires, manifest }) =>
+        this.store.storeSlice(hash, bytes, { expires }, [id, manifest]),
+      );
       return new Set((await Promise.all(kept)).flatMap(({ ok }, i) => (ok ? [i] : [])));
     }
     const slices = batch.map(({ hash, bytes, expires, owner, manifest }, data) => ({
@@ -172,14 +227,22 @@ export class SliceRebuilder {
     const buffers = batch.map(({ bytes }) => bytes);
     const timeoutMs = transferMs(buffers.reduce((sum, { length }) => sum + length, 0));
     const reply = await this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(blocksContract, 'slices', 'create', { slices }, { peer: to.peer, buffers, timeoutMs }),
+      this.bus.ask(
+        blocksContract,
+        'slices',
+        'create',
+        { slices },
+        { peer: to.peer, buffers, timeoutMs },
+      ),
     );
     return new Set(reply.ok ? reply.value.body.kept : []);
   }
 
   /** Finds out which slices the receiver already has. */
   async #queryHeld({ manifest, k, hashes }: RebuildTask, receiver: Receiver): Promise<void> {
-    const wanted = manifest.segments.map(({ hash }, i) => (k === 1 ? hash : hashAt(hashes[i]!, receiver.index)));
+    const wanted = manifest.segments.map(({ hash }, i) =>
+      k === 1 ? hash : hashAt(hashes[i]!, receiver.index),
+    );
     const { peer } = receiver.to;
     if (peer === this.bus.self.peer) {
       wanted.forEach((hash, i) => this.store.isRetained(hash) && receiver.has.add(i));
@@ -187,7 +250,13 @@ export class SliceRebuilder {
     }
     for (let at = 0; at < wanted.length; at += sliceQueryHashesMax) {
       const batch = wanted.slice(at, at + sliceQueryHashesMax);
-      const reply = await this.bus.ask(blocksContract, 'slices', 'query', { hashes: batch, kept: true }, { peer, timeoutMs: 2_500 });
+      const reply = await this.bus.ask(
+        blocksContract,
+        'slices',
+        'query',
+        { hashes: batch, kept: true },
+        { peer, timeoutMs: 2_500 },
+      );
       if (reply.ok) for (const i of reply.value.body.held) receiver.has.add(at + i);
     }
   }
@@ -210,7 +279,12 @@ export class SliceRebuilder {
       sliceOf = (index) => ({ hash: hashAt(whole.hashes, index), bytes: whole.slices[index]! });
     } else {
       const rows = await this.objectReader.slices(id, k, segment, indexes);
-      const slices = new Map(indexes.map((index, i) => [index, { hash: k === 1 ? hash : hashAt(made, index), bytes: rows[i]! }]));
+      const slices = new Map(
+        indexes.map((index, i) => [
+          index,
+          { hash: k === 1 ? hash : hashAt(made, index), bytes: rows[i]! },
+        ]),
+      );
       for (const slice of slices.values()) await this.#check(task, slice);
       sliceOf = (index) => slices.get(index)!;
     }
@@ -224,20 +298,39 @@ export class SliceRebuilder {
     );
   }
 
-  /** If a slice computed from a verified segment does not have the listed hash, the re-coding is false. */
-  async #check({ id, k, manifest }: RebuildTask, { hash, bytes }: { hash: string; bytes: Uint8Array }): Promise<void> {
+  /**
+   * If a slice computed from a verified segment does not have the listed hash, the re-coding is
+   * false.
+   */
+  async #check(
+    { id, k, manifest }: RebuildTask,
+    { hash, bytes }: { hash: string; bytes: Uint8Array },
+  ): Promise<void> {
     if (k === 1 || (await leafHash(this.platform.digest, bytes)) === hash) return;
     if (k !== manifest.k) await this.onFalseRecoding(id, k);
     throw new FaultError('conflict', falseRecodingMessage);
   }
 
-  #send(task: RebuildTask, to: StoreMember, slice: { hash: string; bytes: Uint8Array }): Promise<Outcome<unknown>> {
+  #send(
+    task: RebuildTask,
+    to: StoreMember,
+    slice: { hash: string; bytes: Uint8Array },
+  ): Promise<Outcome<unknown>> {
     const { expires, by } = task.manifest;
-    if (to.peer === this.bus.self.peer) return this.store.storeSlice(slice.hash, slice.bytes, { expires, orphan: true });
-    return this.placer.sendSlice(to, slice, { expires, owner: by }, isInline(task) ? task.manifestBytes : undefined);
+    if (to.peer === this.bus.self.peer)
+      return this.store.storeSlice(slice.hash, slice.bytes, { expires, orphan: true });
+    return this.placer.sendSlice(
+      to,
+      slice,
+      { expires, owner: by },
+      isInline(task) ? task.manifestBytes : undefined,
+    );
   }
 
-  /** Sends the manifest and the re-coding last. Until then the slices are orphans, which expire unless the repair is resumed. */
+  /**
+   * Sends the manifest and the re-coding last. Until then the slices are orphans, which expire
+   * unless the repair is resumed.
+   */
   async #finish(task: RebuildTask): Promise<boolean> {
     const { id, k, manifest, manifestBytes, receivers } = task;
     const left = receivers.filter(({ failed }) => !failed);
@@ -258,10 +351,12 @@ export class SliceRebuilder {
       left.map(async (receiver) => {
         const { to } = receiver;
         let taken: Outcome<unknown> = success(undefined);
-        if (to.peer === this.bus.self.peer) taken = await this.store.storeManifest(id, manifestBytes, manifest);
+        if (to.peer === this.bus.self.peer)
+          taken = await this.store.storeManifest(id, manifestBytes, manifest);
         else {
           if (!isInline(task)) taken = await this.placer.sendManifest(to, manifestBytes);
-          if (taken.ok && signedRecoding !== undefined) taken = await this.placer.sendRecoding(to, signedRecoding);
+          if (taken.ok && signedRecoding !== undefined)
+            taken = await this.placer.sendRecoding(to, signedRecoding);
         }
         if (!taken.ok) receiver.failed = true;
       }),
@@ -277,7 +372,8 @@ function batchesOf(parcels: readonly SmallSlice[]): SmallSlice[][] {
   for (const parcel of parcels) {
     const last = runs.at(-1);
     size += parcel.bytes.length + parcel.manifest.length;
-    if (last !== undefined && last.length < buffersPerMessageMax && size <= batchBytesMax) last.push(parcel);
+    if (last !== undefined && last.length < buffersPerMessageMax && size <= batchBytesMax)
+      last.push(parcel);
     else {
       runs.push([parcel]);
       size = parcel.bytes.length + parcel.manifest.length;
@@ -288,4 +384,6 @@ function batchesOf(parcels: readonly SmallSlice[]): SmallSlice[][] {
 
 /** Whether the manifest travels with the slice, as that of a small object does. */
 const isInline = ({ k, manifest, manifestBytes }: RebuildTask) =>
-  k === manifest.k && manifest.segments.length === 1 && manifestBytes.length <= manifestInlineBytesMax;
+  k === manifest.k &&
+  manifest.segments.length === 1 &&
+  manifestBytes.length <= manifestInlineBytesMax;

@@ -1,4 +1,6 @@
-// Drops this store's surplus slots. A slot must have been surplus for a while, and stores drop one at a time. An unverified re-coding is never a reason, or one forgery would make all stores drop their data.
+// Drops this store's surplus slots. A slot must have been surplus for a while, and stores drop one
+// at a time. An unverified re-coding is never a reason, or one forgery would make all stores drop
+// their data.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { releaseAfterMs } from '../../../limits.ts';
@@ -9,7 +11,10 @@ import type { RepairSubject, SlotRelease } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { ByteThrottle } from './byte-throttle.ts';
 
-/** The delay between two stores dropping slots of one object, long enough for the first one's announcement to arrive. */
+/**
+ * The delay between two stores dropping slots of one object, long enough for the first one's
+ * announcement to arrive.
+ */
 export const releaseSpacingMs = 5_000;
 
 const retainedMax = 4_096;
@@ -50,10 +55,17 @@ export class SurplusReleaser {
     this.#surplus.delete(id);
   }
 
-  /** Applies the plan's verdict on a local slot. @returns the ms after which to check again, if it is too early to drop */
+  /**
+   * Applies the plan's verdict on a local slot.
+   * @returns the ms after which to check again, if it is too early to drop
+   */
   consider(facts: RepairSubject, release: SlotRelease | undefined): number | undefined {
     const now = this.platform.clock.now();
-    if (release === undefined || this.platform.profileRole === 'store' || this.#retained.has(facts.id)) {
+    if (
+      release === undefined ||
+      this.platform.profileRole === 'store' ||
+      this.#retained.has(facts.id)
+    ) {
       this.#surplus.delete(facts.id);
       return undefined;
     }
@@ -61,7 +73,8 @@ export class SurplusReleaser {
     let surplus = this.#surplus.get(facts.id);
     if (surplus === undefined || surplus.k !== k || surplus.for !== other)
       this.#surplus.set(facts.id, (surplus = { since: now, k, for: other }));
-    const at = surplus.since + (urgent ? releaseSpacingMs : releaseAfterMs) + rank * releaseSpacingMs;
+    const at =
+      surplus.since + (urgent ? releaseSpacingMs : releaseAfterMs) + rank * releaseSpacingMs;
     if (at > now) return at - now;
     this.#surplus.delete(facts.id);
     this.#work = this.#work.then(() => this.#release(facts, k, other));

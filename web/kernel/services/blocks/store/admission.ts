@@ -1,11 +1,18 @@
-// Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry, and each identity's share of the quota.
+// Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry,
+// and each identity's share of the quota.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { isResultType } from '../../../lib/usage/result-media-type.ts';
 import { forEachConcurrently } from '../../../lib/async/concurrency.ts';
-import { expiryGraceMs, bundleObjectsMax, jobLifeMsMax, manifestsMax, segmentBytesMax } from '../../../limits.ts';
+import {
+  expiryGraceMs,
+  bundleObjectsMax,
+  jobLifeMsMax,
+  manifestsMax,
+  segmentBytesMax,
+} from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
@@ -22,14 +29,23 @@ import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from '../holdings/slots.ts';
 
 const segmentsCopiedAtOnce = 2;
-/** Members drop bundled results at slightly different times. For at least this long, repair by a slower member cannot restore them. */
+/**
+ * Members drop bundled results at slightly different times. For at least this long, repair by a
+ * slower member cannot restore them.
+ */
 const tombstoneMs = 30_000;
 /** Results are stored for a day after their job expires, and clocks differ. */
 const expiryLeewayMs = 3 * expiryGraceMs;
-/** The share of the quota that one other identity may fill. It is smaller while the user is not donating, when only the user's own data is stored. */
+/**
+ * The share of the quota that one other identity may fill. It is smaller while the user is not
+ * donating, when only the user's own data is stored.
+ */
 const shareOfOne = 3 / 4;
 const shareOfOneUndonated = 1 / 4;
-/** While the user is not donating: the share that all others together may fill with results of the user's own jobs. */
+/**
+ * While the user is not donating: the share that all others together may fill with results of the
+ * user's own jobs.
+ */
 const shareOfAllUndonated = 1 / 2;
 /** How many banned object ids are remembered, so that they are not stored again. */
 const bannedMax = 10_000;
@@ -42,26 +58,39 @@ export type Admission = ReturnType<typeof createAdmission>;
 
 export const bufferOf = (call: Call, index: number, bytesMax: number): Uint8Array => {
   const bytes = call.buffers[index];
-  if (bytes === undefined) throw new FaultError('malformed', 'The message refers to a missing buffer.');
-  if (bytes.length > bytesMax) throw new FaultError('too-large', `The buffer exceeds the limit of ${bytesMax} bytes.`);
+  if (bytes === undefined)
+    throw new FaultError('malformed', 'The message refers to a missing buffer.');
+  if (bytes.length > bytesMax)
+    throw new FaultError('too-large', `The buffer exceeds the limit of ${bytesMax} bytes.`);
   return bytes;
 };
 
-export function createAdmission({ clock, digest }: Platform, self: Self, store: SliceStore, own: LocalStore, onOverShare: () => void) {
+export function createAdmission(
+  { clock, digest }: Platform,
+  self: Self,
+  store: SliceStore,
+  own: LocalStore,
+  onOverShare: () => void,
+) {
   let denied = nothingDenied;
   /** Objects that must not be stored, oldest first. */
   const banned = new Set<ObjectId>();
   /** When each result was dropped in favour of its bundle. */
   const bundled = new Map<ObjectId, number>();
   const sliceShares = new IdentityShares<string>((hash) => store.has(hash), 2 * 1024);
-  const manifestShares = new IdentityShares<ObjectId>((id) => store.manifestBytes(id) !== undefined, manifestsBytesMax / manifestsMax);
+  const manifestShares = new IdentityShares<ObjectId>(
+    (id) => store.manifestBytes(id) !== undefined,
+    manifestsBytesMax / manifestsMax,
+  );
 
   /** Drops what denied identities have stored. The user's own data stays. */
   const deny = async (list: Denied, loaded: Promise<void>) => {
     denied = list;
     await loaded;
     const of = (id: ObjectId) => store.facts(id)?.by;
-    const gone = [...store.objects()].filter((id) => of(id) !== self.identity && denied.whyIdentity(of(id) ?? '') !== undefined);
+    const gone = [...store.objects()].filter(
+      (id) => of(id) !== self.identity && denied.whyIdentity(of(id) ?? '') !== undefined,
+    );
     await store.dropObjects(gone);
   };
 
@@ -76,7 +105,10 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
   const dropBundled = async (results: readonly { id: ObjectId; by: IdentityId }[]) => {
     const ids = results.flatMap(({ id, by }) => {
       const manifest = store.manifest(id);
-      return manifest === undefined || (manifest.by === by && isResultType(manifest.type) && isSmall(manifest)) ? [id] : [];
+      return manifest === undefined ||
+        (manifest.by === by && isResultType(manifest.type) && isSmall(manifest))
+        ? [id]
+        : [];
     });
     for (const id of ids) bundled.set(id, clock.now());
     evictOldest(bundled, bundleObjectsMax);
@@ -85,7 +117,8 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
 
   const checkExpiry = (expires: number) => {
     const wall = clock.wall();
-    if (expires + expiryGraceMs <= wall) throw new FaultError('refused', 'The data has already expired.');
+    if (expires + expiryGraceMs <= wall)
+      throw new FaultError('refused', 'The data has already expired.');
     if (expires > wall + jobLifeMsMax + expiryLeewayMs)
       throw new FaultError('refused', 'The expiry date of the data is too far in the future.');
   };
@@ -104,31 +137,52 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     bytesMax: number,
     write: () => Promise<void>,
   ) => {
-    if (!shares.hasCapacity(who, bytes, bytesMax)) throw overShare('overloaded', 'Your share of the storage in this tab is full.');
-    // Charged first, so that concurrent writes cannot exceed the limit together. A failed write is refunded at the next recount.
+    if (!shares.hasCapacity(who, bytes, bytesMax))
+      throw overShare('overloaded', 'Your share of the storage in this tab is full.');
+    // Charged first, so that concurrent writes cannot exceed the limit together. A failed write is
+    // refunded at the next recount.
     shares.charge(who, key, bytes);
     await write();
   };
 
   /** Own and already stored manifests are not charged. */
-  const withManifest = ({ identity }: { readonly identity: IdentityId }, [id, bytes]: NamedManifest, write: () => Promise<void>) =>
+  const withManifest = (
+    { identity }: { readonly identity: IdentityId },
+    [id, bytes]: NamedManifest,
+    write: () => Promise<void>,
+  ) =>
     identity === self.identity || store.facts(id) !== undefined
       ? write()
-      : withinShare(manifestShares, identity, id, bytes.length, manifestsBytesMax * shareOfOne, write);
+      : withinShare(
+          manifestShares,
+          identity,
+          id,
+          bytes.length,
+          manifestsBytesMax * shareOfOne,
+          write,
+        );
 
-  /** @throws FaultError where the site's operator has denied the author, or the job that the object belonged to */
+  /**
+   * @throws FaultError where the site's operator has denied the author, or the job that the object
+   * belonged to
+   */
   const checkDenied = (by: IdentityId | undefined, id: ObjectId | undefined) => {
     const why = by === undefined ? undefined : denied.whyIdentity(by);
     if (why !== undefined) throw new FaultError('refused', why);
     if (id !== undefined && banned.has(id))
-      throw new FaultError('refused', 'The object is no longer stored: its job was denied, or its item has progressed.');
+      throw new FaultError(
+        'refused',
+        'The object is no longer stored: its job was denied, or its item has progressed.',
+      );
   };
 
   const admitManifest = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
     checkExpiry(manifest.expires);
     const id = await idOfManifest(digest, bytes);
     checkDenied(manifest.by, id);
-    await withManifest(call, [id, bytes], async () => unwrap(await store.storeManifest(id, bytes, manifest)));
+    await withManifest(call, [id, bytes], async () =>
+      unwrap(await store.storeManifest(id, bytes, manifest)),
+    );
   };
 
   /** Stores a slice that a member has sent. It is durable when this resolves. */
@@ -139,34 +193,68 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
   ): Promise<void> => {
     const parsed = manifest === undefined ? undefined : parseManifest(manifest);
     const consented = call.identity === self.identity || own.keeps();
-    if (own.store() === null) throw new FaultError('refused', 'This tab has no persistent storage.');
+    if (own.store() === null)
+      throw new FaultError('refused', 'This tab has no persistent storage.');
     if (!consented && owner !== self.identity && parsed?.by !== self.identity)
       throw new FaultError('refused', 'This tab does not store data for others.');
     checkExpiry(expires);
     const bytes = bufferOf(call, data, segmentBytesMax);
     if (bytes.length !== size || (await leafHash(digest, bytes)) !== hash)
       throw new FaultError('malformed', 'The slice does not match its size or hash.');
-    if (manifest !== undefined && !parsed?.segments.some((segment) => segment.hash === hash || listsSlice(segment.slices, hash)))
+    if (
+      manifest !== undefined &&
+      !parsed?.segments.some((segment) => segment.hash === hash || listsSlice(segment.slices, hash))
+    )
       throw new FaultError('malformed', 'The manifest does not list the slice.');
     if (parsed !== undefined) checkExpiry(parsed.expires);
-    const named: NamedManifest | undefined = manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
-    checkDenied(parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by), named?.[0] ?? object);
-    if (isRepair && named !== undefined && bundled.has(named[0])) throw new FaultError('refused', 'The result has just been bundled.');
+    const named: NamedManifest | undefined =
+      manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
+    checkDenied(
+      parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by),
+      named?.[0] ?? object,
+    );
+    if (isRepair && named !== undefined && bundled.has(named[0]))
+      throw new FaultError('refused', 'The result has just been bundled.');
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
-    const options = { expires, orphan: named === undefined && !hasManifest, ...(hasManifest ? { object } : {}) };
+    const options = {
+      expires,
+      orphan: named === undefined && !hasManifest,
+      ...(hasManifest ? { object } : {}),
+    };
     const write = async () => unwrap(await store.storeSlice(hash, bytes, options, named));
-    const writeWithManifest = () => (named === undefined ? write() : withManifest(call, named, write));
+    const writeWithManifest = () =>
+      named === undefined ? write() : withManifest(call, named, write);
     const allowed = store.usage().allowedBytes;
     const writeWithinShare = () =>
-      withinShare(sliceShares, call.identity, hash, size, allowed * (own.keeps() ? shareOfOne : shareOfOneUndonated), writeWithManifest);
+      withinShare(
+        sliceShares,
+        call.identity,
+        hash,
+        size,
+        allowed * (own.keeps() ? shareOfOne : shareOfOneUndonated),
+        writeWithManifest,
+      );
     if (call.identity === self.identity || store.has(hash)) await writeWithManifest();
     else if (consented) await writeWithinShare();
-    else await withinShare(sliceShares, undonatedPayer, hash, size, allowed * shareOfAllUndonated, writeWithinShare);
+    else
+      await withinShare(
+        sliceShares,
+        undonatedPayer,
+        hash,
+        size,
+        allowed * shareOfAllUndonated,
+        writeWithinShare,
+      );
   };
 
   const admitRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
-    withinShare(manifestShares, call.identity, parsed.object, signed.bytes.length, manifestsBytesMax * shareOfOne, async () =>
-      unwrap(await store.storeRecoding(signed, parsed)),
+    withinShare(
+      manifestShares,
+      call.identity,
+      parsed.object,
+      signed.bytes.length,
+      manifestsBytesMax * shareOfOne,
+      async () => unwrap(await store.storeRecoding(signed, parsed)),
     );
 
   /** Stores a complete object, charged to `payer`. It is durable when this resolves. */
@@ -180,18 +268,34 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     checkDenied(by, id);
     checkExpiry(expires);
     const share = store.usage().allowedBytes * shareOfOne;
-    if (manifest.size > share) throw overShare('storage', 'The object is larger than the share of this store that one user may fill.');
-    await withinShare(manifestShares, payer, id, bytes.length, manifestsBytesMax * shareOfOne, async () =>
-      unwrap(await store.storeManifest(id, bytes, manifest)),
+    if (manifest.size > share)
+      throw overShare(
+        'storage',
+        'The object is larger than the share of this store that one user may fill.',
+      );
+    await withinShare(
+      manifestShares,
+      payer,
+      id,
+      bytes.length,
+      manifestsBytesMax * shareOfOne,
+      async () => unwrap(await store.storeManifest(id, bytes, manifest)),
     );
     // Segments stay evictable until all have arrived, so that a failed copy blocks no space.
     const options = { expires, object: id, pinned: segments.length > 1 };
-    await forEachConcurrently([...segments.entries()], segmentsCopiedAtOnce, async ([index, { hash }]) => {
-      if (store.isRetained(hash)) return;
-      const data = await read(index);
-      await withinShare(sliceShares, payer, hash, data.length, share, async () => unwrap(await store.storeSlice(hash, data, options)));
-    });
-    if (!(await store.retain(id))) throw new FaultError('storage', 'This store has no room for the whole object.');
+    await forEachConcurrently(
+      [...segments.entries()],
+      segmentsCopiedAtOnce,
+      async ([index, { hash }]) => {
+        if (store.isRetained(hash)) return;
+        const data = await read(index);
+        await withinShare(sliceShares, payer, hash, data.length, share, async () =>
+          unwrap(await store.storeSlice(hash, data, options)),
+        );
+      },
+    );
+    if (!(await store.retain(id)))
+      throw new FaultError('storage', 'This store has no room for the whole object.');
   };
 
   const sweep = () => {
@@ -200,11 +304,23 @@ export function createAdmission({ clock, digest }: Platform, self: Self, store: 
     for (const [id, at] of bundled) if (clock.now() - at >= tombstoneMs) bundled.delete(id);
   };
 
-  return { deny, ban, dropBundled, checkExpiry, checkDenied, admitManifest, admitSlice, admitRecoding, admitCopy, sweep };
+  return {
+    deny,
+    ban,
+    dropBundled,
+    checkExpiry,
+    checkDenied,
+    admitManifest,
+    admitSlice,
+    admitRecoding,
+    admitCopy,
+    sweep,
+  };
 }
 
 /** Whether `hash` is among these concatenated 32-byte hashes. */
 function listsSlice(hashes: Uint8Array, hash: string): boolean {
-  for (let at = 0; at < hashes.length; at += 32) if (hexOf(hashes.subarray(at, at + 32)) === hash) return true;
+  for (let at = 0; at < hashes.length; at += 32)
+    if (hexOf(hashes.subarray(at, at + 32)) === hash) return true;
   return false;
 }

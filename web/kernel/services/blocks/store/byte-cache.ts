@@ -12,7 +12,10 @@ interface CacheEntry {
   used: boolean;
 }
 
-/** Evicts at random beyond `bytesMax`. LRU would never hit when a repeated scan exceeds the cache. Entries that await their first read are evicted last. */
+/**
+ * Evicts at random beyond `bytesMax`. LRU would never hit when a repeated scan exceeds the cache.
+ * Entries that await their first read are evicted last.
+ */
 export class ByteCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #read: string[] = [];
@@ -87,4 +90,5 @@ export class ByteCache {
 }
 
 /** A view retains its entire buffer, so it is copied unless the rest is only a chunk header. */
-const compacted = (bytes: Uint8Array) => (bytes.buffer.byteLength - bytes.byteLength <= chunkHeaderBytes ? bytes : bytes.slice());
+const compacted = (bytes: Uint8Array) =>
+  bytes.buffer.byteLength - bytes.byteLength <= chunkHeaderBytes ? bytes : bytes.slice();

@@ -26,7 +26,10 @@ export interface StoreContents {
   readonly identity: IdentityId;
 }
 
-/** Evictable slices in order: expired ones, cached copies, then surplus slots. Slices that are needed are never included. */
+/**
+ * Evictable slices in order: expired ones, cached copies, then surplus slots. Slices that are
+ * needed are never included.
+ */
 export function* evictableSlices(
   { slices, referrers, catalog, identity }: StoreContents,
   policy: EvictionPolicy,
@@ -35,12 +38,20 @@ export function* evictableSlices(
   for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
   const isEvictable = (id: ObjectId) => catalog.facts(id)?.by !== identity || policy.readable(id);
   for (const [hash, meta] of slices) {
-    if (meta.expires > wall && meta.pinned && meta.orphanUntil === null && [...(referrers.get(hash) ?? [])].every(isEvictable)) yield hash;
+    if (
+      meta.expires > wall &&
+      meta.pinned &&
+      meta.orphanUntil === null &&
+      [...(referrers.get(hash) ?? [])].every(isEvictable)
+    )
+      yield hash;
   }
   for (const id of catalog.ids()) {
     const segments = catalog.facts(id)!.segments;
     for (const slot of catalog.slots(id)) {
-      const layout = policy.isSurplus(slot) ? catalog.layouts(id).find(({ k }) => k === slot.k) : undefined;
+      const layout = policy.isSurplus(slot)
+        ? catalog.layouts(id).find(({ k }) => k === slot.k)
+        : undefined;
       for (let segment = 0; layout !== undefined && segment < segments; segment++) {
         const hash = layout.hash(segment, slot.index);
         const { expires = 0, pinned = true } = slices.get(hash) ?? {};
@@ -53,8 +64,15 @@ export function* evictableSlices(
 export const manifestsFit = (catalog: ObjectCatalog, bytes: number) =>
   catalog.size < manifestsMax && catalog.bytes + bytes <= manifestsBytesMax;
 
-/** The manifests to evict so that `bytes` more fit: expired ones, then the oldest ones without a local slice. */
-export function evictableManifests({ referrers, catalog }: StoreContents, bytes: number, wall: number): ObjectId[] {
+/**
+ * The manifests to evict so that `bytes` more fit: expired ones, then the oldest ones without a
+ * local slice.
+ */
+export function evictableManifests(
+  { referrers, catalog }: StoreContents,
+  bytes: number,
+  wall: number,
+): ObjectId[] {
   const used = new Set<ObjectId>();
   for (const each of referrers.values()) for (const id of each) used.add(id);
   const rank = (id: ObjectId) => (catalog.facts(id)!.expires <= wall ? 0 : 1);
@@ -62,7 +80,9 @@ export function evictableManifests({ referrers, catalog }: StoreContents, bytes:
   const dropped: ObjectId[] = [];
   let size = 0;
   for (const id of candidates.toSorted((a, b) => rank(a) - rank(b))) {
-    const enough = catalog.size - dropped.length < manifestsMax && catalog.bytes - size + bytes <= manifestsBytesMax;
+    const enough =
+      catalog.size - dropped.length < manifestsMax &&
+      catalog.bytes - size + bytes <= manifestsBytesMax;
     if (enough && dropped.length >= manifestsPerBatch) break;
     dropped.push(id);
     size += catalog.manifestBytes(id)!.length;

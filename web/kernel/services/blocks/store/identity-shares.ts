@@ -1,4 +1,5 @@
-// Tracks how much each other identity has stored here since the page was loaded, so that none can fill the store alone.
+// Tracks how much each other identity has stored here since the page was loaded, so that none can
+// fill the store alone.
 
 export class IdentityShares<K extends string> {
   readonly #filled = new Map<string, { bytes: number; readonly keys: Map<K, number> }>();
@@ -12,7 +13,8 @@ export class IdentityShares<K extends string> {
 
   /** Whether `bytes` more of `identity` stay within `bytesMax`. Deleted entries do not count. */
   hasCapacity(identity: string, bytes: number, bytesMax: number): boolean {
-    const fits = () => (this.#filled.get(identity)?.bytes ?? 0) + Math.max(bytes, this.entryBytesMin) <= bytesMax;
+    const fits = () =>
+      (this.#filled.get(identity)?.bytes ?? 0) + Math.max(bytes, this.entryBytesMin) <= bytesMax;
     if (!fits()) this.#recount(identity);
     return fits();
   }

@@ -1,4 +1,5 @@
-// The in-memory index of a store's manifests and re-codings, and of the slots that its slices complete.
+// The in-memory index of a store's manifests and re-codings, and of the slots that its slices
+// complete.
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { codingsPerObjectMax } from '../../../limits.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
@@ -53,7 +54,8 @@ export class ObjectCatalog {
   /** Sorted by id, starting after `after`. */
   *idsAfter(after: ObjectId | undefined): Iterable<ObjectId> {
     const sorted = (this.#sorted ??= this.ids().toSorted());
-    for (let at = after === undefined ? 0 : firstAbove(sorted, after); at < sorted.length; at++) yield sorted[at]!;
+    for (let at = after === undefined ? 0 : firstAbove(sorted, after); at < sorted.length; at++)
+      yield sorted[at]!;
   }
 
   has(id: ObjectId): boolean {
@@ -101,7 +103,12 @@ export class ObjectCatalog {
   /** Whether another coding of this object may be added. */
   mayRecode(id: ObjectId, k: number): boolean {
     const entry = this.#objects.get(id);
-    return entry !== undefined && entry.facts.k !== k && !entry.recodings.has(k) && entry.recodings.size + 1 < codingsPerObjectMax;
+    return (
+      entry !== undefined &&
+      entry.facts.k !== k &&
+      !entry.recodings.has(k) &&
+      entry.recodings.size + 1 < codingsPerObjectMax
+    );
   }
 
   addRecoding(id: ObjectId, k: number, signed: SignedRecoding): void {
@@ -124,8 +131,8 @@ export class ObjectCatalog {
   }
 
   /**
-   * The object's slices under k: from the manifest if it is of that k, nothing more than the segments for k = 1, else from a signed
-   * re-coding.
+   * The object's slices under k: from the manifest if it is of that k, nothing more than the
+   * segments for k = 1, else from a signed re-coding.
    */
   recoding(id: ObjectId, k: number): Recoding | undefined {
     const signed = this.signedRecoding(id, k);
@@ -138,7 +145,10 @@ export class ObjectCatalog {
     return { v: 1, object: id, k, n: own ? manifest.n : nMaxOf(1), slices, by };
   }
 
-  /** Every k under which slices of the object are known: the manifest's own, k = 1, and the re-codings. */
+  /**
+   * Every k under which slices of the object are known: the manifest's own, k = 1, and the
+   * re-codings.
+   */
   codings(id: ObjectId): readonly number[] {
     const entry = this.#objects.get(id);
     return entry === undefined ? [] : [...new Set([entry.facts.k, 1, ...entry.recodings.keys()])];
@@ -147,7 +157,9 @@ export class ObjectCatalog {
   layouts(id: ObjectId): readonly SliceLayout[] {
     const manifest = this.manifest(id);
     if (manifest === undefined) return [];
-    return this.codings(id).map((k) => layoutOf(manifest, k === manifest.k ? undefined : this.recoding(id, k)));
+    return this.codings(id).map((k) =>
+      layoutOf(manifest, k === manifest.k ? undefined : this.recoding(id, k)),
+    );
   }
 
   /** Hashes of all segments and slices of an object, each once. */
@@ -155,7 +167,9 @@ export class ObjectCatalog {
     const hashes = new Set<string>();
     const segments = this.#objects.get(id)?.facts.segments ?? 0;
     for (const layout of this.layouts(id)) {
-      for (const index of indexesOf(layout)) for (let segment = 0; segment < segments; segment++) hashes.add(layout.hash(segment, index));
+      for (const index of indexesOf(layout))
+        for (let segment = 0; segment < segments; segment++)
+          hashes.add(layout.hash(segment, index));
     }
     return hashes;
   }
@@ -164,20 +178,31 @@ export class ObjectCatalog {
     return this.#objects.get(id)?.slots ?? [];
   }
 
-  /** Recomputes which slots are complete. `isRetained` tells whether a slice is stored and not evictable. @returns the added and removed slots */
-  recomputeSlots(id: ObjectId, isRetained: (hash: string) => boolean): { added: Slot[]; removed: Slot[] } {
+  /**
+   * Recomputes which slots are complete. `isRetained` tells whether a slice is stored and not
+   * evictable.
+   * @returns the added and removed slots
+   */
+  recomputeSlots(
+    id: ObjectId,
+    isRetained: (hash: string) => boolean,
+  ): { added: Slot[]; removed: Slot[] } {
     const entry = this.#objects.get(id);
     if (entry === undefined) return { added: [], removed: [] };
     const slots: Slot[] = [];
     for (const layout of this.layouts(id)) {
-      // Checked from the end: slices arrive in order, so an incomplete slot is detected immediately.
+      // Checked from the end: slices arrive in order, so an incomplete slot is detected
+      // immediately.
       const complete = (index: number) => {
-        for (let segment = entry.facts.segments - 1; segment >= 0; segment--) if (!isRetained(layout.hash(segment, index))) return false;
+        for (let segment = entry.facts.segments - 1; segment >= 0; segment--)
+          if (!isRetained(layout.hash(segment, index))) return false;
         return true;
       };
-      for (const index of indexesOf(layout)) if (complete(index)) slots.push({ object: id, k: layout.k, index });
+      for (const index of indexesOf(layout))
+        if (complete(index)) slots.push({ object: id, k: layout.k, index });
     }
-    const includesSlot = (list: readonly Slot[], slot: Slot) => list.some(({ k, index }) => k === slot.k && index === slot.index);
+    const includesSlot = (list: readonly Slot[], slot: Slot) =>
+      list.some(({ k, index }) => k === slot.k && index === slot.index);
     const added = slots.filter((slot) => !includesSlot(entry.slots, slot));
     const removed = entry.slots.filter((slot) => !includesSlot(slots, slot));
     if (added.length > 0 || removed.length > 0) entry.slots = slots;

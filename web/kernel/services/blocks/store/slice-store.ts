@@ -1,4 +1,5 @@
-// The local store of slices and manifests. Slices are verified on every read, limited by the quota, and deleted when they expire.
+// The local store of slices and manifests. Slices are verified on every read, limited by the quota,
+// and deleted when they expire.
 import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
@@ -7,17 +8,34 @@ import type { Platform, WriteOp } from '../../../platform.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import { ByteCache } from './byte-cache.ts';
 import { indexesOf, layoutOf } from '../coding/layout.ts';
-import { evictableManifests, evictableSlices, manifestsFit, type StoreContents, type EvictionPolicy } from './eviction.ts';
+import {
+  evictableManifests,
+  evictableSlices,
+  manifestsFit,
+  type StoreContents,
+  type EvictionPolicy,
+} from './eviction.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { ObjectCatalog } from './object-catalog.ts';
 import { StorageQuota, type QuotaUsage } from './storage-quota.ts';
-import { inWriteBatches, metaWrite, ownBytes, readSlice, sliceDeletes, sliceWrites, type SliceMeta } from './slice-persistence.ts';
+import {
+  inWriteBatches,
+  metaWrite,
+  ownBytes,
+  readSlice,
+  sliceDeletes,
+  sliceWrites,
+  type SliceMeta,
+} from './slice-persistence.ts';
 import type { StoreSliceOptions, Recoding, SignedRecoding, Slot } from '../holdings/slots.ts';
 import { dataLossMessageOf, loadStore, recodingKey } from './store-loading.ts';
 
 export const slicesMax = 200_000;
-/** Segments stay cached for a minute or two, because recently written or read data is often requested again. */
+/**
+ * Segments stay cached for a minute or two, because recently written or read data is often
+ * requested again.
+ */
 export const cacheBytesMax = 64 * 1024 * 1024;
 /** How long a slice is stored without a manifest. */
 export const orphanMs = 3_600_000;
@@ -49,7 +67,10 @@ export class SliceStore {
     this.#cache = new ByteCache(cacheBytesMax, () => platform.random.fraction());
   }
 
-  /** Loads the index from storage. On failure the store counts as empty, and `usage` reports the problem. */
+  /**
+   * Loads the index from storage. On failure the store counts as empty, and `usage` reports the
+   * problem.
+   */
   async load(): Promise<void> {
     const loaded = await loadStore(this.platform.storage);
     if (!loaded.ok) {
@@ -66,14 +87,16 @@ export class SliceStore {
     for (const { id, bytes, manifest } of manifests) this.#catalog.add(id, bytes, manifest);
     for (const { id, k, signed } of recodings) this.#catalog.addRecoding(id, k, signed);
     this.#quota.addUsed(this.#catalog.bytes - before);
-    for (const batch of inWriteBatches(stray)) await this.#write(batch.map((key) => ({ table: 'slices', key, delete: true })));
+    for (const batch of inWriteBatches(stray))
+      await this.#write(batch.map((key) => ({ table: 'slices', key, delete: true })));
     for (const id of this.#catalog.ids()) this.#adopt(id);
     await this.sweep();
   }
 
   limit = (bytes: number): void => this.#quota.limit(bytes);
 
-  reserve = (used: number, requested: number): Promise<number> => this.#quota.reserve(used, requested, (bytes) => this.#evictFor(bytes));
+  reserve = (used: number, requested: number): Promise<number> =>
+    this.#quota.reserve(used, requested, (bytes) => this.#evictFor(bytes));
 
   usage(): QuotaUsage & { readonly objects: number } {
     return { ...this.#quota.usage(), objects: this.#catalog.size };
@@ -81,7 +104,10 @@ export class SliceStore {
 
   has = (hash: string): boolean => this.#slices.has(hash);
 
-  /** Whether the slice is stored and not merely cached. (`pinned` marks a cached copy, which may be evicted.) */
+  /**
+   * Whether the slice is stored and not merely cached. (`pinned` marks a cached copy, which may be
+   * evicted.)
+   */
   isRetained(hash: string): boolean {
     return this.#slices.get(hash)?.pinned === false;
   }
@@ -126,7 +152,9 @@ export class SliceStore {
 
   /** Whether every segment is stored in full, so that any slice can be computed locally. */
   hasAllSegments(id: ObjectId): boolean {
-    return this.#catalog.manifest(id)?.segments.every(({ hash }) => this.#slices.has(hash)) === true;
+    return (
+      this.#catalog.manifest(id)?.segments.every(({ hash }) => this.#slices.has(hash)) === true
+    );
   }
 
   /** How many bytes of this object's segments and slices are here, each counted once. */
@@ -137,7 +165,9 @@ export class SliceStore {
     return bytes;
   }
 
-  /** The bytes whose hash is `hash`, from memory or from the store. Damaged bytes count as absent. */
+  /**
+   * The bytes whose hash is `hash`, from memory or from the store. Damaged bytes count as absent.
+   */
   async chunks(hash: string): Promise<BufferList | undefined> {
     const existing = this.#cache.get(hash) ?? this.#reading.get(hash);
     if (existing !== undefined) return existing;
@@ -159,7 +189,11 @@ export class SliceStore {
     }
     if ((bytes === undefined && (await this.#detectDataLoss())) || !read.ok) return undefined;
     if (this.#slices.get(hash) === meta) {
-      this.platform.report('warning', 'A slice in the store was damaged; it is fetched again', hash);
+      this.platform.report(
+        'warning',
+        'A slice in the store was damaged; it is fetched again',
+        hash,
+      );
       await this.#drop([hash]);
       this.#damaged.set(hash, meta);
       if (this.#damaged.size > slicesMax) this.#damaged.clear();
@@ -167,17 +201,32 @@ export class SliceStore {
     return undefined;
   }
 
-  /** Caches verified bytes in memory, longest if they are `awaited`. A damaged copy in the store is replaced. */
+  /**
+   * Caches verified bytes in memory, longest if they are `awaited`. A damaged copy in the store is
+   * replaced.
+   */
   async cache(hash: string, chunks: BufferList, awaited = false): Promise<void> {
     this.#cache.put(hash, chunks, awaited);
     const meta = this.#damaged.get(hash);
     if (meta === undefined) return;
     this.#damaged.delete(hash);
-    await this.storeSlice(hash, joinBuffers(chunks), { expires: meta.expires, pinned: meta.pinned });
+    await this.storeSlice(hash, joinBuffers(chunks), {
+      expires: meta.expires,
+      pinned: meta.pinned,
+    });
   }
 
-  /** Stores `bytes`, and `manifest` in the same write. The caller has verified their leaf hash. Durable when it resolves. Faults: 'storage' if the store is full or the browser refuses; 'overloaded' if there are too many manifests. */
-  async storeSlice(hash: string, bytes: Uint8Array, options: StoreSliceOptions, manifest?: NamedManifest): Promise<Outcome<void>> {
+  /**
+   * Stores `bytes`, and `manifest` in the same write. The caller has verified their leaf hash.
+   * Durable when it resolves. Faults: 'storage' if the store is full or the browser refuses;
+   * 'overloaded' if there are too many manifests.
+   */
+  async storeSlice(
+    hash: string,
+    bytes: Uint8Array,
+    options: StoreSliceOptions,
+    manifest?: NamedManifest,
+  ): Promise<Outcome<void>> {
     // Concurrent writes of one slice are serialised, so that the second sees the first.
     const before = this.#writing.get(hash);
     const work = (async () => {
@@ -190,19 +239,33 @@ export class SliceStore {
     return outcome;
   }
 
-  async #storeSlice(hash: string, bytes: Uint8Array, options: StoreSliceOptions, named?: NamedManifest): Promise<Outcome<void>> {
+  async #storeSlice(
+    hash: string,
+    bytes: Uint8Array,
+    options: StoreSliceOptions,
+    named?: NamedManifest,
+  ): Promise<Outcome<void>> {
     const held = this.#slices.get(hash);
-    const orphanUntil = options.orphan === true && !this.#referrers.has(hash) ? this.platform.clock.wall() + orphanMs : null;
+    const orphanUntil =
+      options.orphan === true && !this.#referrers.has(hash)
+        ? this.platform.clock.wall() + orphanMs
+        : null;
     const meta: SliceMeta = {
       size: bytes.length,
       expires: Math.max(options.expires, held?.expires ?? 0),
       pinned: (options.pinned ?? false) && (held?.pinned ?? true),
-      orphanUntil: held === undefined || (held.orphanUntil !== null && orphanUntil !== null) ? orphanUntil : null,
+      orphanUntil:
+        held === undefined || (held.orphanUntil !== null && orphanUntil !== null)
+          ? orphanUntil
+          : null,
     };
     const last: WriteOp[] = [metaWrite(hash, meta)];
-    const parsed = named === undefined || this.#catalog.has(named[0]) ? undefined : parseManifest(named[1]);
-    const added = (held === undefined ? bytes.length : 0) + (parsed === undefined ? 0 : named![1].length);
-    if (held === undefined && this.#slices.size >= slicesMax) return this.#quota.reportFull(Infinity);
+    const parsed =
+      named === undefined || this.#catalog.has(named[0]) ? undefined : parseManifest(named[1]);
+    const added =
+      (held === undefined ? bytes.length : 0) + (parsed === undefined ? 0 : named![1].length);
+    if (held === undefined && this.#slices.size >= slicesMax)
+      return this.#quota.reportFull(Infinity);
     if (parsed !== undefined) {
       if (!(await this.#evictManifestsFor(named![1].length)))
         return failure('overloaded', 'This tab has reached its limit of stored objects.');
@@ -211,11 +274,13 @@ export class SliceStore {
     const writes = held === undefined ? sliceWrites(hash, bytes, last) : [last];
     const written = await this.#writeNew(added, writes);
     if (!written.ok) {
-      if (held === undefined && writes.length > 1) await this.platform.storage.write(sliceDeletes(hash, bytes.length));
+      if (held === undefined && writes.length > 1)
+        await this.platform.storage.write(sliceDeletes(hash, bytes.length));
       return written;
     }
     if (held !== undefined && !this.#slices.has(hash)) {
-      // The slice was evicted meanwhile, perhaps for this very write. The new metadata describes missing bytes, so it is rolled back.
+      // The slice was evicted meanwhile, perhaps for this very write. The new metadata describes
+      // missing bytes, so it is rolled back.
       this.#quota.addUsed(-added);
       const stale = named !== undefined && this.#catalog.has(named[0]) ? last.slice(0, 1) : last;
       await this.#write(stale.map(({ table, key }) => ({ table, key, delete: true })));
@@ -223,7 +288,8 @@ export class SliceStore {
     }
     this.#slices.set(hash, meta);
     if (parsed !== undefined) this.#catalog.add(named![0], ownBytes(named![1]), parsed);
-    if (options.object !== undefined && this.#catalog.has(options.object)) this.#use(hash, options.object);
+    if (options.object !== undefined && this.#catalog.has(options.object))
+      this.#use(hash, options.object);
     if (named !== undefined) this.#adopt(named[0]);
     else this.#recomputeSlots(this.#referrers.get(hash) ?? []);
     this.changed();
@@ -231,25 +297,41 @@ export class SliceStore {
   }
 
   /** Stores a manifest, and adopts the local slices that it lists. */
-  async storeManifest(id: ObjectId, bytes: Uint8Array, manifest: ObjectManifest): Promise<Outcome<void>> {
+  async storeManifest(
+    id: ObjectId,
+    bytes: Uint8Array,
+    manifest: ObjectManifest,
+  ): Promise<Outcome<void>> {
     if (!this.#catalog.has(id)) {
-      if (!(await this.#evictManifestsFor(bytes.length))) return failure('overloaded', 'This tab has reached its limit of stored objects.');
-      const written = await this.#writeNew(bytes.length, [[{ table: 'objects', key: id, value: ownBytes(bytes) }]]);
+      if (!(await this.#evictManifestsFor(bytes.length)))
+        return failure('overloaded', 'This tab has reached its limit of stored objects.');
+      const written = await this.#writeNew(bytes.length, [
+        [{ table: 'objects', key: id, value: ownBytes(bytes) }],
+      ]);
       if (!written.ok) return written;
       this.#catalog.add(id, ownBytes(bytes), manifest);
     }
     return this.#adoptDurably(id);
   }
 
-  /** Stores a re-coding whose signature the caller has verified, and adopts the local slices that it lists. Faults: 'refused', 'storage'. */
-  async storeRecoding(signed: SignedRecoding, { object, k, slices }: Recoding): Promise<Outcome<void>> {
+  /**
+   * Stores a re-coding whose signature the caller has verified, and adopts the local slices that it
+   * lists. Faults: 'refused', 'storage'.
+   */
+  async storeRecoding(
+    signed: SignedRecoding,
+    { object, k, slices }: Recoding,
+  ): Promise<Outcome<void>> {
     if (this.#catalog.signedRecoding(object, k) !== undefined) return this.#adoptDurably(object);
     const facts = this.#catalog.facts(object);
     if (facts === undefined || slices.length !== facts.segments)
       return failure('refused', 'The re-coding does not match any object in this store.');
-    if (!this.#catalog.mayRecode(object, k)) return failure('refused', 'The object already has the maximum number of codings.');
+    if (!this.#catalog.mayRecode(object, k))
+      return failure('refused', 'The object already has the maximum number of codings.');
     const value = { bytes: ownBytes(signed.bytes), signature: ownBytes(signed.signature) };
-    const written = await this.#writeNew(signed.bytes.length, [[{ table: 'objects', key: recodingKey(object, k), value }]]);
+    const written = await this.#writeNew(signed.bytes.length, [
+      [{ table: 'objects', key: recodingKey(object, k), value }],
+    ]);
     if (!written.ok) return written;
     this.#catalog.addRecoding(object, k, value);
     return this.#adoptDurably(object);
@@ -264,11 +346,16 @@ export class SliceStore {
     this.#catalog.deleteRecoding(id, k);
     this.#quota.addUsed(-signed.bytes.length);
     await this.#write([{ table: 'objects', key: recodingKey(id, k), delete: true }]);
-    const hashes = indexesOf(layout).flatMap((index) => manifest.segments.map((_, segment) => layout.hash(segment, index)));
+    const hashes = indexesOf(layout).flatMap((index) =>
+      manifest.segments.map((_, segment) => layout.hash(segment, index)),
+    );
     await this.#dropUnused(id, hashes);
   }
 
-  /** Drops the slices of coding `k` that no other object needs. Segments of the user's own objects stay cached. An empty object is dropped completely. */
+  /**
+   * Drops the slices of coding `k` that no other object needs. Segments of the user's own objects
+   * stay cached. An empty object is dropped completely.
+   */
   async release(id: ObjectId, k: number): Promise<void> {
     const manifest = this.#catalog.manifest(id);
     const recoding = this.#catalog.recoding(id, k);
@@ -277,17 +364,27 @@ export class SliceStore {
     const layout = layoutOf(manifest, k === manifest.k ? undefined : recoding);
     const mine = manifest.by === this.platform.signer.identity;
     const segments = new Set(manifest.segments.map(({ hash }) => hash));
-    const hashes = [...new Set(indexesOf(layout).flatMap((index) => manifest.segments.map((_, segment) => layout.hash(segment, index))))];
+    const hashes = [
+      ...new Set(
+        indexesOf(layout).flatMap((index) =>
+          manifest.segments.map((_, segment) => layout.hash(segment, index)),
+        ),
+      ),
+    ];
     const own = hashes.filter((hash) => this.isRetained(hash) && this.#isOnlyOf(hash, id));
     const stay = own.filter((hash) => mine && segments.has(hash));
     for (const batch of inWriteBatches(stay)) await this.#setPinned(batch, true);
     await this.#drop(own.filter((hash) => !stay.includes(hash)));
   }
 
-  /** Makes an object's cached segments non-evictable. Returns false unless that succeeded for all of them. */
+  /**
+   * Makes an object's cached segments non-evictable. Returns false unless that succeeded for all of
+   * them.
+   */
   async retain(id: ObjectId): Promise<boolean> {
     const hashes = [...new Set(this.#catalog.manifest(id)?.segments.map(({ hash }) => hash))];
-    for (const batch of inWriteBatches(hashes.filter((hash) => !this.isRetained(hash)))) await this.#setPinned(batch, false);
+    for (const batch of inWriteBatches(hashes.filter((hash) => !this.isRetained(hash))))
+      await this.#setPinned(batch, false);
     return this.#catalog.has(id) && hashes.every((hash) => this.isRetained(hash));
   }
 
@@ -313,14 +410,22 @@ export class SliceStore {
     const over = (expires: number) => expires + expiryGraceMs <= wall;
     await this.#drop(
       [...this.#slices]
-        .filter(([, meta]) => over(meta.expires) || (meta.orphanUntil !== null && meta.orphanUntil <= wall))
+        .filter(
+          ([, meta]) =>
+            over(meta.expires) || (meta.orphanUntil !== null && meta.orphanUntil <= wall),
+        )
         .map(([hash]) => hash),
     );
-    await this.#dropManifests(this.#catalog.ids().filter((id) => over(this.#catalog.facts(id)!.expires)));
+    await this.#dropManifests(
+      this.#catalog.ids().filter((id) => over(this.#catalog.facts(id)!.expires)),
+    );
     this.changed();
   }
 
-  /** Links the object's local slices to it, so that they are no longer orphans. @returns the slices whose metadata must be written */
+  /**
+   * Links the object's local slices to it, so that they are no longer orphans.
+   * @returns the slices whose metadata must be written
+   */
   #adopt(id: ObjectId): Map<string, SliceMeta> {
     const adopted = new Map<string, SliceMeta>();
     const expires = this.#catalog.facts(id)?.expires ?? 0;
@@ -361,7 +466,8 @@ export class SliceStore {
   }
 
   #notify(added: readonly Slot[], removed: readonly Slot[]): void {
-    if (added.length > 0 || removed.length > 0) for (const listener of this.#listeners) listener(added, removed);
+    if (added.length > 0 || removed.length > 0)
+      for (const listener of this.#listeners) listener(added, removed);
   }
 
   #isOnlyOf(hash: string, id: ObjectId): boolean {
@@ -382,13 +488,18 @@ export class SliceStore {
   /** Drops those of `hashes` that no local object references any more. */
   async #dropUnused(id: ObjectId, hashes: readonly string[]): Promise<void> {
     const named = this.#catalog.hashes(id);
-    await this.#drop([...new Set(hashes)].filter((hash) => this.#slices.has(hash) && !named.has(hash) && this.#isOnlyOf(hash, id)));
+    await this.#drop(
+      [...new Set(hashes)].filter(
+        (hash) => this.#slices.has(hash) && !named.has(hash) && this.#isOnlyOf(hash, id),
+      ),
+    );
     this.#recomputeSlots([id]);
   }
 
   /** Writes data that grows the store. If the browser is out of space, evicts and retries once. */
   async #writeNew(bytes: number, writes: readonly (readonly WriteOp[])[]): Promise<Outcome<void>> {
-    if (this.#gone) return failure('storage', 'The browser has cleared the data that Lull stored here.');
+    if (this.#gone)
+      return failure('storage', 'The browser has cleared the data that Lull stored here.');
     if (!(await this.#evictFor(bytes))) return this.#quota.reportFull(bytes);
     // Counted before the write, so that concurrent writes cannot exceed the limit together.
     this.#quota.addUsed(bytes);
@@ -406,13 +517,20 @@ export class SliceStore {
     return written;
   }
 
-  /** Evicts slices so that `bytes` more fit, but only if enough can be freed. With `bestEffort`, any amount will do. */
+  /**
+   * Evicts slices so that `bytes` more fit, but only if enough can be freed. With `bestEffort`, any
+   * amount will do.
+   */
   async #evictFor(bytes: number, bestEffort = false): Promise<boolean> {
     const lacking = this.#quota.shortfall(bytes);
     if (lacking <= 0) return true;
     const dropped: string[] = [];
     let freed = 0;
-    for (const hash of evictableSlices(this.#contents(), this.evictionPolicy, this.platform.clock.wall())) {
+    for (const hash of evictableSlices(
+      this.#contents(),
+      this.evictionPolicy,
+      this.platform.clock.wall(),
+    )) {
       if (freed >= lacking) break;
       dropped.push(hash);
       freed += this.#slices.get(hash)?.size ?? 0;
@@ -424,21 +542,32 @@ export class SliceStore {
 
   async #evictManifestsFor(bytes: number): Promise<boolean> {
     if (manifestsFit(this.#catalog, bytes)) return true;
-    await this.#dropManifests(evictableManifests(this.#contents(), bytes, this.platform.clock.wall()));
+    await this.#dropManifests(
+      evictableManifests(this.#contents(), bytes, this.platform.clock.wall()),
+    );
     return manifestsFit(this.#catalog, bytes);
   }
 
   #contents(): StoreContents {
-    return { slices: this.#slices, referrers: this.#referrers, catalog: this.#catalog, identity: this.platform.signer.identity };
+    return {
+      slices: this.#slices,
+      referrers: this.#referrers,
+      catalog: this.#catalog,
+      identity: this.platform.signer.identity,
+    };
   }
 
   async #dropManifests(ids: readonly ObjectId[]): Promise<void> {
     for (const batch of inWriteBatches(ids)) {
       const keys = batch.flatMap((id) => [
         id,
-        ...this.#catalog.codings(id).flatMap((k) => (this.signedRecoding(id, k) ? [recodingKey(id, k)] : [])),
+        ...this.#catalog
+          .codings(id)
+          .flatMap((k) => (this.signedRecoding(id, k) ? [recodingKey(id, k)] : [])),
       ]);
-      const written = await this.#write(keys.map((key) => ({ table: 'objects', key, delete: true })));
+      const written = await this.#write(
+        keys.map((key) => ({ table: 'objects', key, delete: true })),
+      );
       if (!written.ok) return;
       const removed: Slot[] = [];
       const before = this.#catalog.bytes;
@@ -477,9 +606,14 @@ export class SliceStore {
     return written;
   }
 
-  /** Detects that the database was cleared or closed while in use. The store is then empty and accepts no more writes. */
+  /**
+   * Detects that the database was cleared or closed while in use. The store is then empty and
+   * accepts no more writes.
+   */
   async #detectDataLoss(): Promise<boolean> {
-    const because = this.#gone ? undefined : await dataLossMessageOf(this.platform.storage, this.#slices.keys().next().value);
+    const because = this.#gone
+      ? undefined
+      : await dataLossMessageOf(this.platform.storage, this.#slices.keys().next().value);
     if (because === undefined || this.#gone) return this.#gone;
     this.#gone = true;
     const removed = [...this.slots()];
@@ -487,7 +621,11 @@ export class SliceStore {
     this.#referrers.clear();
     for (const id of this.#catalog.ids()) this.#catalog.delete(id);
     this.#quota.onCleared(because);
-    this.platform.report('warning', 'The data of this site was removed while it was in use', because);
+    this.platform.report(
+      'warning',
+      'The data of this site was removed while it was in use',
+      because,
+    );
     this.#notify([], removed);
     this.changed();
     return true;

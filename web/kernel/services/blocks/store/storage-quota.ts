@@ -1,12 +1,19 @@
-// Accounts a store's usage against its quota: the lower of the user's limit and what the browser allows.
+// Accounts a store's usage against its quota: the lower of the user's limit and what the browser
+// allows.
 import { failure, type Outcome } from '../../../lib/outcome.ts';
 import type { Storage } from '../../../platform.ts';
 
 /** Applies until the user's limit is known. */
 export const allowedBytesDefault = 512 * 1024 * 1024;
-/** The share of the browser's quota that stays unused. Near the limit, browsers fail writes in ways that are hard to recognise. */
+/**
+ * The share of the browser's quota that stays unused. Near the limit, browsers fail writes in ways
+ * that are hard to recognise.
+ */
 const hostReserveShare = 0.1;
-/** After the browser has granted less than its estimate, each refresh raises the observed limit by this much. */
+/**
+ * After the browser has granted less than its estimate, each refresh raises the observed limit by
+ * this much.
+ */
 const growBytes = 4 * 1024 * 1024;
 const MiB = 1024 * 1024;
 
@@ -26,7 +33,10 @@ export class StorageQuota {
   #observedLimitBytes = Infinity;
   /** The error of the last write, if it failed. */
   #refusal = '';
-  /** The size of the last write that did not fit. The store is reported as full only while it still would not. */
+  /**
+   * The size of the last write that did not fit. The store is reported as full only while it still
+   * would not.
+   */
   #rejectedBytes = 0;
 
   constructor(
@@ -44,8 +54,15 @@ export class StorageQuota {
     this.#usedBytes += bytes;
   }
 
-  /** Replaces the reservation, in which `usedBytes` count in any case. Returns how much of `requestedBytes` fits. */
-  async reserve(usedBytes: number, requestedBytes: number, evict: (bytes: number) => Promise<unknown>): Promise<number> {
+  /**
+   * Replaces the reservation, in which `usedBytes` count in any case. Returns how much of
+   * `requestedBytes` fits.
+   */
+  async reserve(
+    usedBytes: number,
+    requestedBytes: number,
+    evict: (bytes: number) => Promise<unknown>,
+  ): Promise<number> {
     const available = () => Math.max(0, this.#allowed() - this.#usedBytes + this.#reservedBytes);
     if (requestedBytes > available()) await evict(requestedBytes - this.#reservedBytes);
     const granted = Math.min(requestedBytes, available());
@@ -59,7 +76,11 @@ export class StorageQuota {
   usage(): QuotaUsage {
     const allowedBytes = this.#allowed();
     const isFull = this.#rejectedBytes > 0 && this.#usedBytes + this.#rejectedBytes > allowedBytes;
-    return { usedBytes: this.#usedBytes, allowedBytes, problem: isFull ? this.#fullMessage() : this.#refusal };
+    return {
+      usedBytes: this.#usedBytes,
+      allowedBytes,
+      problem: isFull ? this.#fullMessage() : this.#refusal,
+    };
   }
 
   /** How many bytes must be dropped before `bytes` more fit; 0 or less if they fit. */
@@ -69,21 +90,28 @@ export class StorageQuota {
     return lacking;
   }
 
-  /** Records that `bytes` did not fit, and returns the fault. Pass Infinity if their size is not the reason. */
+  /**
+   * Records that `bytes` did not fit, and returns the fault. Pass Infinity if their size is not the
+   * reason.
+   */
   reportFull(bytes: number): Outcome<void> {
     this.#rejectedBytes = bytes;
     this.changed();
     return failure('storage', this.#fullMessage());
   }
 
-  /** The browser rejected a write for lack of space, so the current usage becomes the limit until refreshes raise it. */
+  /**
+   * The browser rejected a write for lack of space, so the current usage becomes the limit until
+   * refreshes raise it.
+   */
   shrink(pendingBytes: number): void {
     this.#observedLimitBytes = Math.min(this.#observedLimitBytes, this.#usedBytes - pendingBytes);
   }
 
   /** A write succeeded, so a little more may fit too. */
   onWritten(): void {
-    if (this.#usedBytes > this.#observedLimitBytes) this.#observedLimitBytes = this.#usedBytes + growBytes;
+    if (this.#usedBytes > this.#observedLimitBytes)
+      this.#observedLimitBytes = this.#usedBytes + growBytes;
   }
 
   /** Pass '' once a write has succeeded again. */
@@ -105,7 +133,11 @@ export class StorageQuota {
   async refresh(): Promise<void> {
     const { quotaBytes, usedBytes } = await this.storage.estimate();
     // A quota of 0 means unknown, not full.
-    if (quotaBytes > 0) this.#hostBytes = Math.max(0, quotaBytes * (1 - hostReserveShare) - Math.max(0, usedBytes - this.#usedBytes));
+    if (quotaBytes > 0)
+      this.#hostBytes = Math.max(
+        0,
+        quotaBytes * (1 - hostReserveShare) - Math.max(0, usedBytes - this.#usedBytes),
+      );
     this.#observedLimitBytes += growBytes;
   }
 

@@ -4,7 +4,11 @@ import type { ObjectId } from '../../../lib/ids.ts';
 import { encodeLarge } from '../../../lib/encoding/wire-codec.ts';
 import { ignoreFault } from '../../../lib/async/concurrency.ts';
 import { segmentBytes, smallBytesMax } from '../../../limits.ts';
-import { bundleTrailerBytes, inlinedManifestBytesMax, type BundleIndex } from '../../../protocol/objects/bundle.ts';
+import {
+  bundleTrailerBytes,
+  inlinedManifestBytesMax,
+  type BundleIndex,
+} from '../../../protocol/objects/bundle.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { BundleCache } from '../read/bundle-cache.ts';
 
@@ -22,8 +26,12 @@ export async function* packBundle(
   const load = async (id: ObjectId) => {
     const { manifest, bytes } = await source.encodedManifest(id);
     if (!isSmall(manifest)) return (await isAvailable(id)) ? 'referenced' : undefined;
-    const data = concatBytes(manifest.segments.length === 0 ? [] : await source.chunks(id, 0, false));
-    return bytes.length <= inlinedManifestBytesMax && data.length === manifest.size ? { manifest: bytes, data } : undefined;
+    const data = concatBytes(
+      manifest.segments.length === 0 ? [] : await source.chunks(id, 0, false),
+    );
+    return bytes.length <= inlinedManifestBytesMax && data.length === manifest.size
+      ? { manifest: bytes, data }
+      : undefined;
   };
   const ids = [...new Set(objects)];
   const index: BundleIndex = { v: 1, headerBytes: header.length, inlined: [], referenced: [] };
@@ -43,14 +51,23 @@ export async function* packBundle(
         chunks.push(object.data);
       }
     }
-    for (data = concatBytes(chunks); data.length >= segmentBytes; data = data.subarray(segmentBytes)) yield data.slice(0, segmentBytes);
+    for (
+      data = concatBytes(chunks);
+      data.length >= segmentBytes;
+      data = data.subarray(segmentBytes)
+    )
+      yield data.slice(0, segmentBytes);
   }
   const encoded = encodeLarge(index);
   const trailer = new Uint8Array(bundleTrailerBytes);
   new DataView(trailer.buffer).setUint32(0, encoded.length, true);
   const body = concatBytes([data, ...manifests]);
   const directory = concatBytes([header, encoded, trailer]);
-  // The directory starts a segment, so that it can be fetched alone, unless that would save less than a round trip costs.
-  for (const section of body.length + directory.length <= smallBytesMax ? [concatBytes([body, directory])] : [body, directory])
-    for (let at = 0; at < section.length; at += segmentBytes) yield section.slice(at, at + segmentBytes);
+  // The directory starts a segment, so that it can be fetched alone, unless that would save less
+  // than a round trip costs.
+  for (const section of body.length + directory.length <= smallBytesMax
+    ? [concatBytes([body, directory])]
+    : [body, directory])
+    for (let at = 0; at < section.length; at += segmentBytes)
+      yield section.slice(at, at + segmentBytes);
 }

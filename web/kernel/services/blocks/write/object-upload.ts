@@ -1,7 +1,13 @@
-// Uploads one object segment by segment: each is coded, and its slices go to the local store and the holders. A few segments are in flight at a time, which keeps the link busy and bounds memory.
+// Uploads one object segment by segment: each is coded, and its slices go to the local store and
+// the holders. A few segments are in flight at a time, which keeps the link busy and bounds memory.
 import { failure, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers } from '../../../lib/bytes/buffer-list.ts';
-import { objectSegmentsMax, putSegmentsInFlightMax, segmentBytesMax, smallBytesMax } from '../../../limits.ts';
+import {
+  objectSegmentsMax,
+  putSegmentsInFlightMax,
+  segmentBytesMax,
+  smallBytesMax,
+} from '../../../limits.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Coder } from '../../../platform.ts';
 import {
@@ -23,7 +29,10 @@ export class ObjectUpload {
   readonly #segments: (Segment | undefined)[] = [];
   #plan: PlacementPlan | undefined;
   #senders: SlotSender[] = [];
-  /** The outcome of the local writes. They stop after the first failure, because an incomplete copy is useless. */
+  /**
+   * The outcome of the local writes. They stop after the first failure, because an incomplete copy
+   * is useless.
+   */
   #localCopy: Outcome<void> = success(undefined);
   #ownSlot: Outcome<void> = success(undefined);
   /** What this put has written to the local store: segments, and slices of its own slot. */
@@ -46,7 +55,11 @@ export class ObjectUpload {
     this.touchedAt = now;
   }
 
-  /** Adds the next segment, in call order, and takes ownership of `bytes`. Resolves once each slot's holder has its slice. Faults: 'too-large'; 'storage' if too few stores took it, including the local one. */
+  /**
+   * Adds the next segment, in call order, and takes ownership of `bytes`. Resolves once each slot's
+   * holder has its slice. Faults: 'too-large'; 'storage' if too few stores took it, including the
+   * local one.
+   */
   add(bytes: Uint8Array): Promise<Outcome<void>> {
     const previous = this.#previousAdd;
     let admitNext = () => {};
@@ -91,7 +104,8 @@ export class ObjectUpload {
     );
     const own = plan.storesLocally && this.#ownSlot.ok ? this.placer.own.store() : null;
     const holders = [...(own === null ? [] : [own])];
-    // A manifest lists its holders in slot order, so the list ends at a gap. The others are found through their announcements.
+    // A manifest lists its holders in slot order, so the list ends at a gap. The others are found
+    // through their announcements.
     for (const { holder } of this.#senders) {
       if (holder === undefined || (plan.storesLocally && own === null)) break;
       holders.push(holder.store);
@@ -104,12 +118,24 @@ export class ObjectUpload {
     // An incomplete copy would only take the space that the manifest needs.
     if (!this.#localCopy.ok) await this.#release(this.#segmentsHere);
     if (!this.#ownSlot.ok) await this.#release(this.#slicesHere);
-    const placed = await this.placer.placeManifest(this.settings, plan, segments, holders, acknowledged, this.#localCopy);
-    await Promise.all([this.#segmentsHere, this.#slicesHere].map((hashes) => this.#release(hashes)));
+    const placed = await this.placer.placeManifest(
+      this.settings,
+      plan,
+      segments,
+      holders,
+      acknowledged,
+      this.#localCopy,
+    );
+    await Promise.all(
+      [this.#segmentsHere, this.#slicesHere].map((hashes) => this.#release(hashes)),
+    );
     return placed;
   }
 
-  /** Adds segments as they are produced, and finishes. A small object is copied, not coded. @throws FaultError */
+  /**
+   * Adds segments as they are produced, and finishes. A small object is copied, not coded.
+   * @throws FaultError
+   */
   async storeAll(segments: AsyncIterable<Uint8Array>): Promise<PlacedObject> {
     const adding: Promise<Outcome<void>>[] = [];
     // One segment is held back until it is known whether it is the only one.
@@ -136,7 +162,9 @@ export class ObjectUpload {
     this.#aborted = true;
     await this.#previousAdd;
     while (this.#running.size > 0) await Promise.race(this.#running);
-    await Promise.all([this.#segmentsHere, this.#slicesHere].map((hashes) => this.#release(hashes)));
+    await Promise.all(
+      [this.#segmentsHere, this.#slicesHere].map((hashes) => this.#release(hashes)),
+    );
   }
 
   async #release(hashes: Set<string>): Promise<void> {
@@ -145,25 +173,39 @@ export class ObjectUpload {
     await this.refCounts.release(left);
   }
 
-  /** Writes a slice to the local store, unless an earlier write failed. `written` collects the hashes. */
-  async #writeLocally(before: Outcome<void>, written: Set<string>, { hash, bytes }: HashedSlice, pinned: boolean): Promise<Outcome<void>> {
+  /**
+   * Writes a slice to the local store, unless an earlier write failed. `written` collects the
+   * hashes.
+   */
+  async #writeLocally(
+    before: Outcome<void>,
+    written: Set<string>,
+    { hash, bytes }: HashedSlice,
+    pinned: boolean,
+  ): Promise<Outcome<void>> {
     if (!before.ok) return before;
     if (!written.has(hash)) {
       written.add(hash);
       this.refCounts.retain(hash);
     }
-    return this.store.storeSlice(hash, bytes, { expires: this.settings.expires, orphan: true, pinned });
+    return this.store.storeSlice(hash, bytes, {
+      expires: this.settings.expires,
+      orphan: true,
+      pinned,
+    });
   }
 
   #begin(key: string): PlacementPlan {
     const plan = this.placer.plan(key, key === '', this.settings);
     this.#plan = plan;
     const host = {
-      send: (to: AcknowledgedSlot['to'], slice: HashedSlice) => this.placer.sendSlice(to, slice, this.settings),
+      send: (to: AcknowledgedSlot['to'], slice: HashedSlice) =>
+        this.placer.sendSlice(to, slice, this.settings),
       next: () => plan.order.shift(),
       recomputeSlice: (segment: number, index: number) => this.#recomputeSlice(segment, index),
     };
-    for (let index = plan.storesLocally ? 1 : 0; index < plan.slots; index++) this.#senders.push(new SlotSender(host, index));
+    for (let index = plan.storesLocally ? 1 : 0; index < plan.slots; index++)
+      this.#senders.push(new SlotSender(host, index));
     return plan;
   }
 
@@ -171,20 +213,36 @@ export class ObjectUpload {
     const { coding, storesLocally } = this.#plan!;
     const { k } = coding;
     // For k = 1 the copy in this store is the slot, if this tab has one.
-    const writing = this.#writeLocally(this.#localCopy, this.#segmentsHere, { hash, bytes }, k > 1 || !storesLocally);
+    const writing = this.#writeLocally(
+      this.#localCopy,
+      this.#segmentsHere,
+      { hash, bytes },
+      k > 1 || !storesLocally,
+    );
     // A reader that is waiting for the segment will request it next.
     void this.store.cache(hash, [bytes], true);
     const slices = await this.#slicesOf(hash, bytes);
-    const writingSlot = k > 1 && storesLocally ? this.#writeLocally(this.#ownSlot, this.#slicesHere, slices[0]!, false) : undefined;
+    const writingSlot =
+      k > 1 && storesLocally
+        ? this.#writeLocally(this.#ownSlot, this.#slicesHere, slices[0]!, false)
+        : undefined;
     const sent = (index: number) => slices[k === 1 ? 0 : index]!;
     const stragglers = this.placer.stragglers(this.#senders.length, sent(0).bytes.length);
-    await Promise.all(this.#senders.map((sender) => sender.deliver(at, sent(sender.index), stragglers)));
+    await Promise.all(
+      this.#senders.map((sender) => sender.deliver(at, sent(sender.index), stragglers)),
+    );
     const [localCopy, slot] = await Promise.all([writing, writingSlot]);
     if (!localCopy.ok) this.#localCopy = localCopy;
     if (slot?.ok === false) this.#ownSlot = slot;
     else if (k === 1 && !localCopy.ok) this.#ownSlot = localCopy;
-    this.#segments[at] = { size: bytes.length, hash, slices: k === 1 ? new Uint8Array(0) : hashesOf(slices) };
-    const held = this.#senders.filter(({ holder }) => holder !== undefined).length + (storesLocally && this.#ownSlot.ok ? 1 : 0);
+    this.#segments[at] = {
+      size: bytes.length,
+      hash,
+      slices: k === 1 ? new Uint8Array(0) : hashesOf(slices),
+    };
+    const held =
+      this.#senders.filter(({ holder }) => holder !== undefined).length +
+      (storesLocally && this.#ownSlot.ok ? 1 : 0);
     return this.#localCopy.ok || held >= k ? success(undefined) : this.#localCopy;
   }
 
@@ -199,6 +257,8 @@ export class ObjectUpload {
     const written = this.#segments[segment];
     const chunks = written === undefined ? undefined : await this.store.chunks(written.hash);
     if (written === undefined || chunks === undefined) return undefined;
-    return (await this.#slicesOf(written.hash, joinBuffers(chunks)))[this.#plan!.coding.k === 1 ? 0 : index];
+    return (await this.#slicesOf(written.hash, joinBuffers(chunks)))[
+      this.#plan!.coding.k === 1 ? 0 : index
+    ];
   }
 }

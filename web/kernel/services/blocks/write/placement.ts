@@ -9,9 +9,13 @@ export type StoreMember = Member & { readonly store: NonNullable<Member['store']
 export const hasStore = (member: Member): member is StoreMember => member.store !== null;
 
 /** Whether the member has agreed to store data for others. */
-export const storesForOthers = (member: Member) => hasStore(member) && member.offer?.storage.keeps === true;
+export const storesForOthers = (member: Member) =>
+  hasStore(member) && member.offer?.storage.keeps === true;
 
-/** Candidate holders, best first: the owner's store, then consenting stores in rendezvous order for `key`, weighted by free space. One store for each identity, and none of `without`. */
+/**
+ * Candidate holders, best first: the owner's store, then consenting stores in rendezvous order for
+ * `key`, weighted by free space. One store for each identity, and none of `without`.
+ */
 export function placementOrder(
   key: string,
   members: readonly Member[],
@@ -21,9 +25,13 @@ export function placementOrder(
   const eligible = members
     .filter(hasStore)
     .filter(
-      (member) => member.status === 'alive' && !without.has(member.identity) && (storesForOthers(member) || member.identity === owner),
+      (member) =>
+        member.status === 'alive' &&
+        !without.has(member.identity) &&
+        (storesForOthers(member) || member.identity === owner),
     );
-  const freeMiB = ({ offer }: StoreMember) => (offer === null ? 1 : Math.max(1, offer.storage.allowedMiB - offer.storage.usedMiB));
+  const freeMiB = ({ offer }: StoreMember) =>
+    offer === null ? 1 : Math.max(1, offer.storage.allowedMiB - offer.storage.usedMiB);
   const ordered = orderByRendezvous(key, eligible, ({ store }) => store, freeMiB);
   const seen = new Set<IdentityId>();
   return [...ordered.filter(({ identity }) => identity === owner), ...ordered].filter(
@@ -35,7 +43,11 @@ export function placementOrder(
 const relayedMs = 500;
 
 /** Whom to read from, best first: honest so far, alive, least busy with our requests, nearest. */
-export function readOrder(members: readonly Member[], loadOf: (peer: PeerId) => number, forged: ReadonlySet<IdentityId>): Member[] {
+export function readOrder(
+  members: readonly Member[],
+  loadOf: (peer: PeerId) => number,
+  forged: ReadonlySet<IdentityId>,
+): Member[] {
   const cost = (member: Member) => [
     forged.has(member.identity) ? 1 : 0,
     member.status === 'alive' ? 0 : 1,

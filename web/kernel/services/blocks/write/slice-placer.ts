@@ -1,4 +1,5 @@
-// Places slices, manifests and re-codings on other stores, and waits for their durable acknowledgements.
+// Places slices, manifests and re-codings on other stores, and waits for their durable
+// acknowledgements.
 import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
@@ -16,7 +17,9 @@ import type { SliceStore } from '../store/slice-store.ts';
 import type { SignedRecoding } from '../holdings/slots.ts';
 import { StragglerTimeout } from './straggler-timeout.ts';
 
-/** How many members besides its holders are sent a new object's manifest, on a best-effort basis. */
+/**
+ * How many members besides its holders are sent a new object's manifest, on a best-effort basis.
+ */
 const broadcastMax = 48;
 
 export interface PutSettings {
@@ -43,13 +46,19 @@ export interface PlacedObject {
   readonly size: number;
   readonly k: number;
   readonly acknowledged: readonly AcknowledgedSlot[];
-  /** How many complete copies other identities hold. If this tab has no store, another tab of the same identity counts too. */
+  /**
+   * How many complete copies other identities hold. If this tab has no store, another tab of the
+   * same identity counts too.
+   */
   readonly copies: number;
   /** Whether the object has fewer holders than planned. */
   readonly short: boolean;
 }
 
-/** Where to place an object: slot 0 in this tab, if it stores data, and the others on `order`, which includes fallbacks. */
+/**
+ * Where to place an object: slot 0 in this tab, if it stores data, and the others on `order`, which
+ * includes fallbacks.
+ */
 export interface PlacementPlan {
   readonly coding: Coding;
   /** How many slots to place, this tab's own included. */
@@ -81,11 +90,14 @@ export class SlicePlacer {
   plan(key: string, small: boolean, settings: PutSettings): PlacementPlan {
     const alive = this.memberView.alive();
     const self = this.bus.self.identity;
-    // If this tab has no store, another tab of the same identity may have one, which is then tried first.
+    // If this tab has no store, another tab of the same identity may have one, which is then tried
+    // first.
     const storeless = this.own.store() === null;
     const owner = settings.owner ?? (storeless ? self : undefined);
     const order = placementOrder(key, alive, new Set(storeless ? [] : [self]), owner);
-    const donors = alive.filter((member) => hasStore(member) && (storesForOthers(member) || member.identity === owner));
+    const donors = alive.filter(
+      (member) => hasStore(member) && (storesForOthers(member) || member.identity === owner),
+    );
     const others = new Set(donors.map(({ identity }) => identity));
     if (!storeless) others.delete(self);
     // If no other member stores data, this store does, even without consent to store for others.
@@ -112,53 +124,99 @@ export class SlicePlacer {
     };
     const timeoutMs = transferMs(slice.bytes.length);
     return this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(blocksContract, 'slices', 'insert', body, { peer: to.peer, buffers: [slice.bytes], timeoutMs }),
+      this.bus.ask(blocksContract, 'slices', 'insert', body, {
+        peer: to.peer,
+        buffers: [slice.bytes],
+        timeoutMs,
+      }),
     );
   }
 
   sendManifest(to: Pick<StoreMember, 'peer'>, manifest: Uint8Array): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [manifest], timeoutMs: transferMs(manifest.length) };
-    return this.memberView.whileAlive(to.peer, () => this.bus.ask(blocksContract, 'manifests', 'insert', { manifest: 0 }, options));
+    return this.memberView.whileAlive(to.peer, () =>
+      this.bus.ask(blocksContract, 'manifests', 'insert', { manifest: 0 }, options),
+    );
   }
 
-  sendRecoding(to: Pick<StoreMember, 'peer'>, { bytes, signature }: SignedRecoding): Promise<Outcome<unknown>> {
+  sendRecoding(
+    to: Pick<StoreMember, 'peer'>,
+    { bytes, signature }: SignedRecoding,
+  ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [bytes], timeoutMs: transferMs(bytes.length) };
     return this.memberView.whileAlive(to.peer, () =>
       this.bus.ask(blocksContract, 'recodings', 'insert', { recoding: 0, signature }, options),
     );
   }
 
-  /** Stores an object of one segment. Each holder gets its slice and the manifest in one message, so a copy of a result costs one round trip. A failed holder is replaced by the next in order. With a `coder` the segment is erasure-coded, otherwise replicated. Faults: 'storage' if no store took it, not even the local one. */
-  async placeSmall(segment: Uint8Array, settings: PutSettings, coder?: Coder): Promise<Outcome<PlacedObject>> {
+  /**
+   * Stores an object of one segment. Each holder gets its slice and the manifest in one message, so
+   * a copy of a result costs one round trip. A failed holder is replaced by the next in order. With
+   * a `coder` the segment is erasure-coded, otherwise replicated. Faults: 'storage' if no store
+   * took it, not even the local one.
+   */
+  async placeSmall(
+    segment: Uint8Array,
+    settings: PutSettings,
+    coder?: Coder,
+  ): Promise<Outcome<PlacedObject>> {
     const { expires } = settings;
     const hash = await this.hash(segment);
     const { coding, slots, storesLocally, order } = this.plan(hash, coder === undefined, settings);
     const { k, n } = coding;
-    const slices = coder === undefined || k === 1 ? [] : await this.slicesOf(await coder.encode(segment, k, n));
+    const slices =
+      coder === undefined || k === 1 ? [] : await this.slicesOf(await coder.encode(segment, k, n));
     const own = storesLocally ? this.own.store() : null;
     const named = order.splice(0, slots - (storesLocally ? 1 : 0));
     const holders = [...(own === null ? [] : [own]), ...named.map(({ store }) => store)];
-    const manifest = this.manifestOf(settings, coding, [{ size: segment.length, hash, slices: hashesOf(slices) }], holders);
+    const manifest = this.manifestOf(
+      settings,
+      coding,
+      [{ size: segment.length, hash, slices: hashesOf(slices) }],
+      holders,
+    );
     const bytes = encodeManifest(manifest);
     const id = await idOfManifest(this.platform.digest, bytes);
-    // For a coded object the full segment is only cached here, and this tab's slot is stored like any other.
-    const written = this.store.storeSlice(hash, segment, { expires, pinned: k > 1 || !storesLocally }, [id, bytes]);
+    // For a coded object the full segment is only cached here, and this tab's slot is stored like
+    // any other.
+    const written = this.store.storeSlice(
+      hash,
+      segment,
+      { expires, pinned: k > 1 || !storesLocally },
+      [id, bytes],
+    );
     const ownSlot = written.then((whole) => {
       // Even if the segment does not fit, its manifest may.
       if (!whole.ok) return this.store.storeManifest(id, bytes, manifest);
       return storesLocally && k > 1 ? this.#storeOwnSlot(slices[0]!, expires, id) : whole;
     });
     const stragglers = this.stragglers(named.length, segment.length);
-    const placeOn = async (to: StoreMember | undefined, index: number, first = false): Promise<AcknowledgedSlot[]> => {
+    const placeOn = async (
+      to: StoreMember | undefined,
+      index: number,
+      first = false,
+    ): Promise<AcknowledgedSlot[]> => {
       if (to === undefined) return [];
-      const sending = this.sendSlice(to, slices[index] ?? { hash, bytes: segment }, settings, bytes);
+      const sending = this.sendSlice(
+        to,
+        slices[index] ?? { hash, bytes: segment },
+        settings,
+        bytes,
+      );
       const reply = await (first ? stragglers.race(sending) : sending);
       return reply.ok ? [{ to, index }] : placeOn(order.shift(), index);
     };
-    const acknowledged = (await Promise.all(named.map((to, at) => placeOn(to, k === 1 ? 0 : at + (storesLocally ? 1 : 0), true)))).flat();
+    const acknowledged = (
+      await Promise.all(
+        named.map((to, at) => placeOn(to, k === 1 ? 0 : at + (storesLocally ? 1 : 0), true)),
+      )
+    ).flat();
     await ownSlot;
     if (coder !== undefined) this.#broadcastManifest(bytes, acknowledged);
-    return this.placed({ id, size: segment.length, k, acknowledged, short: acknowledged.length < named.length }, await written);
+    return this.placed(
+      { id, size: segment.length, k, acknowledged, short: acknowledged.length < named.length },
+      await written,
+    );
   }
 
   /** Sends the manifest to members that hold no slot, which saves them a request when they read. */
@@ -177,11 +235,18 @@ export class SlicePlacer {
     return Promise.all(rows.map(async (bytes) => ({ hash: await this.hash(bytes), bytes })));
   }
 
-  #storeOwnSlot({ hash, bytes }: HashedSlice, expires: number, object: ObjectId): Promise<Outcome<void>> {
+  #storeOwnSlot(
+    { hash, bytes }: HashedSlice,
+    expires: number,
+    object: ObjectId,
+  ): Promise<Outcome<void>> {
     return this.store.storeSlice(hash, bytes, { expires, object, orphan: true });
   }
 
-  /** Creates and stores the manifest, waits until the holders have it, and broadcasts it to the other members. `holders` are in slot order. */
+  /**
+   * Creates and stores the manifest, waits until the holders have it, and broadcasts it to the
+   * other members. `holders` are in slot order.
+   */
   async placeManifest(
     settings: PutSettings,
     { coding, slots, storesLocally }: PlacementPlan,
@@ -201,15 +266,24 @@ export class SlicePlacer {
     const confirmed = acknowledged.filter((_, i) => replies[i]!.ok);
     const plannedSlots = slots - (storesLocally ? 1 : 0);
     const short = confirmed.length < plannedSlots;
-    return this.placed({ id, size: manifest.size, k: coding.k, acknowledged: confirmed, short }, localWrite.ok ? written : localWrite);
+    return this.placed(
+      { id, size: manifest.size, k: coding.k, acknowledged: confirmed, short },
+      localWrite.ok ? written : localWrite,
+    );
   }
 
   /** If the object cannot be read without this tab's copy, that copy is made non-evictable. */
-  private async placed(placed: Omit<PlacedObject, 'copies'>, written: Outcome<void>): Promise<Outcome<PlacedObject>> {
+  private async placed(
+    placed: Omit<PlacedObject, 'copies'>,
+    written: Outcome<void>,
+  ): Promise<Outcome<PlacedObject>> {
     const copies = copiesOf(placed.acknowledged.length, placed.k);
     if (copies === 0 && !written.ok) return written;
     if (copies === 0 && !(await this.store.retain(placed.id)))
-      return failure('storage', 'No other peer could store the object, and the local copy could not be retained.');
+      return failure(
+        'storage',
+        'No other peer could store the object, and the local copy could not be retained.',
+      );
     return success({ ...placed, copies });
   }
 
@@ -220,9 +294,21 @@ export class SlicePlacer {
     holders: readonly StoreId[],
   ): ObjectManifest {
     const size = segments.reduce((sum, segment) => sum + segment.size, 0);
-    return { v: 2, size, name, type, expires, by: this.bus.self.identity, k, n, segments, holders: holders.slice(0, n) };
+    return {
+      v: 2,
+      size,
+      name,
+      type,
+      expires,
+      by: this.bus.self.identity,
+      k,
+      n,
+      segments,
+      holders: holders.slice(0, n),
+    };
   }
 }
 
 /** The hashes as a manifest lists them; empty for a replicated segment. */
-export const hashesOf = (slices: readonly HashedSlice[]) => concatBytes(slices.map(({ hash }) => bytesOfHex(hash)));
+export const hashesOf = (slices: readonly HashedSlice[]) =>
+  concatBytes(slices.map(({ hash }) => bytesOfHex(hash)));

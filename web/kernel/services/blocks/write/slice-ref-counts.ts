@@ -1,4 +1,7 @@
-/** Reference counts for the local slices of running puts. Objects with the same content share slices, so aborting one put must not delete what another needs. */
+/**
+ * Reference counts for the local slices of running puts. Objects with the same content share
+ * slices, so aborting one put must not delete what another needs.
+ */
 export class SliceRefCounts {
   readonly #counts = new Map<string, number>();
 

@@ -1,4 +1,5 @@
-// Sends the slices of one slot of a new object to one holder. If that holder fails, the next candidate replaces it and gets the earlier slices too.
+// Sends the slices of one slot of a new object to one holder. If that holder fails, the next
+// candidate replaces it and gets the earlier slices too.
 import type { Outcome } from '../../../lib/outcome.ts';
 import type { HashedSlice } from './slice-placer.ts';
 import type { StoreMember } from './placement.ts';
@@ -8,7 +9,10 @@ export interface SlotSenderHost {
   send(to: StoreMember, slice: HashedSlice): Promise<Outcome<unknown>>;
   /** The next candidate holder; undefined if there is none. */
   next(): StoreMember | undefined;
-  /** Recomputes this slot's slice of an earlier segment; undefined if the segment is no longer stored locally. */
+  /**
+   * Recomputes this slot's slice of an earlier segment; undefined if the segment is no longer
+   * stored locally.
+   */
   recomputeSlice(segment: number, index: number): Promise<HashedSlice | undefined>;
 }
 

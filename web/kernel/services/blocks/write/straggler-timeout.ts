@@ -1,4 +1,5 @@
-// Times out the stragglers among the parallel deliveries of a segment's slices. Otherwise one slow connection, or a holder that accepts a byte at a time, would hold up every put in the group.
+// Times out the stragglers among the parallel deliveries of a segment's slices. Otherwise one slow
+// connection, or a holder that accepts a byte at a time, would hold up every put in the group.
 import type { Clock } from '../../../platform.ts';
 import { failure, type Outcome } from '../../../lib/outcome.ts';
 
@@ -9,7 +10,8 @@ export class StragglerTimeout {
   readonly #over: Promise<Outcome<never>>;
 
   /**
-   * @param graceMs how long a delivery may still take once half of the `count` are done; or as long again as those took, if that is more
+   * @param graceMs how long a delivery may still take once half of the `count` are done; or as long
+   * again as those took, if that is more
    */
   constructor(
     private readonly clock: Clock,
@@ -19,7 +21,8 @@ export class StragglerTimeout {
     this.#beganAt = clock.now();
     this.#left = count;
     this.#over = new Promise((resolve) => {
-      this.#late = () => resolve(failure('too-late', 'The member is much slower than the other holders.'));
+      this.#late = () =>
+        resolve(failure('too-late', 'The member is much slower than the other holders.'));
     });
   }
 
@@ -35,6 +38,7 @@ export class StragglerTimeout {
     if (2 * this.#left > this.count || this.#late === undefined) return;
     const late = this.#late;
     this.#late = undefined;
-    if (this.#left > 0) this.clock.after(Math.max(this.graceMs, this.clock.now() - this.#beganAt), late);
+    if (this.#left > 0)
+      this.clock.after(Math.max(this.graceMs, this.clock.now() - this.#beganAt), late);
   }
 }

@@ -1,4 +1,5 @@
-// Tracks this tab's uploads: the puts that are open across requests, and the follow-up once an object has been placed.
+// Tracks this tab's uploads: the puts that are open across requests, and the follow-up once an
+// object has been placed.
 import { FaultError } from '../../../lib/outcome.ts';
 import type { Platform } from '../../../platform.ts';
 import type { TrackerAnnouncer } from '../holdings/tracker-announcer.ts';
@@ -27,11 +28,13 @@ export function createUploads(
   let nextHandle = 1;
 
   /** A put that completes within one request, and so needs no handle. */
-  const create = (settings: PutSettings) => new ObjectUpload(placer, store, platform.coder, refCounts, settings, clock.now());
+  const create = (settings: PutSettings) =>
+    new ObjectUpload(placer, store, platform.coder, refCounts, settings, clock.now());
 
   /** Returns the handle of a new put. @throws FaultError 'overloaded' */
   const open = (settings: PutSettings): number => {
-    if (puts.size >= openPutsMax) throw new FaultError('overloaded', 'Too many objects are being stored at once.');
+    if (puts.size >= openPutsMax)
+      throw new FaultError('overloaded', 'Too many objects are being stored at once.');
     puts.set(nextHandle, create(settings));
     return nextHandle++;
   };
@@ -56,7 +59,10 @@ export function createUploads(
     for (const [handle, put] of puts) if (clock.now() - put.touchedAt > putIdleMs) abort(handle);
   };
 
-  /** Counts the slots as held before their holders announce them. Too few copies are not an error: repair adds more. */
+  /**
+   * Counts the slots as held before their holders announce them. Too few copies are not an error:
+   * repair adds more.
+   */
   const onPlaced = ({ id, size, k, acknowledged, copies, short }: PlacedObject) => {
     for (const { to, index } of acknowledged) holdings.assume(to.peer, { object: id, k, index });
     repair.onUploaded(id, short);

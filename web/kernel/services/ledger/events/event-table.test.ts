@@ -3,7 +3,16 @@ import { describe, expect, it } from 'vitest';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { EventBody, LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { computed, hexNumber, someActor, someEvent, someGroup, someIdentity, someJob, someObject } from '../../../testing/fake-jobs.ts';
+import {
+  computed,
+  hexNumber,
+  someActor,
+  someEvent,
+  someGroup,
+  someIdentity,
+  someJob,
+  someObject,
+} from '../../../testing/fake-jobs.ts';
 import { EventTable } from './event-table.ts';
 import { unpackEvents } from './packed-events.ts';
 import { decodeEvent } from './signatures.ts';
@@ -16,7 +25,10 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
         first: fc.nat(2_000_000),
         items: fc.integer({ min: 1, max: 9_000 }),
         fails: fc.boolean(),
-        round: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: fc.integer({ min: 1, max: 2 ** 40 }) }),
+        round: fc.oneof(
+          { weight: 3, arbitrary: fc.constant(0) },
+          { weight: 1, arbitrary: fc.integer({ min: 1, max: 2 ** 40 }) },
+        ),
         record: fc.option(fc.nat().map((n) => hexNumber(n) as never)),
         part: fc.option(fc.nat(3).map(someEvent), { nil: undefined }),
         result: fc.nat().map(someObject),
@@ -30,9 +42,28 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
         }),
       })),
   },
-  { weight: 1, arbitrary: fc.nat(9).map((version): EventBody => ({ kind: 'setting', version: version + 1, paused: true })) },
-  { weight: 1, arbitrary: fc.constant<EventBody>({ kind: 'accepted', spans: [{ range: [0, 4], event: someEvent(3) }] }) },
-  { weight: 1, arbitrary: fc.constant<EventBody>({ kind: 'lent', ranges: [[0, 1]], round: 0, to: someGroup(2) }) },
+  {
+    weight: 1,
+    arbitrary: fc
+      .nat(9)
+      .map((version): EventBody => ({ kind: 'setting', version: version + 1, paused: true })),
+  },
+  {
+    weight: 1,
+    arbitrary: fc.constant<EventBody>({
+      kind: 'accepted',
+      spans: [{ range: [0, 4], event: someEvent(3) }],
+    }),
+  },
+  {
+    weight: 1,
+    arbitrary: fc.constant<EventBody>({
+      kind: 'lent',
+      ranges: [[0, 1]],
+      round: 0,
+      to: someGroup(2),
+    }),
+  },
 );
 
 interface Made {
@@ -40,7 +71,9 @@ interface Made {
   readonly signed: SignedEvent;
 }
 
-/** Some have their fields in schema order, as this version signs them; others in an arbitrary order. */
+/**
+ * Some have their fields in schema order, as this version signs them; others in an arbitrary order.
+ */
 const made: fc.Arbitrary<Made> = fc
   .record({
     body,
@@ -55,17 +88,44 @@ const made: fc.Arbitrary<Made> = fc
   .map(({ body: each, by, tab, n, at, seal, signature, schemaOrder }) => {
     const identity = someIdentity(by);
     const head = { v: 1, job: someJob, actor: someActor(identity, tab), n, identity, at } as const;
-    const event: LedgerEvent = { ...head, body: schemaOrder && each.kind === 'computed' ? inSchemaOrder(each) : each };
-    return { event, signed: { bytes: encodeWire(event), signature: new Uint8Array(signature).fill(seal) } };
+    const event: LedgerEvent = {
+      ...head,
+      body: schemaOrder && each.kind === 'computed' ? inSchemaOrder(each) : each,
+    };
+    return {
+      event,
+      signed: { bytes: encodeWire(event), signature: new Uint8Array(signature).fill(seal) },
+    };
   });
 
-function inSchemaOrder({ kind, part, range, failed, round, record, result, resultHash, tookMs }: Extract<EventBody, { kind: 'computed' }>) {
-  return { kind, ...(part !== undefined && { part }), range, failed, round, record, result, resultHash, tookMs };
+function inSchemaOrder({
+  kind,
+  part,
+  range,
+  failed,
+  round,
+  record,
+  result,
+  resultHash,
+  tookMs,
+}: Extract<EventBody, { kind: 'computed' }>) {
+  return {
+    kind,
+    ...(part !== undefined && { part }),
+    range,
+    failed,
+    round,
+    record,
+    result,
+    resultHash,
+    tookMs,
+  };
 }
 
 const tableOf = (events: readonly Made[]) => {
   const table = new EventTable();
-  for (const [i, { event, signed }] of events.entries()) table.add(someEvent(i * 17), event, signed);
+  for (const [i, { event, signed }] of events.entries())
+    table.add(someEvent(i * 17), event, signed);
   return table;
 };
 const textOf = ({ bytes, signature }: SignedEvent) => `${hexOf(bytes)} ${hexOf(signature)}`;
@@ -80,8 +140,13 @@ describe('the event table', () => {
           expect(table.idAt(row)).toBe(someEvent(row * 17));
           expect(table.eventAt(row)).toEqual(event);
           expect(textOf(table.signedAt(row))).toBe(textOf(signed));
-          expect([table.isComputed(row), table.isSetting(row)]).toEqual([event.body.kind === 'computed', event.body.kind === 'setting']);
-          const same = events.flatMap((other, at) => (other.event.actor === event.actor && other.event.n === event.n ? [at] : []));
+          expect([table.isComputed(row), table.isSetting(row)]).toEqual([
+            event.body.kind === 'computed',
+            event.body.kind === 'setting',
+          ]);
+          const same = events.flatMap((other, at) =>
+            other.event.actor === event.actor && other.event.n === event.n ? [at] : [],
+          );
           expect(table.rowsAt(event.actor, event.n).toSorted((a, b) => a - b)).toEqual(same);
         }
         expect(table.rowOf(someEvent(9_999_999))).toBeUndefined();
@@ -95,8 +160,12 @@ describe('the event table', () => {
       fc.property(fc.array(made, { maxLength: 40 }), fc.nat(7), (events, skip) => {
         const rows = events.flatMap((_, row) => (row % 8 === skip ? [] : [row]));
         const opened = unpackEvents(someJob, tableOf(events).pack(rows));
-        expect(opened?.map(({ signed }) => textOf(signed)).toSorted()).toEqual(rows.map((row) => textOf(events[row]!.signed)).toSorted());
-        expect(opened?.map(({ signed, event }) => event ?? decodeEvent(signed))).toEqual(opened?.map(({ signed }) => decodeEvent(signed)));
+        expect(opened?.map(({ signed }) => textOf(signed)).toSorted()).toEqual(
+          rows.map((row) => textOf(events[row]!.signed)).toSorted(),
+        );
+        expect(opened?.map(({ signed, event }) => event ?? decodeEvent(signed))).toEqual(
+          opened?.map(({ signed }) => decodeEvent(signed)),
+        );
       }),
       { numRuns: 60 },
     );
@@ -104,11 +173,16 @@ describe('the event table', () => {
 
   it('never throws on tampered packed bytes', () => {
     fc.assert(
-      fc.property(fc.array(made, { minLength: 1, maxLength: 6 }), fc.nat(), fc.integer({ min: 1, max: 255 }), (events, at, flip) => {
-        const piece = tableOf(events).pack(events.map((_, row) => row));
-        piece[at % piece.length]! ^= flip;
-        expect(() => unpackEvents(someJob, piece)).not.toThrow();
-      }),
+      fc.property(
+        fc.array(made, { minLength: 1, maxLength: 6 }),
+        fc.nat(),
+        fc.integer({ min: 1, max: 255 }),
+        (events, at, flip) => {
+          const piece = tableOf(events).pack(events.map((_, row) => row));
+          piece[at % piece.length]! ^= flip;
+          expect(() => unpackEvents(someJob, piece)).not.toThrow();
+        },
+      ),
       { numRuns: 200 },
     );
     expect(unpackEvents(someJob, new Uint8Array([1, 2, 3]))).toBeUndefined();
@@ -127,7 +201,10 @@ describe('the event table', () => {
     const { v, ...rest } = event;
     const table = new EventTable();
     table.add(someEvent(1), event, { bytes: encodeWire(event), signature: new Uint8Array(64) });
-    table.add(someEvent(2), event, { bytes: encodeWire({ ...rest, v }), signature: new Uint8Array(64) });
+    table.add(someEvent(2), event, {
+      bytes: encodeWire({ ...rest, v }),
+      signature: new Uint8Array(64),
+    });
     expect([table.verbatimBytesAt(0), table.verbatimBytesAt(1) > 0]).toEqual([0, true]);
   });
 });

@@ -1,6 +1,8 @@
-// Stores one job's events, with their signatures, as fixed-size rows of bytes. As objects they would take many times the memory.
+// Stores one job's events, with their signatures, as fixed-size rows of bytes. As objects they
+// would take many times the memory.
 //
-// A computed event fits in its row, and its signed bytes are re-encoded on demand. Other events, and those with a non-canonical encoding, are stored verbatim. Rows are never removed or changed.
+// A computed event fits in its row, and its signed bytes are re-encoded on demand. Other events,
+// and those with a non-canonical encoding, are stored verbatim. Rows are never removed or changed.
 import { concatBytes, equalBytes, hexInto, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { EventId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
@@ -42,7 +44,10 @@ const rowsMin = 4;
 const growth = 1.25;
 const itemMax = 0xffff_ffff;
 
-/** The maximum size of a packed event with its author and rare fields; and the framing of a verbatim event. */
+/**
+ * The maximum size of a packed event with its author and rare fields; and the framing of a verbatim
+ * event.
+ */
 const packedBytesMax = 300;
 const wrapBytes = 100;
 
@@ -72,7 +77,10 @@ export class EventTable {
   #decoded: { readonly row: number; readonly event: LedgerEvent } | undefined;
   readonly #byId = new RowIndex((row) => idHash(this.#view, row * rowBytes));
   readonly #byDot = new RowIndex((row) => dotHash(this.#authorNumber(row), this.nAt(row)));
-  /** For events that share author and number (a fork): the first one's row, and the rows of the others. */
+  /**
+   * For events that share author and number (a fork): the first one's row, and the rows of the
+   * others.
+   */
   readonly #forks = new Map<number, number[]>();
   /** Scratch buffer for `rowOf`. */
   readonly #searchId = new Uint8Array(32);
@@ -83,7 +91,10 @@ export class EventTable {
     return this.#size;
   }
 
-  /** Adds a new event and returns its row. All events belong to one job. Without `signed` the event cannot be forwarded. */
+  /**
+   * Adds a new event and returns its row. All events belong to one job. Without `signed` the event
+   * cannot be forwarded.
+   */
   add(id: EventId, event: LedgerEvent, signed?: SignedEvent): number {
     this.#job ??= event.job;
     const row = this.#size++;
@@ -93,7 +104,8 @@ export class EventTable {
     this.#view.setFloat64(at + numberAt, event.n, true);
     this.#view.setUint16(at + actorAt, this.#numberOf(event), true);
     const { body } = event;
-    const flags = (body.kind === 'setting' ? settingFlag : 0) | (body.kind === 'computed' ? computedFlag : 0);
+    const flags =
+      (body.kind === 'setting' ? settingFlag : 0) | (body.kind === 'computed' ? computedFlag : 0);
     this.#view.setUint16(at + flagsAt, flags, true);
     if (body.kind !== 'computed' || !this.#fill(row, event, body, signed))
       this.#verbatim.set(row, { signed, event: signed === undefined ? event : undefined });
@@ -157,13 +169,19 @@ export class EventTable {
   eventAt(row: number): LedgerEvent {
     const verbatim = this.#verbatim.get(row);
     if (verbatim !== undefined) {
-      if (this.#decoded?.row !== row) this.#decoded = { row, event: verbatim.event ?? decodeEvent(verbatim.signed!)! };
+      if (this.#decoded?.row !== row)
+        this.#decoded = { row, event: verbatim.event ?? decodeEvent(verbatim.signed!)! };
       return this.#decoded.event;
     }
     const at = row * rowBytes;
     const view = this.#view;
     return computedEvent(
-      { job: this.#job!, ...this.authorAt(row), n: this.nAt(row), at: view.getFloat64(at + timestampAt, true) },
+      {
+        job: this.#job!,
+        ...this.authorAt(row),
+        n: this.nAt(row),
+        at: view.getFloat64(at + timestampAt, true),
+      },
       this.#rare[view.getUint32(at + rareAt, true)]!,
       {
         range: [view.getUint32(at + firstAt, true), view.getUint32(at + endAt, true)],
@@ -187,7 +205,10 @@ export class EventTable {
   /** An upper bound on the event's size in a message. */
   sentBytesAt(row: number): number {
     if (this.#verbatim.has(row)) return this.verbatimBytesAt(row) + wrapBytes;
-    return packedBytesMax + 12 * this.#rare[this.#view.getUint32(row * rowBytes + rareAt, true)]!.failed.length;
+    return (
+      packedBytesMax +
+      12 * this.#rare[this.#view.getUint32(row * rowBytes + rareAt, true)]!.failed.length
+    );
   }
 
   /** These events for one message. All must have been added as signed. */
@@ -207,9 +228,16 @@ export class EventTable {
     const view = this.#view;
     const plain = rows.filter((row) => !this.#verbatim.has(row));
     const timestampOf = (row: number) => view.getFloat64(row * rowBytes + timestampAt, true);
-    const earliest = plain.reduce((min, row) => Math.min(min, timestampOf(row)), plain.length === 0 ? 0 : Number.POSITIVE_INFINITY);
+    const earliest = plain.reduce(
+      (min, row) => Math.min(min, timestampOf(row)),
+      plain.length === 0 ? 0 : Number.POSITIVE_INFINITY,
+    );
     // With fractions of a millisecond, adding the difference back may give another number.
-    const since = plain.every((row) => earliest + (timestampOf(row) - earliest) === timestampOf(row)) ? earliest : 0;
+    const since = plain.every(
+      (row) => earliest + (timestampOf(row) - earliest) === timestampOf(row),
+    )
+      ? earliest
+      : 0;
     for (const row of plain) {
       const at = row * rowBytes;
       const first = view.getUint32(at + firstAt, true);
@@ -241,13 +269,26 @@ export class EventTable {
   }
 
   #firstAt(author: number, n: number): number | undefined {
-    return this.#byDot.find(dotHash(author, n), (row) => this.nAt(row) === n && this.#authorNumber(row) === author);
+    return this.#byDot.find(
+      dotHash(author, n),
+      (row) => this.nAt(row) === n && this.#authorNumber(row) === author,
+    );
   }
 
   /** Writes a computed event into its row. False if a row cannot hold all of it. */
-  #fill(row: number, event: LedgerEvent, body: ComputedBody, signed: SignedEvent | undefined): boolean {
+  #fill(
+    row: number,
+    event: LedgerEvent,
+    body: ComputedBody,
+    signed: SignedEvent | undefined,
+  ): boolean {
     const { range, round, record, result, resultHash, tookMs } = body;
-    if (range[1] > itemMax || body.shard !== undefined || (signed !== undefined && signed.signature.length !== 64)) return false;
+    if (
+      range[1] > itemMax ||
+      body.shard !== undefined ||
+      (signed !== undefined && signed.signature.length !== 64)
+    )
+      return false;
     const at = row * rowBytes;
     const view = this.#view;
     if (record !== null) hexInto(record, this.#bytes, at + recordAt);
@@ -273,7 +314,8 @@ export class EventTable {
 
   #numberOf({ actor, identity }: EventAuthor): number {
     let number = this.#authorAt.get(actor);
-    if (number === undefined) this.#authorAt.set(actor, (number = this.#authors.push({ actor, identity }) - 1));
+    if (number === undefined)
+      this.#authorAt.set(actor, (number = this.#authors.push({ actor, identity }) - 1));
     return number;
   }
 
@@ -326,7 +368,8 @@ class Interner<T> {
   }
 }
 
-const idHash = (view: DataView, at: number) => finalizeHash(view.getUint32(at, true) ^ view.getUint32(at + 28, true));
+const idHash = (view: DataView, at: number) =>
+  finalizeHash(view.getUint32(at, true) ^ view.getUint32(at + 28, true));
 
 const dotHash = (author: number, n: number) => finalizeHash(Math.imul(author + 1, 0x9e37_79b1) ^ n);
 

@@ -1,7 +1,14 @@
-// Writes this tab's own events: numbers them for each job, makes them durable, then broadcasts them. Small parts commit often, so events requested within a few milliseconds are signed, written and sent as one batch.
+// Writes this tab's own events: numbers them for each job, makes them durable, then broadcasts
+// them. Small parts commit often, so events requested within a few milliseconds are signed, written
+// and sent as one batch.
 import type { EventId, JobId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { batchesInFlightMax, eventBatchMs, eventsPerBatchMax, exchangeBytesMax } from '../../../limits.ts';
+import {
+  batchesInFlightMax,
+  eventBatchMs,
+  eventsPerBatchMax,
+  exchangeBytesMax,
+} from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import type { Self } from '../../../service.ts';
@@ -25,7 +32,10 @@ interface PendingWrite {
 
 interface WriteQueue {
   readonly pending: PendingWrite[];
-  /** The last event's number. A failed write does not advance it, because no peer has seen that event. */
+  /**
+   * The last event's number. A failed write does not advance it, because no peer has seen that
+   * event.
+   */
   lastN: number;
   running: boolean;
   /** When the last batch began. */
@@ -42,7 +52,9 @@ export class EventWriter {
     private readonly platform: Platform,
     private readonly self: Self,
     private readonly store: LedgerStore,
-    /** Sends to every member, and returns how many other identities hold all of it. Never rejects. */
+    /**
+     * Sends to every member, and returns how many other identities hold all of it. Never rejects.
+     */
     private readonly send: (log: JobLog, events: EventChunk) => Promise<number>,
   ) {}
 
@@ -55,7 +67,17 @@ export class EventWriter {
     return new Promise((settle) => {
       let queue = this.#queues.get(log.id);
       if (queue === undefined)
-        this.#queues.set(log.id, (queue = { pending: [], lastN: 0, running: false, batchedAt: -Infinity, inFlight: 0, resume: undefined }));
+        this.#queues.set(
+          log.id,
+          (queue = {
+            pending: [],
+            lastN: 0,
+            running: false,
+            batchedAt: -Infinity,
+            inFlight: 0,
+            resume: undefined,
+          }),
+        );
       queue.pending.push({ body, awaitsMembers, settle });
       if (queue.running) return;
       queue.running = true;
@@ -72,7 +94,8 @@ export class EventWriter {
   async #drain(log: JobLog, queue: WriteQueue): Promise<void> {
     try {
       while (queue.pending.length > 0) {
-        if (queue.inFlight >= batchesInFlightMax) await new Promise<void>((resolve) => (queue.resume = resolve));
+        if (queue.inFlight >= batchesInFlightMax)
+          await new Promise<void>((resolve) => (queue.resume = resolve));
         queue.batchedAt = this.platform.clock.now();
         await this.#writeBatch(log, queue, queue.pending.splice(0, eventsPerBatchMax));
       }
@@ -90,16 +113,34 @@ export class EventWriter {
     return { ...setting, version, round: { ...setting.round, round: log.fold.round + 1 + jump } };
   }
 
-  async #writeBatch(log: JobLog, queue: WriteQueue, pending: readonly PendingWrite[]): Promise<void> {
+  async #writeBatch(
+    log: JobLog,
+    queue: WriteQueue,
+    pending: readonly PendingWrite[],
+  ): Promise<void> {
     const signed: ({ event: VerifiedEvent } & Omit<PendingWrite, 'body'>)[] = [];
     let n = queue.lastN;
     let version = log.fold.settings.version;
     let bytes = 0;
     for (const [at, { body, awaitsMembers, settle }] of pending.entries()) {
-      const numbered = body.kind === 'setting' ? this.#numbered(log, body, (version = Math.max(body.version, version + 1))) : body;
+      const numbered =
+        body.kind === 'setting'
+          ? this.#numbered(log, body, (version = Math.max(body.version, version + 1)))
+          : body;
       const { identity, peer } = this.self;
-      const event = { v: 1, job: log.id, actor: peer, n: n + 1, identity, at: this.platform.clock.wall(), body: numbered } as const;
-      const why = validateEvent(event, log.id, log.manifest) ?? log.rejectionOf(event) ?? log.fold.conflictWith(numbered);
+      const event = {
+        v: 1,
+        job: log.id,
+        actor: peer,
+        n: n + 1,
+        identity,
+        at: this.platform.clock.wall(),
+        body: numbered,
+      } as const;
+      const why =
+        validateEvent(event, log.id, log.manifest) ??
+        log.rejectionOf(event) ??
+        log.fold.conflictWith(numbered);
       if (why !== undefined) {
         settle(failure('refused', why));
         continue;
@@ -133,14 +174,18 @@ export class EventWriter {
       return isHeld;
     });
     if (held.length === 0) return;
-    // An acceptance is final once it is durable here, so a reader waiting for a result need not wait for other members too.
-    for (const { event, awaitsMembers, settle } of held) if (!awaitsMembers) settle(success({ event: event.id, acknowledged: 0 }));
+    // An acceptance is final once it is durable here, so a reader waiting for a result need not
+    // wait for other members too.
+    for (const { event, awaitsMembers, settle } of held)
+      if (!awaitsMembers) settle(success({ event: event.id, acknowledged: 0 }));
     queue.inFlight++;
-    void this.send(log, log.chunk(log.rowsOf(held.map(({ event }) => event.id)))).then((acknowledged) => {
-      for (const { event, settle } of held) settle(success({ event: event.id, acknowledged }));
-      queue.inFlight--;
-      queue.resume?.();
-      queue.resume = undefined;
-    });
+    void this.send(log, log.chunk(log.rowsOf(held.map(({ event }) => event.id)))).then(
+      (acknowledged) => {
+        for (const { event, settle } of held) settle(success({ event: event.id, acknowledged }));
+        queue.inFlight--;
+        queue.resume?.();
+        queue.resume = undefined;
+      },
+    );
   }
 }

@@ -1,4 +1,6 @@
-// The packed encoding of several events of one job, for snapshots and messages. Shared fields are written once, hashes are bytes, and each event keeps its author's signature. The packer need not be trusted: a reader re-encodes each event's signed bytes and verifies them as usual.
+// The packed encoding of several events of one job, for snapshots and messages. Shared fields are
+// written once, hashes are bytes, and each event keeps its author's signature. The packer need not
+// be trusted: a reader re-encodes each event's signed bytes and verifies them as usual.
 import * as v from 'valibot';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
@@ -12,7 +14,14 @@ import {
   type LedgerEvent,
   type SignedEvent,
 } from '../../../protocol/jobs/ledger-event.ts';
-import { amount, bytes, eventIdSchema, listOf, rangeSchema, text } from '../../../protocol/schemas.ts';
+import {
+  amount,
+  bytes,
+  eventIdSchema,
+  listOf,
+  rangeSchema,
+  text,
+} from '../../../protocol/schemas.ts';
 
 export type ComputedBody = Extract<EventBody, { kind: 'computed' }>;
 export type ComputedEvent = LedgerEvent & { readonly body: ComputedBody };
@@ -39,8 +48,8 @@ const inColumns: ReadonlySet<string> = new Set<keyof ComputedBody>([
 ]);
 
 /**
- * For each computed event, in this order: author, n, time less `since`, first item, number of items, round, time taken, and 2 * rare + (has
- * a record).
+ * For each computed event, in this order: author, n, time less `since`, first item, number of
+ * items, round, time taken, and 2 * rare + (has a record).
  */
 export const numbersPerEvent = 8;
 export const authorBytes = 40;
@@ -70,15 +79,29 @@ export interface EventAuthor {
 export function rareFieldsOf(body: ComputedBody): RareFields {
   const { part, failed } = body;
   const more: RareFields['more'] = {};
-  for (const [field, value] of Object.entries(body)) if (!inColumns.has(field) && typeof value === 'string') more[field] = value;
+  for (const [field, value] of Object.entries(body))
+    if (!inColumns.has(field) && typeof value === 'string') more[field] = value;
   return { ...(part !== undefined && { part }), failed, more };
 }
 
 /** A computed event with its fields in the order in which they are signed. */
 export function computedEvent(
-  { job, actor, identity, n, at }: EventAuthor & { readonly job: JobId; readonly n: number; readonly at: number },
+  {
+    job,
+    actor,
+    identity,
+    n,
+    at,
+  }: EventAuthor & { readonly job: JobId; readonly n: number; readonly at: number },
   { part, failed, more }: RareFields,
-  { range, round, record, result, resultHash, tookMs }: Omit<ComputedBody, 'kind' | 'part' | 'failed'>,
+  {
+    range,
+    round,
+    record,
+    result,
+    resultHash,
+    tookMs,
+  }: Omit<ComputedBody, 'kind' | 'part' | 'failed'>,
 ): ComputedEvent {
   return {
     v: 1,
@@ -87,7 +110,18 @@ export function computedEvent(
     n,
     identity,
     at,
-    body: { kind: 'computed', ...(part !== undefined && { part }), range, failed, round, record, result, resultHash, tookMs, ...more },
+    body: {
+      kind: 'computed',
+      ...(part !== undefined && { part }),
+      range,
+      failed,
+      round,
+      record,
+      result,
+      resultHash,
+      tookMs,
+      ...more,
+    },
   };
 }
 
@@ -97,40 +131,49 @@ export interface UnpackedEvent {
   readonly event?: LedgerEvent;
 }
 
-/** Returns the events as their authors signed them, not yet validated. Undefined if the bytes are malformed. */
+/**
+ * Returns the events as their authors signed them, not yet validated. Undefined if the bytes are
+ * malformed.
+ */
 export function unpackEvents(job: JobId, packedBytes: Uint8Array): UnpackedEvent[] | undefined {
   const parsed = parse(packedSchema, decodeWire(packedBytes));
   if (!parsed.success) return undefined;
   const { authors, since, rare, numbers, hashes, signatures, whole } = parsed.output;
   const count = numbers.length / numbersPerEvent;
-  if (signatures.length !== 64 * count || count + whole.length > eventsPerSnapshotMax) return undefined;
+  if (signatures.length !== 64 * count || count + whole.length > eventsPerSnapshotMax)
+    return undefined;
   const events: UnpackedEvent[] = whole.map((signed) => ({ signed }));
   let hashAt = 0;
   const nextHash = () => hexOf(hashes, hashAt, (hashAt += 32));
   for (let i = 0; i < count; i++) {
-    const [author, n, offsetMs, first, items, round, tookMs, kind] = numbers.slice(numbersPerEvent * i, numbersPerEvent * (i + 1)) as [
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-      number,
-    ];
+    const [author, n, offsetMs, first, items, round, tookMs, kind] = numbers.slice(
+      numbersPerEvent * i,
+      numbersPerEvent * (i + 1),
+    ) as [number, number, number, number, number, number, number, number];
     const rareFields = rare[Math.floor(kind / 2)];
     const withRecord = kind % 2 === 1;
-    if (rareFields === undefined || !(authorBytes * (author + 1) <= authors.length) || hashAt + (withRecord ? 96 : 64) > hashes.length)
+    if (
+      rareFields === undefined ||
+      !(authorBytes * (author + 1) <= authors.length) ||
+      hashAt + (withRecord ? 96 : 64) > hashes.length
+    )
       return undefined;
-    const event = computedEvent({ job, ...authorOf(authors, author), n, at: since + offsetMs }, rareFields, {
-      range: [first, first + items],
-      round,
-      record: withRecord ? (nextHash() as RecordId) : null,
-      result: nextHash() as ObjectId,
-      resultHash: nextHash(),
-      tookMs,
+    const event = computedEvent(
+      { job, ...authorOf(authors, author), n, at: since + offsetMs },
+      rareFields,
+      {
+        range: [first, first + items],
+        round,
+        record: withRecord ? (nextHash() as RecordId) : null,
+        result: nextHash() as ObjectId,
+        resultHash: nextHash(),
+        tookMs,
+      },
+    );
+    events.push({
+      event,
+      signed: { bytes: encodeWire(event), signature: signatures.slice(64 * i, 64 * i + 64) },
     });
-    events.push({ event, signed: { bytes: encodeWire(event), signature: signatures.slice(64 * i, 64 * i + 64) } });
   }
   return hashAt === hashes.length ? events : undefined;
 }
@@ -138,5 +181,8 @@ export function unpackEvents(job: JobId, packedBytes: Uint8Array): UnpackedEvent
 function authorOf(authors: Uint8Array, author: number): EventAuthor {
   const at = authorBytes * author;
   const identity = hexOf(authors, at, at + 32) as IdentityId;
-  return { identity, actor: `${identity.slice(0, 32)}-${hexOf(authors, at + 32, at + authorBytes)}` as PeerId };
+  return {
+    identity,
+    actor: `${identity.slice(0, 32)}-${hexOf(authors, at + 32, at + authorBytes)}` as PeerId,
+  };
 }

@@ -1,4 +1,5 @@
-// A hash index over the rows of a table, with four bytes for each slot (open addressing with linear probing).
+// A hash index over the rows of a table, with four bytes for each slot (open addressing with linear
+// probing).
 
 const loadMax = 0.7;
 

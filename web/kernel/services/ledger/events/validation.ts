@@ -1,6 +1,8 @@
-// Validates jobs and events before they are stored, whatever their source. Pure; each rejection is a message for the user.
+// Validates jobs and events before they are stored, whatever their source. Pure; each rejection is
+// a message for the user.
 //
-// An event is validated only against itself and the manifest, never against other events, so every replica rejects the same ones.
+// An event is validated only against itself and the manifest, never against other events, so every
+// replica rejects the same ones.
 import { peerBelongsTo, type JobId } from '../../../lib/ids.ts';
 import { expiryGraceMs, jobItemsMax, jobLifeMsMax } from '../../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
@@ -18,7 +20,10 @@ import {
 import { refusalOfLayers } from '../../../protocol/jobs/layer-modules.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 
-/** How far an item's wall time may exceed its limit: a throttled worker still computes a tenth of the time. */
+/**
+ * How far an item's wall time may exceed its limit: a throttled worker still computes a tenth of
+ * the time.
+ */
 const runTimeFactorMax = 10;
 /** Wall clocks differ, so a job from this far in the future is still accepted. */
 const clockSkewMsMax = 24 * 3_600_000;
@@ -31,20 +36,32 @@ const notShardable = 'A job of this manifest version has no shards.';
 
 export const jobExpiredReason = 'The job has expired.';
 
-/** Why the manifest is rejected; undefined if it is valid. `wallMs` is the local time in ms since 1970. */
-export function validateJob(manifest: JobManifest, network: string, wallMs: number): string | undefined {
+/**
+ * Why the manifest is rejected; undefined if it is valid. `wallMs` is the local time in ms since
+ * 1970.
+ */
+export function validateJob(
+  manifest: JobManifest,
+  network: string,
+  wallMs: number,
+): string | undefined {
   const { createdAt, expires } = manifest;
   if (manifest.network !== network) return 'The job belongs to another network.';
   if (expires <= createdAt) return 'The job expires before its creation time.';
-  if (expires - createdAt > jobLifeMsMax) return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
-  if (createdAt > wallMs + clockSkewMsMax) return "The job's creation time is in the future. Check the system clock.";
+  if (expires - createdAt > jobLifeMsMax)
+    return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
+  if (createdAt > wallMs + clockSkewMsMax)
+    return "The job's creation time is in the future. Check the system clock.";
   if (isPastRetention(manifest, wallMs)) return jobExpiredReason;
   return validateInput(manifest.input) ?? refusalOfLayers(manifest, layersOf(manifest));
 }
 
 function validateInput(input: JobInput): string | undefined {
   if (input.items > jobItemsMax) return `A job has at most ${jobItemsMax} items.`;
-  if (input.kind === 'range' && !(Number.isSafeInteger(input.offset) && Number.isSafeInteger(input.offset + input.items))) {
+  if (
+    input.kind === 'range' &&
+    !(Number.isSafeInteger(input.offset) && Number.isSafeInteger(input.offset + input.items))
+  ) {
     return "The job's range exceeds the safe integer limit.";
   }
   if (input.kind === 'items' || input.kind === 'lines') {
@@ -60,46 +77,79 @@ export function isPastRetention(manifest: JobManifest, wallMs: number): boolean 
 }
 
 /** Why the event is rejected; undefined if it is valid. */
-export function validateEvent(event: LedgerEvent, job: JobId, manifest: JobManifest): string | undefined {
+export function validateEvent(
+  event: LedgerEvent,
+  job: JobId,
+  manifest: JobManifest,
+): string | undefined {
   const { body } = event;
   if (event.job !== job) return 'The event belongs to another job.';
-  if (!peerBelongsTo(event.actor, event.identity)) return "The event's signer does not match its actor.";
+  if (!peerBelongsTo(event.actor, event.identity))
+    return "The event's signer does not match its actor.";
   const own = manifest.input.items;
   const items = manifest.open === true ? jobItemsMax : own;
   const outside = ([, end]: Range) => end > items;
-  const onlySubmitter = event.identity === manifest.submitter ? undefined : "Only the job's submitter may do this.";
+  const onlySubmitter =
+    event.identity === manifest.submitter ? undefined : "Only the job's submitter may do this.";
   switch (body.kind) {
     case 'computed':
-      if (outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true))
+      if (
+        outside(body.range) ||
+        (body.part === undefined ? body.range[1] > own : manifest.open !== true)
+      )
         return 'The event refers to items outside the job.';
-      if (!isVoted(manifest) && (body.near !== undefined || body.opens !== undefined)) return notChecked;
+      if (!isVoted(manifest) && (body.near !== undefined || body.opens !== undefined))
+        return notChecked;
       if (body.resumed && manifest.redundancy !== 'intervals') return otherChecks;
-      if ((body.lane && !hasLanes(manifest)) || (body.shard?.unsteady && !votesByItem(manifest))) return otherChecks;
+      if ((body.lane && !hasLanes(manifest)) || (body.shard?.unsteady && !votesByItem(manifest)))
+        return otherChecks;
       if (body.shard !== undefined && !isShardable(manifest)) return notShardable;
-      if (body.shard !== undefined && !ascendingWithin(body.shard.gaps, [body.range[0] + 1, body.range[1] - 1]))
+      if (
+        body.shard !== undefined &&
+        !ascendingWithin(body.shard.gaps, [body.range[0] + 1, body.range[1] - 1])
+      )
         return 'The gaps of the delivery are not inside its range.';
-      return ascendingWithin(body.failed, body.range) ? undefined : 'The failed items are unsorted or out of range.';
+      return ascendingWithin(body.failed, body.range)
+        ? undefined
+        : 'The failed items are unsorted or out of range.';
     case 'sealed':
     case 'tied':
     case 'recomputed':
     case 'compared':
     case 'repeated':
       if (!isVoted(manifest)) return notChecked;
-      if (body.kind === 'compared' && checkingOf(manifest).comparator === undefined) return otherChecks;
-      if ((body.kind === 'tied' || body.kind === 'recomputed') && !votesByItem(manifest)) return otherChecks;
+      if (body.kind === 'compared' && checkingOf(manifest).comparator === undefined)
+        return otherChecks;
+      if ((body.kind === 'tied' || body.kind === 'recomputed') && !votesByItem(manifest))
+        return otherChecks;
       if (body.kind === 'recomputed' && onlySubmitter !== undefined) return onlySubmitter;
       if (body.kind === 'repeated' && manifest.redundancy !== 'intervals') return otherChecks;
-      return outside(body.range) || (body.part === undefined ? body.range[1] > own : manifest.open !== true)
+      return outside(body.range) ||
+        (body.part === undefined ? body.range[1] > own : manifest.open !== true)
         ? 'The event refers to items outside the job.'
         : undefined;
     case 'accepted':
-      if (!votesByItem(manifest) && !isAudited(manifest) && body.spans.some(({ unsteady }) => unsteady)) return otherChecks;
-      return onlySubmitter ?? (body.spans.some(({ range }) => outside(range)) ? 'The event refers to items outside the job.' : undefined);
+      if (
+        !votesByItem(manifest) &&
+        !isAudited(manifest) &&
+        body.spans.some(({ unsteady }) => unsteady)
+      )
+        return otherChecks;
+      return (
+        onlySubmitter ??
+        (body.spans.some(({ range }) => outside(range))
+          ? 'The event refers to items outside the job.'
+          : undefined)
+      );
     case 'setting':
       return (
         onlySubmitter ??
-        (body.round?.ranges.some(outside) ? 'The event refers to items outside the job.' : undefined) ??
-        (body.layers !== undefined && layersOf(manifest) === undefined ? 'The job was submitted without a list of layers.' : undefined) ??
+        (body.round?.ranges.some(outside)
+          ? 'The event refers to items outside the job.'
+          : undefined) ??
+        (body.layers !== undefined && layersOf(manifest) === undefined
+          ? 'The job was submitted without a list of layers.'
+          : undefined) ??
         refusalOfLayers(manifest, body.layers) ??
         (body.audit !== undefined && !isAudited(manifest) ? otherChecks : undefined) ??
         validateAppend(body, manifest)
@@ -126,14 +176,18 @@ export function validateEvent(event: LedgerEvent, job: JobId, manifest: JobManif
   }
 }
 
-function validateAppend({ append, close }: Extract<EventBody, { kind: 'setting' }>, manifest: JobManifest): string | undefined {
+function validateAppend(
+  { append, close }: Extract<EventBody, { kind: 'setting' }>,
+  manifest: JobManifest,
+): string | undefined {
   if (append === undefined && close === undefined) return undefined;
   if (manifest.open !== true) return 'The job is closed.';
   if (append === undefined) return undefined;
   const { after, first, input } = append;
   if (input.items === 0) return 'The input is empty: there is nothing to run.';
   const own = manifest.input.items;
-  if (after === null ? first !== own : first <= own) return 'The input does not begin where the one before it ends.';
+  if (after === null ? first !== own : first <= own)
+    return 'The input does not begin where the one before it ends.';
   if (first + input.items > jobItemsMax) return `A job has at most ${jobItemsMax} items.`;
   return validateInput(input);
 }

@@ -1,4 +1,5 @@
-// Indexes the submitter's acceptances by the computed event that they name (rule 6). Only row numbers are stored; details are read on demand.
+// Indexes the submitter's acceptances by the computed event that they name (rule 6). Only row
+// numbers are stored; details are read on demand.
 import type { EventId } from '../../../lib/ids.ts';
 import type { EventTable } from '../events/event-table.ts';
 import type { AcceptedSpan } from './batch-fold.ts';
@@ -11,7 +12,10 @@ export class Acceptances {
 
   constructor(private readonly table: EventTable) {}
 
-  /** Records that the event in `byRow` accepts part of event `of`. Returns the row of `of`, if it is here and is a computed event. */
+  /**
+   * Records that the event in `byRow` accepts part of event `of`. Returns the row of `of`, if it is
+   * here and is a computed event.
+   */
   add(of: EventId, byRow: number, acceptance: AcceptedSpan): number | undefined {
     const row = this.table.rowOf(of);
     if (row === undefined) {
@@ -42,7 +46,9 @@ export class Acceptances {
       const by = this.table.idAt(byRow);
       const { body } = this.table.eventAt(byRow);
       return body.kind === 'accepted'
-        ? body.spans.flatMap(({ event, ...span }): AcceptedSpan[] => (event === of ? [{ by, ...span }] : []))
+        ? body.spans.flatMap(({ event, ...span }): AcceptedSpan[] =>
+            event === of ? [{ by, ...span }] : [],
+          )
         : [];
     });
   }

@@ -1,9 +1,13 @@
-// Orders the appends of an open job. Each append names its predecessor, starting from the manifest's own input.
+// Orders the appends of an open job. Each append names its predecessor, starting from the
+// manifest's own input.
 //
 //   manifest <- append <- append <- close     two tabs of the submitter may name the same
 //                      \<- append (loses)     predecessor; one path of the tree counts
 //
-// Conflicts are resolved independently of arrival order. The winner is the append with accepted results in it or its successors; then the lowest version, because a tab that knew of a rival used a higher one; then the smallest event id. An append beats a close, so that a concurrent close loses no input. The losing tab appends or closes again.
+// Conflicts are resolved independently of arrival order. The winner is the append with accepted
+// results in it or its successors; then the lowest version, because a tab that knew of a rival used
+// a higher one; then the smallest event id. An append beats a close, so that a concurrent close
+// loses no input. The losing tab appends or closes again.
 import type { EventId } from '../../../lib/ids.ts';
 import { jobItemsMax } from '../../../limits.ts';
 import type { InputBatch, JobManifest } from '../../../protocol/jobs/job-manifest.ts';
@@ -25,7 +29,10 @@ export class AppendChain {
   #batches: readonly InputBatch[];
   #open: boolean;
 
-  constructor(manifest: JobManifest, first: InputBatch = { batch: null, first: 0, input: manifest.input }) {
+  constructor(
+    manifest: JobManifest,
+    first: InputBatch = { batch: null, first: 0, input: manifest.input },
+  ) {
     this.#batches = [first];
     this.#open = manifest.open === true;
   }
@@ -52,9 +59,15 @@ export class AppendChain {
   add(id: EventId, { version, append, close }: SettingBody): void {
     const nodes: ChainNode[] = [];
     if (append !== undefined)
-      nodes.push({ id, version, after: append.after, batch: { batch: id, first: append.first, input: append.input } });
+      nodes.push({
+        id,
+        version,
+        after: append.after,
+        batch: { batch: id, first: append.first, input: append.input },
+      });
     // One event may append and close. The close then follows its own append.
-    if (close !== undefined) nodes.push({ id, version, after: append === undefined ? close.after : id, batch: null });
+    if (close !== undefined)
+      nodes.push({ id, version, after: append === undefined ? close.after : id, batch: null });
     for (const node of nodes) {
       if (node.batch !== null) this.#nodes.set(id, node);
       const successors = this.#successors.get(node.after);
@@ -73,12 +86,16 @@ export class AppendChain {
   #selectPath(): void {
     const accepted = this.#acceptedWithAncestors();
     const order = (a: ChainNode, b: ChainNode) =>
-      Number(accepted.has(b.id)) - Number(accepted.has(a.id)) || a.version - b.version || (a.id < b.id ? -1 : 1);
+      Number(accepted.has(b.id)) - Number(accepted.has(a.id)) ||
+      a.version - b.version ||
+      (a.id < b.id ? -1 : 1);
     const batches: InputBatch[] = [this.#batches[0]!];
     for (;;) {
       const last = batches.at(-1)!;
       const successors = this.#successors.get(last.batch) ?? [];
-      const [next] = successors.filter(({ batch }) => batch !== null && follows(batch, last)).toSorted(order);
+      const [next] = successors
+        .filter(({ batch }) => batch !== null && follows(batch, last))
+        .toSorted(order);
       if (next === undefined) {
         this.#open = !successors.some(({ batch }) => batch === null);
         break;
@@ -91,7 +108,12 @@ export class AppendChain {
   #acceptedWithAncestors(): ReadonlySet<EventId> {
     const all = new Set<EventId>();
     for (const accepted of this.#accepted) {
-      for (let at: EventId | null = accepted; at !== null && !all.has(at); at = this.#nodes.get(at)?.after ?? null) all.add(at);
+      for (
+        let at: EventId | null = accepted;
+        at !== null && !all.has(at);
+        at = this.#nodes.get(at)?.after ?? null
+      )
+        all.add(at);
     }
     return all;
   }
@@ -100,4 +122,5 @@ export class AppendChain {
 export const batchEnd = ({ first, input }: InputBatch) => first + input.items;
 
 /** An append that starts at the wrong item, or exceeds the item limit, does not count. */
-const follows = (batch: InputBatch, before: InputBatch) => batch.first === batchEnd(before) && batchEnd(batch) <= jobItemsMax;
+const follows = (batch: InputBatch, before: InputBatch) =>
+  batch.first === batchEnd(before) && batchEnd(batch) <= jobItemsMax;

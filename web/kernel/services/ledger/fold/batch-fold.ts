@@ -37,7 +37,11 @@ export interface BatchFoldDeps {
   verdictAt(row: number): 'ok' | 'unsteady' | undefined;
 }
 
-/** The common cell (one successful event, possibly accepted) is packed into a number: the event's row, plus `rowsMax` times (the acceptance's row + 1). As objects, these cells would take most of a job's memory. */
+/**
+ * The common cell (one successful event, possibly accepted) is packed into a number: the event's
+ * row, plus `rowsMax` times (the acceptance's row + 1). As objects, these cells would take most of
+ * a job's memory.
+ */
 type PackedCell = ItemCell | number;
 const rowsMax = 2 ** 20;
 
@@ -75,8 +79,16 @@ export class BatchFold {
     this.end = batchEnd(batch);
   }
 
-  /** Folds the computed event in `row` and its acceptances. Returns whether it has successful items in this batch. */
-  add(row: number, event: ComputedEvent, acceptances: readonly AcceptedSpan[], changes: ChangeCollector): boolean {
+  /**
+   * Folds the computed event in `row` and its acceptances. Returns whether it has successful items
+   * in this batch.
+   */
+  add(
+    row: number,
+    event: ComputedEvent,
+    acceptances: readonly AcceptedSpan[],
+    changes: ChangeCollector,
+  ): boolean {
     const { range, round } = event.body;
     const [first, end] = this.#clip(range);
     if (first >= end) return false;
@@ -112,11 +124,19 @@ export class BatchFold {
   }
 
   /** Items that the event does not cover are left as they are. */
-  accept(id: EventId, event: ComputedEvent, acceptance: AcceptedSpan, changes: ChangeCollector): void {
+  accept(
+    id: EventId,
+    event: ComputedEvent,
+    acceptance: AcceptedSpan,
+    changes: ChangeCollector,
+  ): void {
     this.#accept(id, event, { ...acceptance, range: this.#clip(acceptance.range) }, changes);
   }
 
-  /** Opens `round` for these items: results of lower rounds no longer count, and those of this one do. */
+  /**
+   * Opens `round` for these items: results of lower rounds no longer count, and those of this one
+   * do.
+   */
   openRound(round: number, ranges: readonly Range[], changes: ChangeCollector): void {
     const opened = new RangeSet();
     for (const range of ranges) {
@@ -143,7 +163,8 @@ export class BatchFold {
 
   /** The cells that overlap [from, to), in ascending order and clipped to it. */
   *cells(from: number, to: number): Generator<Entry<ItemCell>> {
-    for (const { first, end, value } of this.#cells.entries(from, to)) yield { first, end, value: this.#unpack(value) };
+    for (const { first, end, value } of this.#cells.entries(from, to))
+      yield { first, end, value: this.#unpack(value) };
   }
 
   /** Call when the failure quorum has changed. */
@@ -158,11 +179,19 @@ export class BatchFold {
     for (const row of this.#byRound.get(round) ?? []) {
       const event = this.deps.table.eventAt(row) as ComputedEvent;
       const [first, end] = event.body.range;
-      for (const run of runs) if (run[0] < end && run[1] > first) this.#fold(row, event, run, this.deps.acceptancesOf(row), changes);
+      for (const run of runs)
+        if (run[0] < end && run[1] > first)
+          this.#fold(row, event, run, this.deps.acceptancesOf(row), changes);
     }
   }
 
-  #fold(row: number, event: ComputedEvent, within: Range, acceptances: readonly AcceptedSpan[], changes: ChangeCollector): void {
+  #fold(
+    row: number,
+    event: ComputedEvent,
+    within: Range,
+    acceptances: readonly AcceptedSpan[],
+    changes: ChangeCollector,
+  ): void {
     const { range, round, shard } = event.body;
     const id = this.deps.table.idAt(row);
     const candidate: CellCandidate = { id, identity: event.identity };
@@ -170,26 +199,43 @@ export class BatchFold {
     // A delivery was voted on inside its shard.
     const verdict = shard === undefined ? this.deps.verdictAt(row) : 'ok';
     const withFailure = shard === undefined ? withFailed : withFailedShard;
-    const outcomes = verdict === undefined ? [] : outcomesOf(verdict === 'ok' ? event.body : { ...event.body, failed: [range] }, within);
+    const outcomes =
+      verdict === undefined
+        ? []
+        : outcomesOf(verdict === 'ok' ? event.body : { ...event.body, failed: [range] }, within);
     for (const { first, end, ok } of outcomes) {
       this.#update([first, end], changes, (cell) =>
-        (cell?.round ?? 0) !== round ? cell : ok ? withOk(cell, candidate, failureQuorum) : withFailure(cell, candidate, failureQuorum),
+        (cell?.round ?? 0) !== round
+          ? cell
+          : ok
+            ? withOk(cell, candidate, failureQuorum)
+            : withFailure(cell, candidate, failureQuorum),
       );
     }
     for (const acceptance of acceptances) {
-      const run: Range = [Math.max(within[0], acceptance.range[0]), Math.min(within[1], acceptance.range[1])];
+      const run: Range = [
+        Math.max(within[0], acceptance.range[0]),
+        Math.min(within[1], acceptance.range[1]),
+      ];
       if (run[0] < run[1]) this.#accept(id, event, { ...acceptance, range: run }, changes);
     }
   }
 
-  #accept(id: EventId, event: ComputedEvent, { by, range: within, unsteady }: AcceptedSpan, changes: ChangeCollector): void {
+  #accept(
+    id: EventId,
+    event: ComputedEvent,
+    { by, range: within, unsteady }: AcceptedSpan,
+    changes: ChangeCollector,
+  ): void {
     const { round } = event.body;
     const candidate: CellCandidate = { id, identity: event.identity };
     const failureQuorum = this.deps.failureQuorum();
     for (const { first, end, ok } of outcomesOf(event.body, within)) {
       const outcome = ok && !unsteady ? 'ok' : 'failed';
       this.#update([first, end], changes, (cell) =>
-        (cell?.round ?? 0) !== round ? cell : withAccepted(cell, { by, outcome, candidate }, failureQuorum),
+        (cell?.round ?? 0) !== round
+          ? cell
+          : withAccepted(cell, { by, outcome, candidate }, failureQuorum),
       );
     }
   }
@@ -222,16 +268,25 @@ export class BatchFold {
   }
 
   #count(before: ItemCell | undefined, after: ItemCell | undefined, items: number): void {
-    this.surplus += items * (Math.max(0, (after?.okCount ?? 0) - 1) - Math.max(0, (before?.okCount ?? 0) - 1));
-    this.failed += items * (Number(after?.decision?.outcome === 'failed') - Number(before?.decision?.outcome === 'failed'));
-    this.accepted += items * (Number(after?.decision?.accepted === true) - Number(before?.decision?.accepted === true));
+    this.surplus +=
+      items * (Math.max(0, (after?.okCount ?? 0) - 1) - Math.max(0, (before?.okCount ?? 0) - 1));
+    this.failed +=
+      items *
+      (Number(after?.decision?.outcome === 'failed') -
+        Number(before?.decision?.outcome === 'failed'));
+    this.accepted +=
+      items *
+      (Number(after?.decision?.accepted === true) - Number(before?.decision?.accepted === true));
     const [was, is] = [before?.decision?.event, after?.decision?.event];
     if (was === is) return;
     if (was !== undefined) this.#credit(was, -items);
     if (is !== undefined) this.#credit(is, items);
   }
 
-  /** Credits the identity that wrote the deciding event. That event is in the table, or it could not decide. */
+  /**
+   * Credits the identity that wrote the deciding event. That event is in the table, or it could not
+   * decide.
+   */
   #credit(event: EventId, items: number): void {
     const { table } = this.deps;
     const computed = table.eventAt(table.rowOf(event)!) as ComputedEvent;
@@ -239,23 +294,32 @@ export class BatchFold {
     const { identity } = computed;
     this.itemsOf.set(identity, (this.itemsOf.get(identity) ?? 0) + items);
     const teamKey = teamKeyOf(computed);
-    if (teamKey !== undefined) this.itemsForTeams.set(teamKey, (this.itemsForTeams.get(teamKey) ?? 0) + items);
+    if (teamKey !== undefined)
+      this.itemsForTeams.set(teamKey, (this.itemsForTeams.get(teamKey) ?? 0) + items);
   }
 
   #unpack(packed: PackedCell): ItemCell {
     if (typeof packed !== 'number') return packed;
     const { table } = this.deps;
-    const candidateAt = (row: number): CellCandidate => ({ id: table.idAt(row), identity: table.authorAt(row).identity });
+    const candidateAt = (row: number): CellCandidate => ({
+      id: table.idAt(row),
+      identity: table.authorAt(row).identity,
+    });
     const candidate = candidateAt(packed % rowsMax);
     const cell = withOk(undefined, candidate, 1);
     if (packed < rowsMax) return cell;
-    return withAccepted(cell, { by: table.idAt(Math.floor(packed / rowsMax) - 1), outcome: 'ok', candidate }, 1);
+    return withAccepted(
+      cell,
+      { by: table.idAt(Math.floor(packed / rowsMax) - 1), outcome: 'ok', candidate },
+      1,
+    );
   }
 
   #pack(cell: ItemCell): PackedCell {
     const { round, ok, okCount, failures, accepted } = cell;
     if (round !== 0 || ok === null || okCount !== 1 || failures !== 0) return cell;
-    if (accepted !== null && (accepted.outcome !== 'ok' || accepted.candidate.id !== ok.id)) return cell;
+    if (accepted !== null && (accepted.outcome !== 'ok' || accepted.candidate.id !== ok.id))
+      return cell;
     const { table } = this.deps;
     const row = table.rowOf(ok.id)!;
     const by = accepted === null ? 0 : table.rowOf(accepted.by)! + 1;
@@ -270,17 +334,28 @@ export class BatchFold {
 /** The team's mark followed by the identity; undefined if the part was not computed for a team. */
 export const teamKeyOf = ({ identity, body: { team } }: ComputedEvent): string | undefined =>
   team === undefined ? undefined : team + identity;
-export const parseTeamKey = (teamKey: string) => ({ team: teamKey.slice(0, -64), identity: teamKey.slice(-64) as IdentityId });
+export const parseTeamKey = (teamKey: string) => ({
+  team: teamKey.slice(0, -64),
+  identity: teamKey.slice(-64) as IdentityId,
+});
 
-/** The ranges of `within` that the event covers, each with its outcome. `failed` is sorted and disjoint (validation.ts). */
+/**
+ * The ranges of `within` that the event covers, each with its outcome. `failed` is sorted and
+ * disjoint (validation.ts).
+ */
 function* outcomesOf(
   { range, failed, shard }: ComputedEvent['body'],
   within: Range,
 ): Generator<{ first: number; end: number; ok: boolean }> {
-  for (const covered of shard === undefined ? [range] : subtract([range], shard.gaps)) yield* outcomesIn(covered, failed, within);
+  for (const covered of shard === undefined ? [range] : subtract([range], shard.gaps))
+    yield* outcomesIn(covered, failed, within);
 }
 
-function* outcomesIn(range: Range, failed: readonly Range[], within: Range): Generator<{ first: number; end: number; ok: boolean }> {
+function* outcomesIn(
+  range: Range,
+  failed: readonly Range[],
+  within: Range,
+): Generator<{ first: number; end: number; ok: boolean }> {
   const first = Math.max(range[0], within[0]);
   const end = Math.min(range[1], within[1]);
   let at = first;

@@ -11,7 +11,10 @@ export class ChangeCollector {
 export interface DecisionChanges {
   /** Ranges that had no outcome and have one now. */
   readonly decided: readonly Range[];
-  /** Ranges that had an outcome and have none now, because of a retry, or because another append counts. */
+  /**
+   * Ranges that had an outcome and have none now, because of a retry, or because another append
+   * counts.
+   */
   readonly reopened: readonly Range[];
 }
 
@@ -19,7 +22,8 @@ export interface DecisionChanges {
 export function netChanges({ decided, reopened }: ChangeCollector): DecisionChanges {
   if (decided.length === 0 || reopened.length === 0) return { decided, reopened };
   const [got, lost] = [rangeSetOf(decided), rangeSetOf(reopened)];
-  const without = (one: RangeSet, other: RangeSet) => [...one.spans()].flatMap(([first, end]) => [...other.gaps(first, end)]);
+  const without = (one: RangeSet, other: RangeSet) =>
+    [...one.spans()].flatMap(([first, end]) => [...other.gaps(first, end)]);
   return { decided: without(got, lost), reopened: without(lost, got) };
 }
 

@@ -13,9 +13,15 @@ export interface UndecidedSpan {
 
 export interface DonorContribution {
   readonly identity: IdentityId;
-  /** Items that got their outcome from this identity. Over all identities this adds up to the decided items. */
+  /**
+   * Items that got their outcome from this identity. Over all identities this adds up to the
+   * decided items.
+   */
   items: number;
-  /** The number and total time of the parts that it ran, including those for which another donor's result was used. */
+  /**
+   * The number and total time of the parts that it ran, including those for which another donor's
+   * result was used.
+   */
   parts: number;
   tookMs: number;
 }

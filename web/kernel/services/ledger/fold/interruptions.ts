@@ -1,4 +1,5 @@
-// Counts how often each item was interrupted by a returning donor, and how long it had run. Independent of the order of events.
+// Counts how often each item was interrupted by a returning donor, and how long it had run.
+// Independent of the order of events.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { interruptionsMax } from '../../../limits.ts';
 import type { LongItem } from '../../../protocol/contracts/ledger.ts';
@@ -22,7 +23,8 @@ export class Interruptions {
     const before = timesOf(entry);
     entry.times.set(identity, (entry.times.get(identity) ?? 0) + 1);
     entry.ranMs = Math.max(entry.ranMs, ranMs);
-    if (before < interruptionsMax && timesOf(entry) >= interruptionsMax) this.#long = [...this.#long, item].toSorted((a, b) => a - b);
+    if (before < interruptionsMax && timesOf(entry) >= interruptionsMax)
+      this.#long = [...this.#long, item].toSorted((a, b) => a - b);
   }
 
   /** Items of [from, end) that were interrupted often enough, in ascending order, at most `max`. */
@@ -46,7 +48,8 @@ export class Interruptions {
 }
 
 /** Each identity counts at most `interruptionsMax` times. */
-const timesOf = ({ times }: ItemInterruptions) => [...times.values()].reduce((sum, count) => sum + Math.min(count, interruptionsMax), 0);
+const timesOf = ({ times }: ItemInterruptions) =>
+  [...times.values()].reduce((sum, count) => sum + Math.min(count, interruptionsMax), 0);
 
 /** Addressed to the submitter, who alone can fix it. */
 export function formatLongItem({ item, times, ranMs }: LongItem): string {

@@ -1,6 +1,8 @@
-// A cell is the immutable fold state of a range of items with the same history, with the decision that follows from it (rule 6).
+// A cell is the immutable fold state of a range of items with the same history, with the decision
+// that follows from it (rule 6).
 //
-// It depends only on the set of events applied, not on their order, and its size is bounded. Results of other rounds do not affect it.
+// It depends only on the set of events applied, not on their order, and its size is bounded.
+// Results of other rounds do not affect it.
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../limits.ts';
 
@@ -30,9 +32,14 @@ export interface ItemCell {
   readonly ok: CellCandidate | null;
   readonly okCount: number;
   readonly failures: number;
-  /** The number of shards in which the items failed permanently, and the smallest id among those deliveries. */
+  /**
+   * The number of shards in which the items failed permanently, and the smallest id among those
+   * deliveries.
+   */
   readonly failedShards?: { readonly count: number; readonly event: EventId };
-  /** Each identity's failure with the smallest id; at most `failedDonorsMax`, in ascending order. */
+  /**
+   * Each identity's failure with the smallest id; at most `failedDonorsMax`, in ascending order.
+   */
   readonly failed: readonly CellCandidate[];
   /** The acceptance with the smallest event id. */
   readonly accepted: CellAcceptance | null;
@@ -42,46 +49,95 @@ export interface ItemCell {
 export const failedDonorsMax = 16;
 
 type CellFacts = Omit<ItemCell, 'decision'>;
-const emptyFacts: CellFacts = { round: 0, ok: null, okCount: 0, failures: 0, failed: [], accepted: null };
-const decided = (facts: CellFacts, failureQuorum: number): ItemCell => ({ ...facts, decision: decide(facts, failureQuorum) });
+const emptyFacts: CellFacts = {
+  round: 0,
+  ok: null,
+  okCount: 0,
+  failures: 0,
+  failed: [],
+  accepted: null,
+};
+const decided = (facts: CellFacts, failureQuorum: number): ItemCell => ({
+  ...facts,
+  decision: decide(facts, failureQuorum),
+});
 
-/** `failureQuorum`: how many identities must have failed (job-fold.ts); 0 if a vote has settled that already (votes.ts). */
-export function withOk(cell: ItemCell | undefined, candidate: CellCandidate, failureQuorum: number): ItemCell {
+/**
+ * `failureQuorum`: how many identities must have failed (job-fold.ts); 0 if a vote has settled that
+ * already (votes.ts).
+ */
+export function withOk(
+  cell: ItemCell | undefined,
+  candidate: CellCandidate,
+  failureQuorum: number,
+): ItemCell {
   const facts = cell ?? emptyFacts;
   const ok = facts.ok === null || candidate.id < facts.ok.id ? candidate : facts.ok;
   return decided({ ...facts, ok, okCount: facts.okCount + 1 }, failureQuorum);
 }
 
-export function withFailed(cell: ItemCell | undefined, candidate: CellCandidate, failureQuorum: number): ItemCell {
+export function withFailed(
+  cell: ItemCell | undefined,
+  candidate: CellCandidate,
+  failureQuorum: number,
+): ItemCell {
   const facts = cell ?? emptyFacts;
-  return decided({ ...facts, failures: facts.failures + 1, failed: firstOfEach(facts.failed, candidate) }, failureQuorum);
+  return decided(
+    { ...facts, failures: facts.failures + 1, failed: firstOfEach(facts.failed, candidate) },
+    failureQuorum,
+  );
 }
 
-export function withFailedShard(cell: ItemCell | undefined, { id }: CellCandidate, failureQuorum: number): ItemCell {
+export function withFailedShard(
+  cell: ItemCell | undefined,
+  { id }: CellCandidate,
+  failureQuorum: number,
+): ItemCell {
   const facts = cell ?? emptyFacts;
   const { count, event } = facts.failedShards ?? { count: 0, event: id };
-  return decided({ ...facts, failedShards: { count: count + 1, event: id < event ? id : event } }, failureQuorum);
+  return decided(
+    { ...facts, failedShards: { count: count + 1, event: id < event ? id : event } },
+    failureQuorum,
+  );
 }
 
-export function withAccepted(cell: ItemCell | undefined, acceptance: CellAcceptance, failureQuorum: number): ItemCell {
+export function withAccepted(
+  cell: ItemCell | undefined,
+  acceptance: CellAcceptance,
+  failureQuorum: number,
+): ItemCell {
   const facts = cell ?? emptyFacts;
   if (facts.accepted !== null && !earlier(acceptance, facts.accepted)) return cell!;
   return decided({ ...facts, accepted: acceptance }, failureQuorum);
 }
 
-export const emptyCellInRound = (round: number): ItemCell => ({ ...emptyFacts, round, decision: null });
+export const emptyCellInRound = (round: number): ItemCell => ({
+  ...emptyFacts,
+  round,
+  decision: null,
+});
 
-export const redecided = (cell: ItemCell, failureQuorum: number): ItemCell => decided(cell, failureQuorum);
+export const redecided = (cell: ItemCell, failureQuorum: number): ItemCell =>
+  decided(cell, failureQuorum);
 
 /** The identities that failed at these items in this round; another donor should try. */
-export const failedBy = (cell: ItemCell): readonly IdentityId[] => cell.failed.map(({ identity }) => identity).toSorted();
+export const failedBy = (cell: ItemCell): readonly IdentityId[] =>
+  cell.failed.map(({ identity }) => identity).toSorted();
 
-/** An acceptance beats everything. Then a result beats failures, and among results the smallest id wins. */
-function decide({ ok, failures, failed, failedShards, accepted }: CellFacts, failureQuorum: number): CellDecision | null {
-  if (accepted !== null) return { outcome: accepted.outcome, event: accepted.candidate.id, accepted: true };
+/**
+ * An acceptance beats everything. Then a result beats failures, and among results the smallest id
+ * wins.
+ */
+function decide(
+  { ok, failures, failed, failedShards, accepted }: CellFacts,
+  failureQuorum: number,
+): CellDecision | null {
+  if (accepted !== null)
+    return { outcome: accepted.outcome, event: accepted.candidate.id, accepted: true };
   if (ok !== null) return { outcome: 'ok', event: ok.id, accepted: false };
   // One attacker can be a whole group, so a second shard must confirm a failure.
-  if (failedShards !== undefined && failedShards.count >= 2) return { outcome: 'failed', event: failedShards.event, accepted: false };
+  if (failedShards !== undefined && failedShards.count >= 2)
+    return { outcome: 'failed', event: failedShards.event, accepted: false };
   const enough =
     (failureQuorum === 0 && failures > 0) ||
     failures >= itemAttemptsOfAnyMax ||
@@ -89,10 +145,17 @@ function decide({ ok, failures, failed, failedShards, accepted }: CellFacts, fai
   return enough ? { outcome: 'failed', event: failed[0]!.id, accepted: false } : null;
 }
 
-/** One accepted event may name two results for the same item. Then the smaller one counts, so that the order of arrival decides nothing. */
-const earlier = (a: CellAcceptance, b: CellAcceptance) => (a.by === b.by ? a.candidate.id < b.candidate.id : a.by < b.by);
+/**
+ * One accepted event may name two results for the same item. Then the smaller one counts, so that
+ * the order of arrival decides nothing.
+ */
+const earlier = (a: CellAcceptance, b: CellAcceptance) =>
+  a.by === b.by ? a.candidate.id < b.candidate.id : a.by < b.by;
 
-function firstOfEach(candidates: readonly CellCandidate[], added: CellCandidate): readonly CellCandidate[] {
+function firstOfEach(
+  candidates: readonly CellCandidate[],
+  added: CellCandidate,
+): readonly CellCandidate[] {
   const existing = candidates.find(({ identity }) => identity === added.identity);
   if (existing !== undefined && existing.id <= added.id) return candidates;
   const others = candidates.filter((candidate) => candidate !== existing);

@@ -4,7 +4,14 @@ import type { EventId } from '../../../lib/ids.ts';
 import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
 import { JobFold } from './job-fold.ts';
-import { computed, eventOf, manifestOf, someEvent, someGroup, someIdentity } from '../../../testing/fake-jobs.ts';
+import {
+  computed,
+  eventOf,
+  manifestOf,
+  someEvent,
+  someGroup,
+  someIdentity,
+} from '../../../testing/fake-jobs.ts';
 
 const items = 24;
 type Named = readonly [EventId, LedgerEvent];
@@ -14,7 +21,11 @@ const rangeIn = fc
   .tuple(fc.nat(items - 1), fc.integer({ min: 1, max: items }))
   .map(([a, length]): [number, number] => [a, Math.min(items, a + length)]);
 const failedIn = ([first, end]: [number, number]) =>
-  fc.constantFrom<[number, number][]>([], [[first, end]], end - first > 2 ? [[first + 1, end - 1]] : []);
+  fc.constantFrom<[number, number][]>(
+    [],
+    [[first, end]],
+    end - first > 2 ? [[first + 1, end - 1]] : [],
+  );
 const round = fc.nat(2);
 type Lent = Extract<EventBody, { kind: 'lent' }>;
 const lent = (ranges: [number, number][], rest: Partial<Lent> = {}): Lent => ({
@@ -25,7 +36,12 @@ const lent = (ranges: [number, number][], rest: Partial<Lent> = {}): Lent => ({
   ...rest,
 });
 const body: fc.Arbitrary<EventBody> = fc.oneof(
-  { weight: 8, arbitrary: rangeIn.chain((range) => fc.record({ failed: failedIn(range), round }).map((rest) => computed(range, rest))) },
+  {
+    weight: 8,
+    arbitrary: rangeIn.chain((range) =>
+      fc.record({ failed: failedIn(range), round }).map((rest) => computed(range, rest)),
+    ),
+  },
   {
     weight: 2,
     arbitrary: fc
@@ -41,7 +57,10 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
         paused: fc.boolean(),
         priority: fc.integer({ min: -2, max: 2 }),
         home: fc.nat(3).map(someGroup),
-        round: fc.record({ round: fc.integer({ min: 1, max: 2 }), ranges: fc.array(rangeIn, { minLength: 1, maxLength: 2 }) }),
+        round: fc.record({
+          round: fc.integer({ min: 1, max: 2 }),
+          ranges: fc.array(rangeIn, { minLength: 1, maxLength: 2 }),
+        }),
       },
       { requiredKeys: ['kind', 'version'] },
     ) as fc.Arbitrary<EventBody>,
@@ -49,11 +68,15 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
   { weight: 1, arbitrary: fc.constant<EventBody>({ kind: 'unloadable', message: 'no' }) },
   {
     weight: 1,
-    arbitrary: fc.nat(2).map((item): EventBody => ({ kind: 'interrupted', item, round: 0, ranMs: 9_000 })),
+    arbitrary: fc
+      .nat(2)
+      .map((item): EventBody => ({ kind: 'interrupted', item, round: 0, ranMs: 9_000 })),
   },
   {
     weight: 1,
-    arbitrary: fc.record({ range: rangeIn, round }).map(({ range, ...rest }): EventBody => lent([range], rest)),
+    arbitrary: fc
+      .record({ range: rangeIn, round })
+      .map(({ range, ...rest }): EventBody => lent([range], rest)),
   },
 );
 /** Ids are a shuffle, so that the order of ids is not that of the list. */
@@ -65,7 +88,12 @@ const events: fc.Arbitrary<Named[]> = fc
       { minLength: 40 },
     ),
   )
-  .map(([list, ids]) => list.map(([each, by], i): Named => [someEvent(ids[i]!), eventOf(each, someIdentity(by), i + 1)]));
+  .map(([list, ids]) =>
+    list.map(([each, by], i): Named => [
+      someEvent(ids[i]!),
+      eventOf(each, someIdentity(by), i + 1),
+    ]),
+  );
 
 function foldOf(list: readonly Named[], failuresMax = items): JobFold {
   const fold = new JobFold(manifestOf(items, { failuresMax }));
@@ -93,9 +121,14 @@ function modelOf(list: readonly Named[], item: number): string | null {
   const distinct = [...new Map(list)];
   const of = <K extends EventBody['kind']>(kind: K) =>
     distinct.flatMap(([id, event]) =>
-      event.body.kind === kind ? [{ id, by: event.identity, body: event.body as Extract<EventBody, { kind: K }> }] : [],
+      event.body.kind === kind
+        ? [{ id, by: event.identity, body: event.body as Extract<EventBody, { kind: K }> }]
+        : [],
     );
-  const now = Math.max(0, ...of('setting').map(({ body }) => (body.round?.ranges.some(inside) ? body.round.round : 0)));
+  const now = Math.max(
+    0,
+    ...of('setting').map(({ body }) => (body.round?.ranges.some(inside) ? body.round.round : 0)),
+  );
   const covering = of('computed').filter(({ body }) => inside(body.range) && body.round === now);
   const voices = Math.min(itemAttemptsMax, new Set(of('computed').map(({ by }) => by)).size);
   const isOk = (body: Computed) => !body.failed.some(inside);
@@ -109,10 +142,13 @@ function modelOf(list: readonly Named[], item: number): string | null {
     .toSorted((a, b) => (`${a.by}${a.target!.id}` < `${b.by}${b.target!.id}` ? -1 : 1));
   const taken = takes[0]?.target;
   if (taken !== undefined) return `${isOk(taken.body) ? 'ok' : 'failed'} ${taken.id} accepted`;
-  const [best] = covering.filter(({ body }) => isOk(body)).toSorted((a, b) => (a.id < b.id ? -1 : 1));
+  const [best] = covering
+    .filter(({ body }) => isOk(body))
+    .toSorted((a, b) => (a.id < b.id ? -1 : 1));
   if (best !== undefined) return `ok ${best.id}`;
   const failures = covering.toSorted((a, b) => (a.id < b.id ? -1 : 1));
-  const enough = failures.length >= itemAttemptsMax && new Set(failures.map(({ by }) => by)).size >= voices;
+  const enough =
+    failures.length >= itemAttemptsMax && new Set(failures.map(({ by }) => by)).size >= voices;
   return enough || failures.length >= itemAttemptsOfAnyMax ? `failed ${failures[0]!.id}` : null;
 }
 
@@ -131,7 +167,9 @@ describe('the fold of a job', () => {
         expect(decided).toEqual(decided.map((_, i) => modelOf(list, i)));
         expect(fold.committed).toBe(decided.filter((text) => text?.startsWith('ok')).length);
         expect(fold.failed).toBe(decided.filter((text) => text?.startsWith('failed')).length);
-        const open = fold.undecided(0, items, 1_000).flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
+        const open = fold
+          .undecided(0, items, 1_000)
+          .flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
         expect(open).toEqual(decided.flatMap((text, i) => (text === null ? [i] : [])));
       }),
       { numRuns: 400 },
@@ -168,8 +206,10 @@ describe('the fold of a job', () => {
         const told = new Set<number>();
         for (const [id, event] of list) {
           const added = fold.add(id, event);
-          for (const [first, end] of added?.decided ?? []) for (let i = first; i < end; i++) told.add(i);
-          for (const [first, end] of added?.reopened ?? []) for (let i = first; i < end; i++) told.delete(i);
+          for (const [first, end] of added?.decided ?? [])
+            for (let i = first; i < end; i++) told.add(i);
+          for (const [first, end] of added?.reopened ?? [])
+            for (let i = first; i < end; i++) told.delete(i);
           expect(told.size).toBe(fold.committed + fold.failed);
         }
         for (let i = 0; i < items; i++) expect(fold.isDecided(i, i + 1)).toBe(told.has(i));
@@ -198,9 +238,13 @@ describe('the fold of a job', () => {
       fc.property(events, (list) => {
         const fold = foldOf(list);
         const owned = new Map<string, number>();
-        for (const { range, by } of fold.decidedSpans(0, 1_000)) owned.set(by, (owned.get(by) ?? 0) + range[1] - range[0]);
-        for (const { identity, items: credited } of fold.contributors(100)) expect(credited).toBe(owned.get(identity) ?? 0);
-        expect(fold.contributors(100).reduce((sum, each) => sum + each.items, 0)).toBe(fold.committed + fold.failed);
+        for (const { range, by } of fold.decidedSpans(0, 1_000))
+          owned.set(by, (owned.get(by) ?? 0) + range[1] - range[0]);
+        for (const { identity, items: credited } of fold.contributors(100))
+          expect(credited).toBe(owned.get(identity) ?? 0);
+        expect(fold.contributors(100).reduce((sum, each) => sum + each.items, 0)).toBe(
+          fold.committed + fold.failed,
+        );
       }),
     );
   });
@@ -230,7 +274,9 @@ describe('the fold of a job', () => {
         ]),
       ),
     ];
-    expect(foldOf([loan]).undecided(0, items, 10)).toEqual([{ range: [0, items], round: 0, failedBy: [] }]);
+    expect(foldOf([loan]).undecided(0, items, 10)).toEqual([
+      { range: [0, items], round: 0, failedBy: [] },
+    ]);
   });
 
   it('takes the home from the setting with the highest version', () => {
@@ -244,10 +290,13 @@ describe('the fold of a job', () => {
 
   it('fails an item at the third failure, lists who failed, and lets a later result beat the failures', () => {
     const fold = foldOf([]);
-    const failing = (n: number) => fold.add(someEvent(n), eventOf(computed([0, 8], { failed: [[3, 4]] }), someIdentity(n)));
+    const failing = (n: number) =>
+      fold.add(someEvent(n), eventOf(computed([0, 8], { failed: [[3, 4]] }), someIdentity(n)));
     failing(1);
     failing(2);
-    expect(fold.undecided(0, 8, 10)).toEqual([{ range: [3, 4], round: 0, failedBy: [someIdentity(1), someIdentity(2)] }]);
+    expect(fold.undecided(0, 8, 10)).toEqual([
+      { range: [3, 4], round: 0, failedBy: [someIdentity(1), someIdentity(2)] },
+    ]);
     failing(3);
     expect([fold.failed, fold.undecided(0, 8, 10)]).toEqual([1, []]);
     fold.add(someEvent(9), eventOf(computed([3, 4])));
@@ -256,48 +305,75 @@ describe('the fold of a job', () => {
 
   it('reopens failed items on retry, and ignores failures of lower rounds', () => {
     const fold = foldOf([]);
-    for (const n of [1, 2, 3]) fold.add(someEvent(n), eventOf(computed([0, items], { failed: [[3, 5]] }), someIdentity(n)));
+    for (const n of [1, 2, 3])
+      fold.add(someEvent(n), eventOf(computed([0, items], { failed: [[3, 5]] }), someIdentity(n)));
     expect(fold.state).toBe('done');
-    const added = fold.add(someEvent(4), eventOf({ kind: 'setting', version: 1, round: { round: 1, ranges: [[3, 4]] } }));
+    const added = fold.add(
+      someEvent(4),
+      eventOf({ kind: 'setting', version: 1, round: { round: 1, ranges: [[3, 4]] } }),
+    );
     expect(added).toEqual({ decided: [], reopened: [[3, 4]] });
-    expect([fold.state, fold.failed, fold.undecided(0, items, 9)]).toEqual(['running', 1, [{ range: [3, 4], round: 1, failedBy: [] }]]);
+    expect([fold.state, fold.failed, fold.undecided(0, items, 9)]).toEqual([
+      'running',
+      1,
+      [{ range: [3, 4], round: 1, failedBy: [] }],
+    ]);
     fold.add(someEvent(5), eventOf(computed([3, 4], { round: 1 })));
     expect([fold.state, fold.failed, fold.committed]).toEqual(['done', 1, items - 1]);
   });
 
   it('keeps an accepted result, even against a smaller id', () => {
     const fold = foldOf([
-      [someEvent(20), eventOf({ kind: 'accepted', spans: [{ range: [0, 2], event: someEvent(8) }] })],
+      [
+        someEvent(20),
+        eventOf({ kind: 'accepted', spans: [{ range: [0, 2], event: someEvent(8) }] }),
+      ],
       [someEvent(8), eventOf(computed([0, 4]))],
       [someEvent(1), eventOf(computed([0, 4]))],
     ]);
-    expect(fold.decidedSpans(0, 10).map((span) => [span.range, span.event, span.accepted])).toEqual([
-      [[0, 2], someEvent(8), true],
-      [[2, 4], someEvent(1), false],
-    ]);
+    expect(fold.decidedSpans(0, 10).map((span) => [span.range, span.event, span.accepted])).toEqual(
+      [
+        [[0, 2], someEvent(8), true],
+        [[2, 4], someEvent(1), false],
+      ],
+    );
   });
 
   it('replaces an accepted result only in a new round, and ignores results of unopened rounds', () => {
     const fold = foldOf([
       [someEvent(8), eventOf(computed([0, 4]))],
-      [someEvent(20), eventOf({ kind: 'accepted', spans: [{ range: [0, 4], event: someEvent(8) }] })],
+      [
+        someEvent(20),
+        eventOf({ kind: 'accepted', spans: [{ range: [0, 4], event: someEvent(8) }] }),
+      ],
       [someEvent(1), eventOf(computed([0, 4], { round: 77 }))],
       [someEvent(2), eventOf(computed([0, 4], { round: 99 }))],
     ]);
-    expect(fold.decidedSpans(0, 10).map((span) => [span.range, span.event])).toEqual([[[0, 4], someEvent(8)]]);
-    const added = fold.add(someEvent(21), eventOf({ kind: 'setting', version: 1, round: { round: 77, ranges: [[0, 2]] } }));
-    expect(added).toEqual({ decided: [], reopened: [] });
-    expect(fold.decidedSpans(0, 10).map((span) => [span.range, span.event, span.accepted])).toEqual([
-      [[0, 2], someEvent(1), false],
-      [[2, 4], someEvent(8), true],
+    expect(fold.decidedSpans(0, 10).map((span) => [span.range, span.event])).toEqual([
+      [[0, 4], someEvent(8)],
     ]);
-    fold.add(someEvent(22), eventOf({ kind: 'setting', version: 2, round: { round: 88, ranges: [[1, 2]] } }));
+    const added = fold.add(
+      someEvent(21),
+      eventOf({ kind: 'setting', version: 1, round: { round: 77, ranges: [[0, 2]] } }),
+    );
+    expect(added).toEqual({ decided: [], reopened: [] });
+    expect(fold.decidedSpans(0, 10).map((span) => [span.range, span.event, span.accepted])).toEqual(
+      [
+        [[0, 2], someEvent(1), false],
+        [[2, 4], someEvent(8), true],
+      ],
+    );
+    fold.add(
+      someEvent(22),
+      eventOf({ kind: 'setting', version: 2, round: { round: 88, ranges: [[1, 2]] } }),
+    );
     expect(fold.undecided(0, 4, 9)).toEqual([{ range: [1, 2], round: 88, failedBy: [] }]);
   });
 
   it('lets one donor fail an item only if it is the only donor, or after very many attempts', () => {
     const fold = foldOf([]);
-    const fails = (n: number) => fold.add(someEvent(n), eventOf(computed([0, 2], { failed: [[0, 1]] }), someIdentity(1), n));
+    const fails = (n: number) =>
+      fold.add(someEvent(n), eventOf(computed([0, 2], { failed: [[0, 1]] }), someIdentity(1), n));
     for (const n of [11, 12, 13]) fails(n);
     expect(fold.failed).toBe(1);
     const added = fold.add(someEvent(14), eventOf(computed([4, 5]), someIdentity(2)));
@@ -328,23 +404,33 @@ describe('the fold of a job', () => {
   it("does not fail on one donor's load errors, unless another donor or the submitter confirms", () => {
     for (const other of [2, 0]) {
       const fold = foldOf([]);
-      for (const n of [1, 2, 3, 4, 5]) fold.add(someEvent(n), eventOf({ kind: 'unloadable', message: 'no' }, someIdentity(1), n));
+      for (const n of [1, 2, 3, 4, 5])
+        fold.add(someEvent(n), eventOf({ kind: 'unloadable', message: 'no' }, someIdentity(1), n));
       expect(fold.state).toBe('queued');
       fold.add(someEvent(6), eventOf({ kind: 'unloadable', message: 'no' }, someIdentity(other)));
       expect(fold.state).toBe('failed');
     }
     const alone = foldOf([]);
-    for (const n of [1, 2, 3]) alone.add(someEvent(n), eventOf({ kind: 'unloadable', message: 'no' }, someIdentity(0), n));
+    for (const n of [1, 2, 3])
+      alone.add(someEvent(n), eventOf({ kind: 'unloadable', message: 'no' }, someIdentity(0), n));
     expect(alone.state).toBe('failed');
   });
 
   it('fails when too many items fail, or when no donor can load the code', () => {
     const strict = foldOf([], 0);
-    for (const n of [1, 2, 3]) strict.add(someEvent(n), eventOf(computed([0, 1], { failed: [[0, 1]] })));
+    for (const n of [1, 2, 3])
+      strict.add(someEvent(n), eventOf(computed([0, 1], { failed: [[0, 1]] })));
     expect([strict.state, strict.reason]).toEqual(['failed', '1 item failed; this job allows 0.']);
     const broken = foldOf([]);
-    for (const n of [1, 2, 3]) broken.add(someEvent(n), eventOf({ kind: 'unloadable', message: `SyntaxError ${n}` }, someIdentity(n)));
-    expect([broken.state, broken.reason]).toEqual(['failed', 'The code cannot be loaded: SyntaxError 1']);
+    for (const n of [1, 2, 3])
+      broken.add(
+        someEvent(n),
+        eventOf({ kind: 'unloadable', message: `SyntaxError ${n}` }, someIdentity(n)),
+      );
+    expect([broken.state, broken.reason]).toEqual([
+      'failed',
+      'The code cannot be loaded: SyntaxError 1',
+    ]);
     broken.add(someEvent(4), eventOf(computed([0, 1])));
     expect(broken.state).toBe('running');
   });
@@ -353,7 +439,8 @@ describe('the fold of a job', () => {
     expect(new JobFold(manifestOf(0)).state).toBe('done');
   });
 
-  // Quadratic cost would take minutes. The limit is far above the seconds that a busy machine needs.
+  // Quadratic cost would take minutes. The limit is far above the seconds that a busy machine
+  // needs.
   it('folds 100 000 events over a million items within seconds', { timeout: 60_000 }, () => {
     const count = 100_000;
     const fold = new JobFold(manifestOf(10 * count));

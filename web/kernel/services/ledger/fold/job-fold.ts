@@ -1,4 +1,6 @@
-// Folds a job's set of events into its state (rules 6, 10). Pure, and independent of order and duplicates. Each batch of input has its own fold, and the batches in the append chain make up the job.
+// Folds a job's set of events into its state (rules 6, 10). Pure, and independent of order and
+// duplicates. Each batch of input has its own fold, and the batches in the append chain make up the
+// job.
 import type { EventId, GroupId, IdentityId } from '../../../lib/ids.ts';
 import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
 import { subtract } from '../../../lib/collections/range-list.ts';
@@ -8,16 +10,34 @@ import { itemAttemptsMax } from '../../../limits.ts';
 import type { DecidedSpan, LongItem } from '../../../protocol/contracts/ledger.ts';
 import type { ClosingCheck } from '../../../protocol/jobs/votes.ts';
 import type { EventBody, LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { hasCheckpoints, isAudited, isVoted, votesByItem, type InputBatch, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import {
+  hasCheckpoints,
+  isAudited,
+  isVoted,
+  votesByItem,
+  type InputBatch,
+  type JobManifest,
+} from '../../../protocol/jobs/job-manifest.ts';
 import { failedBy } from './item-cell.ts';
 import { AppendChain } from './append-chain.ts';
-import { ChangeCollector, netChanges, rangeSetOf, type DecisionChanges } from './decision-changes.ts';
+import {
+  ChangeCollector,
+  netChanges,
+  rangeSetOf,
+  type DecisionChanges,
+} from './decision-changes.ts';
 import { EventTable } from '../events/event-table.ts';
 import type { DonorContribution, FoldScope, UndecidedSpan } from './fold-types.ts';
 import { Interruptions } from './interruptions.ts';
 import { ShardLeases } from './shard-leases.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
-import { parseTeamKey, teamKeyOf, BatchFold, type DecidedRun, type AcceptedSpan } from './batch-fold.ts';
+import {
+  parseTeamKey,
+  teamKeyOf,
+  BatchFold,
+  type DecidedRun,
+  type AcceptedSpan,
+} from './batch-fold.ts';
 import { SettingsFold, type SettingBody } from './settings-fold.ts';
 import { auditCheckOf, jobStatusOf, type JobState, type JobStatus } from './job-status.ts';
 import { Acceptances } from './acceptances.ts';
@@ -44,8 +64,13 @@ export class JobFold {
   readonly #partsForTeams = new Map<string, number>();
   readonly leases: ShardLeases;
   readonly work: WorkMeter;
-  #homed: { readonly id: EventId; readonly term: number; readonly groups: readonly GroupId[] } | undefined;
-  readonly #unloadable = new Map<EventId, { readonly identity: IdentityId; readonly message: string }>();
+  #homed:
+    | { readonly id: EventId; readonly term: number; readonly groups: readonly GroupId[] }
+    | undefined;
+  readonly #unloadable = new Map<
+    EventId,
+    { readonly identity: IdentityId; readonly message: string }
+  >();
   readonly #interruptions = new Interruptions();
   /** Undefined for a job whose results are not voted on. */
   readonly votes: Votes | undefined;
@@ -63,18 +88,23 @@ export class JobFold {
     this.settings = new SettingsFold(manifest);
     this.#acceptances = new Acceptances(table);
     this.votes = isVoted(manifest) ? new Votes(manifest, scope?.job) : undefined;
-    this.#nondeterministic = scope === undefined && votesByItem(manifest) ? new NondeterministicItems() : undefined;
+    this.#nondeterministic =
+      scope === undefined && votesByItem(manifest) ? new NondeterministicItems() : undefined;
     this.#chain = new AppendChain(manifest, scope?.batch);
     this.leases = new ShardLeases(hasCheckpoints(manifest));
     this.work = new WorkMeter(manifest.itemMs);
     const first = this.#createBatchFold(this.#chain.batches[0]!);
     this.#batches.set(first.id, first);
-    if (scope !== undefined) first.openRound(scope.round, [[first.first, first.end]], new ChangeCollector());
+    if (scope !== undefined)
+      first.openRound(scope.round, [[first.first, first.end]], new ChangeCollector());
     this.#liveOf = this.#chain.batches;
     this.#live = this.#liveBatches();
   }
 
-  /** Folds an event that has passed validation.ts. Undefined for a duplicate. Takes O(log n), plus the ranges that it overlaps. */
+  /**
+   * Folds an event that has passed validation.ts. Undefined for a duplicate. Takes O(log n), plus
+   * the ranges that it overlaps.
+   */
   add(id: EventId, event: LedgerEvent, signed?: SignedEvent): DecisionChanges | undefined {
     if (this.has(id)) return undefined;
     const row = this.table.add(id, event, signed);
@@ -92,7 +122,8 @@ export class JobFold {
         this.#applyVerdictChanges(this.votes?.addVoteEvent(id, event as VoteEvent) ?? [], changes);
         break;
       case 'accepted':
-        for (const { event: of, ...span } of body.spans) this.#addAcceptance(of, row, { by: id, ...span }, changes);
+        for (const { event: of, ...span } of body.spans)
+          this.#addAcceptance(of, row, { by: id, ...span }, changes);
         break;
       case 'unloadable':
         this.#unloadable.set(id, { identity: event.identity, message: body.message });
@@ -110,7 +141,8 @@ export class JobFold {
         this.leases.close(body.lease, body.ranges);
         break;
       case 'homed':
-        if (body.term > this.term || (body.term === this.term && id > this.#homed!.id)) this.#homed = { id, ...body };
+        if (body.term > this.term || (body.term === this.term && id > this.#homed!.id))
+          this.#homed = { id, ...body };
         break;
       case 'sharded':
       case 'lent':
@@ -141,7 +173,10 @@ export class JobFold {
     return this.#live.reduce((sum, batch) => sum + batch.failed, 0);
   }
 
-  /** Decided items that the submitter has not accepted. In an audited job, those that have not passed yet. */
+  /**
+   * Decided items that the submitter has not accepted. In an audited job, those that have not
+   * passed yet.
+   */
   get unaccepted(): number {
     return this.#live.reduce((sum, batch) => sum + batch.decided.size - batch.accepted, 0);
   }
@@ -160,7 +195,10 @@ export class JobFold {
     return this.#unloadable.size;
   }
 
-  /** The load error that one of the donors reported; all tabs choose the same one. '' if the code loads. */
+  /**
+   * The load error that one of the donors reported; all tabs choose the same one. '' if the code
+   * loads.
+   */
   get loadError(): string {
     const [first] = [...this.#unloadable].toSorted(([a], [b]) => (a < b ? -1 : 1));
     return first?.[1].message ?? '';
@@ -181,14 +219,17 @@ export class JobFold {
     return this.#chain.tail;
   }
 
-  /** Where the items' values are, in order and without gaps. It is the same array until it changes. */
+  /**
+   * Where the items' values are, in order and without gaps. It is the same array until it changes.
+   */
   get batches(): readonly InputBatch[] {
     return this.#chain.batches;
   }
 
   /** Why this append or close conflicts with the current chain; undefined if it does not. */
   conflictWith(body: EventBody): string | undefined {
-    if (body.kind !== 'setting' || (body.append === undefined && body.close === undefined)) return undefined;
+    if (body.kind !== 'setting' || (body.append === undefined && body.close === undefined))
+      return undefined;
     if (!this.open) return body.append === undefined ? undefined : 'The job is closed.';
     const after = body.append === undefined ? body.close!.after : body.append.after;
     return after === this.tail ? undefined : 'Other input was appended to the job first.';
@@ -211,7 +252,10 @@ export class JobFold {
   isDecided(first: number, end: number): boolean {
     if (end > this.items) return false;
     return this.#live.every(
-      (batch) => batch.end <= first || batch.first >= end || batch.decided.covers(Math.max(first, batch.first), Math.min(end, batch.end)),
+      (batch) =>
+        batch.end <= first ||
+        batch.first >= end ||
+        batch.decided.covers(Math.max(first, batch.first), Math.min(end, batch.end)),
     );
   }
 
@@ -241,8 +285,15 @@ export class JobFold {
           actor,
           tookMs: body.tookMs,
           accepted: run.accepted,
-          ...(body.shard && { shard: { event: this.table.idAt(run.row), range: [run.first, run.end], groups: body.shard.groups } }),
-          ...(this.votes !== undefined && !body.shard && { checked: this.votes.checkOf(run.row, job) }),
+          ...(body.shard && {
+            shard: {
+              event: this.table.idAt(run.row),
+              range: [run.first, run.end],
+              groups: body.shard.groups,
+            },
+          }),
+          ...(this.votes !== undefined &&
+            !body.shard && { checked: this.votes.checkOf(run.row, job) }),
           ...(isAudited(this.manifest) && { checked: auditCheckOf(run, body) }),
         });
         last = run;
@@ -252,15 +303,26 @@ export class JobFold {
   }
 
   /**
-   * Ranges of [from, end) without an outcome, in ascending order, at most `max`, none of them across two batches. Items that an open job
-   * may still get count as undecided, because their append may be on its way.
+   * Ranges of [from, end) without an outcome, in ascending order, at most `max`, none of them
+   * across two batches. Items that an open job may still get count as undecided, because their
+   * append may be on its way.
    */
   undecided(from: number, end: number, max: number): UndecidedSpan[] {
     const spans: UndecidedSpan[] = [];
     let joins = false;
-    const put = (first: number, last: number, round: number, by: readonly IdentityId[]): boolean => {
+    const put = (
+      first: number,
+      last: number,
+      round: number,
+      by: readonly IdentityId[],
+    ): boolean => {
       const previous = spans.at(-1);
-      if (joins && previous?.range[1] === first && previous.round === round && sameList(previous.failedBy, by)) {
+      if (
+        joins &&
+        previous?.range[1] === first &&
+        previous.round === round &&
+        sameList(previous.failedBy, by)
+      ) {
         previous.range = [previous.range[0], last];
         return true;
       }
@@ -269,8 +331,17 @@ export class JobFold {
       joins = true;
       return true;
     };
-    /** Parts with a vote in progress keep their ranges, because only results for the same range are compared. */
-    const putParts = (batch: BatchFold, first: number, last: number, round: number, by: readonly IdentityId[]): boolean => {
+    /**
+     * Parts with a vote in progress keep their ranges, because only results for the same range are
+     * compared.
+     */
+    const putParts = (
+      batch: BatchFold,
+      first: number,
+      last: number,
+      round: number,
+      by: readonly IdentityId[],
+    ): boolean => {
       let at = first;
       for (const { range, said } of this.votes?.open.within(batch.id, round, [first, last]) ?? []) {
         if (at < range[0] && !put(at, range[0], round, by)) return false;
@@ -284,11 +355,15 @@ export class JobFold {
     for (const batch of this.#live) {
       if (batch.end <= from || batch.first >= end) continue;
       joins = false;
-      for (const [first, last] of batch.decided.gaps(Math.max(from, batch.first), Math.min(end, batch.end))) {
+      for (const [first, last] of batch.decided.gaps(
+        Math.max(from, batch.first),
+        Math.min(end, batch.end),
+      )) {
         let at = first;
         for (const entry of batch.cells(first, last)) {
           if (at < entry.first && !putParts(batch, at, entry.first, 0, [])) return spans;
-          if (!putParts(batch, entry.first, entry.end, entry.value.round, failedBy(entry.value))) return spans;
+          if (!putParts(batch, entry.first, entry.end, entry.value.round, failedBy(entry.value)))
+            return spans;
           at = entry.end;
         }
         if (at < last && !putParts(batch, at, last, 0, [])) return spans;
@@ -299,7 +374,10 @@ export class JobFold {
     return spans;
   }
 
-  /** The checks that must still pass after every item is decided, in a job where trusted donors' results count alone (rule 14). */
+  /**
+   * The checks that must still pass after every item is decided, in a job where trusted donors'
+   * results count alone (rule 14).
+   */
   closingChecks(): ClosingCheck[] {
     if (this.votes === undefined || this.#decided < this.items) return [];
     return (this.#closing ??= this.votes.closingChecks((row, range) =>
@@ -320,23 +398,40 @@ export class JobFold {
   contributors(max: number): DonorContribution[] {
     const itemsOf = new Map<IdentityId, number>();
     for (const batch of this.#live)
-      for (const [identity, items] of batch.itemsOf) itemsOf.set(identity, (itemsOf.get(identity) ?? 0) + items);
+      for (const [identity, items] of batch.itemsOf)
+        itemsOf.set(identity, (itemsOf.get(identity) ?? 0) + items);
     return [...this.#contributions]
-      .map(([identity, contribution]) => ({ identity, items: itemsOf.get(identity) ?? 0, ...contribution }))
+      .map(([identity, contribution]) => ({
+        identity,
+        items: itemsOf.get(identity) ?? 0,
+        ...contribution,
+      }))
       .toSorted((a, b) => b.items - a.items || (a.identity < b.identity ? -1 : 1))
       .slice(0, max);
   }
 
-  *teamContributions(): Generator<{ identity: IdentityId; team: string; items: number; parts: number }> {
+  *teamContributions(): Generator<{
+    identity: IdentityId;
+    team: string;
+    items: number;
+    parts: number;
+  }> {
     for (const [teamKey, parts] of this.#partsForTeams)
-      yield { ...parseTeamKey(teamKey), items: this.#live.reduce((sum, batch) => sum + (batch.itemsForTeams.get(teamKey) ?? 0), 0), parts };
+      yield {
+        ...parseTeamKey(teamKey),
+        items: this.#live.reduce((sum, batch) => sum + (batch.itemsForTeams.get(teamKey) ?? 0), 0),
+        parts,
+      };
   }
 
   get #decided(): number {
     return this.#live.reduce((sum, batch) => sum + batch.decided.size, 0);
   }
 
-  /** How many identities must fail at an item: `itemAttemptsMax`, or all of the job's donors if they are fewer. An item should not fail because one machine cannot run it. */
+  /**
+   * How many identities must fail at an item: `itemAttemptsMax`, or all of the job's donors if they
+   * are fewer. An item should not fail because one machine cannot run it.
+   */
   #failureQuorum(): number {
     if (this.votes !== undefined) return 0;
     return Math.min(itemAttemptsMax, this.#contributions.size);
@@ -361,24 +456,40 @@ export class JobFold {
   #credit(event: ComputedEvent, changes: ChangeCollector): void {
     const failureQuorum = this.#failureQuorum();
     let contribution = this.#contributions.get(event.identity);
-    if (contribution === undefined) this.#contributions.set(event.identity, (contribution = { parts: 0, tookMs: 0 }));
+    if (contribution === undefined)
+      this.#contributions.set(event.identity, (contribution = { parts: 0, tookMs: 0 }));
     contribution.parts += 1;
     contribution.tookMs += event.body.tookMs;
     const teamKey = teamKeyOf(event);
-    if (teamKey !== undefined) this.#partsForTeams.set(teamKey, (this.#partsForTeams.get(teamKey) ?? 0) + 1);
-    if (this.#failureQuorum() !== failureQuorum) for (const each of this.#batches.values()) each.redecide(this.#changesOf(each, changes));
+    if (teamKey !== undefined)
+      this.#partsForTeams.set(teamKey, (this.#partsForTeams.get(teamKey) ?? 0) + 1);
+    if (this.#failureQuorum() !== failureQuorum)
+      for (const each of this.#batches.values()) each.redecide(this.#changesOf(each, changes));
   }
 
-  #addToBatch(row: number, event: ComputedEvent, acceptances: readonly AcceptedSpan[], changes: ChangeCollector): void {
+  #addToBatch(
+    row: number,
+    event: ComputedEvent,
+    acceptances: readonly AcceptedSpan[],
+    changes: ChangeCollector,
+  ): void {
     const batch = event.body.part ?? null;
     const fold = this.#batches.get(batch)!;
     if (fold.add(row, event, acceptances, this.#changesOf(fold, changes))) this.#okEvents++;
-    for (const acceptance of acceptances) if (fold.overlaps(event, acceptance)) this.#markAccepted(batch);
-    if (event.body.shard === undefined) this.#applyVerdictChanges(this.votes?.addResult(this.table.idAt(row), row, event) ?? [], changes);
+    for (const acceptance of acceptances)
+      if (fold.overlaps(event, acceptance)) this.#markAccepted(batch);
+    if (event.body.shard === undefined)
+      this.#applyVerdictChanges(
+        this.votes?.addResult(this.table.idAt(row), row, event) ?? [],
+        changes,
+      );
   }
 
   #applyVerdictChanges(verdictChanges: readonly VerdictChange[], changes: ChangeCollector): void {
-    const recounts = new Map<string, Pick<VerdictChange, 'batch' | 'round'> & { readonly ranges: VerdictChange['range'][] }>();
+    const recounts = new Map<
+      string,
+      Pick<VerdictChange, 'batch' | 'round'> & { readonly ranges: VerdictChange['range'][] }
+    >();
     for (const { batch, round, range, added, withdrawn } of verdictChanges) {
       const [fold, key] = [this.#batches.get(batch), `${batch} ${round}`];
       if (fold === undefined) continue;
@@ -386,14 +497,20 @@ export class JobFold {
       else if (recounts.has(key)) recounts.get(key)!.ranges.push(range);
       else recounts.set(key, { batch, round, ranges: [range] });
     }
-    // A recount includes everything that counts by then, so it comes last. It reads every event of the round, so it is done once.
+    // A recount includes everything that counts by then, so it comes last. It reads every event of
+    // the round, so it is done once.
     for (const { batch, round, ranges } of recounts.values()) {
       const fold = this.#batches.get(batch)!;
       fold.recount(round, ranges, this.#changesOf(fold, changes));
     }
   }
 
-  #addAcceptance(of: EventId, byRow: number, acceptance: AcceptedSpan, changes: ChangeCollector): void {
+  #addAcceptance(
+    of: EventId,
+    byRow: number,
+    acceptance: AcceptedSpan,
+    changes: ChangeCollector,
+  ): void {
     const row = this.#acceptances.add(of, byRow, acceptance);
     if (row === undefined) return;
     const event = this.table.eventAt(row) as ComputedEvent;
@@ -414,15 +531,22 @@ export class JobFold {
     if (append !== undefined) {
       const fold = this.#createBatchFold({ batch: id, first: append.first, input: append.input });
       this.#batches.set(id, fold);
-      for (const each of this.#rounds) fold.openRound(each.round, each.ranges, new ChangeCollector());
+      for (const each of this.#rounds)
+        fold.openRound(each.round, each.ranges, new ChangeCollector());
       for (const early of this.#early.get(id) ?? [])
-        this.#addToBatch(early, this.table.eventAt(early) as ComputedEvent, this.#acceptances.of(early), changes);
+        this.#addToBatch(
+          early,
+          this.table.eventAt(early) as ComputedEvent,
+          this.#acceptances.of(early),
+          changes,
+        );
       this.#early.delete(id);
     }
     this.#chain.add(id, setting);
     if (round === undefined) return;
     this.#rounds.push(round);
-    for (const batch of this.#batches.values()) batch.openRound(round.round, round.ranges, this.#changesOf(batch, changes));
+    for (const batch of this.#batches.values())
+      batch.openRound(round.round, round.ranges, this.#changesOf(batch, changes));
   }
 
   /** Changes are reported only for batches that count. */
@@ -439,8 +563,10 @@ export class JobFold {
     const same = before.findIndex((batch, i) => batch !== this.#live[i]);
     const from = same < 0 ? before.length : same;
     const [was, is] = [decidedOf(before.slice(from)), decidedOf(this.#live.slice(from))];
-    for (const [first, end] of is.spans()) for (const [a, b] of was.gaps(first, end)) changes.decided.push([a, b]);
-    for (const [first, end] of was.spans()) for (const [a, b] of is.gaps(first, end)) changes.reopened.push([a, b]);
+    for (const [first, end] of is.spans())
+      for (const [a, b] of was.gaps(first, end)) changes.decided.push([a, b]);
+    for (const [first, end] of was.spans())
+      for (const [a, b] of is.gaps(first, end)) changes.reopened.push([a, b]);
   }
 
   #liveBatches(): BatchFold[] {
@@ -456,12 +582,17 @@ export class JobFold {
     });
   }
 
-  /** Counts the reports that the code cannot be loaded. Reports are capped for each donor, so that none can fail a job alone. */
+  /**
+   * Counts the reports that the code cannot be loaded. Reports are capped for each donor, so that
+   * none can fail a job alone.
+   */
   #loadFailureCount(): number {
     const times = new Map<IdentityId, number>();
-    for (const { identity } of this.#unloadable.values()) times.set(identity, (times.get(identity) ?? 0) + 1);
+    for (const { identity } of this.#unloadable.values())
+      times.set(identity, (times.get(identity) ?? 0) + 1);
     let sum = 0;
-    for (const [identity, count] of times) sum += identity === this.manifest.submitter ? count : Math.min(count, itemAttemptsMax - 1);
+    for (const [identity, count] of times)
+      sum += identity === this.manifest.submitter ? count : Math.min(count, itemAttemptsMax - 1);
     return sum;
   }
 
@@ -469,12 +600,16 @@ export class JobFold {
     return jobStatusOf(this, this.manifest, {
       isUnloadable: this.#okEvents === 0 && this.#loadFailureCount() >= itemAttemptsMax,
       unsteadyPrefix: this.#nondeterministic?.prefix(this.failed, this.#live, this.votes!),
-      longItem: () => this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
+      longItem: () =>
+        this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
     });
   }
 }
 
-const decidedOf = (batches: readonly BatchFold[]): RangeSet => rangeSetOf(batches.flatMap((batch) => [...batch.decided.spans()]));
+const decidedOf = (batches: readonly BatchFold[]): RangeSet =>
+  rangeSetOf(batches.flatMap((batch) => [...batch.decided.spans()]));
 
-const sameDecision = (a: DecidedRun, b: DecidedRun) => a.row === b.row && a.outcome === b.outcome && a.accepted === b.accepted;
-const sameList = (a: readonly string[], b: readonly string[]) => a.length === b.length && a.every((value, i) => value === b[i]);
+const sameDecision = (a: DecidedRun, b: DecidedRun) =>
+  a.row === b.row && a.outcome === b.outcome && a.accepted === b.accepted;
+const sameList = (a: readonly string[], b: readonly string[]) =>
+  a.length === b.length && a.every((value, i) => value === b[i]);

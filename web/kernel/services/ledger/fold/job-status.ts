@@ -19,7 +19,8 @@ interface StatusFacts {
   longItem(): LongItem | undefined;
 }
 
-const nondeterministicCause = 'The function is nondeterministic: take random numbers from task.random() and the time from task.now().';
+const nondeterministicCause =
+  'The function is nondeterministic: take random numbers from task.random() and the time from task.now().';
 
 export function jobStatusOf(fold: JobFold, manifest: JobManifest, facts: StatusFacts): JobStatus {
   const { settings, items, open } = fold;
@@ -33,19 +34,28 @@ export function jobStatusOf(fold: JobFold, manifest: JobManifest, facts: StatusF
   if (isAllDecided && !closing && !auditing && !open) return { state: 'done', reason: '' };
   const { totalMs } = manifest;
   if (totalMs !== undefined && fold.work.spentMs >= totalMs && !auditing)
-    return { state: 'failed', reason: `The job reached its processor time limit of ${formatDurationLong(totalMs)}.` };
+    return {
+      state: 'failed',
+      reason: `The job reached its processor time limit of ${formatDurationLong(totalMs)}.`,
+    };
   if (settings.paused) return { state: 'paused', reason: '' };
   const state = decided > 0 ? 'running' : 'queued';
-  if (closing) return { state, reason: 'The last results are waiting for another donor to check them.' };
+  if (closing)
+    return { state, reason: 'The last results are waiting for another donor to check them.' };
   if (auditing) return { state, reason: auditReason };
   if (isAllDecided) return { state, reason: 'Waits for more input.' };
   const long = facts.longItem();
   return { state, reason: long === undefined ? (fold.votes?.reason ?? '') : formatLongItem(long) };
 }
 
-function failureOf(fold: JobFold, { failuresMax }: JobManifest, { isUnloadable, unsteadyPrefix }: StatusFacts): string | undefined {
+function failureOf(
+  fold: JobFold,
+  { failuresMax }: JobManifest,
+  { isUnloadable, unsteadyPrefix }: StatusFacts,
+): string | undefined {
   if (isUnloadable) return `The code cannot be loaded: ${fold.loadError}`.slice(0, 2_000);
-  if (fold.failed > failuresMax) return `${fold.failed} ${fold.failed === 1 ? 'item' : 'items'} failed; this job allows ${failuresMax}.`;
+  if (fold.failed > failuresMax)
+    return `${fold.failed} ${fold.failed === 1 ? 'item' : 'items'} failed; this job allows ${failuresMax}.`;
   if (unsteadyPrefix !== undefined)
     return `Donors got different results for most of the first ${unsteadyPrefix} items. ${fold.votes!.nondeterminismCause ?? nondeterministicCause}`;
   const { abandoned, failedSamples, mismatch } = fold.settings.audit;
@@ -54,8 +64,14 @@ function failureOf(fold: JobFold, { failuresMax }: JobManifest, { isUnloadable, 
     : undefined;
 }
 
-/** In an audited job, the submitter accepts what has passed, and accepts as failed what never matched. */
-export function auditCheckOf({ first, end, outcome, accepted }: DecidedRun, body: ComputedBody): NonNullable<DecidedSpan['checked']> {
+/**
+ * In an audited job, the submitter accepts what has passed, and accepts as failed what never
+ * matched.
+ */
+export function auditCheckOf(
+  { first, end, outcome, accepted }: DecidedRun,
+  body: ComputedBody,
+): NonNullable<DecidedSpan['checked']> {
   const unsteady = outcome === 'failed' && intersect(body.failed, [[first, end]]).length === 0;
   return { unsteady, how: 'audited', provisional: !accepted, range: body.range, others: [] };
 }

@@ -2,7 +2,13 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { EventId } from '../../../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { computed, eventOf, manifestOf, someEvent, someIdentity } from '../../../testing/fake-jobs.ts';
+import {
+  computed,
+  eventOf,
+  manifestOf,
+  someEvent,
+  someIdentity,
+} from '../../../testing/fake-jobs.ts';
 import { JobFold } from './job-fold.ts';
 
 const own = 4;
@@ -15,10 +21,20 @@ const appendOf = (after: EventId | null, first: number, items: number, version =
   version,
   append: { after, first, input: { kind: 'range', items, offset: 100 } },
 });
-const closeOf = (after: EventId | null, version = 1): EventBody => ({ kind: 'setting', version, close: { after } });
-const resultOf = (part: EventId | null, range: [number, number], changes: Partial<Body<'computed'>> = {}) =>
-  computed(range, { ...(part !== null && { part }), ...changes });
-const takes = (event: EventId, range: [number, number]): EventBody => ({ kind: 'accepted', spans: [{ range, event }] });
+const closeOf = (after: EventId | null, version = 1): EventBody => ({
+  kind: 'setting',
+  version,
+  close: { after },
+});
+const resultOf = (
+  part: EventId | null,
+  range: [number, number],
+  changes: Partial<Body<'computed'>> = {},
+) => computed(range, { ...(part !== null && { part }), ...changes });
+const takes = (event: EventId, range: [number, number]): EventBody => ({
+  kind: 'accepted',
+  spans: [{ range, event }],
+});
 
 function foldOf(list: readonly Named[]): JobFold {
   const fold = new JobFold(manifestOf(own, { open: true, failuresMax: 1_000 }));
@@ -27,7 +43,10 @@ function foldOf(list: readonly Named[]): JobFold {
 }
 const batchesOf = (fold: JobFold) => fold.batches.map(({ batch }) => batch);
 
-/** Trees of appends and closes, results for any of them from any donor, acceptances and retries, with shuffled ids. */
+/**
+ * Trees of appends and closes, results for any of them from any donor, acceptances and retries,
+ * with shuffled ids.
+ */
 const histories: fc.Arbitrary<Named[]> = fc
   .record({
     nodes: fc.array(
@@ -51,8 +70,13 @@ const histories: fc.Arbitrary<Named[]> = fc
       }),
       { maxLength: 16 },
     ),
-    takings: fc.array(fc.record({ of: fc.nat(15), from: fc.nat(12), items: fc.integer({ min: 1, max: 4 }) }), { maxLength: 4 }),
-    retries: fc.array(fc.record({ from: fc.nat(10), items: fc.integer({ min: 1, max: 4 }) }), { maxLength: 2 }),
+    takings: fc.array(
+      fc.record({ of: fc.nat(15), from: fc.nat(12), items: fc.integer({ min: 1, max: 4 }) }),
+      { maxLength: 4 },
+    ),
+    retries: fc.array(fc.record({ from: fc.nat(10), items: fc.integer({ min: 1, max: 4 }) }), {
+      maxLength: 2,
+    }),
     ids: fc.shuffledSubarray(
       Array.from({ length: 40 }, (_, i) => i + 1),
       { minLength: 40 },
@@ -66,7 +90,14 @@ const histories: fc.Arbitrary<Named[]> = fc
       const before = parts[behind % parts.length]!;
       const first = before.end + Number(wrong && before.id !== null);
       const id = next();
-      list.push([id, eventOf(close ? closeOf(before.id, version) : appendOf(before.id, first, items, version), submitter, list.length)]);
+      list.push([
+        id,
+        eventOf(
+          close ? closeOf(before.id, version) : appendOf(before.id, first, items, version),
+          submitter,
+          list.length,
+        ),
+      ]);
       if (!close) parts.push({ id, end: first + items });
     }
     const computedIds: EventId[] = [];
@@ -76,16 +107,28 @@ const histories: fc.Arbitrary<Named[]> = fc
       if (of === null && range[1] > own) range.splice(0, 2, from % own, own);
       const id = next();
       computedIds.push(id);
-      list.push([id, eventOf(resultOf(of, range, { round, failed: fails ? [range] : [] }), someIdentity(by + 1), list.length)]);
+      list.push([
+        id,
+        eventOf(
+          resultOf(of, range, { round, failed: fails ? [range] : [] }),
+          someIdentity(by + 1),
+          list.length,
+        ),
+      ]);
     }
     for (const { of, from, items } of takings) {
       const event = computedIds[of % Math.max(1, computedIds.length)];
-      if (event !== undefined) list.push([next(), eventOf(takes(event, [from, from + items]), submitter, list.length)]);
+      if (event !== undefined)
+        list.push([next(), eventOf(takes(event, [from, from + items]), submitter, list.length)]);
     }
     for (const { from, items } of retries)
       list.push([
         next(),
-        eventOf({ kind: 'setting', version: 9, round: { round: 5, ranges: [[from, from + items]] } }, submitter, list.length),
+        eventOf(
+          { kind: 'setting', version: 9, round: { round: 5, ranges: [[from, from + items]] } },
+          submitter,
+          list.length,
+        ),
       ]);
     return list;
   });
@@ -96,9 +139,13 @@ interface Piece {
   readonly end: number;
 }
 
-/** A reference implementation of append-chain.ts: which batches count, and whether the job is open. */
+/**
+ * A reference implementation of append-chain.ts: which batches count, and whether the job is open.
+ */
 function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
-  const settings = list.flatMap(([id, { body }]) => (body.kind === 'setting' ? [{ id, body }] : []));
+  const settings = list.flatMap(([id, { body }]) =>
+    body.kind === 'setting' ? [{ id, body }] : [],
+  );
   const pieceOf = new Map<EventId, Piece & { after: EventId | null; version: number }>();
   for (const { id, body } of settings)
     if (body.append !== undefined)
@@ -116,8 +163,12 @@ function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
       const of = list.find(([id]) => id === event)?.[1].body as Body<'computed'> | undefined;
       const piece = of?.part === undefined ? undefined : pieceOf.get(of.part);
       if (of === undefined || piece === undefined) continue;
-      if (Math.max(range[0], of.range[0], piece.first) >= Math.min(range[1], of.range[1], piece.end)) continue;
-      for (let at: EventId | null = piece.part; at !== null; at = pieceOf.get(at)?.after ?? null) taken.add(at);
+      if (
+        Math.max(range[0], of.range[0], piece.first) >= Math.min(range[1], of.range[1], piece.end)
+      )
+        continue;
+      for (let at: EventId | null = piece.part; at !== null; at = pieceOf.get(at)?.after ?? null)
+        taken.add(at);
     }
   }
   const parts: Piece[] = [{ part: null, first: 0, end: own }];
@@ -125,9 +176,19 @@ function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
     const last = parts.at(-1)!;
     const [next] = [...pieceOf.values()]
       .filter(({ after, first }) => after === last.part && first === last.end)
-      .toSorted((a, b) => Number(taken.has(b.part)) - Number(taken.has(a.part)) || a.version - b.version || (a.part! < b.part! ? -1 : 1));
+      .toSorted(
+        (a, b) =>
+          Number(taken.has(b.part)) - Number(taken.has(a.part)) ||
+          a.version - b.version ||
+          (a.part! < b.part! ? -1 : 1),
+      );
     if (next === undefined)
-      return { parts, open: !settings.some(({ body }) => body.close !== undefined && body.close.after === last.part) };
+      return {
+        parts,
+        open: !settings.some(
+          ({ body }) => body.close !== undefined && body.close.after === last.part,
+        ),
+      };
     parts.push(next);
   }
 }
@@ -150,7 +211,10 @@ const pictureOf = (fold: JobFold) => ({
 describe('the fold of an open job', () => {
   it('follows one path of appends, regardless of order and duplicates', () => {
     const scattered = histories.chain((list) =>
-      fc.record({ list: fc.constant(list), order: fc.shuffledSubarray([...list, ...list], { minLength: list.length * 2 }) }),
+      fc.record({
+        list: fc.constant(list),
+        order: fc.shuffledSubarray([...list, ...list], { minLength: list.length * 2 }),
+      }),
     );
     fc.assert(
       fc.property(scattered, ({ list, order }) => {
@@ -169,7 +233,9 @@ describe('the fold of an open job', () => {
     fc.assert(
       fc.property(histories, (list) => {
         const fold = foldOf(list);
-        const partOf = (item: number) => fold.batches.find(({ first, input }) => first <= item && item < first + input.items)!.batch;
+        const partOf = (item: number) =>
+          fold.batches.find(({ first, input }) => first <= item && item < first + input.items)!
+            .batch;
         const outcome = new Map<number, string>();
         for (const span of fold.decidedSpans(0, 1_000)) {
           const of = list.find(([id]) => id === span.event)![1].body as Body<'computed'>;
@@ -180,11 +246,16 @@ describe('the fold of an open job', () => {
             expect(of.range[0] <= item && item < of.range[1]).toBe(true);
           }
         }
-        const open = fold.undecided(0, fold.items, 1_000).flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
-        expect([...outcome.keys(), ...open].toSorted((a, b) => a - b)).toEqual(Array.from({ length: fold.items }, (_, i) => i));
+        const open = fold
+          .undecided(0, fold.items, 1_000)
+          .flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
+        expect([...outcome.keys(), ...open].toSorted((a, b) => a - b)).toEqual(
+          Array.from({ length: fold.items }, (_, i) => i),
+        );
         expect(fold.committed + fold.failed).toBe(outcome.size);
         // A span never crosses batches.
-        for (const { range } of fold.undecided(0, fold.items, 1_000)) expect(partOf(range[0])).toBe(partOf(range[1] - 1));
+        for (const { range } of fold.undecided(0, fold.items, 1_000))
+          expect(partOf(range[0])).toBe(partOf(range[1] - 1));
       }),
       { numRuns: 500 },
     );
@@ -198,8 +269,11 @@ describe('the fold of an open job', () => {
         for (const [id, event] of list.toReversed()) {
           const added = fold.add(id, event)!;
           for (const [first, end] of added.decided) for (let i = first; i < end; i++) told.add(i);
-          for (const [first, end] of added.reopened) for (let i = first; i < end; i++) told.delete(i);
-          const decided = fold.decidedSpans(0, 1_000).flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
+          for (const [first, end] of added.reopened)
+            for (let i = first; i < end; i++) told.delete(i);
+          const decided = fold
+            .decidedSpans(0, 1_000)
+            .flatMap(({ range: [a, b] }) => Array.from({ length: b - a }, (_, i) => a + i));
           expect([...told].toSorted((a, b) => a - b)).toEqual(decided);
         }
       }),
@@ -215,7 +289,11 @@ describe('the fold of an open job', () => {
         const spans = shown.decidedSpans(0, 1_000);
         const accepting: Named = [
           someEvent(50),
-          eventOf({ kind: 'accepted', spans: spans.map(({ range, event }) => ({ range, event })) }, submitter, 50),
+          eventOf(
+            { kind: 'accepted', spans: spans.map(({ range, event }) => ({ range, event })) },
+            submitter,
+            50,
+          ),
         ];
         const before = foldOf([...list, accepting]);
         const seen = before.decidedSpans(0, 1_000).filter(({ accepted }) => accepted);
@@ -225,9 +303,14 @@ describe('the fold of an open job', () => {
         ]);
         const after = foldOf([...list, accepting, ...late]);
         const still = new Map(
-          after.decidedSpans(0, 1_000).flatMap(({ range: [a, b], event }) => Array.from({ length: b - a }, (_, i) => [a + i, event])),
+          after
+            .decidedSpans(0, 1_000)
+            .flatMap(({ range: [a, b], event }) =>
+              Array.from({ length: b - a }, (_, i) => [a + i, event]),
+            ),
         );
-        for (const { range, event } of seen) for (let i = range[0]; i < range[1]; i++) expect(still.get(i)).toBe(event);
+        for (const { range, event } of seen)
+          for (let i = range[0]; i < range[1]; i++) expect(still.get(i)).toBe(event);
       }),
       { numRuns: 300 },
     );
@@ -235,9 +318,18 @@ describe('the fold of an open job', () => {
 
   it('is done only when closed and fully decided, and waits for input until then', () => {
     const fold = foldOf([[someEvent(1), eventOf(computed([0, own]))]]);
-    expect([fold.state, fold.reason, fold.ended]).toEqual(['running', 'Waits for more input.', false]);
+    expect([fold.state, fold.reason, fold.ended]).toEqual([
+      'running',
+      'Waits for more input.',
+      false,
+    ]);
     fold.add(someEvent(2), eventOf(appendOf(null, own, 3), submitter));
-    expect([fold.state, fold.reason, fold.items, fold.tail]).toEqual(['running', '', own + 3, someEvent(2)]);
+    expect([fold.state, fold.reason, fold.items, fold.tail]).toEqual([
+      'running',
+      '',
+      own + 3,
+      someEvent(2),
+    ]);
     fold.add(someEvent(3), eventOf(closeOf(someEvent(2), 2), submitter));
     expect([fold.state, fold.open]).toEqual(['running', false]);
     fold.add(someEvent(4), eventOf(resultOf(someEvent(2), [own, own + 3])));
@@ -246,7 +338,9 @@ describe('the fold of an open job', () => {
 
   it('counts future items as undecided', () => {
     const fold = foldOf([[someEvent(1), eventOf(computed([0, own]))]]);
-    expect(fold.undecided(0, own + 6, 9)).toEqual([{ range: [own, own + 6], round: 0, failedBy: [] }]);
+    expect(fold.undecided(0, own + 6, 9)).toEqual([
+      { range: [own, own + 6], round: 0, failedBy: [] },
+    ]);
     fold.add(someEvent(3), eventOf(closeOf(null), submitter));
     expect(fold.undecided(0, own + 6, 9)).toEqual([]);
   });
@@ -259,11 +353,17 @@ describe('the fold of an open job', () => {
     expect(fold.committed).toBe(2);
     const added = fold.add(someEvent(9), eventOf(appendOf(null, own, 5, 1), submitter));
     expect(added).toEqual({ decided: [], reopened: [[own, own + 2]] });
-    expect([batchesOf(fold), fold.items, fold.committed]).toEqual([[null, someEvent(9)], own + 5, 0]);
+    expect([batchesOf(fold), fold.items, fold.committed]).toEqual([
+      [null, someEvent(9)],
+      own + 5,
+      0,
+    ]);
     // The loser is appended again after the winner, and its results are found by their batch.
     fold.add(someEvent(3), eventOf(appendOf(someEvent(9), own + 5, 2, 3), submitter));
     fold.add(someEvent(4), eventOf(resultOf(someEvent(3), [own + 5, own + 7])));
-    expect(fold.decidedSpans(0, 9).map(({ range, event }) => [range, event])).toEqual([[[own + 5, own + 7], someEvent(4)]]);
+    expect(fold.decidedSpans(0, 9).map(({ range, event }) => [range, event])).toEqual([
+      [[own + 5, own + 7], someEvent(4)],
+    ]);
   });
 
   it('lets an append beat a concurrent close', () => {

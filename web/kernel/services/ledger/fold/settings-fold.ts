@@ -1,4 +1,5 @@
-// Folds the submitter's settings (rule 10). For each field, the setting with the highest (version, event id) wins. A cancel is final.
+// Folds the submitter's settings (rule 10). For each field, the setting with the highest (version,
+// event id) wins. A cancel is final.
 import type { EventId, GroupId } from '../../../lib/ids.ts';
 import type { AuditState, EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { layersOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
@@ -31,11 +32,15 @@ export class SettingsFold {
 
   add(id: EventId, setting: SettingBody): void {
     const { version, paused, priority, home, layers, audit, cancelled, round } = setting;
-    if (paused !== undefined) this.#paused = lastWriterWins(this.#paused, { version, id, value: paused });
-    if (priority !== undefined) this.#priority = lastWriterWins(this.#priority, { version, id, value: priority });
+    if (paused !== undefined)
+      this.#paused = lastWriterWins(this.#paused, { version, id, value: paused });
+    if (priority !== undefined)
+      this.#priority = lastWriterWins(this.#priority, { version, id, value: priority });
     if (home !== undefined) this.#home = lastWriterWins(this.#home, { version, id, value: home });
-    if (layers !== undefined) this.#layers = lastWriterWins(this.#layers, { version, id, value: layers });
-    if (audit !== undefined) this.#audit = lastWriterWins(this.#audit, { version, id, value: audit });
+    if (layers !== undefined)
+      this.#layers = lastWriterWins(this.#layers, { version, id, value: layers });
+    if (audit !== undefined)
+      this.#audit = lastWriterWins(this.#audit, { version, id, value: audit });
     if (cancelled === true) this.#cancelled = true;
     this.#version = Math.max(this.#version, version);
     this.#round = Math.max(this.#round, round?.round ?? 0);

@@ -1,4 +1,5 @@
-// Folds the leases of a root ledger (rule 13). They decide no item; they keep groups from computing the same ones.
+// Folds the leases of a root ledger (rule 13). They decide no item; they keep groups from computing
+// the same ones.
 import type { EventId, GroupId, PeerId } from '../../../lib/ids.ts';
 import { subtract, union, type RangeList } from '../../../lib/collections/range-list.ts';
 import { RangeMap } from '../../../lib/collections/range-map.ts';
@@ -25,7 +26,9 @@ export class ShardLeases {
     this.#early.delete(lease);
     if (!this.tracksHolders) return;
     for (const range of fields.ranges)
-      this.#holders.update(...range, (before = []) => [...new Set([fields.to, ...before])].slice(0, previousGroupsMax));
+      this.#holders.update(...range, (before = []) =>
+        [...new Set([fields.to, ...before])].slice(0, previousGroupsMax),
+      );
   }
 
   close(lease: EventId, ranges: readonly Range[]): void {
@@ -56,8 +59,13 @@ export class ShardLeases {
     return (this.#leased ??= union([...this.#open.values()].flatMap(({ open }) => open)));
   }
 
-  /** The groups to which these items were leased last. Only a hint, so it may depend on the order of arrival. */
+  /**
+   * The groups to which these items were leased last. Only a hint, so it may depend on the order of
+   * arrival.
+   */
   holdersOf(ranges: readonly Range[]): GroupId[] {
-    return ranges.flatMap((range) => [...this.#holders.entries(...range)].flatMap(({ value }) => value));
+    return ranges.flatMap((range) =>
+      [...this.#holders.entries(...range)].flatMap(({ value }) => value),
+    );
   }
 }

@@ -13,7 +13,9 @@ import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 const spansMax = 10_000;
 const contributorsMax = 1_000;
 
-export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decisions' | 'batches' | 'teams'> {
+export function decisionHandlers(
+  deps: LedgerHandlerDeps,
+): LedgerHandlers<'decisions' | 'batches' | 'teams'> {
   const { store, router, bundles, locator, whenLoaded, logOf } = deps;
   return {
     decisions: {
@@ -22,14 +24,18 @@ export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decis
         const max = Math.min(requestedMax, spansMax);
         if (view === 'local') return { spans: router.decidedHere(root, from, max) };
         const isFlat = view === 'root' || root.fold.leases.version === 0;
-        const spans = isFlat ? root.fold.decidedSpans(from, max, end) : await bundles.decidedSpans(root, [from, end], max);
+        const spans = isFlat
+          ? root.fold.decidedSpans(from, max, end)
+          : await bundles.decidedSpans(root, [from, end], max);
         await locator.hintResults(root, spans, view === 'root');
         return { spans };
       },
       lookup: async ({ job, from, end, max, scope = 'job' }) => {
         const root = await logOf(job);
         const until = end ?? root.fold.items;
-        const long = router.logsOf(root).flatMap(({ fold }) => fold.longItems(from, until, longItemsPerReplyMax));
+        const long = router
+          .logsOf(root)
+          .flatMap(({ fold }) => fold.longItems(from, until, longItemsPerReplyMax));
         return {
           undecided: router.undecided(root, [from, until], Math.min(max, spansMax), scope),
           long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerReplyMax),
@@ -73,7 +79,8 @@ export function decisionHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'decis
         await whenLoaded();
         const gifts: TeamContribution[] = [];
         for (const { id: job, fold } of store.logs())
-          for (const gift of fold.teamContributions()) if (gifts.length < teamContributionsMax) gifts.push({ job, ...gift });
+          for (const gift of fold.teamContributions())
+            if (gifts.length < teamContributionsMax) gifts.push({ job, ...gift });
         return { gifts };
       },
     },

@@ -6,28 +6,52 @@ import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 const pushWaitMs = 2_000;
 
-export function eventHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'events' | 'clocks' | 'forks'> {
-  const { store, members, roles, shards, router, writer, tree, antiEntropy, replication, whenLoaded, logOf, isOutsider, send } = deps;
+export function eventHandlers(
+  deps: LedgerHandlerDeps,
+): LedgerHandlers<'events' | 'clocks' | 'forks'> {
+  const {
+    store,
+    members,
+    roles,
+    shards,
+    router,
+    writer,
+    tree,
+    antiEntropy,
+    replication,
+    whenLoaded,
+    logOf,
+    isOutsider,
+    send,
+  } = deps;
   const { platform } = deps.context;
   return {
     events: {
       query: async ({ job, from, lease }) => {
         const root = await logOf(job);
-        const log = lease === undefined ? root : shards.of(root).find(({ shard }) => shard.lease === lease)?.log;
+        const log =
+          lease === undefined
+            ? root
+            : shards.of(root).find(({ shard }) => shard.lease === lease)?.log;
         return log?.parts(from) ?? { parts: [], next: from };
       },
       create: async ({ job, body, acknowledged }) => {
         const log = router.logFor(await logOf(job), body);
-        if (log === undefined) throw new FaultError('refused', 'These items are no longer leased to this group.');
+        if (log === undefined)
+          throw new FaultError('refused', 'These items are no longer leased to this group.');
         const written = unwrap(await writer.write(log, body, acknowledged));
-        if (body.kind === 'setting') await waitAtMost(platform.clock, pushWaitMs, replication.push(log));
+        if (body.kind === 'setting')
+          await waitAtMost(platform.clock, pushWaitMs, replication.push(log));
         return written;
       },
       insert: async ({ job, ...chunk }, call) => {
         const log = await logOf(job, call);
-        const { held, fresh, freshIds, refused } = unwrap(await store.storeChunk(log, chunk, call.from));
+        const { held, fresh, freshIds, refused } = unwrap(
+          await store.storeChunk(log, chunk, call.from),
+        );
         if (fresh > 0 && (isOutsider(call) || (call.local && roles.isPartial(log)))) {
-          for (const forwarded of chunksOf(log, log.rowsOf(freshIds))) void members.broadcast((peer) => send(peer, log, forwarded));
+          for (const forwarded of chunksOf(log, log.rowsOf(freshIds)))
+            void members.broadcast((peer) => send(peer, log, forwarded));
         }
         return { held, refused: refused.map(({ at, why }) => ({ at, why: why.slice(0, 200) })) };
       },
@@ -46,8 +70,12 @@ export function eventHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'events' 
       },
     },
     forks: {
-      query: async ({ job, actors }, call) => ({ actors: forkedActors(await logOf(job, call), actors) }),
-      lookup: async (request, call) => ({ events: forkedEvents(await logOf(request.job, call), request) }),
+      query: async ({ job, actors }, call) => ({
+        actors: forkedActors(await logOf(job, call), actors),
+      }),
+      lookup: async (request, call) => ({
+        events: forkedEvents(await logOf(request.job, call), request),
+      }),
     },
   };
 }

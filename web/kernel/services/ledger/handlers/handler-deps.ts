@@ -40,15 +40,25 @@ export interface LedgerHandlerDeps {
   readonly locator: ObjectLocator;
   readonly finder: JobFinder;
   readonly replication: ReplicationManager;
-  /** Waits until the ledger is loaded. If that is slow, other tabs are refused instead, so that they need not wait. @throws FaultError */
+  /**
+   * Waits until the ledger is loaded. If that is slow, other tabs are refused instead, so that they
+   * need not wait.
+   * @throws FaultError
+   */
   readonly whenLoaded: (call?: Call) => Promise<void> | undefined;
   /** @throws FaultError 'not-found' */
   readonly logOf: (job: JobId, call?: Call) => Promise<JobLog>;
-  /** Whether the caller is in another group. New jobs and events from there are forwarded to all members. */
+  /**
+   * Whether the caller is in another group. New jobs and events from there are forwarded to all
+   * members.
+   */
   readonly isOutsider: (call: Call) => boolean;
   /** Republishes and re-announces a job after this group's role for it has changed. */
   readonly roleChanged: (log: JobLog) => void;
   readonly sendJob: (peer: PeerId, signed: SignedJob) => Promise<Outcome<unknown>>;
-  /** Sends events to a member, and first the job if the member lacks it. Succeeds only if the member then holds all of them. */
+  /**
+   * Sends events to a member, and first the job if the member lacks it. Succeeds only if the member
+   * then holds all of them.
+   */
   readonly send: (peer: PeerId, log: JobLog, events: EventChunk) => Promise<Outcome<void>>;
 }

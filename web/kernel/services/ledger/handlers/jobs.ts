@@ -4,9 +4,24 @@ import { validateJob } from '../events/validation.ts';
 import { verifyJob, signJob } from '../events/signatures.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
-export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases' | 'versions'> {
-  const { store, members, roles, publisher, groups, locator, finder, replication, whenLoaded, logOf, isOutsider, roleChanged, sendJob } =
-    deps;
+export function jobHandlers(
+  deps: LedgerHandlerDeps,
+): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases' | 'versions'> {
+  const {
+    store,
+    members,
+    roles,
+    publisher,
+    groups,
+    locator,
+    finder,
+    replication,
+    whenLoaded,
+    logOf,
+    isOutsider,
+    roleChanged,
+    sendJob,
+  } = deps;
   const { platform, self } = deps.context;
   return {
     jobs: {
@@ -14,12 +29,15 @@ export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'f
         await whenLoaded(call);
         const before = store.size;
         const opened = unwrap(await verifyJob(platform, signed));
-        // The limit applies only to jobs from their submitter. A forwarded job was accepted elsewhere, so every member should have it.
-        const tooMany = call.identity === opened.manifest.submitter && store.get(opened.id) === undefined;
+        // The limit applies only to jobs from their submitter. A forwarded job was accepted
+        // elsewhere, so every member should have it.
+        const tooMany =
+          call.identity === opened.manifest.submitter && store.get(opened.id) === undefined;
         const why = tooMany ? store.submitLimitError(call.identity) : undefined;
         if (why !== undefined) throw new FaultError('overloaded', why);
         const { id } = unwrap(await store.storeVerifiedJob(opened));
-        if (store.size > before && isOutsider(call)) void members.broadcast((peer) => sendJob(peer, signed));
+        if (store.size > before && isOutsider(call))
+          void members.broadcast((peer) => sendJob(peer, signed));
         return { job: id };
       },
       query: async () => {
@@ -39,9 +57,13 @@ export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'f
       create: async ({ manifest }) => {
         await whenLoaded();
         if (manifest.submitter !== self.identity)
-          throw new FaultError('refused', "The job's submitter does not match this tab's identity.");
+          throw new FaultError(
+            'refused',
+            "The job's submitter does not match this tab's identity.",
+          );
         const refusal =
-          validateJob(manifest, self.network, platform.clock.wall()) ?? store.restrictions.whyRefused('submit', self.identity, manifest);
+          validateJob(manifest, self.network, platform.clock.wall()) ??
+          store.restrictions.whyRefused('submit', self.identity, manifest);
         if (refusal !== undefined) throw new FaultError('refused', refusal);
         const tooMany = store.submitLimitError(self.identity);
         if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);
@@ -68,7 +90,8 @@ export function jobHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'jobs' | 'f
     replicas: {
       update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }),
       create: async ({ job, ...storeNode }) => {
-        if (!(await groups.syncWith(await logOf(job), storeNode))) throw new FaultError('unreachable', 'The peer did not accept the job.');
+        if (!(await groups.syncWith(await logOf(job), storeNode)))
+          throw new FaultError('unreachable', 'The peer did not accept the job.');
         return {};
       },
     },

@@ -4,7 +4,12 @@ import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { countItems, intersect, subtract } from '../../../lib/collections/range-list.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
-import { freeSpansMax, type RootStatus, type shardResources, type ShardStatus } from '../../../protocol/contracts/ledger-shards.ts';
+import {
+  freeSpansMax,
+  type RootStatus,
+  type shardResources,
+  type ShardStatus,
+} from '../../../protocol/contracts/ledger-shards.ts';
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { previousGroupsMax, shardFragmentsMax } from '../../../protocol/jobs/shard.ts';
@@ -30,16 +35,31 @@ interface ShardHandlerDeps {
   readonly logOf: (job: JobId, call?: Call) => Promise<JobLog>;
 }
 
-function rootStatus(root: JobLog, writer: IdentityId, groups: readonly GroupId[] | undefined): RootStatus {
+function rootStatus(
+  root: JobLog,
+  writer: IdentityId,
+  groups: readonly GroupId[] | undefined,
+): RootStatus {
   const { fold } = root;
-  const free = groups === undefined ? undecidedIn(root, subtract([[0, fold.items]], fold.leases.leased), freeSpansMax) : [];
-  const batchAt = (item: number) => fold.batches.findLast(({ first }) => first <= item)?.batch ?? undefined;
+  const free =
+    groups === undefined
+      ? undecidedIn(root, subtract([[0, fold.items]], fold.leases.leased), freeSpansMax)
+      : [];
+  const batchAt = (item: number) =>
+    fold.batches.findLast(({ first }) => first <= item)?.batch ?? undefined;
   return {
     leases: fold.leases.list(groups).map((shard) => {
-      const current = undecidedIn(root, shard.open).filter(({ range, round }) => round === shard.round && batchAt(range[0]) === shard.part);
+      const current = undecidedIn(root, shard.open).filter(
+        ({ range, round }) => round === shard.round && batchAt(range[0]) === shard.part,
+      );
       return { shard, needed: spanRanges(current).slice(0, shardFragmentsMax) };
     }),
-    free: free.map(({ range, round, said }) => ({ part: batchAt(range[0]), range, round, voted: said !== undefined })),
+    free: free.map(({ range, round, said }) => ({
+      part: batchAt(range[0]),
+      range,
+      round,
+      voted: said !== undefined,
+    })),
     isMarkedSharded: root.isMarkedSharded,
     leasedItems: countItems(fold.leases.leased),
     undecidedItems: fold.items - fold.committed - fold.failed,
@@ -67,7 +87,11 @@ export function shardHandlers(
   context: ServiceContext<Ledger>,
   { members, election, shards, bundles, logOf }: ShardHandlerDeps,
 ): Pick<Handlers<Ledger>, keyof typeof shardResources | 'deliveries'> {
-  async function forward(peer: PeerId, root: JobLog, update: RequestOf<Ledger, 'shards', 'update'>): Promise<void> {
+  async function forward(
+    peer: PeerId,
+    root: JobLog,
+    update: RequestOf<Ledger, 'shards', 'update'>,
+  ): Promise<void> {
     const send = () => context.ask(ledgerContract, 'shards', 'update', update, { peer });
     const reply = await send();
     if (reply.ok && peer === election.agent(tabVersionFor(root.manifest))) {
@@ -79,11 +103,17 @@ export function shardHandlers(
       );
     }
     if (reply.ok || reply.fault.code !== 'not-found') return;
-    if ((await context.ask(ledgerContract, 'jobs', 'insert', root.signed, { peer })).ok) await send();
+    if ((await context.ask(ledgerContract, 'jobs', 'insert', root.signed, { peer })).ok)
+      await send();
   }
 
   return {
-    history: { query: async ({ job, from }) => ({ ...leaseChanges(await logOf(job), from), now: context.platform.clock.wall() }) },
+    history: {
+      query: async ({ job, from }) => ({
+        ...leaseChanges(await logOf(job), from),
+        now: context.platform.clock.wall(),
+      }),
+    },
     deliveries: {
       query: async ({ job }) => ({ deliveries: countedDeliveries(await logOf(job)) }),
       get: async ({ job, event, ranges }) => readDelivery(bundles, await logOf(job), event, ranges),
@@ -96,13 +126,22 @@ export function shardHandlers(
       query: async ({ job, groups }) => rootStatus(await logOf(job), context.self.identity, groups),
       lookup: async ({ job, ranges }) => {
         const root = await logOf(job);
-        const named = shards.of(root).flatMap(({ shard }) => (intersect(ranges, shard.open).length > 0 ? shard.previous : []));
-        return { groups: [...new Set([...named, ...root.fold.leases.holdersOf(ranges)])].slice(0, previousGroupsMax) };
+        const named = shards
+          .of(root)
+          .flatMap(({ shard }) => (intersect(ranges, shard.open).length > 0 ? shard.previous : []));
+        return {
+          groups: [...new Set([...named, ...root.fold.leases.holdersOf(ranges)])].slice(
+            0,
+            previousGroupsMax,
+          ),
+        };
       },
     },
     settings: {
       query: async ({ job, clock }) => {
-        const [events = []] = batchSignedEvents((await logOf(job)).settingsMissingFrom(IntervalClock.from(clock)));
+        const [events = []] = batchSignedEvents(
+          (await logOf(job)).settingsMissingFrom(IntervalClock.from(clock)),
+        );
         return { events };
       },
     },
@@ -117,11 +156,16 @@ export function shardHandlers(
         };
       },
       update: async (update, call) => {
-        if (!call.local && !members.has(call.from)) throw new FaultError('refused', 'Only a member of this group may assign its shards.');
+        if (!call.local && !members.has(call.from))
+          throw new FaultError('refused', 'Only a member of this group may assign its shards.');
         const root = await logOf(update.job, call);
         shards.update(root, update.homes, update.shards);
         if (call.local) for (const { peer } of members.others) void forward(peer, root, update);
-        return { closed: update.shards.filter((shard) => shards.isClosed(root, shard)).map(({ lease }) => lease) };
+        return {
+          closed: update.shards
+            .filter((shard) => shards.isClosed(root, shard))
+            .map(({ lease }) => lease),
+        };
       },
     },
     bundles: {
@@ -129,9 +173,13 @@ export function shardHandlers(
         const local = shards.of(await logOf(job)).find(({ shard }) => shard.lease === lease);
         if (local === undefined) throw new FaultError('not-found', 'The shard is closed.');
         const { header, spans } = packBundleHeader(local.log, local.shard.open);
-        return new WithBuffers({ header: 0, spans: spans.map((span) => ({ range: span.range, results: resultObjectsOf(span) })) }, [
-          header,
-        ]);
+        return new WithBuffers(
+          {
+            header: 0,
+            spans: spans.map((span) => ({ range: span.range, results: resultObjectsOf(span) })),
+          },
+          [header],
+        );
       },
       lookup: async ({ job, delivery }) => unwrap(await bundles.verify(await logOf(job), delivery)),
     },

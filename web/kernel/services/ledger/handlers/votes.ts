@@ -19,31 +19,65 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
       get: async ({ job, identity, at }) => {
         const root = await logOf(job);
         const log = at === undefined ? root : router.logAt(root, at);
-        return log?.fold.votes?.donorStatus(identity) ?? { identity, agreed: 0, known: false, caught: false, again: 0 };
+        return (
+          log?.fold.votes?.donorStatus(identity) ?? {
+            identity,
+            agreed: 0,
+            known: false,
+            caught: false,
+            again: 0,
+          }
+        );
       },
       lookup: async () => {
         await whenLoaded();
-        const own = [...store.logs()].filter(({ manifest }) => manifest.submitter === self.identity);
+        const own = [...store.logs()].filter(
+          ({ manifest }) => manifest.submitter === self.identity,
+        );
         const caught = new Set(own.flatMap((log) => bundles.caughtIn(log)));
-        return { known: reliableDonors(own.flatMap(({ fold }) => fold.votes?.donors() ?? [])).filter((identity) => !caught.has(identity)) };
+        return {
+          known: reliableDonors(own.flatMap(({ fold }) => fold.votes?.donors() ?? [])).filter(
+            (identity) => !caught.has(identity),
+          ),
+        };
       },
     },
     votes: {
       get: async ({ job, ...part }) => {
         const root = await logOf(job);
         const { fold } = router.logAt(root, part) ?? root;
-        return { said: fold.votes?.voteStatusOf(part) ?? null, decided: fold.isDecided(...part.range) };
+        return {
+          said: fold.votes?.voteStatusOf(part) ?? null,
+          decided: fold.isDecided(...part.range),
+        };
       },
       query: async ({ job }) => {
         const root = await logOf(job);
-        const comparisons = router.logsOf(root).flatMap(({ fold }) => fold.votes?.comparisonsOf(self.identity) ?? []);
-        const closing = root.fold.closingChecks().filter((check) => router.logAt(root, check) === root);
+        const comparisons = router
+          .logsOf(root)
+          .flatMap(({ fold }) => fold.votes?.comparisonsOf(self.identity) ?? []);
+        const closing = root.fold
+          .closingChecks()
+          .filter((check) => router.logAt(root, check) === root);
         const ties = router
           .logsOf(root)
-          .flatMap((log) => log.fold.votes?.tiesOf(self.identity).filter((tie) => router.logAt(root, tie) === log) ?? []);
-        return { closing, ties: ties.slice(0, checksPerReplyMax), comparisons: comparisons.slice(0, checksPerReplyMax) };
+          .flatMap(
+            (log) =>
+              log.fold.votes
+                ?.tiesOf(self.identity)
+                .filter((tie) => router.logAt(root, tie) === log) ?? [],
+          );
+        return {
+          closing,
+          ties: ties.slice(0, checksPerReplyMax),
+          comparisons: comparisons.slice(0, checksPerReplyMax),
+        };
       },
     },
-    lone: { get: async ({ job, share }) => ({ part: (await logOf(job)).fold.votes?.pickUnconfirmed(share, self.identity) ?? null }) },
+    lone: {
+      get: async ({ job, share }) => ({
+        part: (await logOf(job)).fold.votes?.pickUnconfirmed(share, self.identity) ?? null,
+      }),
+    },
   };
 }

@@ -9,8 +9,16 @@ test("a standby copies a job's input after an outage of five minutes", async () 
   const clock = new VirtualClock();
   const healsAt = clock.now() + 300_000;
   let copies = 0;
-  const bus = { ask: async () => (clock.now() < healsAt ? failure('unreachable', 'The home is offline.') : success(++copies)) };
-  const log = { size: 0, fold: { homes: [], settings: {} }, inputs: () => ['input'], computed: () => [] };
+  const bus = {
+    ask: async () =>
+      clock.now() < healsAt ? failure('unreachable', 'The home is offline.') : success(++copies),
+  };
+  const log = {
+    size: 0,
+    fold: { homes: [], settings: {} },
+    inputs: () => ['input'],
+    computed: () => [],
+  };
   const backup = new DataBackup(bus as unknown as Bus, clock, log as unknown as JobLog);
   for (let tick = 0; tick < 600; tick++) {
     backup.asStandby();

@@ -1,4 +1,6 @@
-// Copies a job's data so that it survives the loss of a group: code, input and unbundled results to the standbys, bundles to the submitter's browser while it has space, and everything to the store nodes.
+// Copies a job's data so that it survives the loss of a group: code, input and unbundled results to
+// the standbys, bundles to the submitter's browser while it has space, and everything to the store
+// nodes.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { GroupId, ObjectId } from '../../../lib/ids.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
@@ -8,7 +10,10 @@ import type { Bus } from '../../../service.ts';
 import type { JobLog } from '../storage/job-log.ts';
 
 const concurrentCopiesMax = 4;
-/** A standby cannot take over without the job's data, so its retries outlast a long partition. A bundle has two other holders. */
+/**
+ * A standby cannot take over without the job's data, so its retries outlast a long partition. A
+ * bundle has two other holders.
+ */
 const attemptsMax = { standby: 12, submitter: 3, storeNode: Infinity };
 const retryMs = 2_000;
 /** A store node retries until the job expires: space may be freed, or a holder may return. */
@@ -53,9 +58,12 @@ export class DataBackup {
 
   asStoreNode(): void {
     const homes = [...this.log.fold.homes];
-    const copy = (id: ObjectId, groups: GroupId[]) => this.#enqueue({ id, groups, role: 'storeNode', attempts: 0 });
-    for (const id of this.log.inputs()) if (!this.#inputs.has(id) && this.#inputs.add(id)) copy(id, homes);
-    for (const { event } of this.log.computed(this.#resultRow)) copy(event.body.result, event.body.shard?.groups ?? homes);
+    const copy = (id: ObjectId, groups: GroupId[]) =>
+      this.#enqueue({ id, groups, role: 'storeNode', attempts: 0 });
+    for (const id of this.log.inputs())
+      if (!this.#inputs.has(id) && this.#inputs.add(id)) copy(id, homes);
+    for (const { event } of this.log.computed(this.#resultRow))
+      copy(event.body.result, event.body.shard?.groups ?? homes);
     this.#resultRow = this.log.size;
   }
 
@@ -63,7 +71,8 @@ export class DataBackup {
     if (this.log.fold.leases.version === 0) return;
     for (const { event } of this.log.computed(this.#bundleRow)) {
       const { result: id, shard } = event.body;
-      if (shard !== undefined) this.#enqueue({ id, groups: shard.groups, role: 'submitter', attempts: 0 });
+      if (shard !== undefined)
+        this.#enqueue({ id, groups: shard.groups, role: 'submitter', attempts: 0 });
     }
     this.#bundleRow = this.log.size;
   }
@@ -74,7 +83,8 @@ export class DataBackup {
   }
 
   retryDue(): void {
-    for (const [copy, dueAt] of this.#retries) if (this.clock.now() >= dueAt && this.#retries.delete(copy)) this.#enqueue(copy);
+    for (const [copy, dueAt] of this.#retries)
+      if (this.clock.now() >= dueAt && this.#retries.delete(copy)) this.#enqueue(copy);
   }
 
   #enqueue(copy: Copy): void {
@@ -84,14 +94,28 @@ export class DataBackup {
 
   async #drain(): Promise<void> {
     this.#running++;
-    for (let copy = this.#queue.shift(); copy !== undefined && !this.log.fold.settings.cancelled; copy = this.#queue.shift()) {
+    for (
+      let copy = this.#queue.shift();
+      copy !== undefined && !this.log.fold.settings.cancelled;
+      copy = this.#queue.shift()
+    ) {
       const { id, groups, role } = copy;
       const options = { timeoutMs: slowTransferMsMax };
       const copied = await (role !== 'standby'
-        ? this.bus.ask(blocksContract, 'copies', 'create', { id, groups, owner: this.bus.self.identity }, options)
+        ? this.bus.ask(
+            blocksContract,
+            'copies',
+            'create',
+            { id, groups, owner: this.bus.self.identity },
+            options,
+          )
         : this.bus.ask(blocksContract, 'backups', 'create', { ids: [id], groups }, options));
       if (!copied.ok && ++copy.attempts < attemptsMax[role])
-        this.#retries.set(copy, this.clock.now() + backoffMs(copy.attempts, retryMs, role === 'storeNode' ? storeRetryMsMax : Infinity));
+        this.#retries.set(
+          copy,
+          this.clock.now() +
+            backoffMs(copy.attempts, retryMs, role === 'storeNode' ? storeRetryMsMax : Infinity),
+        );
     }
     this.#running--;
   }

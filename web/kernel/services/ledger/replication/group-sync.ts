@@ -27,7 +27,11 @@ export class GroupSync {
     private readonly store: LedgerStore,
     private readonly relations: SyncStatuses,
     private readonly antiEntropy: Pick<AntiEntropy, 'findForks'>,
-    private readonly send: (peer: PeerId, log: JobLog, events: EventChunk) => Promise<Outcome<void>>,
+    private readonly send: (
+      peer: PeerId,
+      log: JobLog,
+      events: EventChunk,
+    ) => Promise<Outcome<void>>,
   ) {
     this.caller = new GroupCaller(bus);
   }
@@ -51,30 +55,45 @@ export class GroupSync {
   }
 
   async #exchange(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<void>> {
-    // A cached contact may have changed groups. Older tabs cannot report their group, and are trusted.
+    // A cached contact may have changed groups. Older tabs cannot report their group, and are
+    // trusted.
     const checking = this.bus.ask(ledgerContract, 'aliases', 'query', {}, { peer, timeoutMs });
     const pulled = await this.#pull(log, group, peer);
     if (!pulled.ok) return pulled;
     const aliases = await checking;
-    if (aliases.ok && !aliases.value.body.groups.includes(group)) return failure('conflict', 'The peer has left the group.');
+    if (aliases.ok && !aliases.value.body.groups.includes(group))
+      return failure('conflict', 'The peer has left the group.');
     const theirs = pulled.value;
     if (theirs === undefined) return success(undefined);
     // An empty chunk still introduces the job.
     for (const chunk of log.size === 0 ? [{ events: [] }] : missingChunks(log, theirs)) {
       const sent = await this.send(peer, log, chunk);
-      if (!sent.ok) return sent.fault.code === 'refused' && theirs.size > 0 ? success(undefined) : sent;
+      if (!sent.ok)
+        return sent.fault.code === 'refused' && theirs.size > 0 ? success(undefined) : sent;
     }
     this.relations.record(group, log, log.clock);
     return success(undefined);
   }
 
   /** Returns the peer's clock, or undefined if its copy equals this one. */
-  async #pull(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<IntervalClock | undefined>> {
+  async #pull(
+    log: JobLog,
+    group: GroupId,
+    peer: PeerId,
+  ): Promise<Outcome<IntervalClock | undefined>> {
     for (;;) {
       const ours = log.exchangeEntry();
       // The empty window keeps other jobs out of the reply.
-      const query = { jobsKnown: this.store.digest, window: { after: log.id, until: log.id }, clocks: [ours], over: [] };
-      const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', query, { peer, timeoutMs });
+      const query = {
+        jobsKnown: this.store.digest,
+        window: { after: log.id, until: log.id },
+        clocks: [ours],
+        over: [],
+      };
+      const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', query, {
+        peer,
+        timeoutMs,
+      });
       if (!reply.ok) return reply;
       const { clocks, events, more } = reply.value.body;
       const [entry] = clocks;
@@ -85,7 +104,8 @@ export class GroupSync {
       if (!stored.ok) return stored;
       this.relations.record(group, log, theirs, stored.value.fresh);
       if (more && stored.value.fresh > 0) continue;
-      if (entry.digest !== log.digest && log.clock.relation(theirs) === 'equal') await this.antiEntropy.findForks(peer, log);
+      if (entry.digest !== log.digest && log.clock.relation(theirs) === 'equal')
+        await this.antiEntropy.findForks(peer, log);
       return success(theirs);
     }
   }

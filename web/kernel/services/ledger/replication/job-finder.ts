@@ -40,7 +40,11 @@ export class JobFinder {
   start(): void {
     this.#running = true;
     if (this.roles.isStoreNode)
-      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'store node', keys: [storeNodeKey], shared: false });
+      void this.context.ask(trackerContract, 'keys', 'replace', {
+        owner: 'store node',
+        keys: [storeNodeKey],
+        shared: false,
+      });
     for (const log of this.store.logs()) this.changed(log);
   }
 
@@ -57,15 +61,24 @@ export class JobFinder {
       this.#timer = undefined;
       const logs = this.#served();
       this.#announced = new Set(logs.map(({ id }) => id));
-      const keys = [...new Set(logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]))];
+      const keys = [
+        ...new Set(
+          logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]),
+        ),
+      ];
       // A store node serves jobs that the rest of its group does not.
-      void this.context.ask(trackerContract, 'keys', 'replace', { owner: 'ledger', keys, shared: !this.roles.isStoreNode });
+      void this.context.ask(trackerContract, 'keys', 'replace', {
+        owner: 'ledger',
+        keys,
+        shared: !this.roles.isStoreNode,
+      });
     });
   }
 
   /** Brings a job up to date here, and follows it from then on. @throws FaultError 'not-found' */
   find(job: JobId): Promise<JobLog> {
-    const finding = this.#finding.get(job) ?? this.#find(job).finally(() => this.#finding.delete(job));
+    const finding =
+      this.#finding.get(job) ?? this.#find(job).finally(() => this.#finding.delete(job));
     this.#finding.set(job, finding);
     return finding;
   }
@@ -77,8 +90,12 @@ export class JobFinder {
     // A store node may have more jobs than the tracker lets it announce.
     const announcers = named.length > 0 ? named : await this.groups.announcers(storeNodeKey);
     const log =
-      existing ?? (await Promise.any(this.#withNeighbours(announcers).map((group) => this.#fetch(job, group))).catch(() => undefined));
-    if (log === undefined) throw new FaultError('not-found', 'The job was not found in any online group.');
+      existing ??
+      (await Promise.any(
+        this.#withNeighbours(announcers).map((group) => this.#fetch(job, group)),
+      ).catch(() => undefined));
+    if (log === undefined)
+      throw new FaultError('not-found', 'The job was not found in any online group.');
     this.locator.setAnnouncers(log, announcers);
     await waitAtMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
     this.roles.follow(log);
@@ -89,7 +106,9 @@ export class JobFinder {
   async findAll(submitter: IdentityId): Promise<void> {
     const started = new Set<JobId>();
     const fetchFrom = async (group: GroupId) => {
-      const missing = (await this.#list(submitter, group)).filter((job) => this.store.get(job) === undefined && !started.has(job));
+      const missing = (await this.#list(submitter, group)).filter(
+        (job) => this.store.get(job) === undefined && !started.has(job),
+      );
       for (const job of missing) started.add(job);
       const fetchNext = async () => {
         for (let job = missing.shift(); job !== undefined; job = missing.shift())
@@ -116,19 +135,27 @@ export class JobFinder {
   }
 
   #served(): JobLog[] {
-    return [...this.store.logs()].filter((log) => this.#isServed(log)).toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt);
+    return [...this.store.logs()]
+      .filter((log) => this.#isServed(log))
+      .toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt);
   }
 
   /** A group of older tabs announces nothing. */
   #withNeighbours(groups: readonly GroupId[]): GroupId[] {
-    return [...new Set([...groups, ...(this.roles.view?.neighbours ?? []).filter(({ up }) => up).map(({ group }) => group)])];
+    return [
+      ...new Set([
+        ...groups,
+        ...(this.roles.view?.neighbours ?? []).filter(({ up }) => up).map(({ group }) => group),
+      ]),
+    ];
   }
 
   async #firstSync(log: JobLog, announcers: readonly GroupId[]): Promise<void> {
     const home = log.fold.homes[0]!;
     // Group ids are reused, so a home that does not announce the job may be strangers.
     if (announcers.includes(home) && (await this.groups.sync(log, home))) return;
-    for (const group of announcers.length > 0 ? announcers : [home]) if (!this.roles.answersFor(group)) await this.groups.sync(log, group);
+    for (const group of announcers.length > 0 ? announcers : [home])
+      if (!this.roles.answersFor(group)) await this.groups.sync(log, group);
   }
 
   async #list(submitter: IdentityId, group: GroupId): Promise<JobId[]> {
@@ -140,12 +167,21 @@ export class JobFinder {
 
   /** @throws FaultError */
   async #fetch(job: JobId, group: GroupId, submitter?: IdentityId): Promise<JobLog> {
-    const matches = ({ id, manifest }: VerifiedJob) => id === job && (submitter === undefined || manifest.submitter === submitter);
+    const matches = ({ id, manifest }: VerifiedJob) =>
+      id === job && (submitter === undefined || manifest.submitter === submitter);
     const stored = await this.groups.caller.call(group, async (peer) => {
-      const reply = await this.context.ask(ledgerContract, 'jobs', 'get', { job }, { peer, timeoutMs });
+      const reply = await this.context.ask(
+        ledgerContract,
+        'jobs',
+        'get',
+        { job },
+        { peer, timeoutMs },
+      );
       const opened = reply.ok ? await verifyJob(this.context.platform, reply.value.body) : reply;
       if (!opened.ok) return opened;
-      return matches(opened.value) ? this.store.storeVerifiedJob(opened.value) : failure('not-found', 'The peer returned a different job.');
+      return matches(opened.value)
+        ? this.store.storeVerifiedJob(opened.value)
+        : failure('not-found', 'The peer returned a different job.');
     });
     if (!stored.ok) throw new FaultError(stored.fault.code, stored.fault.message);
     return stored.value;

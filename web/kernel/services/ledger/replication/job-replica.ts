@@ -1,4 +1,5 @@
-// Keeps one job's root ledger in sync between groups, and fails over when its home is lost (rule 13).
+// Keeps one job's root ledger in sync between groups, and fails over when its home is lost (rule
+// 13).
 //
 //   home      pushes to its standbys, replaces those that are silent, and looks for a rival home after a partition
 //   standby   polls the home, and takes over after a timeout that grows with its rank
@@ -22,7 +23,10 @@ const pollMs = 1_000;
 const idlePollMs = 5_000;
 const rivalSearchMs = 15_000;
 const standbyLostMs = 60_000;
-/** A job that is not sharded gets standbys only after it has had work for this long, unless its home has few stores. */
+/**
+ * A job that is not sharded gets standbys only after it has had work for this long, unless its home
+ * has few stores.
+ */
 const unprotectedMs = 30_000;
 const backoffMsMax = 60_000;
 
@@ -60,9 +64,12 @@ export class JobReplica {
     this.#searchAt = this.#now + idlePollMs;
   }
 
-  /** An ended job needs no more exchanges once its partners have everything, or have been given up. */
+  /**
+   * An ended job needs no more exchanges once its partners have everything, or have been given up.
+   */
   get isSettled(): boolean {
-    const isDone = ({ version, failures }: ReplicaLink) => version === this.log.version || failures >= 4;
+    const isDone = ({ version, failures }: ReplicaLink) =>
+      version === this.log.version || failures >= 4;
     return this.log.ended && [...this.#links.values()].every(isDone);
   }
 
@@ -78,16 +85,21 @@ export class JobReplica {
     const { roles } = this.host;
     const isHome = roles.isHome(log);
     if (!this.#hasWork) this.#busySince = this.#now;
-    const partners = (isHome ? [...log.fold.homes, ...this.#candidates()] : log.fold.homes.slice(0, 1)).filter(
-      (group) => !roles.answersFor(group),
-    );
-    for (const group of this.#links.keys()) if (!partners.includes(group)) this.#links.delete(group);
+    const partners = (
+      isHome ? [...log.fold.homes, ...this.#candidates()] : log.fold.homes.slice(0, 1)
+    ).filter((group) => !roles.answersFor(group));
+    for (const group of this.#links.keys())
+      if (!partners.includes(group)) this.#links.delete(group);
     for (const group of partners) void this.#poll(group);
-    const isHomeSilent = log.isExcerpt || (!isHome && [...this.#links.values()].some(({ failures }) => failures > 0));
-    if (this.#now >= this.#searchAt && (isHomeSilent || (isHome && !log.ended))) void this.#search(isHome ? rivalSearchMs : idlePollMs);
+    const isHomeSilent =
+      log.isExcerpt || (!isHome && [...this.#links.values()].some(({ failures }) => failures > 0));
+    if (this.#now >= this.#searchAt && (isHomeSilent || (isHome && !log.ended)))
+      void this.#search(isHome ? rivalSearchMs : idlePollMs);
     if (log.ended || log.isExcerpt || this.#writing) return;
     this.#writing = true;
-    void (isHome ? this.#appointStandbys() : this.#takeOverIfLost()).finally(() => (this.#writing = false));
+    void (isHome ? this.#appointStandbys() : this.#takeOverIfLost()).finally(
+      () => (this.#writing = false),
+    );
   }
 
   get #now(): number {
@@ -100,18 +112,35 @@ export class JobReplica {
   }
 
   async #poll(group: GroupId): Promise<void> {
-    const link = this.#links.get(group) ?? { answeredAt: this.#now, dueAt: 0, failures: 0, version: -1, busy: false };
+    const link = this.#links.get(group) ?? {
+      answeredAt: this.#now,
+      dueAt: 0,
+      failures: 0,
+      version: -1,
+      busy: false,
+    };
     this.#links.set(group, link);
     const { roles } = this.host;
-    const hasUpdates = roles.isHome(this.log) && link.failures === 0 && link.version !== this.log.version;
-    if (link.busy || this.#now < (hasUpdates ? Math.min(link.dueAt, link.answeredAt + pollMs) : link.dueAt)) return;
+    const hasUpdates =
+      roles.isHome(this.log) && link.failures === 0 && link.version !== this.log.version;
+    if (
+      link.busy ||
+      this.#now < (hasUpdates ? Math.min(link.dueAt, link.answeredAt + pollMs) : link.dueAt)
+    )
+      return;
     link.busy = true;
     const { version } = this.log;
-    if (await this.host.groups.sync(this.log, group)) Object.assign(link, { answeredAt: this.#now, failures: 0, version });
+    if (await this.host.groups.sync(this.log, group))
+      Object.assign(link, { answeredAt: this.#now, failures: 0, version });
     else link.failures++;
     const isUrgent = this.#hasWork && !roles.isHome(this.log) && roles.isFollowed(this.log);
-    const retryMs = backoffMs(link.failures, pollMs, this.#silentMs(group) < standbyLostMs ? idlePollMs : backoffMsMax);
-    link.dueAt = this.#now + (link.failures > 0 ? retryMs : this.#slowdown * (isUrgent ? pollMs : idlePollMs));
+    const retryMs = backoffMs(
+      link.failures,
+      pollMs,
+      this.#silentMs(group) < standbyLostMs ? idlePollMs : backoffMsMax,
+    );
+    link.dueAt =
+      this.#now + (link.failures > 0 ? retryMs : this.#slowdown * (isUrgent ? pollMs : idlePollMs));
     link.busy = false;
   }
 
@@ -127,37 +156,56 @@ export class JobReplica {
     const { fold, id } = this.log;
     this.#searchAt = Infinity;
     const isOther = (group: GroupId) => !roles.answersFor(group) && !this.#links.has(group);
-    const found = await this.host.context.ask(trackerContract, 'groups', 'lookup', { key: jobTrackerKey(id) });
-    const announcers = found.ok && found.value.body.online ? found.value.body.groups.map(({ group }) => group) : [];
-    const others = new Set([...[fold.settings.home, ...fold.homes].filter(isOther), ...announcers.filter(isOther).slice(0, 2)]);
+    const found = await this.host.context.ask(trackerContract, 'groups', 'lookup', {
+      key: jobTrackerKey(id),
+    });
+    const announcers =
+      found.ok && found.value.body.online ? found.value.body.groups.map(({ group }) => group) : [];
+    const others = new Set([
+      ...[fold.settings.home, ...fold.homes].filter(isOther),
+      ...announcers.filter(isOther).slice(0, 2),
+    ]);
     const ask = async (group: GroupId) => {
-      if ((await groups.sync(this.log, group)) && fold.homes.includes(group)) this.#standbySeenAt = this.#now;
+      if ((await groups.sync(this.log, group)) && fold.homes.includes(group))
+        this.#standbySeenAt = this.#now;
     };
     await Promise.all([...others].map(ask));
     this.#searchAt = this.#now + this.#slowdown * againMs;
   }
 
   #liveStandbys(): GroupId[] {
-    return this.log.fold.homes.filter((group) => !this.host.roles.answersFor(group) && this.#silentMs(group) < standbyLostMs);
+    return this.log.fold.homes.filter(
+      (group) => !this.host.roles.answersFor(group) && this.#silentMs(group) < standbyLostMs,
+    );
   }
 
-  /** Neighbours to fill the vacancies among the standbys. Failing ones stay in the list, but fill no vacancy. */
+  /**
+   * Neighbours to fill the vacancies among the standbys. Failing ones stay in the list, but fill no
+   * vacancy.
+   */
   #candidates(): GroupId[] {
     const { fold, manifest, id, ended } = this.log;
-    const isAtRisk = this.#now - this.#busySince >= unprotectedMs || this.host.members.keepers.size < ackStoresMin;
+    const isAtRisk =
+      this.#now - this.#busySince >= unprotectedMs || this.host.members.keepers.size < ackStoresMin;
     if (!isShardable(manifest) || ended || (fold.leases.version === 0 && !isAtRisk)) return [];
     const neighbours = (this.host.roles.view?.neighbours ?? [])
       .filter(
         ({ up, answersFor, states }) =>
-          up && states.some((state) => state !== 'off') && !fold.homes.some((group) => answersFor.includes(group)),
+          up &&
+          states.some((state) => state !== 'off') &&
+          !fold.homes.some((group) => answersFor.includes(group)),
       )
       .map(({ group }) => group);
     let vacancies = standbysMax - this.#liveStandbys().length;
-    return rankByRendezvous(`standby ${id}`, neighbours).filter((group) => vacancies > 0 && (this.#silentMs(group) > 0 || vacancies-- > 0));
+    return rankByRendezvous(`standby ${id}`, neighbours).filter(
+      (group) => vacancies > 0 && (this.#silentMs(group) > 0 || vacancies-- > 0),
+    );
   }
 
   async #appointStandbys(): Promise<void> {
-    const ready = this.#candidates().filter((group) => (this.#links.get(group)?.version ?? -1) >= 0 && this.#silentMs(group) === 0);
+    const ready = this.#candidates().filter(
+      (group) => (this.#links.get(group)?.version ?? -1) >= 0 && this.#silentMs(group) === 0,
+    );
     if (ready.length > 0 || !this.host.roles.answersFor(this.log.fold.homes[0]!))
       await this.#claimHome([...this.#liveStandbys(), ...ready]);
   }
@@ -168,12 +216,17 @@ export class JobReplica {
     const [home, ...standbys] = fold.homes as [GroupId, ...GroupId[]];
     const followerRank = roles.isStoreNode ? standbys.length + 1 : standbysMax + 1;
     const rank =
-      roles.standbyRank(this.log) ?? (isShardable(manifest) || manifest.submitter === context.self.identity ? followerRank : Infinity);
+      roles.standbyRank(this.log) ??
+      (isShardable(manifest) || manifest.submitter === context.self.identity
+        ? followerRank
+        : Infinity);
     if (this.#silentMs(home) < rank * takeoverAfterMs) return;
     // A reader that merely cannot reach the home leaves the decision to the standbys.
     if (rank > standbysMax && this.#now - this.#standbySeenAt < standbyLostMs) return;
-    if (isShardable(manifest)) return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
-    // An older job moves permanently, so its home must be gone and not merely out of this tab's reach.
+    if (isShardable(manifest))
+      return this.#claimHome(standbys.filter((group) => !roles.answersFor(group)));
+    // An older job moves permanently, so its home must be gone and not merely out of this tab's
+    // reach.
     const found = await context.ask(trackerContract, 'contacts', 'get', { group: home });
     if (found.ok && found.value.body.online && found.value.body.contacts.length > 0) {
       this.#links.delete(home);

@@ -16,7 +16,9 @@ export class JobRoles {
 
   /** A kernel without the groups service answers for everything. */
   answersFor(group: GroupId): boolean {
-    return this.view === undefined || group === this.self.group() || this.view.answersFor.includes(group);
+    return (
+      this.view === undefined || group === this.self.group() || this.view.answersFor.includes(group)
+    );
   }
 
   /** Any peer can sign a takeover, so none deposes the home that the submitter has named. */
@@ -36,11 +38,22 @@ export class JobRoles {
 
   /** Whether this tab submitted or opened the job. A store node follows every job. */
   isFollowed(log: JobLog): boolean {
-    return this.isStoreNode || log.manifest.submitter === this.self.identity || this.#followed.has(log);
+    return (
+      this.isStoreNode || log.manifest.submitter === this.self.identity || this.#followed.has(log)
+    );
   }
 
-  /** Whether this copy is not replicated. A group that only computes shards of a job has just its manifest and settings. */
+  /**
+   * Whether this copy is not replicated. A group that only computes shards of a job has just its
+   * manifest and settings.
+   */
   isPartial(log: JobLog): boolean {
-    return isShardable(log.manifest) && !this.isHome(log) && this.standbyRank(log) === undefined && !this.isFollowed(log) && !log.ended;
+    return (
+      isShardable(log.manifest) &&
+      !this.isHome(log) &&
+      this.standbyRank(log) === undefined &&
+      !this.isFollowed(log) &&
+      !log.ended
+    );
   }
 }

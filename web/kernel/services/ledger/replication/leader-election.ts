@@ -29,21 +29,32 @@ export class LeaderElection {
     return this.leader(log) === this.bus.self.peer;
   }
 
-  /** One member is the agent for all versions, unless an older tab wins the election for an older version. */
+  /**
+   * One member is the agent for all versions, unless an older tab wins the election for an older
+   * version.
+   */
   agent(version: TabVersion): PeerId {
     return this.#elect(version);
   }
 
-  /** A ledger takes a limited number of authors, so a job prefers members that have written to it before. Donors come before visitors. */
+  /**
+   * A ledger takes a limited number of authors, so a job prefers members that have written to it
+   * before. Donors come before visitors.
+   */
   #elect(version: TabVersion, log?: JobLog): PeerId {
     const eligible = this.#eligible[version];
-    const others = this.members.others.filter(({ peer, status }) => status === 'alive' && eligible.get(peer) !== false);
-    const writers = [this.bus.self, ...others].filter(({ identity, peer }) => log?.quotaError({ identity, actor: peer }) === undefined);
+    const others = this.members.others.filter(
+      ({ peer, status }) => status === 'alive' && eligible.get(peer) !== false,
+    );
+    const writers = [this.bus.self, ...others].filter(
+      ({ identity, peer }) => log?.quotaError({ identity, actor: peer }) === undefined,
+    );
     const ranked = rankByRendezvous(
       `leader ${log?.id ?? ''}`,
       writers.map(({ peer }) => peer),
     );
-    // When donor churn is using up the ledger's author slots, the submitter's tab is the more stable choice.
+    // When donor churn is using up the ledger's author slots, the submitter's tab is the more
+    // stable choice.
     const isChurning = log !== undefined && log.clock.actorCount >= 2 * directActorsMax;
     const leader =
       ranked.find((peer) => log?.fold.leases.authors.has(peer)) ??

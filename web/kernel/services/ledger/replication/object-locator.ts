@@ -1,4 +1,5 @@
-// Gives the blocks service location hints for a job's objects: its homes, and the groups that announce the job.
+// Gives the blocks service location hints for a job's objects: its homes, and the groups that
+// announce the job.
 import type { GroupId, ObjectId } from '../../../lib/ids.ts';
 import { blocksContract, locationsPerUpdateMax } from '../../../protocol/contracts/blocks.ts';
 import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
@@ -13,7 +14,10 @@ const refreshMs = 30_000;
 const groupsMax = 8;
 
 export class ObjectLocator {
-  readonly #announcers = new WeakMap<JobLog, { readonly at: number; readonly groups: readonly GroupId[] }>();
+  readonly #announcers = new WeakMap<
+    JobLog,
+    { readonly at: number; readonly groups: readonly GroupId[] }
+  >();
 
   constructor(
     private readonly context: ServiceContext<typeof ledgerContract>,
@@ -28,10 +32,21 @@ export class ObjectLocator {
     await this.#hint(ids, [...homes, log.manifest.home, ...this.#announcersOf(log)]);
   }
 
-  /** With `areBundles`, the spans of a shard name its bundle; otherwise they name members of a bundle that is open already. */
-  async hintResults(log: JobLog, spans: readonly DecidedSpan[], areBundles: boolean): Promise<void> {
-    await this.hintObjects(log, spans.filter(({ shard }) => shard === undefined).flatMap(resultObjectsOf));
-    for (const { result, shard } of areBundles ? spans : []) if (shard !== undefined) await this.#hint([result], shard.groups);
+  /**
+   * With `areBundles`, the spans of a shard name its bundle; otherwise they name members of a
+   * bundle that is open already.
+   */
+  async hintResults(
+    log: JobLog,
+    spans: readonly DecidedSpan[],
+    areBundles: boolean,
+  ): Promise<void> {
+    await this.hintObjects(
+      log,
+      spans.filter(({ shard }) => shard === undefined).flatMap(resultObjectsOf),
+    );
+    for (const { result, shard } of areBundles ? spans : [])
+      if (shard !== undefined) await this.#hint([result], shard.groups);
   }
 
   setAnnouncers(log: JobLog, groups: readonly GroupId[]): void {
@@ -44,14 +59,21 @@ export class ObjectLocator {
     const isStale = this.context.platform.clock.now() - at > refreshMs;
     if (isStale && !this.roles.isPartial(log) && (this.roles.view?.neighbours.length ?? 0) > 0) {
       this.setAnnouncers(log, groups);
-      void this.sync.announcers(jobTrackerKey(log.id)).then((fresh) => this.setAnnouncers(log, fresh));
+      void this.sync
+        .announcers(jobTrackerKey(log.id))
+        .then((fresh) => this.setAnnouncers(log, fresh));
     }
     return groups;
   }
 
   async #hint(ids: readonly ObjectId[], holders: readonly GroupId[]): Promise<void> {
-    const groups = [...new Set(holders)].filter((group) => !this.roles.answersFor(group)).slice(0, groupsMax);
+    const groups = [...new Set(holders)]
+      .filter((group) => !this.roles.answersFor(group))
+      .slice(0, groupsMax);
     for (let at = 0; at < ids.length && groups.length > 0; at += locationsPerUpdateMax)
-      await this.context.ask(blocksContract, 'locations', 'update', { groups, ids: ids.slice(at, at + locationsPerUpdateMax) });
+      await this.context.ask(blocksContract, 'locations', 'update', {
+        groups,
+        ids: ids.slice(at, at + locationsPerUpdateMax),
+      });
   }
 }

@@ -1,4 +1,5 @@
-// Pushes ledgers to the store nodes, which then fetch the objects that the events name (data-backup.ts).
+// Pushes ledgers to the store nodes, which then fetch the objects that the events name
+// (data-backup.ts).
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
@@ -10,7 +11,10 @@ import type { JobLog } from '../storage/job-log.ts';
 const lookupEveryMs = 5_000;
 const retryMs = 1_000;
 const retryMsMax = 60_000;
-/** After this many failures an ended job is no longer pushed. A store node that knows the job catches up by itself when it starts. */
+/**
+ * After this many failures an ended job is no longer pushed. A store node that knows the job
+ * catches up by itself when it starts.
+ */
 const failuresMax = 6;
 
 interface Push {
@@ -31,7 +35,10 @@ export class StoreNodeFeed {
     private readonly groups: GroupSync,
   ) {}
 
-  /** Starts the pushes that are due. Returns whether every store node is up to date, or has been given up. */
+  /**
+   * Starts the pushes that are due. Returns whether every store node is up to date, or has been
+   * given up.
+   */
   tick(log: JobLog): boolean {
     if (this.clock.now() >= this.#lookupAt) void this.#lookUp();
     const previous = this.#pushes.get(log);
@@ -39,10 +46,12 @@ export class StoreNodeFeed {
     for (const store of this.#stores) {
       const push = previous?.get(store.peer) ?? { version: -1, failures: 0, dueAt: 0 };
       pushes.set(store.peer, push);
-      if (push.version !== log.version && this.clock.now() >= push.dueAt) void this.#push(log, store, push);
+      if (push.version !== log.version && this.clock.now() >= push.dueAt)
+        void this.#push(log, store, push);
     }
     this.#pushes.set(log, pushes);
-    const isDone = ({ version, failures }: Push) => version === log.version || failures >= failuresMax;
+    const isDone = ({ version, failures }: Push) =>
+      version === log.version || failures >= failuresMax;
     return this.#lookupAt < Infinity && [...pushes.values()].every(isDone);
   }
 
@@ -55,7 +64,8 @@ export class StoreNodeFeed {
   async #push(log: JobLog, store: StoreNode, push: Push): Promise<void> {
     const { version } = log;
     push.dueAt = Infinity;
-    if (await this.groups.syncWith(log, store)) Object.assign(push, { version, failures: 0, dueAt: 0 });
+    if (await this.groups.syncWith(log, store))
+      Object.assign(push, { version, failures: 0, dueAt: 0 });
     else push.dueAt = this.clock.now() + backoffMs(++push.failures, retryMs, retryMsMax);
   }
 }

@@ -2,11 +2,18 @@
 import type { ClockRelationOfJob } from '../../../protocol/contracts/ledger.ts';
 
 /** `nowMs` is in ms since 1970. */
-export function formatSyncStatus(facts: Omit<ClockRelationOfJob, 'history' | 'words'>, neighbour: string, nowMs: number): string {
+export function formatSyncStatus(
+  facts: Omit<ClockRelationOfJob, 'history' | 'words'>,
+  neighbour: string,
+  nowMs: number,
+): string {
   return `${formatRelation(facts, neighbour)}${formatMerges(facts, nowMs)}`.slice(0, 200);
 }
 
-function formatRelation({ relation, ours, theirs }: Omit<ClockRelationOfJob, 'history' | 'words'>, neighbour: string): string {
+function formatRelation(
+  { relation, ours, theirs }: Omit<ClockRelationOfJob, 'history' | 'words'>,
+  neighbour: string,
+): string {
   switch (relation) {
     case 'equal':
       return `In sync with ${neighbour}: ${events(ours)}.`;
@@ -19,10 +26,18 @@ function formatRelation({ relation, ours, theirs }: Omit<ClockRelationOfJob, 'hi
   }
 }
 
-function formatMerges({ mergedEvents, lastMergeAt }: Pick<ClockRelationOfJob, 'mergedEvents' | 'lastMergeAt'>, nowMs: number): string {
+function formatMerges(
+  { mergedEvents, lastMergeAt }: Pick<ClockRelationOfJob, 'mergedEvents' | 'lastMergeAt'>,
+  nowMs: number,
+): string {
   if (lastMergeAt === null) return '';
   const seconds = Math.max(0, Math.round((nowMs - lastMergeAt) / 1_000));
-  const ago = seconds < 2 ? 'just now' : seconds < 120 ? `${seconds} s ago` : `${Math.round(seconds / 60)} min ago`;
+  const ago =
+    seconds < 2
+      ? 'just now'
+      : seconds < 120
+        ? `${seconds} s ago`
+        : `${Math.round(seconds / 60)} min ago`;
   return ` Received ${events(mergedEvents)}, most recently ${ago}.`;
 }
 

@@ -24,7 +24,10 @@ export class SyncStatuses {
     const before = this.#entries.get(key);
     const now = this.clock.wall();
     const relation = log.clock.relation(theirs);
-    const ended = before === undefined || before.relation === relation ? [] : [{ relation: before.relation, since: before.since }];
+    const ended =
+      before === undefined || before.relation === relation
+        ? []
+        : [{ relation: before.relation, since: before.since }];
     this.#entries.delete(key);
     this.#entries.set(key, {
       group,
@@ -45,8 +48,9 @@ export class SyncStatuses {
   takeChanged(): ClockRelationOfJob[] | undefined {
     if (!this.#changed) return undefined;
     this.#changed = false;
-    return [...this.#entries.values()]
-      .toReversed()
-      .map(({ since: _since, ...entry }) => ({ ...entry, words: formatSyncStatus(entry, groupNameOf(entry.group), this.clock.wall()) }));
+    return [...this.#entries.values()].toReversed().map(({ since: _since, ...entry }) => ({
+      ...entry,
+      words: formatSyncStatus(entry, groupNameOf(entry.group), this.clock.wall()),
+    }));
   }
 }

@@ -1,4 +1,5 @@
-// Resolves the deliveries of a root ledger to the parts behind them, by fetching and verifying their bundles.
+// Resolves the deliveries of a root ledger to the parts behind them, by fetching and verifying
+// their bundles.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
@@ -22,7 +23,13 @@ const fetchTimeoutMs = 60_000;
 /** Backoff before an unreachable bundle is requested again. */
 const retryAfterMs = 5_000;
 
-export function deliveryOf({ part, round, range, result, shard }: ComputedBody): Delivery | undefined {
+export function deliveryOf({
+  part,
+  round,
+  range,
+  result,
+  shard,
+}: ComputedBody): Delivery | undefined {
   return (
     shard && {
       lease: shard.lease,
@@ -36,7 +43,10 @@ export function deliveryOf({ part, round, range, result, shard }: ComputedBody):
 }
 
 export class BundleReader {
-  readonly #cache = new Map<string, { readonly log: Promise<Outcome<JobLog>>; expiresAt: number }>();
+  readonly #cache = new Map<
+    string,
+    { readonly log: Promise<Outcome<JobLog>>; expiresAt: number }
+  >();
   readonly #caught = new WeakMap<JobLog, IdentityId[]>();
 
   constructor(
@@ -50,15 +60,24 @@ export class BundleReader {
     const key = JSON.stringify([root.id, delivery]);
     const cached = this.#cache.get(key);
     const entry =
-      cached !== undefined && clock.now() < cached.expiresAt ? cached : { log: this.#load(root, delivery), expiresAt: Infinity };
+      cached !== undefined && clock.now() < cached.expiresAt
+        ? cached
+        : { log: this.#load(root, delivery), expiresAt: Infinity };
     this.#cache.delete(key);
     this.#cache.set(key, entry);
     evictOldest(this.#cache, cachedBundlesMax);
     const log = await entry.log;
     // The blocks service may have evicted the bundle's index meanwhile.
-    if (log.ok && entry === cached) await this.bus.ask(blocksContract, 'bundles', 'get', { id: delivery.bundle, groups: delivery.groups });
+    if (log.ok && entry === cached)
+      await this.bus.ask(blocksContract, 'bundles', 'get', {
+        id: delivery.bundle,
+        groups: delivery.groups,
+      });
     if (!log.ok) entry.expiresAt = Math.min(entry.expiresAt, clock.now() + retryAfterMs);
-    else this.#caught.set(root, [...new Set([...this.caughtIn(root), ...(log.value.fold.votes?.caught ?? [])])]);
+    else
+      this.#caught.set(root, [
+        ...new Set([...this.caughtIn(root), ...(log.value.fold.votes?.caught ?? [])]),
+      ]);
     return log;
   }
 
@@ -68,25 +87,43 @@ export class BundleReader {
   }
 
   /** What the root ledger records of a valid delivery. */
-  async verify(root: JobLog, delivery: Delivery): Promise<Outcome<ReplyOf<typeof ledgerContract, 'bundles', 'lookup'>>> {
+  async verify(
+    root: JobLog,
+    delivery: Delivery,
+  ): Promise<Outcome<ReplyOf<typeof ledgerContract, 'bundles', 'lookup'>>> {
     const log = await this.#load(root, delivery);
     if (!log.ok) return log;
     let tookMs = 0;
     for (const { event } of log.value.computed()) {
       const { range, tookMs: partMs } = event.body;
-      tookMs += Math.min(partMs / countItems([range]), root.manifest.itemMs) * countItems(intersect([range], delivery.ranges));
+      tookMs +=
+        Math.min(partMs / countItems([range]), root.manifest.itemMs) *
+        countItems(intersect([range], delivery.ranges));
     }
-    const failed = decidedSpansIn(log.value, delivery.ranges).filter(({ outcome }) => outcome === 'failed');
-    const unsteady = spanRanges(failed.filter(({ checked }) => checked?.unsteady)).slice(0, shardRangesMax);
-    return success({ failed: spanRanges(failed), ...(unsteady.length > 0 && votesByItem(root.manifest) && { unsteady }), tookMs });
+    const failed = decidedSpansIn(log.value, delivery.ranges).filter(
+      ({ outcome }) => outcome === 'failed',
+    );
+    const unsteady = spanRanges(failed.filter(({ checked }) => checked?.unsteady)).slice(
+      0,
+      shardRangesMax,
+    );
+    return success({
+      failed: spanRanges(failed),
+      ...(unsteady.length > 0 && votesByItem(root.manifest) && { unsteady }),
+      tookMs,
+    });
   }
 
   /** Like the fold's `decidedSpans`, with each delivery replaced by its parts. */
   async decidedSpans(root: JobLog, [from, end]: Range, max: number): Promise<DecidedSpan[]> {
-    const coarse = root.fold.decidedSpans(from, root.fold.decidedSpans(from, max, end).length + readAhead);
+    const coarse = root.fold.decidedSpans(
+      from,
+      root.fold.decidedSpans(from, max, end).length + readAhead,
+    );
     const deliveries = new Map<string, Delivery>();
     for (const { event, shard } of coarse)
-      if (shard !== undefined && !deliveries.has(event)) deliveries.set(event, deliveryOf(root.computedBody(event))!);
+      if (shard !== undefined && !deliveries.has(event))
+        deliveries.set(event, deliveryOf(root.computedBody(event))!);
     const upcoming = [...deliveries.values()];
     const logs = new Map<Delivery, Outcome<JobLog>>();
     const spans: DecidedSpan[] = [];
@@ -94,35 +131,61 @@ export class BundleReader {
       if (spans.length >= max || span.range[0] >= end) break;
       const delivery = deliveries.get(span.event);
       if (delivery !== undefined && !logs.has(delivery)) {
-        for (const next of upcoming.slice(logs.size + 1, logs.size + readAhead)) void this.open(root, next);
+        for (const next of upcoming.slice(logs.size + 1, logs.size + readAhead))
+          void this.open(root, next);
         logs.set(delivery, await this.open(root, delivery));
       }
-      for (const part of delivery === undefined ? [span] : partsOf(span, logs.get(delivery)!, end)) spans.push(part);
+      for (const part of delivery === undefined ? [span] : partsOf(span, logs.get(delivery)!, end))
+        spans.push(part);
     }
     return spans.slice(0, max);
   }
 
   async #load(root: JobLog, delivery: Delivery): Promise<Outcome<JobLog>> {
     const { bundle: id, groups, ranges } = delivery;
-    const reply = await this.bus.ask(blocksContract, 'bundles', 'get', { id, groups }, { timeoutMs: fetchTimeoutMs });
+    const reply = await this.bus.ask(
+      blocksContract,
+      'bundles',
+      'get',
+      { id, groups },
+      { timeoutMs: fetchTimeoutMs },
+    );
     if (!reply.ok) return reply;
     const { body, buffers } = reply.value;
     const log = await verifyBundleHeader(this.platform, root, delivery, buffers[body.header]!);
-    if (log === undefined) return failure('malformed', 'The events in the bundle do not decide the delivered items.');
+    if (log === undefined)
+      return failure('malformed', 'The events in the bundle do not decide the delivered items.');
     const objects = new Set(body.objects);
-    const isComplete = decidedSpansIn(log, ranges).every((span) => resultObjectsOf(span).some((result) => objects.has(result)));
-    return isComplete ? success(log) : failure('malformed', 'The bundle lacks results of the delivered items.');
+    const isComplete = decidedSpansIn(log, ranges).every((span) =>
+      resultObjectsOf(span).some((result) => objects.has(result)),
+    );
+    return isComplete
+      ? success(log)
+      : failure('malformed', 'The bundle lacks results of the delivered items.');
   }
 }
 
 function partsOf(span: DecidedSpan, log: Outcome<JobLog>, end: number): DecidedSpan[] {
   const { range, outcome, accepted } = span;
   const shard = span.shard!;
-  if (!log.ok) return [{ ...span, shard: { ...shard, problem: log.fault.code === 'malformed' ? 'invalid' : 'unreachable' } }];
+  if (!log.ok)
+    return [
+      {
+        ...span,
+        shard: { ...shard, problem: log.fault.code === 'malformed' ? 'invalid' : 'unreachable' },
+      },
+    ];
   const parts = decidedSpansIn(log.value, [[range[0], Math.min(range[1], end)]]);
-  if (span.checked?.unsteady) return parts.map((part) => ({ ...part, outcome, accepted, shard, checked: span.checked }));
-  if (parts.some((part) => part.outcome !== outcome)) return [{ ...span, shard: { ...shard, problem: 'invalid' } }];
+  if (span.checked?.unsteady)
+    return parts.map((part) => ({ ...part, outcome, accepted, shard, checked: span.checked }));
+  if (parts.some((part) => part.outcome !== outcome))
+    return [{ ...span, shard: { ...shard, problem: 'invalid' } }];
   // A shard's votes are final, but audits happen in the root ledger.
   const provisional = span.checked?.provisional ?? false;
-  return parts.map((part) => ({ ...part, accepted, shard, ...(part.checked && { checked: { ...part.checked, provisional } }) }));
+  return parts.map((part) => ({
+    ...part,
+    accepted,
+    shard,
+    ...(part.checked && { checked: { ...part.checked, provisional } }),
+  }));
 }

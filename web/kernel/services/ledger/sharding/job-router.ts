@@ -1,8 +1,20 @@
-// Presents a job's root ledger and its shards in this group as one job, so that queue, scheduler and executor need not know about shards.
+// Presents a job's root ledger and its shards in this group as one job, so that queue, scheduler
+// and executor need not know about shards.
 import type { IdentityId } from '../../../lib/ids.ts';
-import { countItems, hull, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
+import {
+  countItems,
+  hull,
+  intersect,
+  subtract,
+  union,
+} from '../../../lib/collections/range-list.ts';
 import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
-import { directActorsMax, directEventsMax, eventsPerJobMax, manifestsMax } from '../../../limits.ts';
+import {
+  directActorsMax,
+  directEventsMax,
+  eventsPerJobMax,
+  manifestsMax,
+} from '../../../limits.ts';
 import type { DecidedSpan, JobSummary, LookupScope } from '../../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { isAudited, isShardable, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
@@ -16,7 +28,11 @@ import type { JobRoles } from '../replication/job-roles.ts';
 type PartPosition = Pick<ComputedBody, 'part' | 'range' | 'round'>;
 
 /** Undecided spans of `log` inside `ranges`, at most `max`. */
-export function undecidedIn({ fold }: JobLog, ranges: readonly Range[], max = Infinity): UndecidedSpan[] {
+export function undecidedIn(
+  { fold }: JobLog,
+  ranges: readonly Range[],
+  max = Infinity,
+): UndecidedSpan[] {
   const spans: UndecidedSpan[] = [];
   for (const range of ranges) {
     if (spans.length >= max) break;
@@ -25,9 +41,13 @@ export function undecidedIn({ fold }: JobLog, ranges: readonly Range[], max = In
   return spans;
 }
 
-export const spanRanges = (spans: readonly { readonly range: Range }[]) => union(spans.map(({ range }) => range));
+export const spanRanges = (spans: readonly { readonly range: Range }[]) =>
+  union(spans.map(({ range }) => range));
 
-/** The part size below which `items` would not fit in the log, or their results in a store. The margin is for retries and acceptances. */
+/**
+ * The part size below which `items` would not fit in the log, or their results in a store. The
+ * margin is for retries and acceptances.
+ */
 function smallestPart(log: JobLog, items: number): number {
   const eventsPerPart = isVoted(log.manifest) ? 2 * quorumOf(log.manifest) : 1;
   const eventsLeft = Math.min(eventsPerJobMax - log.size, manifestsMax - log.fold.work.parts) / 4;
@@ -55,7 +75,10 @@ export class JobRouter {
       covered.push(...own);
       for (const span of undecidedIn(log, own, max)) spans.push({ ...span, shard: shard.lease });
     }
-    if (scope === 'job' || (scope === 'runnable' ? this.#runsDirectly(root) : this.#queuesDirectly(root))) {
+    if (
+      scope === 'job' ||
+      (scope === 'runnable' ? this.#runsDirectly(root) : this.#queuesDirectly(root))
+    ) {
       const excluded = scope === 'job' ? covered : [...covered, ...root.fold.leases.leased];
       for (const span of undecidedIn(root, subtract([range], excluded), max)) spans.push(span);
     }
@@ -65,16 +88,23 @@ export class JobRouter {
   /** Decided parts whose events are held here. */
   decidedHere(root: JobLog, from: number, max: number): DecidedSpan[] {
     const direct = root.fold.decidedSpans(from, max).filter(({ shard }) => shard === undefined);
-    const sharded = this.shards.of(root).flatMap(({ log }) => uncovered(log.fold.decidedSpans(from, max), spanRanges(direct)));
+    const sharded = this.shards
+      .of(root)
+      .flatMap(({ log }) => uncovered(log.fold.decidedSpans(from, max), spanRanges(direct)));
     return [...direct, ...sharded].toSorted((a, b) => a.range[0] - b.range[0]).slice(0, max);
   }
 
   partItemsMin(root: JobLog): number {
     const { fold } = root;
-    if (!isShardable(root.manifest)) return smallestPart(root, fold.items - fold.committed - fold.failed);
+    if (!isShardable(root.manifest))
+      return smallestPart(root, fold.items - fold.committed - fold.failed);
     return Math.max(
       1,
-      ...this.shards.of(root).map(({ log, shard }) => smallestPart(log, countItems(spanRanges(undecidedIn(log, shard.open))))),
+      ...this.shards
+        .of(root)
+        .map(({ log, shard }) =>
+          smallestPart(log, countItems(spanRanges(undecidedIn(log, shard.open)))),
+        ),
     );
   }
 
@@ -83,7 +113,12 @@ export class JobRouter {
     const { range, round } = position;
     const local = this.shards.of(root).find(({ shard }) => {
       const [first, end] = hull(shard.ranges);
-      return shard.round === round && first <= range[0] && range[1] <= end && intersect([range], shard.open).length > 0;
+      return (
+        shard.round === round &&
+        first <= range[0] &&
+        range[1] <= end &&
+        intersect([range], shard.open).length > 0
+      );
     });
     if (local !== undefined) return local.log;
     if (!this.#runsDirectly(root)) return undefined;
@@ -94,7 +129,8 @@ export class JobRouter {
 
   /** The log to which this tab writes the event. */
   logFor(root: JobLog, body: EventBody): JobLog | undefined {
-    if (body.kind === 'interrupted') return this.logAt(root, { range: [body.item, body.item + 1], round: body.round });
+    if (body.kind === 'interrupted')
+      return this.logAt(root, { range: [body.item, body.item + 1], round: body.round });
     if (body.kind === 'unloadable' && this.identity !== root.manifest.submitter)
       return this.#runsDirectly(root) ? root : this.shards.of(root)[0]?.log;
     const isDelivery = body.kind === 'computed' && body.shard !== undefined;
@@ -109,9 +145,15 @@ export class JobRouter {
     return {
       ...(!this.roles.isHome(root) && { away: true }),
       ...(this.roles.isPartial(root) && { partial: true }),
-      ...((version > 0 || active || logs.length > 1) && { sharding: { active, here: logs.length - 1, version } }),
-      ...(root.fold.votes !== undefined && { caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught] }),
-      ...(isAudited(root.manifest) && { audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted } }),
+      ...((version > 0 || active || logs.length > 1) && {
+        sharding: { active, here: logs.length - 1, version },
+      }),
+      ...(root.fold.votes !== undefined && {
+        caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught],
+      }),
+      ...(isAudited(root.manifest) && {
+        audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted },
+      }),
     };
   }
 
@@ -128,6 +170,9 @@ export class JobRouter {
   #isSharding({ manifest, fold, size, clock }: JobLog): boolean {
     // Callers of an open job wait for each result, which a shard would delay.
     const eventsMax = directEventsMax * (fold.open ? 4 : 1);
-    return isShardable(manifest) && (fold.leases.size > 0 || size >= eventsMax || clock.actorCount >= directActorsMax);
+    return (
+      isShardable(manifest) &&
+      (fold.leases.size > 0 || size >= eventsMax || clock.actorCount >= directActorsMax)
+    );
   }
 }

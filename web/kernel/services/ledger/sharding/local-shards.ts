@@ -1,6 +1,11 @@
-// Tracks the shards that this group computes. A shard has a log in the ledger store only while it has open items, so a donor's memory does not grow with the job.
+// Tracks the shards that this group computes. A shard has a log in the ledger store only while it
+// has open items, so a donor's memory does not grow with the job.
 import * as v from 'valibot';
-import { convictedBy, sumEvidence, type Evidence } from '../../../lib/verification/liar-evidence.ts';
+import {
+  convictedBy,
+  sumEvidence,
+  type Evidence,
+} from '../../../lib/verification/liar-evidence.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
@@ -22,7 +27,10 @@ import { loadEvents } from '../storage/load-ledger.ts';
 const prefix = 'shard/';
 const storedSchema = v.strictObject({ job: jobIdSchema, homes: homesSchema, shard: shardSchema });
 const tombstonesMax = 1_024;
-/** A reloaded tab is a group of its own until the directory places it, so another group's shard gets a grace period. */
+/**
+ * A reloaded tab is a group of its own until the directory places it, so another group's shard gets
+ * a grace period.
+ */
 const foreignGraceMs = 60_000;
 
 export interface LocalShard {
@@ -39,7 +47,10 @@ export class LocalShards {
   readonly #tombstones = new Set<JobId>();
   readonly #versions = new WeakMap<JobLog, number>();
   /** Convictions and evidence from closed shards. */
-  readonly #verdicts = new WeakMap<JobLog, { readonly caught: IdentityId[]; readonly evidence: Evidence[] }>();
+  readonly #verdicts = new WeakMap<
+    JobLog,
+    { readonly caught: IdentityId[]; readonly evidence: Evidence[] }
+  >();
 
   constructor(
     private readonly platform: Platform,
@@ -52,7 +63,10 @@ export class LocalShards {
   async load(): Promise<void> {
     const entries = await this.platform.storage.entries('meta', prefix);
     for (const [, value] of entries.ok ? entries.value : []) {
-      const stored = parse(storedSchema, value instanceof Uint8Array ? decodeWire(value) : undefined);
+      const stored = parse(
+        storedSchema,
+        value instanceof Uint8Array ? decodeWire(value) : undefined,
+      );
       const root = stored.success ? this.store.get(stored.output.job) : undefined;
       if (!stored.success || root === undefined) continue;
       const { log } = this.#open(root, stored.output.shard, stored.output.homes);
@@ -61,10 +75,15 @@ export class LocalShards {
   }
 
   of(root: JobLog): LocalShard[] {
-    return [...this.#shards.values()].filter((local) => local.root === root && this.roles.answersFor(local.shard.to));
+    return [...this.#shards.values()].filter(
+      (local) => local.root === root && this.roles.answersFor(local.shard.to),
+    );
   }
 
-  /** The donors convicted by all evidence that this tab has for the job. This only bars them from further parts: no fold depends on it. */
+  /**
+   * The donors convicted by all evidence that this tab has for the job. This only bars them from
+   * further parts: no fold depends on it.
+   */
   caughtIn(root: JobLog): IdentityId[] {
     const { caught, evidence } = this.#pooled(root, [root, ...this.of(root).map(({ log }) => log)]);
     return [...new Set([...caught, ...convictedBy(evidence)])];
@@ -89,7 +108,8 @@ export class LocalShards {
     for (const shard of shards) {
       const id = shardId(root.id, shard.lease);
       const existing = this.#shards.get(id);
-      if (existing === undefined && (this.#tombstones.has(id) || this.#shards.size >= reportsMax)) continue;
+      if (existing === undefined && (this.#tombstones.has(id) || this.#shards.size >= reportsMax))
+        continue;
       const local = existing ?? this.#open(root, { ...shard, open: shard.ranges }, homes);
       const open = intersect(local.shard.open, shard.open);
       const isSame = existing !== undefined && countItems(open) === countItems(local.shard.open);
@@ -109,21 +129,34 @@ export class LocalShards {
   sweep(): void {
     for (const local of this.#shards.values()) {
       const { root, shard, confirmedAt } = local;
-      const isForeign = !this.roles.answersFor(shard.to) && this.platform.clock.now() - confirmedAt > foreignGraceMs;
+      const isForeign =
+        !this.roles.answersFor(shard.to) &&
+        this.platform.clock.now() - confirmedAt > foreignGraceMs;
       if (isForeign || root.ended || this.store.get(root.id) !== root) this.#close(local);
     }
   }
 
   #open(root: JobLog, shard: Shard, homes: GroupId[]): LocalShard {
-    const local = { root, log: createShardLog(root, shard), shard, homes, confirmedAt: this.platform.clock.now() };
+    const local = {
+      root,
+      log: createShardLog(root, shard),
+      shard,
+      homes,
+      confirmedAt: this.platform.clock.now(),
+    };
     this.#shards.set(local.log.id, local);
     this.store.addShard(local.log);
     return local;
   }
 
-  /** A failed write only costs this tab the shard's events after a reload, and the other members have them too. */
+  /**
+   * A failed write only costs this tab the shard's events after a reload, and the other members
+   * have them too.
+   */
   #save({ root, log, shard, homes }: LocalShard): void {
-    void this.platform.storage.write([{ table: 'meta', key: prefix + log.id, value: encodeWire({ job: root.id, homes, shard }) }]);
+    void this.platform.storage.write([
+      { table: 'meta', key: prefix + log.id, value: encodeWire({ job: root.id, homes, shard }) },
+    ]);
     this.#changed(root);
   }
 
@@ -132,10 +165,19 @@ export class LocalShards {
     this.#verdicts.set(root, this.#pooled(root, [log]));
     this.#tombstones.add(log.id);
     evictOldest(this.#tombstones, tombstonesMax);
-    const results = [...log.computed()].map(({ event }) => ({ id: event.body.result, by: event.identity }));
+    const results = [...log.computed()].map(({ event }) => ({
+      id: event.body.result,
+      by: event.identity,
+    }));
     for (let at = 0; at < results.length; at += objectsDroppedMax)
-      void this.bus.ask(blocksContract, 'bundles', 'delete', { results: results.slice(at, at + objectsDroppedMax) });
-    void this.store.dropShard(log).then(() => this.platform.storage.write([{ table: 'meta', key: prefix + log.id, delete: true }]));
+      void this.bus.ask(blocksContract, 'bundles', 'delete', {
+        results: results.slice(at, at + objectsDroppedMax),
+      });
+    void this.store
+      .dropShard(log)
+      .then(() =>
+        this.platform.storage.write([{ table: 'meta', key: prefix + log.id, delete: true }]),
+      );
     this.#changed(root);
   }
 

@@ -1,4 +1,5 @@
-// Read-only views of a root ledger's leases and deliveries, for statements, overviews and timelines.
+// Read-only views of a root ledger's leases and deliveries, for statements, overviews and
+// timelines.
 import type { EventId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { intersect, subtract, union } from '../../../lib/collections/range-list.ts';
@@ -15,12 +16,23 @@ const eventsPerPage = 1_024;
 export function leaseChanges(root: JobLog, from: number): { changes: LeaseChange[]; next: number } {
   const page = root.fold.leases.version === 0 ? [] : [...root.events(from, eventsPerPage)];
   const changes = page.flatMap(({ id: event, event: { actor: by, at, body } }): LeaseChange[] => {
-    if (body.kind === 'leased') return [{ kind: 'leased', event, by, at, lease: event, ranges: body.ranges, group: body.to }];
-    if (body.kind === 'revoked') return [{ kind: 'revoked', event, by, at, lease: body.lease, ranges: body.ranges }];
+    if (body.kind === 'leased')
+      return [{ kind: 'leased', event, by, at, lease: event, ranges: body.ranges, group: body.to }];
+    if (body.kind === 'revoked')
+      return [{ kind: 'revoked', event, by, at, lease: body.lease, ranges: body.ranges }];
     if (body.kind !== 'computed' || body.shard === undefined) return [];
     const { range, shard, tookMs, failed } = body;
     return [
-      { kind: 'delivered', event, by, at, lease: shard.lease, ranges: subtract([range], shard.gaps), tookMs, failed: failed.length > 0 },
+      {
+        kind: 'delivered',
+        event,
+        by,
+        at,
+        lease: shard.lease,
+        ranges: subtract([range], shard.gaps),
+        tookMs,
+        failed: failed.length > 0,
+      },
     ];
   });
   return { changes, next: from + page.length };
@@ -31,10 +43,14 @@ export function countedDeliveries({ fold }: JobLog): CountedDelivery[] {
   const deliveries = new Map<EventId, CountedDelivery>();
   for (const { event, range, shard } of fold.decidedSpans(0, Infinity)) {
     if (shard === undefined) continue;
-    if (!deliveries.has(event)) deliveries.set(event, { event, group: shard.groups[0]!, ranges: [] });
+    if (!deliveries.has(event))
+      deliveries.set(event, { event, group: shard.groups[0]!, ranges: [] });
     deliveries.get(event)!.ranges.push(range);
   }
-  return [...deliveries.values()].map((delivery) => ({ ...delivery, ranges: union(delivery.ranges) }));
+  return [...deliveries.values()].map((delivery) => ({
+    ...delivery,
+    ranges: union(delivery.ranges),
+  }));
 }
 
 /** @throws FaultError */
@@ -52,7 +68,9 @@ export async function readDelivery(
   return {
     spans: decidedSpansIn(log, ranges),
     // The bundles of a checked shard repeat its earlier events.
-    parts: log.parts(0, Infinity).parts.filter(({ range }) => intersect([range], ranges).length > 0),
+    parts: log
+      .parts(0, Infinity)
+      .parts.filter(({ range }) => intersect([range], ranges).length > 0),
     caught: [...(votes?.caught ?? [])],
     evidence: votes?.evidence(ranges) ?? [],
     checks: votes?.findings(ranges) ?? null,

@@ -8,13 +8,32 @@ import type { ShardScope } from '../../../protocol/jobs/shard.ts';
 import { JobLog } from '../storage/job-log.ts';
 import type { VerifiedJob } from '../events/signatures.ts';
 
-/** A shard's events are signed under this id. It covers the job, so that they cannot be replayed in another. */
-export const shardId = (job: JobId, lease: EventId): JobId => jobId(hexOf(sha256(encodeWire(['lull shard v1', job, lease]))));
+/**
+ * A shard's events are signed under this id. It covers the job, so that they cannot be replayed in
+ * another.
+ */
+export const shardId = (job: JobId, lease: EventId): JobId =>
+  jobId(hexOf(sha256(encodeWire(['lull shard v1', job, lease]))));
 
-export function createShardLog({ id, manifest, signed }: VerifiedJob, { lease, part, round, ranges }: ShardScope): JobLog {
+export function createShardLog(
+  { id, manifest, signed }: VerifiedJob,
+  { lease, part, round, ranges }: ShardScope,
+): JobLog {
   const [first, end] = hull(ranges);
-  const batch = { batch: part ?? null, first, input: { kind: 'range' as const, items: end - first, offset: 0 } };
-  // A delivery is final, so a liar's unconfirmed results could not be withdrawn later. Inside a shard two donors must always agree.
-  const strict = manifest.v !== 1 && manifest.redundancy === 'adaptive' ? { ...manifest, redundancy: 2 } : manifest;
-  return new JobLog({ id: shardId(id, lease), manifest: strict, signed }, 0, { job: id, batch, round });
+  const batch = {
+    batch: part ?? null,
+    first,
+    input: { kind: 'range' as const, items: end - first, offset: 0 },
+  };
+  // A delivery is final, so a liar's unconfirmed results could not be withdrawn later. Inside a
+  // shard two donors must always agree.
+  const strict =
+    manifest.v !== 1 && manifest.redundancy === 'adaptive'
+      ? { ...manifest, redundancy: 2 }
+      : manifest;
+  return new JobLog({ id: shardId(id, lease), manifest: strict, signed }, 0, {
+    job: id,
+    batch,
+    round,
+  });
 }

@@ -9,21 +9,36 @@ import { eventsPerSnapshotMax } from '../../../limits.ts';
 import { memoryStorage } from '../../../memory-storage.ts';
 import type { Platform, Storage } from '../../../platform.ts';
 import type { EventBody, LedgerEvent, SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { computed, hexNumber, manifestOf, someActor, someIdentity, someObject } from '../../../testing/fake-jobs.ts';
+import {
+  computed,
+  hexNumber,
+  manifestOf,
+  someActor,
+  someIdentity,
+  someObject,
+} from '../../../testing/fake-jobs.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { testDigest, testSigner } from '../../../testing/test-crypto.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { LedgerStore } from './ledger-store.ts';
 import { missingChunks } from '../sync/clock-exchange.ts';
 import { JobLog } from './job-log.ts';
-import { idOfEvent, decodeEvent, signEvent, signJob, type VerifiedEvent } from '../events/signatures.ts';
+import {
+  idOfEvent,
+  decodeEvent,
+  signEvent,
+  signJob,
+  type VerifiedEvent,
+} from '../events/signatures.ts';
 
 const parts = 8 * eventsPerSnapshotMax;
 const itemsEach = 20;
 /** Three hashes and a signature are 160 of them. */
 const snapshotBytesMax = 200;
 const aloneBytesMax = 350;
-/** The measurement includes other activity of the process; without it the figures are 364 and 528. */
+/**
+ * The measurement includes other activity of the process; without it the figures are 364 and 528.
+ */
 const memoryBytesMax = 900;
 const acceptedMemoryBytesMax = 1_300;
 
@@ -41,7 +56,12 @@ async function usedBytes(): Promise<number> {
 
 const job = unwrap(await signJob(crypto, manifestOf(parts * itemsEach)));
 
-async function signedBy(identity: number, n: number, body: EventBody, at: number): Promise<Uint8Array> {
+async function signedBy(
+  identity: number,
+  n: number,
+  body: EventBody,
+  at: number,
+): Promise<Uint8Array> {
   const by = someIdentity(identity);
   const event: LedgerEvent = { v: 1, job: job.id, actor: someActor(by), n, identity: by, at, body };
   return encodeWire(unwrap(await signEvent(crypto, event)).signed);
@@ -57,7 +77,9 @@ async function written(): Promise<Uint8Array[]> {
       resultHash: hexNumber(13 * i + 3),
       tookMs: 1_000.5 + i,
     });
-    events.push(await signedBy(1 + (i % 24), 1 + Math.floor(i / 24), body, Date.UTC(2026, 0, 1) + 40 * i));
+    events.push(
+      await signedBy(1 + (i % 24), 1 + Math.floor(i / 24), body, Date.UTC(2026, 0, 1) + 40 * i),
+    );
   }
   return events;
 }
@@ -85,7 +107,9 @@ describe('a committed part', () => {
     const alone = encodeWire(log.chunk([parts - 1])).length;
     const clock = encodeWire(log.exchangeEntry()).length;
     for (let from = 0; from < parts; from += 512) {
-      const spans = log.fold.decidedSpans(from * itemsEach, 512).map(({ range, event }) => ({ range, event }));
+      const spans = log.fold
+        .decidedSpans(from * itemsEach, 512)
+        .map(({ range, event }) => ({ range, event }));
       log.add(await arrived(await signedBy(0, 1 + from / 512, { kind: 'accepted', spans }, 0)));
     }
     const acceptedBytes = ((await usedBytes()) - before) / parts;
@@ -109,14 +133,19 @@ describe('a committed part', () => {
       storage: memoryStorage(seededRandom('size')),
       report: () => undefined,
     } as unknown as Platform;
-    const book = new LedgerStore(platform, 'public', { changed: () => undefined, dropped: () => undefined });
+    const book = new LedgerStore(platform, 'public', {
+      changed: () => undefined,
+      dropped: () => undefined,
+    });
     const log = unwrap(await book.storeVerifiedJob(job));
     const events = await written();
     unwrap(await book.storeVerifiedEvents(log, await Promise.all(events.map(arrived))));
     const loose = (await diskBytes(platform.storage)) / parts;
     await book.compact();
     const packed = (await diskBytes(platform.storage)) / parts;
-    console.info(`  a part on disk: ${loose.toFixed(0)} bytes with its key, ${packed.toFixed(0)} in a snapshot`);
+    console.info(
+      `  a part on disk: ${loose.toFixed(0)} bytes with its key, ${packed.toFixed(0)} in a snapshot`,
+    );
     expect(log.looseCount).toBe(0);
     expect(packed).toBeLessThan(snapshotBytesMax);
   });

@@ -11,8 +11,17 @@ import {
   eventsPerJobMax,
   settingsPerJobMax,
 } from '../../../limits.ts';
-import type { EventBody, LedgerEvent, SignedEvent, VectorClock } from '../../../protocol/jobs/ledger-event.ts';
-import { sharedFilesOf, type JobManifest, type SignedJob } from '../../../protocol/jobs/job-manifest.ts';
+import type {
+  EventBody,
+  LedgerEvent,
+  SignedEvent,
+  VectorClock,
+} from '../../../protocol/jobs/ledger-event.ts';
+import {
+  sharedFilesOf,
+  type JobManifest,
+  type SignedJob,
+} from '../../../protocol/jobs/job-manifest.ts';
 import { EventTable, type EventChunk } from '../events/event-table.ts';
 import type { DecisionChanges } from '../fold/decision-changes.ts';
 import { JobFold } from '../fold/job-fold.ts';
@@ -28,7 +37,10 @@ export interface ExchangeEntry {
   digest: string;
 }
 
-/** How much memory an event takes in its row, the fold and the index (measured by event-size.test.ts). */
+/**
+ * How much memory an event takes in its row, the fold and the index (measured by
+ * event-size.test.ts).
+ */
 const eventMemoryBytes = 450;
 /** The same for an event that does not fit a row, besides its own bytes. */
 const verbatimMemoryBytes = 1_700;
@@ -46,16 +58,24 @@ export class JobLog {
   endedAt: number | null = null;
   /** When the latest event that may end the job was written, by its author's clock. */
   latestAt = 0;
-  /** Why the site's operator has denied the job; undefined if it is not denied. A denied job counts as ended here, whatever its events say. */
+  /**
+   * Why the site's operator has denied the job; undefined if it is not denied. A denied job counts
+   * as ended here, whatever its events say.
+   */
   denial: string | undefined;
-  /** Why the operator's restrictions keep it from running. It is stored and replicated as usual, and counts as paused. */
+  /**
+   * Why the operator's restrictions keep it from running. It is stored and replicated as usual, and
+   * counts as paused.
+   */
   suspension: string | undefined;
   /** Counts changes. */
   version = 0;
   readonly #table = new EventTable();
   /** Keys of the snapshots on disk. */
   readonly snapshots: string[] = [];
-  /** Rows that are in no snapshot on disk. Settings are never packed, because they outlive a cancel. */
+  /**
+   * Rows that are in no snapshot on disk. Settings are never packed, because they outlive a cancel.
+   */
   #loose: number[] = [];
   readonly #digest = new Uint8Array(32);
   /** Usage by identity, for the quotas. */
@@ -94,23 +114,41 @@ export class JobLog {
     return this.#shardedRow !== undefined;
   }
 
-  /** The copy of a group that has only computed shards. It looks like a job that has not started, and must never be run as one. */
+  /**
+   * The copy of a group that has only computed shards. It looks like a job that has not started,
+   * and must never be run as one.
+   */
   get isExcerpt(): boolean {
     return this.isMarkedSharded && this.fold.leases.version === 0 && this.fold.work.parts === 0;
   }
 
-  /** Why the log accepts no further results; undefined while it does. An unfinished job then fails, so that no work is wasted. */
+  /**
+   * Why the log accepts no further results; undefined while it does. An unfinished job then fails,
+   * so that no work is wasted.
+   */
   get limitReached(): string | undefined {
     const limit =
-      this.#size >= eventsPerJobMax ? `${eventsPerJobMax} events` : this.clock.actorCount >= actorsPerJobMax && `${actorsPerJobMax} tabs`;
-    return limit ? `The job's ledger has reached its limit of ${limit}. Submit the unfinished items as a new job.` : undefined;
+      this.#size >= eventsPerJobMax
+        ? `${eventsPerJobMax} events`
+        : this.clock.actorCount >= actorsPerJobMax && `${actorsPerJobMax} tabs`;
+    return limit
+      ? `The job's ledger has reached its limit of ${limit}. Submit the unfinished items as a new job.`
+      : undefined;
   }
 
-  /** Why the event does not belong in the log of a shard; undefined if it does, or if this is a root ledger. */
+  /**
+   * Why the event does not belong in the log of a shard; undefined if it does, or if this is a root
+   * ledger.
+   */
   outOfScope(body: EventBody): string | undefined {
     const { scope } = this;
-    if (scope === undefined || body.kind === 'unloadable' || body.kind === 'interrupted') return undefined;
-    const isInside = 'range' in body && !('shard' in body) && body.round === scope.round && (body.part ?? null) === scope.batch.batch;
+    if (scope === undefined || body.kind === 'unloadable' || body.kind === 'interrupted')
+      return undefined;
+    const isInside =
+      'range' in body &&
+      !('shard' in body) &&
+      body.round === scope.round &&
+      (body.part ?? null) === scope.batch.batch;
     return isInside ? undefined : 'The event does not belong to this shard.';
   }
 
@@ -118,7 +156,8 @@ export class JobLog {
   quotaError({ identity, actor }: Pick<LedgerEvent, 'identity' | 'actor'>): string | undefined {
     const own = this.#usage.get(identity);
     if (identity === this.manifest.submitter || own === undefined) return undefined;
-    if (own.events >= eventsPerIdentityMax) return `A job accepts at most ${eventsPerIdentityMax} events per identity.`;
+    if (own.events >= eventsPerIdentityMax)
+      return `A job accepts at most ${eventsPerIdentityMax} events per identity.`;
     if (own.actors.size >= actorsPerIdentityMax && !own.actors.has(actor))
       return `A job accepts events from at most ${actorsPerIdentityMax} tabs per identity.`;
     return undefined;
@@ -126,7 +165,10 @@ export class JobLog {
 
   /** How many more events this identity may write. */
   eventsLeftFor(identity: IdentityId): number {
-    const quota = identity === this.manifest.submitter ? Infinity : eventsPerIdentityMax - (this.#usage.get(identity)?.events ?? 0);
+    const quota =
+      identity === this.manifest.submitter
+        ? Infinity
+        : eventsPerIdentityMax - (this.#usage.get(identity)?.events ?? 0);
     return Math.max(0, Math.min(quota, eventsPerJobMax - this.#size));
   }
 
@@ -134,7 +176,9 @@ export class JobLog {
   get hasExhaustedDonor(): boolean {
     const isExhausted = ({ events, actors }: { events: number; actors: Set<PeerId> }) =>
       events >= eventsPerIdentityMax || actors.size >= actorsPerIdentityMax;
-    return [...this.#usage].some(([identity, own]) => identity !== this.manifest.submitter && isExhausted(own));
+    return [...this.#usage].some(
+      ([identity, own]) => identity !== this.manifest.submitter && isExhausted(own),
+    );
   }
 
   /** How many events are held. */
@@ -155,7 +199,10 @@ export class JobLog {
     return this.#digest;
   }
 
-  /** Why a valid event cannot be stored now; undefined if it can. Settings are accepted even where other events would have to wait. */
+  /**
+   * Why a valid event cannot be stored now; undefined if it can. Settings are accepted even where
+   * other events would have to wait.
+   */
   rejectionOf(event: LedgerEvent): string | undefined {
     const { body, actor, n } = event;
     const barred = this.denial ?? this.outOfScope(body);
@@ -179,7 +226,10 @@ export class JobLog {
     return undefined;
   }
 
-  /** Adds an event; `loose` if it is stored on its own rather than in a snapshot. Undefined for a duplicate. */
+  /**
+   * Adds an event; `loose` if it is stored on its own rather than in a snapshot. Undefined for a
+   * duplicate.
+   */
   add({ id, event, signed }: VerifiedEvent, loose = true): DecisionChanges | undefined {
     if (this.#table.rowOf(id) !== undefined) return undefined;
     const added = this.fold.add(id, event, signed);
@@ -199,7 +249,10 @@ export class JobLog {
   }
 
   /** Packs the oldest loose events, at most `max`, for storage. */
-  snapshot(max: number): { readonly ids: readonly EventId[]; readonly piece: Uint8Array<ArrayBuffer> } {
+  snapshot(max: number): {
+    readonly ids: readonly EventId[];
+    readonly piece: Uint8Array<ArrayBuffer>;
+  } {
     const rows = this.#loose.slice(0, max);
     return { ids: rows.map((row) => this.#table.idAt(row)), piece: this.#table.pack(rows) };
   }
@@ -212,23 +265,39 @@ export class JobLog {
   /** The objects that running the job takes: code, shared files and input. */
   inputs(): ObjectId[] {
     const { code, reduce } = this.manifest;
-    const batches = this.fold.batches.flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object]));
-    return [code, ...(reduce === null ? [] : [reduce]), ...sharedFilesOf(this.manifest).map(({ object }) => object), ...batches];
+    const batches = this.fold.batches.flatMap(({ input }) =>
+      input.kind === 'range' ? [] : [input.object],
+    );
+    return [
+      code,
+      ...(reduce === null ? [] : [reduce]),
+      ...sharedFilesOf(this.manifest).map(({ object }) => object),
+      ...batches,
+    ];
   }
 
   /** The job's objects: its inputs, and a bounded number of the results that count. */
   objects(): ObjectId[] {
-    return [...new Set([...this.inputs(), ...this.fold.decidedSpans(0, listedResultsMax).map(({ result }) => result)])];
+    return [
+      ...new Set([
+        ...this.inputs(),
+        ...this.fold.decidedSpans(0, listedResultsMax).map(({ result }) => result),
+      ]),
+    ];
   }
 
   /** The computed events from row `from` on, in the order of their arrival. */
   *computed(from = 0): Generator<{ readonly row: number; readonly event: ComputedEvent }> {
     for (let row = from; row < this.#table.size; row++)
-      if (this.#table.isComputed(row)) yield { row, event: this.#table.eventAt(row) as ComputedEvent };
+      if (this.#table.isComputed(row))
+        yield { row, event: this.#table.eventAt(row) as ComputedEvent };
   }
 
   /** At most `max` events from row `from` on, in the order of their arrival. */
-  *events(from: number, max: number): Generator<{ readonly id: EventId; readonly event: LedgerEvent }> {
+  *events(
+    from: number,
+    max: number,
+  ): Generator<{ readonly id: EventId; readonly event: LedgerEvent }> {
     for (let row = from; row < Math.min(this.#table.size, from + max); row++)
       yield { id: this.#table.idAt(row), event: this.#table.eventAt(row) };
   }
@@ -240,7 +309,8 @@ export class JobLog {
 
   *settingsMissingFrom(theirs: IntervalClock): Generator<SignedEvent> {
     for (const row of [this.#shardedRow ?? [], this.#settings].flat())
-      if (!theirs.has(this.#table.authorAt(row).actor, this.#table.nAt(row))) yield this.#table.signedAt(row);
+      if (!theirs.has(this.#table.authorAt(row).actor, this.#table.nAt(row)))
+        yield this.#table.signedAt(row);
   }
 
   /** A page of the computed events from row `from` on. */
@@ -275,9 +345,11 @@ export class JobLog {
   #account(row: number): void {
     const { actor, identity } = this.#table.authorAt(row);
     const verbatimBytes = this.#table.verbatimBytesAt(row);
-    const bytes = eventMemoryBytes + (verbatimBytes === 0 ? 0 : verbatimBytes + verbatimMemoryBytes);
+    const bytes =
+      eventMemoryBytes + (verbatimBytes === 0 ? 0 : verbatimBytes + verbatimMemoryBytes);
     let of = this.#usage.get(identity);
-    if (of === undefined) this.#usage.set(identity, (of = { events: 0, bytes: 0, actors: new Set() }));
+    if (of === undefined)
+      this.#usage.set(identity, (of = { events: 0, bytes: 0, actors: new Set() }));
     of.events++;
     of.bytes += bytes;
     of.actors.add(actor);
@@ -291,7 +363,11 @@ export class JobLog {
     return !this.#purged || this.#table.isSetting(row);
   }
 
-  /** Reduces a cancelled job to its manifest and settings (rule 12). Other events are neither held nor forwarded, so that tabs that saw the cancel at different times still agree. The fold stays, to show what was done. Returns the dropped events. */
+  /**
+   * Reduces a cancelled job to its manifest and settings (rule 12). Other events are neither held
+   * nor forwarded, so that tabs that saw the cancel at different times still agree. The fold stays,
+   * to show what was done. Returns the dropped events.
+   */
   purgeCancelled(): readonly EventId[] {
     if (!this.fold.settings.cancelled || this.#purged) return [];
     this.#purged = true;
@@ -318,7 +394,10 @@ export class JobLog {
     return 160 + 80 * this.clock.actorCount;
   }
 
-  /** Rows of the events that `theirs` lacks, for each author the lowest number first; of a fork, all of them. */
+  /**
+   * Rows of the events that `theirs` lacks, for each author the lowest number first; of a fork, all
+   * of them.
+   */
   *missingFrom(theirs: IntervalClock): Generator<number> {
     for (const { actor, span } of this.clock.missingFrom(theirs))
       for (let n = span[0]; n < span[1]; n++) yield* this.#rowsAt(actor as PeerId, n);
@@ -341,7 +420,8 @@ export class JobLog {
 
   /** Events of `actor` with numbers in [first, end). */
   *eventsOf(actor: PeerId, first: number, end: number): Generator<SignedEvent> {
-    for (let n = first; n < end; n++) for (const row of this.#rowsAt(actor, n)) yield this.#table.signedAt(row);
+    for (let n = first; n < end; n++)
+      for (const row of this.#rowsAt(actor, n)) yield this.#table.signedAt(row);
   }
 
   /** For each author, the XOR of its events' ids. */
@@ -357,11 +437,15 @@ export class JobLog {
     return new Map([...digests].map(([actor, digest]) => [actor, hexOf(digest)]));
   }
 
-  /** For each number of `actor` in [first, first + count), the XOR of the ids with that number, 32 bytes each. */
+  /**
+   * For each number of `actor` in [first, first + count), the XOR of the ids with that number, 32
+   * bytes each.
+   */
   digestsOf(actor: PeerId, first: number, count: number): Uint8Array {
     const digests = new Uint8Array(32 * count);
     for (let i = 0; i < count; i++)
-      for (const row of this.#rowsAt(actor, first + i)) xorInto(digests.subarray(32 * i, 32 * i + 32), this.#table.idBytesAt(row));
+      for (const row of this.#rowsAt(actor, first + i))
+        xorInto(digests.subarray(32 * i, 32 * i + 32), this.#table.idBytesAt(row));
     return digests;
   }
 

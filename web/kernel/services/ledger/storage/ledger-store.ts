@@ -1,4 +1,5 @@
-// Stores the logs of all jobs that this tab knows, in memory and on disk. Nothing is held, folded or acknowledged before it is durable.
+// Stores the logs of all jobs that this tab knows, in memory and on disk. Nothing is held, folded
+// or acknowledged before it is durable.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { type EventId, type IdentityId, type JobId, type PeerId } from '../../../lib/ids.ts';
@@ -17,17 +18,32 @@ import {
 import type { Platform, WriteOp } from '../../../platform.ts';
 import type { SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
-import { tooManyJobsMessage, tooManyActiveJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
+import {
+  tooManyJobsMessage,
+  tooManyActiveJobsMessage,
+} from '../../../protocol/jobs/quota-messages.ts';
 import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
 import { noRestrictions, type Restrictions } from '../../../protocol/operator/restrictions.ts';
 import type { Range } from '../../../protocol/schemas.ts';
-import { jobExpiredReason, isPastRetention, validateEvent, validateJob } from '../events/validation.ts';
+import {
+  jobExpiredReason,
+  isPastRetention,
+  validateEvent,
+  validateJob,
+} from '../events/validation.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import { JobLog, xorInto } from './job-log.ts';
 import { unpackEvents } from '../events/packed-events.ts';
 import { IdentityQuotas } from './identity-quotas.ts';
 import { eventKey, loadLedger, snapshotKey, type StoredChunk } from './load-ledger.ts';
-import { verifyEventSignature, idOfEvent, verifyJob, decodeEvent, type VerifiedEvent, type VerifiedJob } from '../events/signatures.ts';
+import {
+  verifyEventSignature,
+  idOfEvent,
+  verifyJob,
+  decodeEvent,
+  type VerifiedEvent,
+  type VerifiedJob,
+} from '../events/signatures.ts';
 
 export interface LedgerStoreListener {
   /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */
@@ -36,7 +52,9 @@ export interface LedgerStoreListener {
   dropped(job: JobId): void;
 }
 
-/** The number of events in a full snapshot, and the minimum for the last snapshot of an ended job. */
+/**
+ * The number of events in a full snapshot, and the minimum for the last snapshot of an ended job.
+ */
 export interface SnapshotSizes {
   readonly whole: number;
   readonly last: number;
@@ -51,7 +69,10 @@ export interface StoredEvents {
   readonly refused: readonly { readonly at: number; readonly why: string }[];
 }
 
-/** Wall clocks usually differ by less than this, so a job may be dropped this much early if another tab has dropped it. */
+/**
+ * Wall clocks usually differ by less than this, so a job may be dropped this much early if another
+ * tab has dropped it.
+ */
 const clockSkewMsMax = 3_600_000;
 /** Bounds the work of one compaction, so that it does not block the tab. */
 const snapshotsPerPassMax = 8;
@@ -67,7 +88,10 @@ export class LedgerStore {
   /** XOR of the ids of all jobs and events. */
   readonly #digest = new Uint8Array(32);
   readonly #quotas = new IdentityQuotas(ledgerBytesPerIdentityMax);
-  /** Jobs that were dropped or rejected as (nearly) expired, with the wall time. They are not accepted again, and peers are notified. */
+  /**
+   * Jobs that were dropped or rejected as (nearly) expired, with the wall time. They are not
+   * accepted again, and peers are notified.
+   */
   readonly #expired = new Map<JobId, number>();
   #sorted: JobId[] | undefined;
   #bytes = 0;
@@ -80,7 +104,10 @@ export class LedgerStore {
     private readonly platform: Platform,
     private readonly network: string,
     private readonly listener: LedgerStoreListener,
-    private readonly snapshots: SnapshotSizes = { whole: eventsPerSnapshotMax, last: eventsPerLastSnapshotMin },
+    private readonly snapshots: SnapshotSizes = {
+      whole: eventsPerSnapshotMax,
+      last: eventsPerLastSnapshotMin,
+    },
   ) {}
 
   get(job: JobId): JobLog | undefined {
@@ -131,7 +158,10 @@ export class LedgerStore {
     );
   }
 
-  /** Jobs from the first id that satisfies `hasStarted`, while ids are `within`. Denied jobs are hidden from peers, so they are skipped. */
+  /**
+   * Jobs from the first id that satisfies `hasStarted`, while ids are `within`. Denied jobs are
+   * hidden from peers, so they are skipped.
+   */
   #scan(hasStarted: (id: JobId) => boolean, within: (id: JobId) => boolean): JobLog[] {
     this.#sorted ??= [...this.#logs.keys()].toSorted();
     let low = 0;
@@ -156,20 +186,34 @@ export class LedgerStore {
     return this.#expired.has(job);
   }
 
-  /** Recently dropped jobs whose ids come after `after` and up to `until` (null: no limit), the latest first. */
+  /**
+   * Recently dropped jobs whose ids come after `after` and up to `until` (null: no limit), the
+   * latest first.
+   */
   expiredBetween(after: JobId | null, until: JobId | null): JobId[] {
-    return [...this.#expired.keys()].toReversed().filter((id) => (after === null || id > after) && (until === null || id <= until));
+    return [...this.#expired.keys()]
+      .toReversed()
+      .filter((id) => (after === null || id > after) && (until === null || id <= until));
   }
 
-  /** Drops the jobs that a peer has dropped, if they expire soon anyway. Wall clocks differ, and anti-entropy would not converge while only one tab has a job. */
+  /**
+   * Drops the jobs that a peer has dropped, if they expire soon anyway. Wall clocks differ, and
+   * anti-entropy would not converge while only one tab has a job.
+   */
   dropEarly(jobs: readonly JobId[]): Promise<void> {
     const soonMs = this.platform.clock.wall() + clockSkewMsMax;
-    return this.#dropAll(jobs.flatMap((id) => this.#logs.get(id) ?? []).filter((log) => isPastRetention(log.manifest, soonMs)));
+    return this.#dropAll(
+      jobs
+        .flatMap((id) => this.#logs.get(id) ?? [])
+        .filter((log) => isPastRetention(log.manifest, soonMs)),
+    );
   }
 
   /** Loads and folds the stored jobs. Faults: 'storage'. */
   load(): Promise<Outcome<void>> {
-    return loadLedger(this.platform, this.network, (job, chunks) => this.restore(this.#createLog(job), chunks));
+    return loadLedger(this.platform, this.network, (job, chunks) =>
+      this.restore(this.#createLog(job), chunks),
+    );
   }
 
   /** Folds events that were read from disk. */
@@ -182,17 +226,24 @@ export class LedgerStore {
     this.#purgeIfCancelled(log);
   }
 
-  /** Verifies and stores a job from a peer. Idempotent. Faults: 'refused', 'malformed', 'overloaded', 'storage'. */
+  /**
+   * Verifies and stores a job from a peer. Idempotent. Faults: 'refused', 'malformed',
+   * 'overloaded', 'storage'.
+   */
   async storeJob(signed: SignedJob): Promise<Outcome<JobLog>> {
     const opened = await verifyJob(this.platform, signed);
     return opened.ok ? this.storeVerifiedJob(opened.value) : opened;
   }
 
-  /** Why this submitter may not submit another job; undefined if they may. Does not apply to jobs that other members forward. */
+  /**
+   * Why this submitter may not submit another job; undefined if they may. Does not apply to jobs
+   * that other members forward.
+   */
   submitLimitError(submitter: IdentityId): string | undefined {
     if ((this.#jobsOf.get(submitter) ?? 0) < jobsInFlightPerIdentityMax) return undefined;
     let inFlight = 0;
-    for (const { manifest, ended } of this.logs()) if (manifest.submitter === submitter && !ended) inFlight++;
+    for (const { manifest, ended } of this.logs())
+      if (manifest.submitter === submitter && !ended) inFlight++;
     return inFlight < jobsInFlightPerIdentityMax ? undefined : tooManyActiveJobsMessage;
   }
 
@@ -205,11 +256,14 @@ export class LedgerStore {
       this.#denied.whyJob(factsOf(job));
     if (refusal === jobExpiredReason) this.#markExpired(job.id);
     if (refusal !== undefined) return failure('refused', refusal);
-    if (this.#logs.size >= jobsMax) return failure('overloaded', `This tab has reached its limit of ${jobsMax} jobs.`);
+    if (this.#logs.size >= jobsMax)
+      return failure('overloaded', `This tab has reached its limit of ${jobsMax} jobs.`);
     if ((this.#jobsOf.get(job.manifest.submitter) ?? 0) >= jobsPerIdentityMax) {
       return failure('overloaded', tooManyJobsMessage);
     }
-    const written = await this.platform.storage.write([{ table: 'jobs', key: job.id, value: encodeWire(job.signed) }]);
+    const written = await this.platform.storage.write([
+      { table: 'jobs', key: job.id, value: encodeWire(job.signed) },
+    ]);
     if (!written.ok) return written;
     // Two members may have sent it concurrently.
     const again = this.#logs.get(job.id);
@@ -220,20 +274,38 @@ export class LedgerStore {
     return success(log);
   }
 
-  /** Stores the events that `from` has sent, the packed ones last. Logs a warning if it sent unsigned events. Faults: 'malformed', 'storage'. */
-  async storeChunk(log: JobLog, { events, packed }: EventChunk, from: PeerId): Promise<Outcome<StoredEvents>> {
-    const opened = packed === undefined ? [] : unpackEvents(log.id, packed)?.map(({ signed }) => signed);
+  /**
+   * Stores the events that `from` has sent, the packed ones last. Logs a warning if it sent
+   * unsigned events. Faults: 'malformed', 'storage'.
+   */
+  async storeChunk(
+    log: JobLog,
+    { events, packed }: EventChunk,
+    from: PeerId,
+  ): Promise<Outcome<StoredEvents>> {
+    const opened =
+      packed === undefined ? [] : unpackEvents(log.id, packed)?.map(({ signed }) => signed);
     if (opened === undefined || events.length + opened.length > eventsPerExchangeMax) {
       this.platform.report('warning', `${from} sent malformed packed events.`, log.id);
       return failure('malformed', 'The packed events are malformed.');
     }
     const stored = await this.storeEvents(log, [...events, ...opened]);
-    const forged = stored.ok ? stored.value.refused.filter(({ why }) => why === unsignedReason).length : 0;
-    if (forged > 0) this.platform.report('warning', `${from} sent events with invalid signatures: ${forged}.`, log.id);
+    const forged = stored.ok
+      ? stored.value.refused.filter(({ why }) => why === unsignedReason).length
+      : 0;
+    if (forged > 0)
+      this.platform.report(
+        'warning',
+        `${from} sent events with invalid signatures: ${forged}.`,
+        log.id,
+      );
     return stored;
   }
 
-  /** Parses and validates events from a member, verifies each signature once, writes them in one batch and folds them. Faults: 'storage'. */
+  /**
+   * Parses and validates events from a member, verifies each signature once, writes them in one
+   * batch and folds them. Faults: 'storage'.
+   */
   async storeEvents(log: JobLog, list: readonly SignedEvent[]): Promise<Outcome<StoredEvents>> {
     const refused: { at: number; why: string }[] = [];
     const fresh = new Map<EventId, VerifiedEvent & { at: number }>();
@@ -265,20 +337,40 @@ export class LedgerStore {
       refused.push({ at, why: log.rejectionOf(event) ?? jobDroppedReason });
       fresh.delete(id);
     }
-    return stored.ok ? success({ held: held + stored.value, fresh: stored.value, freshIds: [...fresh.keys()], refused }) : stored;
+    return stored.ok
+      ? success({
+          held: held + stored.value,
+          fresh: stored.value,
+          freshIds: [...fresh.keys()],
+          refused,
+        })
+      : stored;
   }
 
-  /** Writes verified events in one batch, then folds them. Returns their number. Faults: 'storage'. */
-  async storeVerifiedEvents(log: JobLog, events: readonly VerifiedEvent[]): Promise<Outcome<number>> {
-    const ops = events.map(({ id, signed }): WriteOp => ({ table: 'events', key: eventKey(log.id, id), value: encodeWire(signed) }));
+  /**
+   * Writes verified events in one batch, then folds them. Returns their number. Faults: 'storage'.
+   */
+  async storeVerifiedEvents(
+    log: JobLog,
+    events: readonly VerifiedEvent[],
+  ): Promise<Outcome<number>> {
+    const ops = events.map(({ id, signed }): WriteOp => ({
+      table: 'events',
+      key: eventKey(log.id, id),
+      value: encodeWire(signed),
+    }));
     const written = await this.platform.storage.write(ops);
     if (!written.ok) return written;
-    if (!this.#logs.has(log.id)) void this.#delete(ops.map(({ table, key }) => ({ table, key, delete: true })));
+    if (!this.#logs.has(log.id))
+      void this.#delete(ops.map(({ table, key }) => ({ table, key, delete: true })));
     if (this.#logs.get(log.id) !== log) return failure('not-found', 'The job has expired.');
     if (log.fold.settings.cancelled) {
       // The job was cancelled while these were being written.
       const late = events.filter(({ event }) => event.body.kind !== 'setting');
-      if (late.length > 0) void this.#delete(late.map(({ id }) => ({ table: 'events', key: eventKey(log.id, id), delete: true })));
+      if (late.length > 0)
+        void this.#delete(
+          late.map(({ id }) => ({ table: 'events', key: eventKey(log.id, id), delete: true })),
+        );
       events = events.filter(({ event }) => event.body.kind === 'setting');
     }
     const decided: Range[] = [];
@@ -288,9 +380,11 @@ export class LedgerStore {
       const ranges = this.#add(log, event)?.decided ?? [];
       decided.push(...ranges);
       // Events from before this tab learned of the job say nothing about its current rate.
-      if (event.event.at >= log.knownSince) itemsNow += ranges.reduce((sum, [first, end]) => sum + end - first, 0);
+      if (event.event.at >= log.knownSince)
+        itemsNow += ranges.reduce((sum, [first, end]) => sum + end - first, 0);
     }
-    if (itemsNow > 0) log.rate.add(this.platform.clock.now(), itemsNow, log.fold.leases.version > 0);
+    if (itemsNow > 0)
+      log.rate.add(this.platform.clock.now(), itemsNow, log.fold.leases.version > 0);
     const ended = log.ended;
     if (ended !== wasEnded) log.endedAt = ended ? log.latestAt : null;
     this.#purgeIfCancelled(log);
@@ -298,7 +392,10 @@ export class LedgerStore {
     return success(events.length);
   }
 
-  /** Drops expired jobs and packs new events into snapshots. Called periodically; concurrent calls are skipped. */
+  /**
+   * Drops expired jobs and packs new events into snapshots. Called periodically; concurrent calls
+   * are skipped.
+   */
   async compact(): Promise<void> {
     if (this.#compacting) return;
     this.#compacting = true;
@@ -310,11 +407,17 @@ export class LedgerStore {
     }
   }
 
-  /** Takes a snapshot when there are enough events for a full one, and of the remainder when a job has ended. A snapshot replaces its events in one write, so a crash leaves one or the other. */
+  /**
+   * Takes a snapshot when there are enough events for a full one, and of the remainder when a job
+   * has ended. A snapshot replaces its events in one write, so a crash leaves one or the other.
+   */
   async #takeSnapshots(): Promise<void> {
     let left = snapshotsPerPassMax;
     for (const log of [...this.#logs.values()]) {
-      while (left > 0 && log.looseCount >= (log.fold.ended ? this.snapshots.last : this.snapshots.whole)) {
+      while (
+        left > 0 &&
+        log.looseCount >= (log.fold.ended ? this.snapshots.last : this.snapshots.whole)
+      ) {
         left--;
         if (!(await this.#takeSnapshot(log))) return;
       }
@@ -341,11 +444,18 @@ export class LedgerStore {
   /** Drops jobs whose retention period after expiry has passed. */
   #dropExpired(): Promise<void> {
     const wallMs = this.platform.clock.wall();
-    for (const [id, atMs] of this.#expired) if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#expired.delete(id);
-    return this.#dropAll([...this.#logs.values()].filter((log) => isPastRetention(log.manifest, wallMs)));
+    for (const [id, atMs] of this.#expired)
+      if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#expired.delete(id);
+    return this.#dropAll(
+      [...this.#logs.values()].filter((log) => isPastRetention(log.manifest, wallMs)),
+    );
   }
 
-  /** Applies the operator's deny list: denied jobs are dropped, and no longer accepted or forwarded. Jobs of `own` stay, so that their submitter sees the reason and gets them back if they are allowed again. Returns the dropped jobs. */
+  /**
+   * Applies the operator's deny list: denied jobs are dropped, and no longer accepted or forwarded.
+   * Jobs of `own` stay, so that their submitter sees the reason and gets them back if they are
+   * allowed again. Returns the dropped jobs.
+   */
   async deny(denied: Denied, own: IdentityId): Promise<readonly JobLog[]> {
     this.#denied = denied;
     const gone: JobLog[] = [];
@@ -377,7 +487,10 @@ export class LedgerStore {
     }
   }
 
-  /** Removes the jobs from memory synchronously, so that no reader sees a partial job, and then from disk. */
+  /**
+   * Removes the jobs from memory synchronously, so that no reader sees a partial job, and then from
+   * disk.
+   */
   async #dropAll(which: readonly JobLog[]): Promise<void> {
     const gone = which.filter((log) => this.#logs.get(log.id) === log);
     for (const log of gone) this.#evict(log);
@@ -385,7 +498,11 @@ export class LedgerStore {
       // The operator has allowed it again in the meantime.
       if (this.#logs.has(id)) continue;
       const keys = await this.platform.storage.keys('events', eventKey(id, ''));
-      const ops: WriteOp[] = (keys.ok ? keys.value : []).map((key) => ({ table: 'events', key, delete: true }));
+      const ops: WriteOp[] = (keys.ok ? keys.value : []).map((key) => ({
+        table: 'events',
+        key,
+        delete: true,
+      }));
       await this.#delete([...ops, { table: 'jobs', key: id, delete: true }]);
     }
   }
@@ -397,9 +514,11 @@ export class LedgerStore {
       this.#sorted = undefined;
     });
     const { submitter } = log.manifest;
-    if (log.scope === undefined) this.#jobsOf.set(submitter, (this.#jobsOf.get(submitter) ?? 1) - 1);
+    if (log.scope === undefined)
+      this.#jobsOf.set(submitter, (this.#jobsOf.get(submitter) ?? 1) - 1);
     this.listener.dropped(log.id);
-    if (isPastRetention(log.manifest, this.platform.clock.wall() + clockSkewMsMax)) this.#markExpired(log.id);
+    if (isPastRetention(log.manifest, this.platform.clock.wall() + clockSkewMsMax))
+      this.#markExpired(log.id);
   }
 
   #markExpired(id: JobId): void {
@@ -410,7 +529,11 @@ export class LedgerStore {
 
   #createLog(job: VerifiedJob): JobLog {
     const log = new JobLog(job, this.platform.clock.wall());
-    log.suspension = this.#restrictions.whySuspended('submit', job.manifest.submitter, job.manifest);
+    log.suspension = this.#restrictions.whySuspended(
+      'submit',
+      job.manifest.submitter,
+      job.manifest,
+    );
     this.#track(log, () => void this.#logs.set(job.id, log));
     this.#sorted = undefined;
     this.#jobsOf.set(job.manifest.submitter, (this.#jobsOf.get(job.manifest.submitter) ?? 0) + 1);
@@ -446,7 +569,8 @@ export class LedgerStore {
 
   /** Why this tab cannot store `bytes` more of an identity's events; undefined if it can. */
   quotaError(identity: IdentityId, bytes: number): string | undefined {
-    if (this.#bytes + bytes > ledgerBytesMax) return `This tab has reached its limit of ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
+    if (this.#bytes + bytes > ledgerBytesMax)
+      return `This tab has reached its limit of ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
     return this.#quotas.fits(identity, bytes)
       ? undefined
       : `This tab has reached its limit of ${ledgerBytesPerIdentityMax / 1024 / 1024} MiB of events per identity.`;
@@ -462,13 +586,22 @@ export class LedgerStore {
     const gone = this.#track(log, () => log.purgeCancelled());
     for (const [identity, bytes] of log.bytesByIdentity()) this.#quotas.charge(identity, bytes);
     const keys = [...gone.map((id) => eventKey(log.id, id)), ...log.snapshots.splice(0)];
-    if (keys.length > 0) void this.#delete(keys.map((key) => ({ table: 'events', key, delete: true })));
+    if (keys.length > 0)
+      void this.#delete(keys.map((key) => ({ table: 'events', key, delete: true })));
   }
 
   async #delete(ops: readonly WriteOp[]): Promise<void> {
     const written = await this.platform.storage.write(ops);
-    if (!written.ok) this.platform.report('warning', 'Obsolete ledger events could not be deleted.', written.fault);
+    if (!written.ok)
+      this.platform.report(
+        'warning',
+        'Obsolete ledger events could not be deleted.',
+        written.fault,
+      );
   }
 }
 
-const factsOf = ({ id, manifest: { codeHash, submitter } }: Pick<VerifiedJob, 'id' | 'manifest'>) => ({ id, codeHash, submitter });
+const factsOf = ({
+  id,
+  manifest: { codeHash, submitter },
+}: Pick<VerifiedJob, 'id' | 'manifest'>) => ({ id, codeHash, submitter });

@@ -1,4 +1,5 @@
-// Loads the ledger from storage at startup. Everything was verified on arrival, so only hashes are checked again, to detect disk corruption.
+// Loads the ledger from storage at startup. Everything was verified on arrival, so only hashes are
+// checked again, to detect disk corruption.
 import * as v from 'valibot';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { JobId } from '../../../lib/ids.ts';
@@ -8,10 +9,19 @@ import type { Platform } from '../../../platform.ts';
 import { signedEventSchema } from '../../../protocol/jobs/ledger-event.ts';
 import { signedJobSchema } from '../../../protocol/jobs/job-manifest.ts';
 import { unpackEvents, type UnpackedEvent } from '../events/packed-events.ts';
-import { idOfEvent, decodeEvent, decodeJob, type VerifiedEvent, type VerifiedJob } from '../events/signatures.ts';
+import {
+  idOfEvent,
+  decodeEvent,
+  decodeJob,
+  type VerifiedEvent,
+  type VerifiedJob,
+} from '../events/signatures.ts';
 
 export const eventKey = (job: JobId, name: string) => `${job}/${name}`;
-/** Sorts after the keys of events, which begin with a hex digit. The SHA-256 of the snapshot follows. */
+/**
+ * Sorts after the keys of events, which begin with a hex digit. The SHA-256 of the snapshot
+ * follows.
+ */
 const snapshotPrefix = 'snapshot ';
 export const snapshotKey = (job: JobId, hash: string) => eventKey(job, `${snapshotPrefix}${hash}`);
 
@@ -22,7 +32,11 @@ export interface StoredChunk {
   readonly events: readonly VerifiedEvent[];
 }
 
-/** Calls `onJob` for every job of `network` with its events, in id order. Each read costs a millisecond or two, so events are read for a sixteenth of the jobs at a time, and the next sixteenth is prefetched. Faults: 'storage'. */
+/**
+ * Calls `onJob` for every job of `network` with its events, in id order. Each read costs a
+ * millisecond or two, so events are read for a sixteenth of the jobs at a time, and the next
+ * sixteenth is prefetched. Faults: 'storage'.
+ */
 export async function loadLedger(
   platform: Platform,
   network: string,
@@ -32,18 +46,22 @@ export async function loadLedger(
   const jobs = await storage.entries('jobs', '');
   if (!jobs.ok) return jobs;
   const digits = [...new Set(jobs.value.map(([key]) => key.slice(0, 1)))];
-  const eventsOf = (digit: string | undefined) => (digit === undefined ? undefined : storage.entries('events', digit));
+  const eventsOf = (digit: string | undefined) =>
+    digit === undefined ? undefined : storage.entries('events', digit);
   let nextRead = eventsOf(digits[0]);
   for (const [at, digit] of digits.entries()) {
     const events = await nextRead!;
     if (!events.ok) return events;
     nextRead = eventsOf(digits[at + 1]);
-    const ofJob = new Map<string, Entry[]>(jobs.value.flatMap(([key]) => (key.startsWith(digit) ? [[key, []]] : [])));
+    const ofJob = new Map<string, Entry[]>(
+      jobs.value.flatMap(([key]) => (key.startsWith(digit) ? [[key, []]] : [])),
+    );
     for (const entry of events.value) ofJob.get(jobOf(entry[0]))?.push(entry);
     const decoding = jobs.value
       .filter(([key]) => ofJob.has(key))
       .map(([key, value]) => decodeStoredJob(platform, network, key, value, ofJob.get(key)!));
-    for (const stored of await Promise.all(decoding)) if (stored !== undefined) onJob(stored.job, stored.pieces);
+    for (const stored of await Promise.all(decoding))
+      if (stored !== undefined) onJob(stored.job, stored.pieces);
   }
   return success(undefined);
 }
@@ -51,7 +69,9 @@ export async function loadLedger(
 /** The stored events of one log. Those that cannot be read are fetched from other members later. */
 export async function loadEvents(platform: Platform, log: JobId): Promise<StoredChunk[]> {
   const entries = await platform.storage.entries('events', eventKey(log, ''));
-  const chunks = await Promise.all((entries.ok ? entries.value : []).map(([key, value]) => decodeChunk(platform, log, key, value)));
+  const chunks = await Promise.all(
+    (entries.ok ? entries.value : []).map(([key, value]) => decodeChunk(platform, log, key, value)),
+  );
   return chunks.filter((chunk) => chunk !== undefined);
 }
 
@@ -59,7 +79,13 @@ type Entry = readonly [key: string, value: unknown];
 const jobOf = (eventsKey: string) => eventsKey.slice(0, eventsKey.indexOf('/'));
 
 /** Undefined if it is damaged, or belongs to another network. */
-async function decodeStoredJob(platform: Platform, network: string, key: string, value: unknown, events: readonly Entry[]) {
+async function decodeStoredJob(
+  platform: Platform,
+  network: string,
+  key: string,
+  value: unknown,
+  events: readonly Entry[],
+) {
   const signed = parseStored(signedJobSchema, value);
   const read = signed === undefined ? undefined : await decodeJob(platform, signed);
   if (read === undefined || !read.ok || read.value.id !== key) {
@@ -68,17 +94,27 @@ async function decodeStoredJob(platform: Platform, network: string, key: string,
   }
   const job = read.value;
   if (job.manifest.network !== network) return undefined;
-  const chunks = await Promise.all(events.map(([at, chunk]) => decodeChunk(platform, job.id, at, chunk)));
+  const chunks = await Promise.all(
+    events.map(([at, chunk]) => decodeChunk(platform, job.id, at, chunk)),
+  );
   return { job, pieces: chunks.filter((chunk) => chunk !== undefined) };
 }
 
-async function decodeChunk(platform: Platform, job: JobId, key: string, value: unknown): Promise<StoredChunk | undefined> {
+async function decodeChunk(
+  platform: Platform,
+  job: JobId,
+  key: string,
+  value: unknown,
+): Promise<StoredChunk | undefined> {
   const name = key.slice(job.length + 1);
   const loose = !name.startsWith(snapshotPrefix);
-  const held = loose ? decodeLoose(value) : await decodeSnapshot(platform, job, name.slice(snapshotPrefix.length), value);
+  const held = loose
+    ? decodeLoose(value)
+    : await decodeSnapshot(platform, job, name.slice(snapshotPrefix.length), value);
   const opened = await Promise.all((held ?? []).map((each) => withEventId(platform, each)));
   const events = opened.filter((event) => event !== undefined);
-  if (held !== undefined && events.length === held.length && (!loose || events[0]!.id === name)) return { key, loose, events };
+  if (held !== undefined && events.length === held.length && (!loose || events[0]!.id === name))
+    return { key, loose, events };
   platform.report('warning', `The stored ledger entry ${key} is damaged and was skipped.`);
   return undefined;
 }
@@ -94,11 +130,16 @@ async function decodeSnapshot(
   hash: string,
   value: unknown,
 ): Promise<readonly UnpackedEvent[] | undefined> {
-  return value instanceof Uint8Array && hexOf(await digest.sha256(value)) === hash ? unpackEvents(job, value) : undefined;
+  return value instanceof Uint8Array && hexOf(await digest.sha256(value)) === hash
+    ? unpackEvents(job, value)
+    : undefined;
 }
 
 /** If a snapshot's hash matches, its events were verified before they were packed. */
-async function withEventId(platform: Platform, { signed, event = decodeEvent(signed) }: UnpackedEvent): Promise<VerifiedEvent | undefined> {
+async function withEventId(
+  platform: Platform,
+  { signed, event = decodeEvent(signed) }: UnpackedEvent,
+): Promise<VerifiedEvent | undefined> {
   return event === undefined ? undefined : { id: await idOfEvent(platform, signed), event, signed };
 }
 

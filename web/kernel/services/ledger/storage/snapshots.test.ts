@@ -7,7 +7,13 @@ import { expiryGraceMs } from '../../../limits.ts';
 import { memoryStorage } from '../../../memory-storage.ts';
 import type { Platform, Storage } from '../../../platform.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { computed, manifestOf, someActor, someIdentity, someObject } from '../../../testing/fake-jobs.ts';
+import {
+  computed,
+  manifestOf,
+  someActor,
+  someIdentity,
+  someObject,
+} from '../../../testing/fake-jobs.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { testDigest, testSigner } from '../../../testing/test-crypto.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
@@ -30,16 +36,30 @@ interface Profile {
 function profileOf(clock = new VirtualClock(manifest.createdAt)): Profile {
   const reports: string[] = [];
   const storage = memoryStorage(seededRandom('snapshots'));
-  const platform = { ...crypto, clock, storage, report: (_: string, message: string) => reports.push(message) } as unknown as Platform;
+  const platform = {
+    ...crypto,
+    clock,
+    storage,
+    report: (_: string, message: string) => reports.push(message),
+  } as unknown as Platform;
   return { platform, storage, reports };
 }
 
-const bookOf = ({ platform }: Profile, whole = 3) => new LedgerStore(platform, 'public', nothing, { whole, last: 1 });
+const bookOf = ({ platform }: Profile, whole = 3) =>
+  new LedgerStore(platform, 'public', nothing, { whole, last: 1 });
 const job = async () => unwrap(await signJob(crypto, manifest));
 
 async function signed(by: number, n: number, body: EventBody): Promise<VerifiedEvent> {
   const identity = by === 0 ? submitter : someIdentity(by);
-  const event: LedgerEvent = { v: 1, job: (await job()).id, actor: someActor(identity), n, identity, at: n, body };
+  const event: LedgerEvent = {
+    v: 1,
+    job: (await job()).id,
+    actor: someActor(identity),
+    n,
+    identity,
+    at: n,
+    body,
+  };
   return unwrap(await signEvent(crypto, event));
 }
 
@@ -60,7 +80,11 @@ const pictureOf = (log: JobLog) => ({
   digest: log.digest,
   bytes: log.bytes,
   events: [...log.clock.actors()]
-    .flatMap((actor) => [...log.eventsOf(actor as PeerId, 1, 50)].map(({ bytes, signature }) => `${hexOf(bytes)} ${hexOf(signature)}`))
+    .flatMap((actor) =>
+      [...log.eventsOf(actor as PeerId, 1, 50)].map(
+        ({ bytes, signature }) => `${hexOf(bytes)} ${hexOf(signature)}`,
+      ),
+    )
     .toSorted(),
 });
 
@@ -75,7 +99,12 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 6,
     arbitrary: fc
-      .record({ by: fc.integer({ min: 1, max: 3 }), range, fails: fc.boolean(), result: fc.nat(50) })
+      .record({
+        by: fc.integer({ min: 1, max: 3 }),
+        range,
+        fails: fc.boolean(),
+        result: fc.nat(50),
+      })
       .map(({ by, range: of, fails, result }) => ({
         by,
         body: () => computed(of, { failed: fails ? [of] : [], result: someObject(result) }),
@@ -132,7 +161,9 @@ describe('snapshots', () => {
           unwrap(await looseBook.storeVerifiedEvents(looseBook.get(all.id)!, events));
           const book = bookOf(packed, whole);
           const log = unwrap(await book.storeVerifiedJob(await job()));
-          const shuffled = events.map((event, i) => [order[i]!, event] as const).toSorted(([a], [b]) => a - b);
+          const shuffled = events
+            .map((event, i) => [order[i]!, event] as const)
+            .toSorted(([a], [b]) => a - b);
           for (const [i, [, event]] of shuffled.entries()) {
             unwrap(await book.storeVerifiedEvents(log, [event]));
             if (packs[i]) await book.compact();
@@ -147,17 +178,25 @@ describe('snapshots', () => {
     );
   });
 
-  async function withEvents(profile: Profile, count: number): Promise<{ book: LedgerStore; log: JobLog }> {
+  async function withEvents(
+    profile: Profile,
+    count: number,
+  ): Promise<{ book: LedgerStore; log: JobLog }> {
     const book = bookOf(profile);
     const log = unwrap(await book.storeVerifiedJob(await job()));
-    for (let n = 1; n <= count; n++) unwrap(await book.storeVerifiedEvents(log, [await signed(1, n, computed([n - 1, n]))]));
+    for (let n = 1; n <= count; n++)
+      unwrap(await book.storeVerifiedEvents(log, [await signed(1, n, computed([n - 1, n]))]));
     return { book, log };
   }
 
   it('replace their events on disk, except for settings', async () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
-    unwrap(await book.storeVerifiedEvents(log, [await signed(0, 1, { kind: 'setting', version: 1, priority: 3 })]));
+    unwrap(
+      await book.storeVerifiedEvents(log, [
+        await signed(0, 1, { kind: 'setting', version: 1, priority: 3 }),
+      ]),
+    );
     expect(await keysOf(profile)).toHaveLength(8);
     await book.compact();
     const keys = await keysOf(profile);
@@ -169,7 +208,8 @@ describe('snapshots', () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
     const { write } = profile.storage;
-    const refused: Storage['write'] = () => Promise.resolve(failure('storage', 'The disk is full.'));
+    const refused: Storage['write'] = () =>
+      Promise.resolve(failure('storage', 'The disk is full.'));
     (profile.storage as { write: Storage['write'] }).write = refused;
     await book.compact();
     expect([log.looseCount, (await keysOf(profile)).length]).toEqual([7, 7]);
@@ -183,7 +223,11 @@ describe('snapshots', () => {
     const { book, log } = await withEvents(profile, 6);
     const before = unwrap(await profile.storage.entries('events', ''));
     await book.compact();
-    unwrap(await profile.storage.write(before.slice(2).map(([key, value]) => ({ table: 'events', key, value }))));
+    unwrap(
+      await profile.storage.write(
+        before.slice(2).map(([key, value]) => ({ table: 'events', key, value })),
+      ),
+    );
     expect(pictureOf(await reloaded(profile))).toEqual(pictureOf(log));
   });
 
@@ -196,7 +240,9 @@ describe('snapshots', () => {
     bytes[40]! ^= 1;
     unwrap(await profile.storage.write([{ table: 'events', key: damaged!, value: bytes }]));
     expect((await reloaded(profile)).size).toBe(4);
-    expect(profile.reports).toEqual([`The stored ledger entry ${damaged} is damaged and was skipped.`]);
+    expect(profile.reports).toEqual([
+      `The stored ledger entry ${damaged} is damaged and was skipped.`,
+    ]);
   });
 
   it('are deleted by a cancel, even during their write, and the tombstone stays', async () => {
@@ -207,7 +253,11 @@ describe('snapshots', () => {
     (profile.storage as { write: Storage['write'] }).write = async (ops) => {
       if (!cancelled && ops.some(({ key }) => key.includes('snapshot'))) {
         cancelled = true;
-        unwrap(await book.storeVerifiedEvents(log, [await signed(0, 1, { kind: 'setting', version: 1, cancelled: true })]));
+        unwrap(
+          await book.storeVerifiedEvents(log, [
+            await signed(0, 1, { kind: 'setting', version: 1, cancelled: true }),
+          ]),
+        );
       }
       return write(ops);
     };

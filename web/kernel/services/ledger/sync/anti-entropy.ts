@@ -1,4 +1,5 @@
-// Anti-entropy within the group: brings this tab and another member to the same jobs and events, whatever messages were lost (rule 9).
+// Anti-entropy within the group: brings this tab and another member to the same jobs and events,
+// whatever messages were lost (rule 9).
 import type { PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
@@ -8,16 +9,29 @@ import { forkNumbersMax, ledgerContract } from '../../../protocol/contracts/ledg
 import type { Bus } from '../../../service.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
-import { missingChunks, batchSignedEvents, rangeOfPrefix, clockWindowOf, type ClocksReply, type JobIdRange } from './clock-exchange.ts';
+import {
+  missingChunks,
+  batchSignedEvents,
+  rangeOfPrefix,
+  clockWindowOf,
+  type ClocksReply,
+  type JobIdRange,
+} from './clock-exchange.ts';
 import type { LedgerMerkleTree } from './merkle-tree.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from './group-members.ts';
 import { decodeEvent } from '../events/signatures.ts';
 
-/** Request budgets of an exchange with a new member, and of a periodic one. The next exchange handles the rest. */
+/**
+ * Request budgets of an exchange with a new member, and of a periodic one. The next exchange
+ * handles the rest.
+ */
 const fullSyncRequestsMax = 512;
 const periodicRequestsMax = 48;
-/** Every nth exchange compares the Merkle trees even if the XOR digests are equal, because those can be forged. */
+/**
+ * Every nth exchange compares the Merkle trees even if the XOR digests are equal, because those can
+ * be forged.
+ */
 const treeCheckEvery = 8;
 /** Up to this many jobs are compared by their clocks instead of their hashes. */
 const directJobsMax = 16;
@@ -47,7 +61,11 @@ export class AntiEntropy {
     private readonly tree: LedgerMerkleTree,
     private readonly members: LedgerMembers,
     /** Sends one job's events to a member, and the job if the member lacks it. Never rejects. */
-    private readonly send: (peer: PeerId, log: JobLog, events: EventChunk) => Promise<Outcome<void>>,
+    private readonly send: (
+      peer: PeerId,
+      log: JobLog,
+      events: EventChunk,
+    ) => Promise<Outcome<void>>,
   ) {}
 
   start(): void {
@@ -84,18 +102,23 @@ export class AntiEntropy {
     });
   }
 
-  /** One exchange at a time, so that a tab joining a large group does not fetch the same events from everyone. */
+  /**
+   * One exchange at a time, so that a tab joining a large group does not fetch the same events from
+   * everyone.
+   */
   async #run(periodic?: PeerId): Promise<void> {
     if (this.#running) return;
     this.#running = true;
     try {
       if (periodic !== undefined) {
         const forceTree = ++this.#count % treeCheckEvery === 0;
-        if (forceTree || !(await this.#isSame(periodic))) await this.#exchange(periodic, forceTree ? 'tree' : 'quick');
+        if (forceTree || !(await this.#isSame(periodic)))
+          await this.#exchange(periodic, forceTree ? 'tree' : 'quick');
       }
       for (const peer of this.#waiting) {
         this.#waiting.delete(peer);
-        if (this.members.has(peer) && !(await this.#isSame(peer))) await this.#exchange(peer, 'full');
+        if (this.members.has(peer) && !(await this.#isSame(peer)))
+          await this.#exchange(peer, 'full');
       }
     } catch (error) {
       this.platform.report('bug', 'ledger: an anti-entropy exchange threw', error);
@@ -110,26 +133,45 @@ export class AntiEntropy {
     return reply.ok && reply.value.body.same;
   }
 
-  /** 'full' settles all differences with a new member. 'tree' compares the trees whatever the XOR digests say. */
+  /**
+   * 'full' settles all differences with a new member. 'tree' compares the trees whatever the XOR
+   * digests say.
+   */
   async #exchange(peer: PeerId, how: 'quick' | 'tree' | 'full'): Promise<void> {
-    const round: SyncRound = { peer, isFull: how === 'full', requestsLeft: how === 'full' ? fullSyncRequestsMax : periodicRequestsMax };
+    const round: SyncRound = {
+      peer,
+      isFull: how === 'full',
+      requestsLeft: how === 'full' ? fullSyncRequestsMax : periodicRequestsMax,
+    };
     await this.#descend(round, '', how === 'tree');
   }
 
-  /** Returns false if the exchange must stop early. A few jobs are compared directly, unless `forceTree`. */
+  /**
+   * Returns false if the exchange must stop early. A few jobs are compared directly, unless
+   * `forceTree`.
+   */
   async #descend(round: SyncRound, prefix: string, forceTree = false): Promise<boolean> {
-    const few = this.store.withPrefix(prefix).length <= directJobsMax || prefix.length >= prefixDigitsMax;
+    const few =
+      this.store.withPrefix(prefix).length <= directJobsMax || prefix.length >= prefixDigitsMax;
     if (few && !forceTree) return this.#exchangeRange(round, rangeOfPrefix(prefix));
     if (!this.#takeRequest(round)) return false;
     const children = await this.tree.children(prefix);
-    const reply = await this.bus.ask(ledgerContract, 'clocks', 'lookup', { prefix, children }, { peer: round.peer });
+    const reply = await this.bus.ask(
+      ledgerContract,
+      'clocks',
+      'lookup',
+      { prefix, children },
+      { peer: round.peer },
+    );
     if (!reply.ok) return false;
     const differing = reply.value.body.unlike.map((digit) => prefix + digit);
     const skipTree = round.isFull && differing.length > descendedNodesMax;
     // Start at a random child, so that one that never converges does not starve the others.
     const first = Math.floor(this.platform.random.fraction() * differing.length);
     for (const child of [...differing.slice(first), ...differing.slice(0, first)]) {
-      const continues = skipTree ? await this.#exchangeRange(round, rangeOfPrefix(child)) : await this.#descend(round, child);
+      const continues = skipTree
+        ? await this.#exchangeRange(round, rangeOfPrefix(child))
+        : await this.#descend(round, child);
       if (!continues) return false;
     }
     return true;
@@ -140,7 +182,12 @@ export class AntiEntropy {
     while (this.#takeRequest(round)) {
       const window = clockWindowOf(this.store, { after, until });
       const { clocks, over } = window;
-      const request = { jobsKnown: this.store.digest, window: { after, until: window.until }, clocks, over };
+      const request = {
+        jobsKnown: this.store.digest,
+        window: { after, until: window.until },
+        clocks,
+        over,
+      };
       const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
       if (!reply.ok) return false;
       const response = reply.value.body;
@@ -159,7 +206,10 @@ export class AntiEntropy {
   }
 
   /** `fresh` counts the jobs and events that were new. */
-  async #storeReply(peer: PeerId, response: ClocksReply): Promise<{ fresh: number; failed: boolean }> {
+  async #storeReply(
+    peer: PeerId,
+    response: ClocksReply,
+  ): Promise<{ fresh: number; failed: boolean }> {
     let fresh = 0;
     for (const signed of response.jobs) {
       const before = this.store.size;
@@ -183,7 +233,8 @@ export class AntiEntropy {
       const log = this.store.get(job);
       if (log === undefined) continue;
       const theirs = IntervalClock.from(clock);
-      const batches = theirs.size === 0 && log.size === 0 ? [{ events: [] }] : missingChunks(log, theirs);
+      const batches =
+        theirs.size === 0 && log.size === 0 ? [{ events: [] }] : missingChunks(log, theirs);
       for (const batch of batches) {
         const sent = await this.send(peer, log, batch);
         if (!sent.ok) {
@@ -191,30 +242,53 @@ export class AntiEntropy {
           break;
         }
       }
-      if (digest !== log.digest && log.clock.relation(theirs) === 'equal') await this.findForks(peer, log);
+      if (digest !== log.digest && log.clock.relation(theirs) === 'equal')
+        await this.findForks(peer, log);
     }
     return true;
   }
 
-  /** Equal clocks with different digests mean a fork: an author has signed two events with one number. Exchanges both sides of it. */
+  /**
+   * Equal clocks with different digests mean a fork: an author has signed two events with one
+   * number. Exchanges both sides of it.
+   */
   async findForks(peer: PeerId, log: JobLog): Promise<void> {
     const actors = Object.fromEntries(log.actorDigests()) as Record<PeerId, string>;
-    const asked = await this.bus.ask(ledgerContract, 'forks', 'query', { job: log.id, actors }, { peer });
+    const asked = await this.bus.ask(
+      ledgerContract,
+      'forks',
+      'query',
+      { job: log.id, actors },
+      { peer },
+    );
     if (!asked.ok) return;
     for (const actor of asked.value.body.actors.slice(0, forkedActorsMax)) {
-      this.platform.report('warning', `${actor} signed two events with one number; both are kept.`, log.id);
+      this.platform.report(
+        'warning',
+        `${actor} signed two events with one number; both are kept.`,
+        log.id,
+      );
       const highest = log.clock.highest(actor);
       for (let from = 1; from <= highest; from += forkNumbersMax) {
         const count = Math.min(forkNumbersMax, highest - from + 1);
         const digests = log.digestsOf(actor, from, count);
-        const found = await this.bus.ask(ledgerContract, 'forks', 'lookup', { job: log.id, actor, from, digests }, { peer });
+        const found = await this.bus.ask(
+          ledgerContract,
+          'forks',
+          'lookup',
+          { job: log.id, actor, from, digests },
+          { peer },
+        );
         if (!found.ok) return;
         if (found.value.body.events.length === 0) continue;
-        const numbers = new Set(found.value.body.events.map((signed) => decodeEvent(signed)?.n ?? 0));
+        const numbers = new Set(
+          found.value.body.events.map((signed) => decodeEvent(signed)?.n ?? 0),
+        );
         const ours = [...numbers].flatMap((n) => [...log.eventsOf(actor, n, n + 1)]);
         const stored = await this.store.storeEvents(log, found.value.body.events);
         if (!stored.ok) return;
-        for (const events of batchSignedEvents(ours)) if (!(await this.send(peer, log, { events })).ok) return;
+        for (const events of batchSignedEvents(ours))
+          if (!(await this.send(peer, log, { events })).ok) return;
       }
     }
   }

@@ -3,7 +3,11 @@ import { jobId, type JobId, type PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { eventsPerExchangeMax, exchangeBytesMax } from '../../../limits.ts';
 import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
-import { forkNumbersMax, expiredJobsMax, type ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import {
+  forkNumbersMax,
+  expiredJobsMax,
+  type ledgerContract,
+} from '../../../protocol/contracts/ledger.ts';
 import type { SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
@@ -59,7 +63,12 @@ export function clockWindowOf(store: LedgerStore, { after, until }: JobIdRange):
     }
     clocks.push(log.exchangeEntry());
   }
-  return { after, until: end, clocks, over: store.expiredBetween(after, end).slice(0, expiredJobsMax) };
+  return {
+    after,
+    until: end,
+    clocks,
+    over: store.expiredBetween(after, end).slice(0, expiredJobsMax),
+  };
 }
 
 export function replyToClocks(store: LedgerStore, request: ClocksRequest): ClocksReply {
@@ -71,7 +80,11 @@ export function replyToClocks(store: LedgerStore, request: ClocksRequest): Clock
     const rows: number[] = [];
     for (const row of log.missingFrom(theirs)) {
       bytes += log.sentBytesAt(row);
-      if (bytes > exchangeBytesMax || rows.length >= eventsPerExchangeMax || reply.events.length >= jobsPerReplyMax) {
+      if (
+        bytes > exchangeBytesMax ||
+        rows.length >= eventsPerExchangeMax ||
+        reply.events.length >= jobsPerReplyMax
+      ) {
         reply.more = true;
         break;
       }
@@ -100,7 +113,10 @@ export function replyToClocks(store: LedgerStore, request: ClocksRequest): Clock
     // A member learns of shards from the group's agent.
     if (named.has(log.id) || log.scope !== undefined) continue;
     bytes += log.signed.bytes.length + wrapBytes;
-    if (reply.jobs.length > 0 && (bytes > exchangeBytesMax || reply.jobs.length >= jobsPerReplyMax)) {
+    if (
+      reply.jobs.length > 0 &&
+      (bytes > exchangeBytesMax || reply.jobs.length >= jobsPerReplyMax)
+    ) {
       reply.more = true;
       break;
     }
@@ -121,7 +137,10 @@ export function* chunksOf(log: JobLog, rows: Iterable<number>): Generator<EventC
   let bytes = 0;
   for (const row of rows) {
     const size = log.sentBytesAt(row);
-    if (batch.length > 0 && (bytes + size > exchangeBytesMax || batch.length >= eventsPerExchangeMax)) {
+    if (
+      batch.length > 0 &&
+      (bytes + size > exchangeBytesMax || batch.length >= eventsPerExchangeMax)
+    ) {
       yield log.chunk(batch);
       batch = [];
       bytes = 0;
@@ -137,7 +156,10 @@ export function* batchSignedEvents(events: Iterable<SignedEvent>): Generator<Sig
   let bytes = 0;
   for (const signed of events) {
     const size = signed.bytes.length + wrapBytes;
-    if (batch.length > 0 && (bytes + size > exchangeBytesMax || batch.length >= eventsPerExchangeMax)) {
+    if (
+      batch.length > 0 &&
+      (bytes + size > exchangeBytesMax || batch.length >= eventsPerExchangeMax)
+    ) {
       yield batch;
       batch = [];
       bytes = 0;
@@ -162,7 +184,10 @@ export function differingNumbers(ours: Uint8Array, theirs: Uint8Array, from: num
   return numbers;
 }
 
-/** This tab's events at the numbers where the requester's digests differ, as many as fit one message. */
+/**
+ * This tab's events at the numbers where the requester's digests differ, as many as fit one
+ * message.
+ */
 export function forkedEvents(log: JobLog, { actor, from, digests }: ForksRequest): SignedEvent[] {
   const count = Math.min(forkNumbersMax, Math.floor(digests.length / 32));
   const differing = differingNumbers(log.digestsOf(actor, from, count), digests, from);
@@ -172,7 +197,10 @@ export function forkedEvents(log: JobLog, { actor, from, digests }: ForksRequest
   return batchSignedEvents(events()).next().value ?? [];
 }
 
-export function forkedActors(log: JobLog, actors: Readonly<Record<string, string | undefined>>): PeerId[] {
+export function forkedActors(
+  log: JobLog,
+  actors: Readonly<Record<string, string | undefined>>,
+): PeerId[] {
   return [...log.actorDigests()]
     .filter(([actor, digest]) => Object.hasOwn(actors, actor) && actors[actor] !== digest)
     .map(([actor]) => actor);

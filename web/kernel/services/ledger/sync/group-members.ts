@@ -1,11 +1,15 @@
-// Tracks the other members of the group, and broadcasts to them until enough have acknowledged (rule 5b).
+// Tracks the other members of the group, and broadcasts to them until enough have acknowledged
+// (rule 5b).
 import type { IdentityId, PeerId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { ackStoresMin, ackWaitMs } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 
-/** If acknowledgements take longer than this, the members that only got a one-way message are asked too. */
+/**
+ * If acknowledgements take longer than this, the members that only got a one-way message are asked
+ * too.
+ */
 const escalateAfterMs = 700;
 
 export class LedgerMembers {
@@ -20,7 +24,9 @@ export class LedgerMembers {
 
   /** Updates the members from the group view, and returns the new ones. */
   replace(members: readonly Member[]): readonly Member[] {
-    this.keepers = new Set(members.filter(({ offer }) => offer?.storage.keeps).map(({ peer }) => peer));
+    this.keepers = new Set(
+      members.filter(({ offer }) => offer?.storage.keeps).map(({ peer }) => peer),
+    );
     const before = new Set(this.#others.map((member) => member.peer));
     this.#others = members.filter((member) => member.peer !== this.self.peer);
     return this.#others.filter((member) => !before.has(member.peer));
@@ -34,11 +40,22 @@ export class LedgerMembers {
     return this.#others.some((member) => member.peer === peer);
   }
 
-  /** Runs `ask` for every other member, and resolves with the number of other identities that acknowledged: once `ackStoresMin` identities (or all, counting this tab's) have the data, no request is pending, or `ackWaitMs` has passed. With `tell`, only the nearest members that are needed, plus one, get a request. Other directly linked members get a one-way message, and a request only after a failure or delay. */
-  broadcast(ask: (peer: PeerId) => Promise<Outcome<unknown>>, tell?: (peer: PeerId) => void): Promise<number> {
+  /**
+   * Runs `ask` for every other member, and resolves with the number of other identities that
+   * acknowledged: once `ackStoresMin` identities (or all, counting this tab's) have the data, no
+   * request is pending, or `ackWaitMs` has passed. With `tell`, only the nearest members that are
+   * needed, plus one, get a request. Other directly linked members get a one-way message, and a
+   * request only after a failure or delay.
+   */
+  broadcast(
+    ask: (peer: PeerId) => Promise<Outcome<unknown>>,
+    tell?: (peer: PeerId) => void,
+  ): Promise<number> {
     const others = this.#others;
     // Suspected members get the message too, but are not waited for.
-    const identities = new Set(others.filter((member) => member.status === 'alive').map((member) => member.identity));
+    const identities = new Set(
+      others.filter((member) => member.status === 'alive').map((member) => member.identity),
+    );
     identities.delete(this.self.identity);
     const needed = Math.min(ackStoresMin - 1, identities.size);
     const acknowledgers = new Set<IdentityId>();
@@ -76,14 +93,22 @@ export class LedgerMembers {
     });
   }
 
-  /** Splits the members into those that get a request (enough identities, nearest first) and those that get a one-way message. */
+  /**
+   * Splits the members into those that get a request (enough identities, nearest first) and those
+   * that get a one-way message.
+   */
   #split(others: readonly Member[]): { asked: Member[]; told: Member[] } {
-    const nearest = others.toSorted((a, b) => (a.rttMs ?? Infinity) - (b.rttMs ?? Infinity) || (a.peer < b.peer ? -1 : 1));
+    const nearest = others.toSorted(
+      (a, b) => (a.rttMs ?? Infinity) - (b.rttMs ?? Infinity) || (a.peer < b.peer ? -1 : 1),
+    );
     const identities = new Set<IdentityId>([this.self.identity]);
     const asked: Member[] = [];
     const told: Member[] = [];
     for (const member of nearest) {
-      const counts = member.status === 'alive' && !identities.has(member.identity) && identities.size <= ackStoresMin;
+      const counts =
+        member.status === 'alive' &&
+        !identities.has(member.identity) &&
+        identities.size <= ackStoresMin;
       if (counts) identities.add(member.identity);
       // Without a direct link, a one-way message may get lost.
       if (counts || member.rttMs === null || member.status === 'suspect') asked.push(member);

@@ -9,14 +9,20 @@ import { testSigner } from '../../../testing/test-crypto.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { signEvent, type VerifiedEvent } from '../events/signatures.ts';
 
-/** A non-empty subset whose ids XOR to 0. Any 257 ids have one (Gaussian elimination over GF(2)). */
+/**
+ * A non-empty subset whose ids XOR to 0. Any 257 ids have one (Gaussian elimination over GF(2)).
+ */
 function withSumZero(events: readonly VerifiedEvent[]): VerifiedEvent[] {
   /** By the highest bit of the sum; `of` has a bit for each event in it. */
   const rows = new Map<number, { readonly sum: bigint; readonly of: bigint }>();
   for (const [at, { id }] of events.entries()) {
     let sum = BigInt(`0x${id}`);
     let of = 1n << BigInt(at);
-    for (let row = rows.get(sum.toString(2).length); sum !== 0n && row !== undefined; row = rows.get(sum.toString(2).length)) {
+    for (
+      let row = rows.get(sum.toString(2).length);
+      sum !== 0n && row !== undefined;
+      row = rows.get(sum.toString(2).length)
+    ) {
       sum ^= row.sum;
       of ^= row.of;
     }
@@ -35,11 +41,18 @@ it('finds differences hidden behind equal XOR digests', async () => {
   const events: VerifiedEvent[] = [];
   for (let n = 1; n <= 257; n++) {
     const event = { v: 1, job, actor, n, identity, at: 0, body: computed([n, n + 1]) } as const;
-    events.push(unwrap(await signEvent({ ...ada.platform, signer: { identity, ...mallory } }, event)));
+    events.push(
+      unwrap(await signEvent({ ...ada.platform, signer: { identity, ...mallory } }, event)),
+    );
   }
   const hidden = new Set(withSumZero(events));
   const take = async (tab: LedgerTab, some: readonly VerifiedEvent[]) => {
-    const taken = group.clock.finish(tab.bus.ask(ledgerContract, 'events', 'insert', { job, events: some.map(({ signed }) => signed) }));
+    const taken = group.clock.finish(
+      tab.bus.ask(ledgerContract, 'events', 'insert', {
+        job,
+        events: some.map(({ signed }) => signed),
+      }),
+    );
     expect(unwrap(await taken).body).toEqual({ held: some.length, refused: [] });
   };
   await take(ada, events);
@@ -51,7 +64,8 @@ it('finds differences hidden behind equal XOR digests', async () => {
   expect([await held(ada), await held(bob)]).toEqual([257, 257 - hidden.size]);
   const exchanges = () => group.sent.filter(({ what }) => what === 'clocks query').length;
   const before = exchanges();
-  while ((await held(bob)) !== 257 && exchanges() < before + 40) await group.clock.advance(clockExchangeEveryMs);
+  while ((await held(bob)) !== 257 && exchanges() < before + 40)
+    await group.clock.advance(clockExchangeEveryMs);
   expect(await held(bob)).toBe(257);
   // The first few exchanges compared only the digests.
   expect(exchanges() - before).toBeGreaterThan(8);
@@ -68,7 +82,8 @@ it('finds the one differing job among many without sending all clocks', async ()
   expect(unwrap(await group.clock.finish(writing)).body.acknowledged).toBe(0);
   group.cut = () => false;
   group.sent.length = 0;
-  while ((await group.summary(bob, job))?.committed !== 10 && group.sent.length < 60) await group.clock.advance(clockExchangeEveryMs);
+  while ((await group.summary(bob, job))?.committed !== 10 && group.sent.length < 60)
+    await group.clock.advance(clockExchangeEveryMs);
   expect(await group.summary(bob, job)).toMatchObject({ state: 'done' });
   // A clock of each of 200 jobs would be 40 kB, every time.
   expect(group.sent.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(12_000);

@@ -1,4 +1,8 @@
-// A Merkle tree over all job logs, keyed by the hex digits of their ids. Descending from the root finds the few jobs in which two members differ. `LedgerStore.digest` is not enough: it is an incremental XOR, and an author who signs a few hundred events can pick different sets with the same XOR (256 linear equations over GF(2)). The leaves hash the clocks, which tell such sets apart.
+// A Merkle tree over all job logs, keyed by the hex digits of their ids. Descending from the root
+// finds the few jobs in which two members differ. `LedgerStore.digest` is not enough: it is an
+// incremental XOR, and an author who signs a few hundred events can pick different sets with the
+// same XOR (256 linear equations over GF(2)). The leaves hash the clocks, which tell such sets
+// apart.
 import { concatBytes } from '../../../lib/bytes/bytes.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Digest } from '../../../platform.ts';
@@ -27,11 +31,12 @@ export class LedgerMerkleTree {
   ) {}
 
   /**
-   * For each next digit, the first `hashBytesOfNode` bytes of a SHA-256 over all jobs whose ids begin with `prefix` and that digit; zeros
-   * if there are none.
+   * For each next digit, the first `hashBytesOfNode` bytes of a SHA-256 over all jobs whose ids
+   * begin with `prefix` and that digit; zeros if there are none.
    */
   children(prefix: string): Promise<Uint8Array> {
-    if (this.#changes !== this.store.changes || this.#nodes.size >= cachedNodesMax) this.#nodes.clear();
+    if (this.#changes !== this.store.changes || this.#nodes.size >= cachedNodesMax)
+      this.#nodes.clear();
     this.#changes = this.store.changes;
     let node = this.#nodes.get(prefix);
     if (node === undefined) this.#nodes.set(prefix, (node = this.#childrenOf(prefix)));
@@ -44,7 +49,8 @@ export class LedgerMerkleTree {
     const digits: string[] = [];
     for (let digit = 0; digit < nodeChildren; digit++) {
       const at = hashBytesOfNode * digit;
-      if (ours.subarray(at, at + hashBytesOfNode).some((byte, i) => byte !== theirs[at + i])) digits.push(digit.toString(nodeChildren));
+      if (ours.subarray(at, at + hashBytesOfNode).some((byte, i) => byte !== theirs[at + i]))
+        digits.push(digit.toString(nodeChildren));
     }
     return digits;
   }
@@ -63,7 +69,10 @@ export class LedgerMerkleTree {
     return children;
   }
 
-  /** Covers the clock and also the digest, because only that shows a fork, in which two events have one number. */
+  /**
+   * Covers the clock and also the digest, because only that shows a fork, in which two events have
+   * one number.
+   */
   async #leaf(log: JobLog): Promise<Uint8Array> {
     const of = `${log.digest} ${log.size}`;
     const cached = this.#leaves.get(log);

@@ -14,7 +14,15 @@ async function packedBy(signer: LedgerTab, author: LedgerTab, job: JobId): Promi
   const table = new EventTable();
   for (const n of [1, 2]) {
     const identity = author.platform.signer.identity;
-    const event: LedgerEvent = { v: 1, job, actor: author.peer, n, identity, at: n, body: computed([n, n + 1]) };
+    const event: LedgerEvent = {
+      v: 1,
+      job,
+      actor: author.peer,
+      n,
+      identity,
+      at: n,
+      body: computed([n, n + 1]),
+    };
     const opened = unwrap(await signEvent(signer.platform, event));
     table.add(opened.id, opened.event, opened.signed);
   }
@@ -27,14 +35,25 @@ async function group() {
   const [ada, bob, mal] = tabs as [LedgerTab, LedgerTab, LedgerTab];
   const job = await cluster.createJob(ada, 10);
   const bring = (packed: Uint8Array) =>
-    cluster.clock.finish(mal.bus.ask(ledgerContract, 'events', 'insert', { job, events: [], packed }, { peer: ada.peer }));
+    cluster.clock.finish(
+      mal.bus.ask(
+        ledgerContract,
+        'events',
+        'insert',
+        { job, events: [], packed },
+        { peer: ada.peer },
+      ),
+    );
   return { cluster, ada, bob, mal, job, bring };
 }
 
 describe('packed events', () => {
   it('count like single events, whoever sends them', async () => {
     const { cluster, ada, bob, job, bring } = await group();
-    expect(unwrap(await bring(await packedBy(bob, bob, job))).body).toMatchObject({ held: 2, refused: [] });
+    expect(unwrap(await bring(await packedBy(bob, bob, job))).body).toMatchObject({
+      held: 2,
+      refused: [],
+    });
     expect((await cluster.summary(ada, job))?.committed).toBe(2);
     await cluster.stop();
   });
@@ -50,13 +69,18 @@ describe('packed events', () => {
       ],
     });
     expect((await cluster.summary(ada, job))?.committed).toBe(0);
-    expect(ada.reports).toEqual([`warning: ${mal.peer} sent events with invalid signatures: 2. ${job}`]);
+    expect(ada.reports).toEqual([
+      `warning: ${mal.peer} sent events with invalid signatures: 2. ${job}`,
+    ]);
     await cluster.stop();
   });
 
   it('are all rejected if malformed, and the sender is logged', async () => {
     const { cluster, ada, mal, job, bring } = await group();
-    expect(await bring(new Uint8Array([1, 2, 3]))).toMatchObject({ ok: false, fault: { code: 'malformed' } });
+    expect(await bring(new Uint8Array([1, 2, 3]))).toMatchObject({
+      ok: false,
+      fault: { code: 'malformed' },
+    });
     expect(ada.reports).toEqual([`warning: ${mal.peer} sent malformed packed events. ${job}`]);
     await cluster.stop();
   });

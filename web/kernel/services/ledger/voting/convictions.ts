@@ -1,5 +1,11 @@
-// Weighs the disputes of one ledger, to tell liars from honest donors of a flaky function (rule 14).
-import { convictionWeight, lossWeight, winWeight, type Evidence } from '../../../lib/verification/liar-evidence.ts';
+// Weighs the disputes of one ledger, to tell liars from honest donors of a flaky function (rule
+// 14).
+import {
+  convictionWeight,
+  lossWeight,
+  winWeight,
+  type Evidence,
+} from '../../../lib/verification/liar-evidence.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
 import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DonorResult, CheckedPart } from './part-results.ts';
@@ -56,16 +62,27 @@ export class Convictions {
     if (before !== undefined) this.#tally.count(before.ruling, -1);
     this.#tally.count(ruling, 1);
     this.#disputes.set(part, { results, ruling, revised: new Map() });
-    for (const { event } of results) this.#disputesOf.set(event.identity, (this.#disputesOf.get(event.identity) ?? new Set()).add(part));
+    for (const { event } of results)
+      this.#disputesOf.set(
+        event.identity,
+        (this.#disputesOf.get(event.identity) ?? new Set()).add(part),
+      );
   }
 
-  /** The strongest case is decided first, and its votes are struck out, so that liars cannot frame those who contradict them. */
+  /**
+   * The strongest case is decided first, and its votes are struck out, so that liars cannot frame
+   * those who contradict them.
+   */
   judge(): DonorJudgement {
     const struck = new Set<IdentityId>();
     const tally = new Tally(new Map(this.#tally.evidence), new Map(this.#tally.overruled));
     const current = new Map<CheckedPart, Ruling>();
     const strikeOut = (evidenceMin: number) => {
-      for (let worst = this.#worstIn(tally, evidenceMin); worst !== undefined; worst = this.#worstIn(tally, evidenceMin)) {
+      for (
+        let worst = this.#worstIn(tally, evidenceMin);
+        worst !== undefined;
+        worst = this.#worstIn(tally, evidenceMin)
+      ) {
         struck.add(worst);
         for (const part of this.#disputesOf.get(worst)!) {
           const next = this.#without(part, struck);
@@ -78,15 +95,29 @@ export class Convictions {
     };
     const caught = strikeOut(convictionWeight);
     const suspected = strikeOut(1);
-    const overruled = [...tally.overruled].filter(([identity, times]) => times > 0 && identity !== this.manifest.submitter);
-    return { caught, suspected, distrusted: new Set([...suspected, ...overruled.map(([identity]) => identity)]) };
+    const overruled = [...tally.overruled].filter(
+      ([identity, times]) => times > 0 && identity !== this.manifest.submitter,
+    );
+    return {
+      caught,
+      suspected,
+      distrusted: new Set([...suspected, ...overruled.map(([identity]) => identity)]),
+    };
   }
 
-  /** What the selected disputes say about each donor, without the votes of those who are `caught`. */
-  evidence(caught: ReadonlySet<IdentityId>, isSelected: (part: CheckedPart) => boolean): Evidence[] {
+  /**
+   * What the selected disputes say about each donor, without the votes of those who are `caught`.
+   */
+  evidence(
+    caught: ReadonlySet<IdentityId>,
+    isSelected: (part: CheckedPart) => boolean,
+  ): Evidence[] {
     const tally = new Tally();
-    for (const part of this.#disputes.keys()) if (isSelected(part)) tally.count(this.#without(part, caught), 1);
-    return [...tally.evidence].flatMap(([identity, weight]) => (identity === this.manifest.submitter ? [] : [{ identity, weight }]));
+    for (const part of this.#disputes.keys())
+      if (isSelected(part)) tally.count(this.#without(part, caught), 1);
+    return [...tally.evidence].flatMap(([identity, weight]) =>
+      identity === this.manifest.submitter ? [] : [{ identity, weight }],
+    );
   }
 
   #without(part: CheckedPart, struck: ReadonlySet<IdentityId>): Ruling {
@@ -99,25 +130,43 @@ export class Convictions {
   }
 
   #rule(part: CheckedPart, results: readonly DonorResult[]): Ruling {
-    return { majority: majorityIn(part, results, quorumOf(this.manifest)), overruled: overruledIn(this.manifest, part, results) };
+    return {
+      majority: majorityIn(part, results, quorumOf(this.manifest)),
+      overruled: overruledIn(this.manifest, part, results),
+    };
   }
 
   #worstIn({ evidence }: Tally, evidenceMin: number): IdentityId | undefined {
-    const suspects = [...evidence].filter(([identity, weight]) => weight >= evidenceMin && identity !== this.manifest.submitter);
+    const suspects = [...evidence].filter(
+      ([identity, weight]) => weight >= evidenceMin && identity !== this.manifest.submitter,
+    );
     return suspects.toSorted(([a, one], [b, other]) => other - one || (a < b ? -1 : 1))[0]?.[0];
   }
 }
 
 /** Without an absolute majority, an honest donor would lose more often than not. */
-function majorityIn(part: CheckedPart, results: readonly DonorResult[], quorum: number): Outvoted | undefined {
+function majorityIn(
+  part: CheckedPart,
+  results: readonly DonorResult[],
+  quorum: number,
+): Outvoted | undefined {
   const outcome = results.length < 3 ? undefined : outvotedIn(part, results);
-  if (outcome === undefined || outcome.losers.length === 0 || 2 * outcome.winners.length <= results.length) return undefined;
-  // A tie-breaker nearly always wins, which would let liars launder their record. So the sealed results alone count, if they differ.
-  const isSealed = (identity: IdentityId) => results.some(({ event }) => event.identity === identity && event.body.opens !== undefined);
+  if (
+    outcome === undefined ||
+    outcome.losers.length === 0 ||
+    2 * outcome.winners.length <= results.length
+  )
+    return undefined;
+  // A tie-breaker nearly always wins, which would let liars launder their record. So the sealed
+  // results alone count, if they differ.
+  const isSealed = (identity: IdentityId) =>
+    results.some(({ event }) => event.identity === identity && event.body.opens !== undefined);
   const [losers, winners] = [outcome.losers.filter(isSealed), outcome.winners.filter(isSealed)];
-  // A donor who rechecks what a quorum agreed on is outnumbered from the start, which is no evidence.
+  // A donor who rechecks what a quorum agreed on is outnumbered from the start, which is no
+  // evidence.
   if (winners.length >= quorum) return undefined;
   return losers.length > 0 && winners.length > 0 ? { losers, winners } : outcome;
 }
 
-const add = (sums: Map<IdentityId, number>, identity: IdentityId, amount: number) => sums.set(identity, (sums.get(identity) ?? 0) + amount);
+const add = (sums: Map<IdentityId, number>, identity: IdentityId, amount: number) =>
+  sums.set(identity, (sums.get(identity) ?? 0) + amount);

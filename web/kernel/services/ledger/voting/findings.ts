@@ -13,12 +13,24 @@ export function findingsIn(parts: readonly CheckedPart[]): Omit<Findings, 'dispu
     faults: repeated
       .filter(({ body }) => !body.same)
       .slice(0, checksPerReplyMax)
-      .map(({ identity, body: { item, interval, intervals, by } }) => ({ item, interval, intervals, by, foundBy: identity })),
+      .map(({ identity, body: { item, interval, intervals, by } }) => ({
+        item,
+        interval,
+        intervals,
+        by,
+        foundBy: identity,
+      })),
   };
 }
 
-/** Why these parts' results differ, if the cause is known not to be the job's function. `problem` is the comparator's error. */
-export function disagreementCause(parts: readonly CheckedPart[], problem: string): string | undefined {
+/**
+ * Why these parts' results differ, if the cause is known not to be the job's function. `problem` is
+ * the comparator's error.
+ */
+export function disagreementCause(
+  parts: readonly CheckedPart[],
+  problem: string,
+): string | undefined {
   if (problem !== '') return `Results could not be compared. ${problem}`;
   return parts.some(differsInLastDigits)
     ? 'Results differ in the last digits between browsers. Submit the job with a tolerance, or for one engine only.'
@@ -41,4 +53,5 @@ function timesOf(part: CheckedPart): { readonly once: number; readonly spent: nu
   return { once, spent: sum(events.map(({ body }) => body.tookMs)) + relayed.size * once };
 }
 
-const sum = (amounts: readonly number[]): number => amounts.reduce((total, amount) => total + amount, 0);
+const sum = (amounts: readonly number[]): number =>
+  amounts.reduce((total, amount) => total + amount, 0);

@@ -1,4 +1,5 @@
-// Narrows a disagreement down to single items, and detects when too many of those are nondeterministic (rule 14).
+// Narrows a disagreement down to single items, and detects when too many of those are
+// nondeterministic (rule 14).
 import { countItems, intersect, union } from '../../../lib/collections/range-list.ts';
 import { nondeterministicItemsMin, splitFanOut } from '../../../limits.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -7,17 +8,27 @@ import type { BatchFold } from '../fold/batch-fold.ts';
 /** The parts that replace one on which donors cannot agree. */
 export function splitDisputedRange([first, end]: Range): Range[] {
   const size = Math.ceil((end - first) / splitFanOut);
-  return Array.from({ length: Math.ceil((end - first) / size) }, (_, i) => [first + i * size, Math.min(end, first + (i + 1) * size)]);
+  return Array.from({ length: Math.ceil((end - first) / size) }, (_, i) => [
+    first + i * size,
+    Math.min(end, first + (i + 1) * size),
+  ]);
 }
 
-/** The length of a prefix of the job whose items are mostly nondeterministic; undefined if there is none. Unlike a share of the items decided so far, this cannot be undone by results still in flight. */
+/**
+ * The length of a prefix of the job whose items are mostly nondeterministic; undefined if there is
+ * none. Unlike a share of the items decided so far, this cannot be undone by results still in
+ * flight.
+ */
 function nondeterministicPrefix(unsteady: readonly Range[]): number | undefined {
   for (let items = nondeterministicItemsMin; items < 2 * countItems(unsteady); items *= 2)
     if (2 * countItems(intersect(unsteady, [[0, items]])) > items) return items;
   return undefined;
 }
 
-/** The items of a job that have failed because donors could not agree, in its root ledger or in shards. */
+/**
+ * The items of a job that have failed because donors could not agree, in its root ledger or in
+ * shards.
+ */
 export class NondeterministicItems {
   readonly #inShards: Range[] = [];
   #cached: { readonly failed: number; readonly prefix: number | undefined } | undefined;
@@ -28,12 +39,18 @@ export class NondeterministicItems {
   }
 
   /** Cached while `failed`, the count of all failed items, stays the same. */
-  prefix(failed: number, batches: readonly BatchFold[], votes: { readonly unsteady: readonly Range[] }): number | undefined {
+  prefix(
+    failed: number,
+    batches: readonly BatchFold[],
+    votes: { readonly unsteady: readonly Range[] },
+  ): number | undefined {
     if (this.#cached?.failed !== failed) {
       const runs = union([...votes.unsteady, ...this.#inShards]).flatMap((range) =>
         batches.flatMap((one) => [...one.decidedRuns(...range)]),
       );
-      const unsteady = runs.filter(({ outcome }) => outcome === 'failed').map(({ first, end }): Range => [first, end]);
+      const unsteady = runs
+        .filter(({ outcome }) => outcome === 'failed')
+        .map(({ first, end }): Range => [first, end]);
       this.#cached = { failed, prefix: nondeterministicPrefix(unsteady) };
     }
     return this.#cached.prefix;

@@ -1,4 +1,5 @@
-// Tracks the ranges on which donors must vote next. Results are compared only if they cover exactly the same items (rule 14).
+// Tracks the ranges on which donors must vote next. Results are compared only if they cover exactly
+// the same items (rule 14).
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
@@ -17,7 +18,9 @@ export class OpenParts {
   readonly #split = new Set<CheckedPart>();
 
   constructor(
-    private readonly partAt: (position: Pick<CheckedPart, 'batch' | 'round' | 'range'>) => CheckedPart | undefined,
+    private readonly partAt: (
+      position: Pick<CheckedPart, 'batch' | 'round' | 'range'>,
+    ) => CheckedPart | undefined,
     private readonly saidOf: (part: CheckedPart) => PartVotes,
   ) {}
 
@@ -29,19 +32,29 @@ export class OpenParts {
 
   /** Those inside [from, end), in ascending order and without overlaps. */
   within(batch: EventId | null, round: number, [from, end]: Range): OpenPart[] {
-    const isNear = (part: CheckedPart) => part.batch === batch && part.round === round && part.range[0] < end && part.range[1] > from;
+    const isNear = (part: CheckedPart) =>
+      part.batch === batch && part.round === round && part.range[0] < end && part.range[1] > from;
     const isInside = (range: Range) => range[0] >= from && range[1] <= end;
     const open: OpenPart[] = [];
-    const isFree = (range: Range) => isInside(range) && open.every((other) => other.range[1] <= range[0] || other.range[0] >= range[1]);
-    const subranges = [...this.#split].filter(isNear).flatMap(({ range }) => splitDisputedRange(range));
+    const isFree = (range: Range) =>
+      isInside(range) &&
+      open.every((other) => other.range[1] <= range[0] || other.range[0] >= range[1]);
+    const subranges = [...this.#split]
+      .filter(isNear)
+      .flatMap(({ range }) => splitDisputedRange(range));
     for (const range of subranges.filter(isInside).toSorted(ascending)) {
       const part = this.partAt({ batch, round, range });
       if ((part !== undefined && this.#split.has(part)) || !isFree(range)) continue;
-      const said = part === undefined ? { seals: [], answered: [], disputed: false, settling: false } : this.saidOf(part);
+      const said =
+        part === undefined
+          ? { seals: [], answered: [], disputed: false, settling: false }
+          : this.saidOf(part);
       open.push({ range, said: { ...said, split: true } });
     }
     // Among overlapping parts, prefer those that most donors have computed.
-    for (const part of [...this.voting].filter(isNear).toSorted((a, b) => donorCount(b) - donorCount(a) || ascending(a.range, b.range)))
+    for (const part of [...this.voting]
+      .filter(isNear)
+      .toSorted((a, b) => donorCount(b) - donorCount(a) || ascending(a.range, b.range)))
       if (isFree(part.range)) open.push({ range: part.range, said: this.saidOf(part) });
     return open.toSorted((a, b) => ascending(a.range, b.range));
   }
@@ -50,4 +63,8 @@ export class OpenParts {
 const ascending = (a: Range, b: Range) => a[0] - b[0] || a[1] - b[1];
 
 const donorCount = ({ seals, results, relayed }: CheckedPart): number =>
-  new Set<IdentityId>([...results.keys(), ...relayed.keys(), ...[...seals.values()].map(({ identity }) => identity)]).size;
+  new Set<IdentityId>([
+    ...results.keys(),
+    ...relayed.keys(),
+    ...[...seals.values()].map(({ identity }) => identity),
+  ]).size;

@@ -1,10 +1,20 @@
 // Decides which results for a part win a vote, and which lose it (rule 14). Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { quorumOf, votesByItem, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { campsOf, opinionOf, votersOf, type DonorResult, type CheckedPart } from './part-results.ts';
+import {
+  campsOf,
+  opinionOf,
+  votersOf,
+  type DonorResult,
+  type CheckedPart,
+} from './part-results.ts';
 import { isContradiction } from './strict-convictions.ts';
 
-/** The camp with a quorum; `camps` is sorted by size. Identities are free, so no quorum beats the submitter's own machine. That may have flaked too, so where the two differ, its second run decides. */
+/**
+ * The camp with a quorum; `camps` is sorted by size. Identities are free, so no quorum beats the
+ * submitter's own machine. That may have flaked too, so where the two differ, its second run
+ * decides.
+ */
 export function winnerOf(
   manifest: JobManifest,
   part: CheckedPart,
@@ -15,28 +25,46 @@ export function winnerOf(
   const own = submitterResultIn(manifest, part);
   const ownCamp = own && camps.find((camp) => camp.includes(own));
   if (ownCamp === undefined || ownCamp === largest) return largest;
-  return part.recomputed.size === 1 ? [ownCamp, largest].find((camp) => camp.some(({ key }) => part.recomputed.has(key))) : undefined;
+  return part.recomputed.size === 1
+    ? [ownCamp, largest].find((camp) => camp.some(({ key }) => part.recomputed.has(key)))
+    : undefined;
 }
 
 const submitterResultIn = (manifest: JobManifest, { results }: CheckedPart) =>
   votesByItem(manifest) ? results.get(manifest.submitter) : undefined;
 
-/** Whether a quorum contradicts the submitter's machine, which has not computed the part again yet. */
+/**
+ * Whether a quorum contradicts the submitter's machine, which has not computed the part again yet.
+ */
 export function awaitsSecondRun(manifest: JobManifest, part: CheckedPart): boolean {
   const own = submitterResultIn(manifest, part);
   if (own === undefined || part.recomputed.size > 0) return false;
-  return campsOf(part, [...votersOf(part).values()]).some((camp) => camp.length >= quorumOf(manifest) && !camp.includes(own));
+  return campsOf(part, [...votersOf(part).values()]).some(
+    (camp) => camp.length >= quorumOf(manifest) && !camp.includes(own),
+  );
 }
 
 export const isDeclaredTied = (manifest: JobManifest, { ties, results }: CheckedPart): boolean =>
-  ties.size > 0 && [...ties].filter((identity) => results.has(identity)).length >= quorumOf(manifest);
+  ties.size > 0 &&
+  [...ties].filter((identity) => results.has(identity)).length >= quorumOf(manifest);
 
-/** The donors whose results for a disputed part were rejected: the losers, or all if a tie could not be broken. */
-export function overruledIn(manifest: JobManifest, part: CheckedPart, results: readonly DonorResult[]): IdentityId[] {
+/**
+ * The donors whose results for a disputed part were rejected: the losers, or all if a tie could not
+ * be broken.
+ */
+export function overruledIn(
+  manifest: JobManifest,
+  part: CheckedPart,
+  results: readonly DonorResult[],
+): IdentityId[] {
   const winners = winnerOf(manifest, part, campsOf(part, results));
   const isOpen = results.length <= quorumOf(manifest) || awaitsSecondRun(manifest, part);
   if (winners === undefined && isOpen && !isDeclaredTied(manifest, part)) return [];
   const loses = (own: DonorResult) =>
-    (winners ?? results).some((other) => opinionOf(part, other, own) === false && isContradiction(own, other));
-  return results.filter((own) => winners?.includes(own) !== true && loses(own)).map(({ event }) => event.identity);
+    (winners ?? results).some(
+      (other) => opinionOf(part, other, own) === false && isContradiction(own, other),
+    );
+  return results
+    .filter((own) => winners?.includes(own) !== true && loses(own))
+    .map(({ event }) => event.identity);
 }

@@ -4,7 +4,13 @@ import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { reliableDonors } from './reliable-donors.ts';
 
 it('reputation is earned over several jobs and lost in one', () => {
-  const person = (n: number, agreed: number, caught = false) => ({ identity: someIdentity(n), agreed, caught, known: false, again: 0 });
+  const person = (n: number, agreed: number, caught = false) => ({
+    identity: someIdentity(n),
+    agreed,
+    caught,
+    known: false,
+    again: 0,
+  });
   const half = Math.ceil(agreementsForTrustMin / 2);
   const jobs = [
     person(1, half),

@@ -1,13 +1,20 @@
-// Derives donors' reputation across one submitter's jobs (rule 14): earned slowly, lost immediately.
+// Derives donors' reputation across one submitter's jobs (rule 14): earned slowly, lost
+// immediately.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { agreementsForTrustMin, knownDonorsMax } from '../../../limits.ts';
 import type { DonorRecord } from '../../../protocol/jobs/votes.ts';
 
-/** `people` has one entry for each donor and job. A donor caught in any job is excluded, whatever it did in the others. */
+/**
+ * `people` has one entry for each donor and job. A donor caught in any job is excluded, whatever it
+ * did in the others.
+ */
 export function reliableDonors(people: readonly DonorRecord[]): IdentityId[] {
   const agreed = new Map<IdentityId, number>();
   for (const person of people)
-    agreed.set(person.identity, (agreed.get(person.identity) ?? 0) + (person.caught ? -Infinity : person.agreed));
+    agreed.set(
+      person.identity,
+      (agreed.get(person.identity) ?? 0) + (person.caught ? -Infinity : person.agreed),
+    );
   return [...agreed]
     .filter(([, times]) => times >= agreementsForTrustMin)
     .toSorted(([a, one], [b, other]) => other - one || (a < b ? -1 : 1))

@@ -1,9 +1,15 @@
-// Convicts donors where one lost vote is proof: in deterministic programs checked by intervals, and in jobs before manifest version 4. Pure.
+// Convicts donors where one lost vote is proof: in deterministic programs checked by intervals, and
+// in jobs before manifest version 4. Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { campsOf, isNear, opinionOf, type DonorResult, type CheckedPart } from './part-results.ts';
 
-/** Repeatedly convicts the donor that most others contradict and discards its votes, until no donor is outvoted. */
-export function convictOutvoted(disputes: ReadonlyMap<CheckedPart, readonly DonorResult[]>): ReadonlySet<IdentityId> {
+/**
+ * Repeatedly convicts the donor that most others contradict and discards its votes, until no donor
+ * is outvoted.
+ */
+export function convictOutvoted(
+  disputes: ReadonlyMap<CheckedPart, readonly DonorResult[]>,
+): ReadonlySet<IdentityId> {
   const caught = new Set<IdentityId>();
   const against = new Opponents();
   for (const [part, results] of disputes) against.set(part, outvotedIn(part, results));
@@ -23,17 +29,31 @@ export interface Outvoted {
   readonly winners: readonly IdentityId[];
 }
 
-export function outvotedIn(part: CheckedPart, results: readonly DonorResult[]): Outvoted | undefined {
+export function outvotedIn(
+  part: CheckedPart,
+  results: readonly DonorResult[],
+): Outvoted | undefined {
   const camps = campsOf(part, results);
   const [largest, next] = camps;
-  if (largest === undefined || next === undefined || largest.length < 2 || largest.length === next.length) return undefined;
+  if (
+    largest === undefined ||
+    next === undefined ||
+    largest.length < 2 ||
+    largest.length === next.length
+  )
+    return undefined;
   const liars = camps
     .slice(1)
     .flat()
     .filter(
-      (result) => isContradiction(result, largest[0]!) && largest.filter((winner) => opinionOf(part, winner, result) === false).length >= 2,
+      (result) =>
+        isContradiction(result, largest[0]!) &&
+        largest.filter((winner) => opinionOf(part, winner, result) === false).length >= 2,
     );
-  return { losers: liars.map(({ event }) => event.identity), winners: largest.map(({ event }) => event.identity) };
+  return {
+    losers: liars.map(({ event }) => event.identity),
+    winners: largest.map(({ event }) => event.identity),
+  };
 }
 
 /** Counts how many distinct donors have outvoted each donor. */
@@ -55,7 +75,12 @@ class Opponents {
     let worst: IdentityId | undefined;
     let largest = 0;
     for (const [identity, { size }] of this.#of) {
-      if (size < largest || size === 0 || (size === largest && worst !== undefined && identity > worst)) continue;
+      if (
+        size < largest ||
+        size === 0 ||
+        (size === largest && worst !== undefined && identity > worst)
+      )
+        continue;
       [worst, largest] = [identity, size];
     }
     return worst;
@@ -74,5 +99,9 @@ class Opponents {
   }
 }
 
-/** A machine may be too slow or have too little memory for an item, so a result with failures accuses no donor. */
-export const isContradiction = (a: DonorResult, b: DonorResult) => !isNear(a, b) && !a.hasFailures && !b.hasFailures;
+/**
+ * A machine may be too slow or have too little memory for an item, so a result with failures
+ * accuses no donor.
+ */
+export const isContradiction = (a: DonorResult, b: DonorResult) =>
+  !isNear(a, b) && !a.hasFailures && !b.hasFailures;

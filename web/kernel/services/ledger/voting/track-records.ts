@@ -1,4 +1,5 @@
-// Tracks which donors have agreed with others often enough, in sealed results, for their results to count alone (rule 14).
+// Tracks which donors have agreed with others often enough, in sealed results, for their results to
+// count alone (rule 14).
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { sealOf } from '../../../lib/verification/result-seal.ts';
 import { agreementsForTrustMin, agreementsPerPartnerMax } from '../../../limits.ts';
@@ -16,7 +17,9 @@ export class TrackRecords {
     private readonly job?: JobId,
   ) {
     this.#quorum = quorumOf(manifest);
-    this.#preTrusted = new Set(manifest.redundancy === 'adaptive' ? [manifest.submitter, ...(manifest.known ?? [])] : []);
+    this.#preTrusted = new Set(
+      manifest.redundancy === 'adaptive' ? [manifest.submitter, ...(manifest.known ?? [])] : [],
+    );
   }
 
   /** Counts the agreements in this part, and returns the donors that gained or lost trust. */
@@ -38,32 +41,48 @@ export class TrackRecords {
     for (const one of donors) {
       let others = this.#together.get(one);
       if (others === undefined) this.#together.set(one, (others = new Map()));
-      for (const other of donors) if (other !== one) others.set(other, (others.get(other) ?? 0) + by);
+      for (const other of donors)
+        if (other !== one) others.set(other, (others.get(other) ?? 0) + by);
     }
   }
 
-  /** The number of parts in which a donor has agreed with others. Each partner's share is capped, so that one accomplice cannot confer trust. */
+  /**
+   * The number of parts in which a donor has agreed with others. Each partner's share is capped, so
+   * that one accomplice cannot confer trust.
+   */
   agreedOf(identity: IdentityId): number {
     let sum = 0;
-    for (const times of this.#together.get(identity)?.values() ?? []) sum += Math.min(times, agreementsPerPartnerMax);
+    for (const times of this.#together.get(identity)?.values() ?? [])
+      sum += Math.min(times, agreementsPerPartnerMax);
     return sum;
   }
 
   hasEarnedTrust(identity: IdentityId): boolean {
-    return this.#preTrusted.has(identity) || (this.manifest.redundancy === 'adaptive' && this.agreedOf(identity) >= agreementsForTrustMin);
+    return (
+      this.#preTrusted.has(identity) ||
+      (this.manifest.redundancy === 'adaptive' && this.agreedOf(identity) >= agreementsForTrustMin)
+    );
   }
 
-  /** Whether the result was revealed only after a quorum had sealed theirs, and matches its author's only seal. */
+  /**
+   * Whether the result was revealed only after a quorum had sealed theirs, and matches its author's
+   * only seal.
+   */
   isSealed({ seals }: CheckedPart, { event }: DonorResult): boolean {
     const { opens } = event.body;
     if (opens === undefined) return false;
     const named = opens.seals.flatMap((id) => seals.get(id) ?? []);
     if (new Set(named.map(({ identity }) => identity)).size < this.#quorum) return false;
-    const own = [...seals.values()].filter(({ identity }) => identity === event.identity).map(({ body }) => body.seal);
+    const own = [...seals.values()]
+      .filter(({ identity }) => identity === event.identity)
+      .map(({ body }) => body.seal);
     return (
       new Set(own).size === 1 &&
       own[0] ===
-        sealOf(this.job ?? event.job, event.identity, opens.salt, { ...event.body, resultHash: sealedHashOf(this.manifest, event.body) })
+        sealOf(this.job ?? event.job, event.identity, opens.salt, {
+          ...event.body,
+          resultHash: sealedHashOf(this.manifest, event.body),
+        })
     );
   }
 }

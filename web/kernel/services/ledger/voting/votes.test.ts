@@ -4,7 +4,15 @@ import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import { agreementsForTrustMin } from '../../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { computed, eventOf, hexNumber, manifestOf, someEvent, someIdentity, someJob } from '../../../testing/fake-jobs.ts';
+import {
+  computed,
+  eventOf,
+  hexNumber,
+  manifestOf,
+  someEvent,
+  someIdentity,
+  someJob,
+} from '../../../testing/fake-jobs.ts';
 import { lossesToConvict } from '../../../lib/verification/liar-evidence.ts';
 import { JobFold } from '../fold/job-fold.ts';
 import { sealOf } from '../../../lib/verification/result-seal.ts';
@@ -15,7 +23,11 @@ const items = 1_000;
 const right = hexNumber(100);
 const wrong = hexNumber(666);
 
-const foldFor = (redundancy: Redundancy, list: readonly Named[], changes: Partial<Extract<JobManifest, { v: 2 | 4 }>> = {}) => {
+const foldFor = (
+  redundancy: Redundancy,
+  list: readonly Named[],
+  changes: Partial<Extract<JobManifest, { v: 2 | 4 }>> = {},
+) => {
   const fold = new JobFold({ ...manifestOf(items), v: 2, redundancy, ...changes } as JobManifest);
   for (const [id, event] of list) fold.add(id, event);
   return fold;
@@ -23,9 +35,20 @@ const foldFor = (redundancy: Redundancy, list: readonly Named[], changes: Partia
 
 let ids = 1_000;
 const salt = new Uint8Array(16);
-const named = (body: EventBody, by: number): Named => [someEvent(++ids), eventOf(body, someIdentity(by), ids)];
+const named = (body: EventBody, by: number): Named => [
+  someEvent(++ids),
+  eventOf(body, someIdentity(by), ids),
+];
 const sealBy = (by: number, range: [number, number], resultHash = right) =>
-  named({ kind: 'sealed', range, round: 0, seal: sealOf(someJob, someIdentity(by), salt, { range, round: 0, resultHash }) }, by);
+  named(
+    {
+      kind: 'sealed',
+      range,
+      round: 0,
+      seal: sealOf(someJob, someIdentity(by), salt, { range, round: 0, resultHash }),
+    },
+    by,
+  );
 const openBy = (by: number, range: [number, number], seals: readonly Named[], resultHash = right) =>
   named(computed(range, { resultHash, opens: { salt, seals: seals.map(([id]) => id) } }), by);
 
@@ -38,7 +61,10 @@ function together(range: [number, number], answers: Readonly<Record<number, stri
 const recomputed = (range: [number, number], resultHash: string) =>
   named({ kind: 'recomputed', range, round: 0, failed: [], resultHash }, 0);
 const part = (n: number): [number, number] => [n, n + 1];
-const outcomes = (fold: JobFold) => fold.decidedSpans(0, items).map(({ range, outcome, resultHash }) => [...range, outcome, resultHash]);
+const outcomes = (fold: JobFold) =>
+  fold
+    .decidedSpans(0, items)
+    .map(({ range, outcome, resultHash }) => [...range, outcome, resultHash]);
 const caught = (fold: JobFold) =>
   fold
     .votes!.donors()
@@ -49,7 +75,9 @@ describe('voted results', () => {
   it('count only once enough distinct donors agree', () => {
     const seals = [sealBy(1, part(0)), sealBy(2, part(0))];
     const fold = foldFor(2, seals);
-    expect(fold.undecided(0, 1, 9)).toMatchObject([{ range: part(0), said: { answered: [], disputed: false } }]);
+    expect(fold.undecided(0, 1, 9)).toMatchObject([
+      { range: part(0), said: { answered: [], disputed: false } },
+    ]);
     fold.add(...openBy(1, part(0), seals));
     expect(outcomes(fold)).toEqual([]);
     fold.add(...openBy(1, part(0), seals));
@@ -63,15 +91,23 @@ describe('voted results', () => {
     const first = sealBy(1, part(0));
     const early = openBy(1, part(0), [first]);
     const copier = sealBy(2, part(0));
-    expect(outcomes(foldFor(2, [first, early, copier, openBy(2, part(0), [first, copier])]))).toEqual([]);
+    expect(
+      outcomes(foldFor(2, [first, early, copier, openBy(2, part(0), [first, copier])])),
+    ).toEqual([]);
     const blind = sealBy(2, part(0), wrong);
     const seals = [first, blind];
-    expect(outcomes(foldFor(2, [...seals, openBy(1, part(0), seals), openBy(2, part(0), seals)]))).toEqual([]);
+    expect(
+      outcomes(foldFor(2, [...seals, openBy(1, part(0), seals), openBy(2, part(0), seals)])),
+    ).toEqual([]);
   });
 
   it('do not count from a donor who sealed two to choose later', () => {
     const seals = [sealBy(1, part(0)), sealBy(1, part(0), wrong), sealBy(2, part(0), wrong)];
-    expect(outcomes(foldFor(2, [...seals, openBy(1, part(0), seals, wrong), openBy(2, part(0), seals, wrong)]))).toEqual([]);
+    expect(
+      outcomes(
+        foldFor(2, [...seals, openBy(1, part(0), seals, wrong), openBy(2, part(0), seals, wrong)]),
+      ),
+    ).toEqual([]);
   });
 
   it('are decided by a third donor when two differ; the outvoted donor is caught, but never by one vote', () => {
@@ -90,7 +126,10 @@ describe('voted results', () => {
     for (const liar of [1, 2]) {
       expect(fold.isDecided(0, 1)).toBe(true);
       const here = part(liar);
-      for (const event of [...together(here, { [liar]: wrong, 3: right }), named(computed(here, { resultHash: right }), 4)])
+      for (const event of [
+        ...together(here, { [liar]: wrong, 3: right }),
+        named(computed(here, { resultHash: right }), 4),
+      ])
         fold.add(...event);
     }
     expect(outcomes(fold)).toEqual([1, 2].map((n) => [...part(n), 'ok', right]));
@@ -110,10 +149,18 @@ describe('voted results', () => {
 
   it('that differ only in the last digits accuse no donor, and agree if the job has a tolerance', () => {
     const near = hexNumber(7);
-    const answer = (by: number, resultHash: string) => named(computed(part(0), { resultHash, near }), by);
+    const answer = (by: number, resultHash: string) =>
+      named(computed(part(0), { resultHash, near }), by);
     const seals = [sealBy(1, part(0), hexNumber(1)), sealBy(2, part(0), hexNumber(2))];
     const opened = [1, 2].map((by) =>
-      named(computed(part(0), { resultHash: hexNumber(by), near, opens: { salt, seals: seals.map(([id]) => id) } }), by),
+      named(
+        computed(part(0), {
+          resultHash: hexNumber(by),
+          near,
+          opens: { salt, seals: seals.map(([id]) => id) },
+        }),
+        by,
+      ),
     );
     const exact = foldFor(2, [...seals, ...opened]);
     expect([outcomes(exact), exact.votes!.findings().nearly]).toEqual([[], 1]);
@@ -123,18 +170,33 @@ describe('voted results', () => {
   });
 
   it('fail an item when every donor gets a different one', () => {
-    const many = together(part(0), { 1: hexNumber(1), 2: hexNumber(2), 3: hexNumber(3), 4: hexNumber(4) });
+    const many = together(part(0), {
+      1: hexNumber(1),
+      2: hexNumber(2),
+      3: hexNumber(3),
+      4: hexNumber(4),
+    });
     const fold = foldFor(2, [...many, ...together(part(1), { 5: right, 6: right })]);
     expect(fold.failed).toBe(0);
     fold.add(...named(computed(part(0), { resultHash: hexNumber(5) }), 5));
     expect(fold.failed).toBe(1);
-    expect(fold.decidedSpans(0, 1)[0]).toMatchObject({ outcome: 'failed', checked: { unsteady: true } });
+    expect(fold.decidedSpans(0, 1)[0]).toMatchObject({
+      outcome: 'failed',
+      checked: { unsteady: true },
+    });
   });
 
   it('fail an item at which a quorum of donors failed', () => {
     const seals = [1, 2].map((by) => sealBy(by, [0, 4]));
     const failing = [1, 2].map((by) =>
-      named(computed([0, 4], { resultHash: right, failed: [[1, 2]], opens: { salt, seals: seals.map(([id]) => id) } }), by),
+      named(
+        computed([0, 4], {
+          resultHash: right,
+          failed: [[1, 2]],
+          opens: { salt, seals: seals.map(([id]) => id) },
+        }),
+        by,
+      ),
     );
     const fold = foldFor(2, [...seals, ...failing]);
     expect([fold.committed, fold.failed]).toEqual([3, 1]);
@@ -146,29 +208,48 @@ describe('with trusted donors', () => {
   const warmUp = Array.from({ length: 1.5 * agreementsForTrustMin }, (_, n) =>
     together(part(n), { [1 + (n % 3)]: right, [1 + ((n + 1) % 3)]: right }),
   ).flat();
-  const alone = (by: number, n: number, resultHash = right) => named(computed(part(n), { resultHash }), by);
+  const alone = (by: number, n: number, resultHash = right) =>
+    named(computed(part(n), { resultHash }), by);
 
   it('one result is enough, unless its donor has only ever agreed with one partner', () => {
     const fold = foldFor('adaptive', [...warmUp, alone(1, 50)]);
     expect(fold.decidedSpans(50, 1)[0]).toMatchObject({ range: part(50), checked: { others: [] } });
-    const pair = Array.from({ length: 3 * agreementsForTrustMin }, (_, n) => together(part(n), { 1: right, 2: right })).flat();
+    const pair = Array.from({ length: 3 * agreementsForTrustMin }, (_, n) =>
+      together(part(n), { 1: right, 2: right }),
+    ).flat();
     expect(foldFor('adaptive', [...pair, alone(1, 50)]).isDecided(50, 51)).toBe(false);
     expect(foldFor(2, [...warmUp, alone(1, 50)]).isDecided(50, 51)).toBe(false);
-    expect(foldFor('adaptive', [alone(1, 50)], { known: [someIdentity(1)] }).isDecided(50, 51)).toBe(true);
+    expect(
+      foldFor('adaptive', [alone(1, 50)], { known: [someIdentity(1)] }).isDecided(50, 51),
+    ).toBe(true);
   });
 
   it("a caught donor's unconfirmed results are withdrawn", () => {
-    const fold = foldFor('adaptive', [...warmUp, alone(1, 50, wrong), alone(1, 51), alone(1, 52, wrong)]);
+    const fold = foldFor('adaptive', [
+      ...warmUp,
+      alone(1, 50, wrong),
+      alone(1, 51),
+      alone(1, 52, wrong),
+    ]);
     expect(fold.isDecided(50, 53)).toBe(true);
     fold.add(...alone(2, 52));
     expect([fold.isDecided(52, 53), caught(fold)]).toEqual([false, []]);
     const added = fold.add(...alone(3, 52));
     expect(added).toEqual({ decided: [part(52)], reopened: [[50, 52]] });
-    expect(fold.votes!.donorStatus(someIdentity(1))).toMatchObject({ caught: true, known: false, again: 3 });
+    expect(fold.votes!.donorStatus(someIdentity(1))).toMatchObject({
+      caught: true,
+      known: false,
+      again: 3,
+    });
   });
 
   it("untrusted donors cannot reopen a trusted donor's result", () => {
-    const fold = foldFor('adaptive', [...warmUp, alone(1, 50), alone(8, 50, wrong), alone(9, 50, wrong)]);
+    const fold = foldFor('adaptive', [
+      ...warmUp,
+      alone(1, 50),
+      alone(8, 50, wrong),
+      alone(9, 50, wrong),
+    ]);
     expect(fold.decidedSpans(50, 1)[0]!.resultHash).toBe(right);
   });
 
@@ -177,18 +258,39 @@ describe('with trusted donors', () => {
     const fold = foldFor('adaptive', [...warmUp, taken]);
     fold.add(...named({ kind: 'accepted', spans: [{ range: part(50), event: taken[0] }] }, 0));
     for (const by of [2, 3]) fold.add(...alone(by, 50));
-    expect([caught(fold), fold.decidedSpans(50, 1)[0]]).toMatchObject([[someIdentity(1)], { resultHash: wrong, accepted: true }]);
+    expect([caught(fold), fold.decidedSpans(50, 1)[0]]).toMatchObject([
+      [someIdentity(1)],
+      { resultHash: wrong, accepted: true },
+    ]);
   });
 });
 
-const answer = (by: number, n: number, resultHash = right, more: { resumed?: true } = {}): Named => {
+const answer = (
+  by: number,
+  n: number,
+  resultHash = right,
+  more: { resumed?: true } = {},
+): Named => {
   const [id, event] = named(computed(part(n), { resultHash, ...more }), by);
   return [id, { ...event, at: event.n }];
 };
 const compared = (by: number, n: number, resultHash: string, same: boolean) =>
   named({ kind: 'compared', range: part(n), round: 0, resultHash, same }, by);
 const repeated = (by: number, n: number, of: number, same: boolean) =>
-  named({ kind: 'repeated', range: part(n), round: 0, item: n, by: someIdentity(of), interval: 3, intervals: 9, same, tookMs: 1 }, by);
+  named(
+    {
+      kind: 'repeated',
+      range: part(n),
+      round: 0,
+      item: n,
+      by: someIdentity(of),
+      interval: 3,
+      intervals: 9,
+      same,
+      tookMs: 1,
+    },
+    by,
+  );
 
 describe('closing checks', () => {
   const job = { votes: 2 as const, known: [someIdentity(1)], input: manifestOf(2).input };
@@ -197,15 +299,24 @@ describe('closing checks', () => {
     const lone = [answer(1, 1), answer(1, 0)];
     const fold = foldFor('adaptive', [...lone, answer(2, 1)], job);
     expect([fold.state, fold.closingChecks()]).toMatchObject(['running', [{ range: part(0) }]]);
-    expect(fold.decidedSpans(0, 2).map(({ checked }) => checked!.provisional)).toEqual([true, true]);
+    expect(fold.decidedSpans(0, 2).map(({ checked }) => checked!.provisional)).toEqual([
+      true,
+      true,
+    ]);
     fold.add(...answer(2, 0));
     expect([fold.state, fold.decidedSpans(0, 1)[0]!.checked!.provisional]).toEqual(['done', false]);
     expect(foldFor('adaptive', lone, { ...job, votes: undefined }).state).toBe('done');
   });
 
   it('release the results of an open job, too', () => {
-    const fold = foldFor('adaptive', [answer(1, 0), answer(1, 1), answer(2, 0)], { ...job, open: true });
-    expect(fold.decidedSpans(0, 2).map(({ checked }) => checked!.provisional)).toEqual([false, true]);
+    const fold = foldFor('adaptive', [answer(1, 0), answer(1, 1), answer(2, 0)], {
+      ...job,
+      open: true,
+    });
+    expect(fold.decidedSpans(0, 2).map(({ checked }) => checked!.provisional)).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('can be failed against two newcomers, not against one', () => {
@@ -221,7 +332,9 @@ it('a rounded hash that was not sealed does not count', () => {
   const sealing = (second: string) => {
     const seals = [sealBy(1, part(0), right + near), sealBy(2, part(0), wrong + second)];
     const opens = { salt, seals: seals.map(([id]) => id) };
-    const answers = [right, wrong].map((resultHash, i) => named(computed(part(0), { resultHash, near, opens }), i + 1));
+    const answers = [right, wrong].map((resultHash, i) =>
+      named(computed(part(0), { resultHash, near, opens }), i + 1),
+    );
     return foldFor(2, [...seals, ...answers], { votes: 2, close: 1e-9 }).committed;
   };
   expect([sealing(near), sealing(hexNumber(8))]).toEqual([1, 0]);
@@ -233,7 +346,9 @@ describe('with a comparator', () => {
 
   it("a result is delivered only if another donor's comparator accepts it, and its author may object", () => {
     const fold = foldFor(2, together(part(0), { 1: wrong, 2: right }), job);
-    expect(fold.votes!.comparisonsOf(someIdentity(1))).toMatchObject([{ own: { resultHash: wrong }, other: { resultHash: right } }]);
+    expect(fold.votes!.comparisonsOf(someIdentity(1))).toMatchObject([
+      { own: { resultHash: wrong }, other: { resultHash: right } },
+    ]);
     fold.add(...compared(1, 0, right, true));
     expect(outcomes(fold)).toEqual([[0, 1, 'ok', right]]);
     fold.add(...compared(2, 0, wrong, false));
@@ -243,7 +358,8 @@ describe('with a comparator', () => {
   it('nothing fails and no donor is caught before the comparator has run', () => {
     const fold = foldFor(2, together(part(0), { 1: right, 2: similar, 3: wrong }), job);
     expect(outcomes(fold)).toEqual([]);
-    for (const event of [compared(2, 0, right, true), compared(1, 0, wrong, false)]) fold.add(...event);
+    for (const event of [compared(2, 0, right, true), compared(1, 0, wrong, false)])
+      fold.add(...event);
     expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], []]);
     fold.add(...compared(2, 0, wrong, false));
     expect(caught(fold)).toEqual([someIdentity(3)]);
@@ -251,10 +367,16 @@ describe('with a comparator', () => {
 });
 
 describe('with intervals', () => {
-  const missed = [answer(1, 0, wrong), repeated(2, 0, 1, true), answer(2, 0, wrong, { resumed: true })];
+  const missed = [
+    answer(1, 0, wrong),
+    repeated(2, 0, 1, true),
+    answer(2, 0, wrong, { resumed: true }),
+  ];
 
   it('no donor confirms its own result', () => {
-    expect(outcomes(foldFor('intervals', [answer(1, 0), answer(1, 0, right, { resumed: true })]))).toEqual([]);
+    expect(
+      outcomes(foldFor('intervals', [answer(1, 0), answer(1, 0, right, { resumed: true })])),
+    ).toEqual([]);
   });
 
   it('a sample that has missed a fault neither outvotes a whole computation nor is blamed', () => {
@@ -265,9 +387,15 @@ describe('with intervals', () => {
   });
 
   it('results resumed from the checkpoints of a caught donor are reopened', () => {
-    const handedOver = [...missed.slice(1), repeated(3, 0, 2, true), answer(3, 0, wrong, { resumed: true })];
+    const handedOver = [
+      ...missed.slice(1),
+      repeated(3, 0, 2, true),
+      answer(3, 0, wrong, { resumed: true }),
+    ];
     const fold = foldFor('intervals', handedOver);
-    expect(fold.decidedSpans(0, 1)).toMatchObject([{ checked: { how: 'intervals', provisional: true } }]);
+    expect(fold.decidedSpans(0, 1)).toMatchObject([
+      { checked: { how: 'intervals', provisional: true } },
+    ]);
     for (const event of [answer(1, 1, wrong), answer(2, 1), answer(3, 1)]) fold.add(...event);
     expect(fold.undecided(0, 1, 1)).toMatchObject([{ said: { disputed: true, answered: [] } }]);
   });
@@ -279,13 +407,16 @@ describe('from manifest version 4 on', () => {
     ...together(part(n), { [loser]: wrong, [winners[0]]: right }),
     answer(winners[1], n),
   ];
-  const tied = (by: number, range: [number, number]) => named({ kind: 'tied', range, round: 0 }, by);
+  const tied = (by: number, range: [number, number]) =>
+    named({ kind: 'tied', range, round: 0 }, by);
 
   it('a donor is caught only for losing more often than a flaky function explains', () => {
     const losses = Array.from({ length: lossesToConvict }, (_, n) => outvoted(n, 1, [2, 3]));
     expect(caught(foldFor(2, losses.slice(1).flat(), current))).toEqual([]);
     expect(caught(foldFor(2, losses.flat(), current))).toEqual([someIdentity(1)]);
-    const inTurn = Array.from({ length: 10 * lossesToConvict }, (_, n) => outvoted(n, 1 + (n % 2), [2 - (n % 2), 3]));
+    const inTurn = Array.from({ length: 10 * lossesToConvict }, (_, n) =>
+      outvoted(n, 1 + (n % 2), [2 - (n % 2), 3]),
+    );
     expect(caught(foldFor(2, inTurn.flat(), current))).toEqual([]);
   });
 
@@ -297,7 +428,15 @@ describe('from manifest version 4 on', () => {
   });
 
   it('what only suspects have agreed on waits for another donor, unless there is none', () => {
-    const fold = foldFor(2, [...together(part(0), { 1: wrong, 2: wrong }), ...outvoted(1, 1, [3, 4]), ...outvoted(2, 2, [3, 4])], current);
+    const fold = foldFor(
+      2,
+      [
+        ...together(part(0), { 1: wrong, 2: wrong }),
+        ...outvoted(1, 1, [3, 4]),
+        ...outvoted(2, 2, [3, 4]),
+      ],
+      current,
+    );
     expect([fold.isDecided(0, 1), caught(fold)]).toEqual([false, []]);
     for (const by of [1, 2]) fold.add(...tied(by, part(0)));
     expect(fold.isDecided(0, 1)).toBe(true);
@@ -305,9 +444,16 @@ describe('from manifest version 4 on', () => {
 
   it('an accepted result still names those who agreed, once they are suspected', () => {
     const fold = foldFor(2, together(part(0), { 1: right, 2: right }), current);
-    fold.add(...named({ kind: 'accepted', spans: [{ range: part(0), event: fold.decidedSpans(0, 1)[0]!.event }] }, 0));
+    fold.add(
+      ...named(
+        { kind: 'accepted', spans: [{ range: part(0), event: fold.decidedSpans(0, 1)[0]!.event }] },
+        0,
+      ),
+    );
     for (const event of [...outvoted(1, 1, [3, 4]), ...outvoted(2, 2, [3, 4])]) fold.add(...event);
-    expect(fold.decidedSpans(0, 1)).toMatchObject([{ checked: { how: 'agreed', others: [{ by: someIdentity(2) }] } }]);
+    expect(fold.decidedSpans(0, 1)).toMatchObject([
+      { checked: { how: 'agreed', others: [{ by: someIdentity(2) }] } },
+    ]);
   });
 
   it("other donors neither outvote nor convict the submitter's own machine", () => {
@@ -316,31 +462,50 @@ describe('from manifest version 4 on', () => {
       recomputed(part(n), right),
     ]);
     const fold = foldFor(2, parts.flat(), current);
-    expect([outcomes(fold), caught(fold)]).toEqual([parts.map((_, n) => [...part(n), 'ok', right]), []]);
+    expect([outcomes(fold), caught(fold)]).toEqual([
+      parts.map((_, n) => [...part(n), 'ok', right]),
+      [],
+    ]);
   });
 
   it("the submitter's machine overrules a quorum only by repeating its result", () => {
-    const after = (...events: Named[]) => foldFor(2, [...together([0, 2], { 0: wrong, 1: right, 2: right }), ...events], current);
-    const isSplit = (fold: JobFold) => fold.undecided(0, 2, 9).map(({ said }) => said?.split === true);
+    const after = (...events: Named[]) =>
+      foldFor(2, [...together([0, 2], { 0: wrong, 1: right, 2: right }), ...events], current);
+    const isSplit = (fold: JobFold) =>
+      fold.undecided(0, 2, 9).map(({ said }) => said?.split === true);
     expect(isSplit(after())).toEqual([false]);
     expect(outcomes(after(recomputed([0, 2], right)))).toEqual([[0, 2, 'ok', right]]);
     expect(isSplit(after(recomputed([0, 2], hexNumber(7))))).toEqual([true, true]);
-    expect(after(tied(0, [0, 2])).votes!.tiesOf(someIdentity(0))).toMatchObject([{ answered: [1, 2].map(someIdentity) }]);
+    expect(after(tied(0, [0, 2])).votes!.tiesOf(someIdentity(0))).toMatchObject([
+      { answered: [1, 2].map(someIdentity) },
+    ]);
     // The submitter has left.
     expect(isSplit(after(tied(1, [0, 2]), tied(2, [0, 2])))).toEqual([true, true]);
   });
 
   it('a part without a quorum is split, and one donor cannot declare a tie alone', () => {
-    const fold = foldFor(2, [...together([0, 2], { 1: right, 2: wrong }), tied(2, [0, 2]), tied(3, [0, 2])], current);
+    const fold = foldFor(
+      2,
+      [...together([0, 2], { 1: right, 2: wrong }), tied(2, [0, 2]), tied(3, [0, 2])],
+      current,
+    );
     expect(fold.undecided(0, 2, 9)).toMatchObject([{ range: [0, 2] }]);
     fold.add(...tied(1, [0, 2]));
-    expect(fold.undecided(0, 2, 9)).toMatchObject([0, 1].map((n) => ({ range: part(n), said: { split: true } })));
+    expect(fold.undecided(0, 2, 9)).toMatchObject(
+      [0, 1].map((n) => ({ range: part(n), said: { split: true } })),
+    );
     expect(fold.failed).toBe(0);
   });
 
   it('lanes confirm each other only if they share no author', () => {
     const lane = (...authors: number[]) =>
-      named(computed(part(0), { resultHash: right, lane: { number: 0, authors: authors.map(someIdentity) } }), authors.at(-1)!);
+      named(
+        computed(part(0), {
+          resultHash: right,
+          lane: { number: 0, authors: authors.map(someIdentity) },
+        }),
+        authors.at(-1)!,
+      );
     expect(foldFor(2, [lane(1, 2), lane(1, 3)], current).committed).toBe(0);
     expect(foldFor(2, [lane(1, 2), answer(1, 0)], current).committed).toBe(0);
     expect(foldFor(2, [lane(1, 2), lane(3, 4)], current).committed).toBe(1);
@@ -357,22 +522,33 @@ it('the order and repetition of events change nothing', () => {
     5: (n) => (n % 2 === 0 ? wrong : right),
   };
   const list = fc
-    .array(fc.tuple(fc.nat(24), fc.subarray([0, 1, 2, 3, 4, 5], { minLength: 1, maxLength: 3 }), fc.boolean()), {
-      minLength: 5,
-      maxLength: 40,
-    })
+    .array(
+      fc.tuple(
+        fc.nat(24),
+        fc.subarray([0, 1, 2, 3, 4, 5], { minLength: 1, maxLength: 3 }),
+        fc.boolean(),
+      ),
+      {
+        minLength: 5,
+        maxLength: 40,
+      },
+    )
     .map((parts) =>
       parts.flatMap(([n, who, sealed]) =>
         sealed
           ? together(part(n), Object.fromEntries(who.map((by) => [by, people[by]!(n)])))
-          : who.map((by) => named(computed([n, n + 1 + (n % 2)], { resultHash: people[by]!(n) }), by)),
+          : who.map((by) =>
+              named(computed([n, n + 1 + (n % 2)], { resultHash: people[by]!(n) }), by),
+            ),
       ),
     );
   const pictureOf = (fold: JobFold) => ({
     state: fold.state,
     decided: fold.decidedSpans(0, items),
     surplus: fold.surplus,
-    undecided: fold.undecided(0, items, items).map(({ range, said }) => [range, said?.disputed, said?.answered.toSorted()]),
+    undecided: fold
+      .undecided(0, items, items)
+      .map(({ range, said }) => [range, said?.disputed, said?.answered.toSorted()]),
     people: fold.votes!.donors().toSorted((a, b) => (a.identity < b.identity ? -1 : 1)),
     contributors: fold.contributors(99),
   });
@@ -394,12 +570,24 @@ it('the order and repetition of events change nothing', () => {
       fc
         .tuple(list, remarks)
         .map((both) => both.flat())
-        .chain((events) => fc.tuple(fc.constant(events), fc.shuffledSubarray([...events, ...events], { minLength: 2 * events.length }))),
+        .chain((events) =>
+          fc.tuple(
+            fc.constant(events),
+            fc.shuffledSubarray([...events, ...events], { minLength: 2 * events.length }),
+          ),
+        ),
       fc.constantFrom<Redundancy>(2, 3, 'adaptive', 'intervals'),
-      fc.constantFrom({}, { votes: 2 as const }, { votes: 2 as const, comparator: '' }, { v: 4 as const, votes: 2 as const }),
+      fc.constantFrom(
+        {},
+        { votes: 2 as const },
+        { votes: 2 as const, comparator: '' },
+        { v: 4 as const, votes: 2 as const },
+      ),
       ([events, shuffled], redundancy, rules) => {
         const changes = { ...rules, known };
-        expect(pictureOf(foldFor(redundancy, shuffled, changes))).toEqual(pictureOf(foldFor(redundancy, events, changes)));
+        expect(pictureOf(foldFor(redundancy, shuffled, changes))).toEqual(
+          pictureOf(foldFor(redundancy, events, changes)),
+        );
       },
     ),
     { numRuns: 80 },

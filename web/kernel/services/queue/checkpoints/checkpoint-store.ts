@@ -1,4 +1,5 @@
-// Stores and replicates the checkpoints of unfinished items (rule 16). Every member with a store has them, so the next claimant of an item finds its state.
+// Stores and replicates the checkpoints of unfinished items (rule 16). Every member with a store
+// has them, so the next claimant of an item finds its state.
 //
 //   owner --checkpoint--> members: verify ownership --> write, drop replaced objects --> reply
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
@@ -34,7 +35,8 @@ const table = 'meta';
 const prefix = 'checkpoint/';
 
 /** Includes the round, because a new round restarts the item. */
-const keyOf = ({ job, item, round }: Pick<Checkpoint, 'job' | 'item' | 'round'>) => `${prefix}${job}/${item}/${round}`;
+const keyOf = ({ job, item, round }: Pick<Checkpoint, 'job' | 'item' | 'round'>) =>
+  `${prefix}${job}/${item}/${round}`;
 
 /** The checkpoints of an item whose objects are retained. */
 function withObjects(all: readonly Checkpoint[]): Checkpoint[] {
@@ -46,12 +48,17 @@ export interface CheckpointStoreDeps {
   /** Whether the job has checkpoints and has not ended, as far as this tab knows. */
   wants(job: JobId): boolean;
   owns(peer: PeerId, job: JobId, item: number): boolean;
-  /** The round that the item is in; null once it is decided, undefined where the ledger cannot say. */
+  /**
+   * The round that the item is in; null once it is decided, undefined where the ledger cannot say.
+   */
   roundOf(job: JobId, item: number): Promise<number | null | undefined>;
 }
 
 export class CheckpointStore {
-  /** Also holds the last checkpoint of each donor's run segment: its objects are gone, but it records who computed the item. */
+  /**
+   * Also holds the last checkpoint of each donor's run segment: its objects are gone, but it
+   * records who computed the item.
+   */
   readonly #byItem = new Map<string, readonly Checkpoint[]>();
   readonly #learned = new Set<JobId>();
   /** Objects that were deleted because other checkpoints were further. */
@@ -77,19 +84,31 @@ export class CheckpointStore {
     }
   }
 
-  /** Signs and broadcasts a checkpoint. True once it is durable at as many identities as an event needs, or at all there are. */
+  /**
+   * Signs and broadcasts a checkpoint. True once it is durable at as many identities as an event
+   * needs, or at all there are.
+   */
   async announce(fresh: NewCheckpoint): Promise<boolean> {
     if (objectsOf(fresh).some((object) => this.#dropped.has(object)))
-      throw new FaultError('conflict', 'The checkpoint builds on a state that was replaced by a later one.');
+      throw new FaultError(
+        'conflict',
+        'The checkpoint builds on a state that was replaced by a later one.',
+      );
     const { self, platform } = this.context;
     const unsigned = { ...fresh, by: self.identity };
-    const checkpoint = { ...unsigned, signature: await platform.signer.sign(checkpointStatement(unsigned)) };
+    const checkpoint = {
+      ...unsigned,
+      signature: await platform.signer.sign(checkpointStatement(unsigned)),
+    };
     const peers = [{ peer: self.peer, identity: self.identity }, ...this.#others()];
     const needed = Math.min(ackStoresMin, new Set(peers.map(({ identity }) => identity)).size);
     const acknowledgers = new Set<string>();
     return new Promise((resolve) => {
       const requests = peers.map(async ({ peer, identity }) => {
-        const reply = await this.context.ask(queueContract, 'checkpoints', 'insert', checkpoint, { peer, timeoutMs: callTimeoutMs });
+        const reply = await this.context.ask(queueContract, 'checkpoints', 'insert', checkpoint, {
+          peer,
+          timeoutMs: callTimeoutMs,
+        });
         if (reply.ok) acknowledgers.add(identity);
         if (acknowledgers.size >= needed) resolve(true);
       });
@@ -97,15 +116,25 @@ export class CheckpointStore {
     });
   }
 
-  /** Stores a checkpoint from the member, or this tab, that computes the item. Durable when this resolves. @throws FaultError */
-  async accept(checkpoint: Checkpoint, { from, identity, local }: Pick<Call, 'from' | 'identity' | 'local'>): Promise<void> {
+  /**
+   * Stores a checkpoint from the member, or this tab, that computes the item. Durable when this
+   * resolves.
+   * @throws FaultError
+   */
+  async accept(
+    checkpoint: Checkpoint,
+    { from, identity, local }: Pick<Call, 'from' | 'identity' | 'local'>,
+  ): Promise<void> {
     const { job, item, by } = checkpoint;
     const { storage, profileRole } = this.context.platform;
-    if (!local && (profileRole === 'second' || !storage.durable)) throw new FaultError('refused', 'This tab has no persistent storage.');
-    if (!this.deps.wants(job)) throw new FaultError('refused', 'The job does not accept checkpoints.');
+    if (!local && (profileRole === 'second' || !storage.durable))
+      throw new FaultError('refused', 'This tab has no persistent storage.');
+    if (!this.deps.wants(job))
+      throw new FaultError('refused', 'The job does not accept checkpoints.');
     if (by !== identity || !this.deps.owns(from, job, item))
       throw new FaultError('refused', "Only a part's owner may save checkpoints for its items.");
-    if (!(await this.#isSigned(checkpoint))) throw new FaultError('refused', "The checkpoint's signature is invalid.");
+    if (!(await this.#isSigned(checkpoint)))
+      throw new FaultError('refused', "The checkpoint's signature is invalid.");
     await this.#store(checkpoint);
   }
 
@@ -114,7 +143,8 @@ export class CheckpointStore {
     const key = keyOf(checkpoint);
     const existing = this.#byItem.get(key) ?? [];
     const before = withObjects(existing);
-    if (before.length === 0 && !this.#hasCapacity(by)) throw new FaultError('overloaded', 'This tab has reached its checkpoint limit.');
+    if (before.length === 0 && !this.#hasCapacity(by))
+      throw new FaultError('overloaded', 'This tab has reached its checkpoint limit.');
     const after = withObjects([...before, checkpoint]);
     const all = [...new Set([...after, ...runSegmentEnds([...existing, checkpoint])])];
     this.#byItem.set(key, all);
@@ -122,7 +152,9 @@ export class CheckpointStore {
     if (!written.ok && this.#byItem.get(key) === all) this.#byItem.set(key, existing);
     unwrap(written);
     const named = new Set(after.flatMap(objectsOf));
-    this.#dropObjects([...before, checkpoint].flatMap(objectsOf).filter((object) => !named.has(object)));
+    this.#dropObjects(
+      [...before, checkpoint].flatMap(objectsOf).filter((object) => !named.has(object)),
+    );
   }
 
   /** This tab's checkpoints for these items. */
@@ -133,8 +165,14 @@ export class CheckpointStore {
       .slice(0, checkpointsPerReplyMax);
   }
 
-  /** The group's checkpoints for these items, furthest first, and the ends of their run segments. */
-  async queryGroup(job: JobId, range: Range, foreign: readonly Checkpoint[] = []): Promise<Record<'checkpoints' | 'ends', Checkpoint[]>> {
+  /**
+   * The group's checkpoints for these items, furthest first, and the ends of their run segments.
+   */
+  async queryGroup(
+    job: JobId,
+    range: Range,
+    foreign: readonly Checkpoint[] = [],
+  ): Promise<Record<'checkpoints' | 'ends', Checkpoint[]>> {
     const replies = await Promise.all(
       this.#others().map(async ({ peer }) => {
         const reply = await this.context.ask(
@@ -171,21 +209,37 @@ export class CheckpointStore {
   /** The group's checkpoints that lead to `head`. */
   async queryGroupTrail(head: Checkpoint): Promise<Checkpoint[]> {
     const replies = await Promise.all(
-      this.#others().map(({ peer }) => this.context.ask(queueContract, 'trails', 'query', head, { peer, timeoutMs: queryTimeoutMs })),
+      this.#others().map(({ peer }) =>
+        this.context.ask(queueContract, 'trails', 'query', head, {
+          peer,
+          timeoutMs: queryTimeoutMs,
+        }),
+      ),
     );
     const found = new Map(this.trail(head).map((one) => [one.object, one]));
     for (const one of replies.flatMap((reply) => (reply.ok ? reply.value.body.checkpoints : [])))
-      if (keyOf(one) === keyOf(head) && !found.has(one.object) && (await this.#isSigned(one))) found.set(one.object, one);
+      if (keyOf(one) === keyOf(head) && !found.has(one.object) && (await this.#isSigned(one)))
+        found.set(one.object, one);
     return trailOf(head, [...found.values()]);
   }
 
-  /** Fetches the group's checkpoints, once for each job. A late joiner may outlive the others, and must know what a checkpoint replaces. */
+  /**
+   * Fetches the group's checkpoints, once for each job. A late joiner may outlive the others, and
+   * must know what a checkpoint replaces.
+   */
   async catchUp(job: JobId, items: number): Promise<void> {
-    if (this.#learned.has(job) || items === 0 || !this.deps.wants(job) || this.#others().length === 0) return;
+    if (
+      this.#learned.has(job) ||
+      items === 0 ||
+      !this.deps.wants(job) ||
+      this.#others().length === 0
+    )
+      return;
     this.#learned.add(job);
     evictOldest(this.#learned, learnedMax);
     const { checkpoints, ends } = await this.queryGroup(job, [0, items]);
-    for (const one of new Set([...checkpoints, ...ends.toReversed()])) await this.#store(one).catch(() => undefined);
+    for (const one of new Set([...checkpoints, ...ends.toReversed()]))
+      await this.#store(one).catch(() => undefined);
   }
 
   /** Deletes the checkpoints of items that are decided or in a later round, and of ended jobs. */
@@ -198,7 +252,9 @@ export class CheckpointStore {
       if (round === null || (round !== undefined && round > one.round)) gone.set(key, list);
     }
     if (gone.size === 0) return;
-    const written = await this.#write([...gone.keys()].map((key) => ({ table, key, delete: true })));
+    const written = await this.#write(
+      [...gone.keys()].map((key) => ({ table, key, delete: true })),
+    );
     // Otherwise the next sweep tries again.
     if (!written.ok) return;
     for (const key of gone.keys()) this.#byItem.delete(key);
@@ -215,7 +271,10 @@ export class CheckpointStore {
     for (const id of ids) this.#dropped.add(id);
     evictOldest(this.#dropped, learnedMax);
     for (let at = 0; at < ids.length; at += objectsDroppedMax)
-      void this.context.ask(blocksContract, 'objects', 'drop', { ids: ids.slice(at, at + objectsDroppedMax), type: checkpointType });
+      void this.context.ask(blocksContract, 'objects', 'drop', {
+        ids: ids.slice(at, at + objectsDroppedMax),
+        type: checkpointType,
+      });
   }
 
   #hasCapacity(by: string): boolean {
@@ -225,7 +284,11 @@ export class CheckpointStore {
   }
 
   #isSigned(checkpoint: Checkpoint): Promise<boolean> {
-    return this.context.platform.signer.verify(checkpoint.by, checkpointStatement(checkpoint), checkpoint.signature);
+    return this.context.platform.signer.verify(
+      checkpoint.by,
+      checkpointStatement(checkpoint),
+      checkpoint.signature,
+    );
   }
 
   /** The alive members that have a store. */

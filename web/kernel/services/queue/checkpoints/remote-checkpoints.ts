@@ -1,4 +1,5 @@
-// Fetches the checkpoints that items have left in the groups that computed them before (rules 13 and 16).
+// Fetches the checkpoints that items have left in the groups that computed them before (rules 13
+// and 16).
 import { GroupCaller } from '../../../group-caller.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
@@ -12,16 +13,35 @@ import type { Bus } from '../../../service.ts';
 const timeoutMs = 10_000;
 
 /** Their signatures are not checked yet. */
-export async function fetchRemoteCheckpoints(bus: Bus, job: JobId, [first, end]: Range): Promise<Checkpoint[]> {
-  const holders = await bus.ask(ledgerContract, 'leases', 'lookup', { job, ranges: [[first, end]] });
-  const groups = holders.ok ? holders.value.body.groups.filter((group) => group !== bus.self.group()) : [];
+export async function fetchRemoteCheckpoints(
+  bus: Bus,
+  job: JobId,
+  [first, end]: Range,
+): Promise<Checkpoint[]> {
+  const holders = await bus.ask(ledgerContract, 'leases', 'lookup', {
+    job,
+    ranges: [[first, end]],
+  });
+  const groups = holders.ok
+    ? holders.value.body.groups.filter((group) => group !== bus.self.group())
+    : [];
   const requests = groups.map(async (group) => {
     const reply = await new GroupCaller(bus).call(group, (peer) =>
-      bus.ask(queueContract, 'checkpoints', 'query', { job, range: [first, end] }, { peer, timeoutMs }),
+      bus.ask(
+        queueContract,
+        'checkpoints',
+        'query',
+        { job, range: [first, end] },
+        { peer, timeoutMs },
+      ),
     );
     return reply.ok ? reply.value.body.checkpoints : [];
   });
   const checkpoints = (await Promise.all(requests)).flat();
-  for (const checkpoint of checkpoints) await bus.ask(blocksContract, 'locations', 'update', { ids: [...objectsOf(checkpoint)], groups });
+  for (const checkpoint of checkpoints)
+    await bus.ask(blocksContract, 'locations', 'update', {
+      ids: [...objectsOf(checkpoint)],
+      groups,
+    });
   return checkpoints;
 }

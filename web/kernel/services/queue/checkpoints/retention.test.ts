@@ -38,12 +38,18 @@ test('retains the furthest checkpoint and the furthest of another donor', () => 
 
 test('retains the same checkpoints regardless of order and batching', () => {
   const some = fc.array(fc.tuple(fc.nat(4), fc.nat(6), fc.nat(15)), { maxLength: 12 });
-  const names = (kept: readonly Checkpoint[]) => kept.map(({ by, step, object }) => `${by} ${step} ${object}`);
+  const names = (kept: readonly Checkpoint[]) =>
+    kept.map(({ by, step, object }) => `${by} ${step} ${object}`);
   fc.assert(
     fc.property(
-      some.chain((all) => fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length }))),
+      some.chain((all) =>
+        fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
+      ),
       ([all, shuffled]) => {
-        const oneByOne = shuffled.reduce<Checkpoint[]>((kept, one) => furthestCheckpoints([...kept, checkpoint(one)]), []);
+        const oneByOne = shuffled.reduce<Checkpoint[]>(
+          (kept, one) => furthestCheckpoints([...kept, checkpoint(one)]),
+          [],
+        );
         expect(names(oneByOne)).toEqual(names(furthestCheckpoints(all.map(checkpoint))));
       },
     ),

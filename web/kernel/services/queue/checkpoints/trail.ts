@@ -1,8 +1,13 @@
-// Selects the earlier checkpoints of an item to retain, so that another donor can repeat the interval between two of them (rule 14). Pure.
+// Selects the earlier checkpoints of an item to retain, so that another donor can repeat the
+// interval between two of them (rule 14). Pure.
 import { intervalsMax } from '../../../limits.ts';
 import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 
-/** The checkpoints that lead to `head`, in order: the one that its author resumed from, if any, then the author's own, evenly spaced. The spacing doubles as the item progresses, so a dropped checkpoint is never needed again. Empty unless the job is checked by intervals. */
+/**
+ * The checkpoints that lead to `head`, in order: the one that its author resumed from, if any, then
+ * the author's own, evenly spaced. The spacing doubles as the item progresses, so a dropped
+ * checkpoint is never needed again. Empty unless the job is checked by intervals.
+ */
 export function trailOf(head: Checkpoint | undefined, all: readonly Checkpoint[]): Checkpoint[] {
   if (head?.since === undefined) return [];
   const { by, since } = head;

@@ -3,7 +3,12 @@ import { recordId } from '../../../lib/ids.ts';
 import { unwrap } from '../../../lib/outcome.ts';
 import { holdersLostMs } from '../../../limits.ts';
 import { QueueCluster, type QueueTab } from '../../../testing/queue-cluster.ts';
-import { ClaimBackoff, goneReportTtlMs, vanishedMs, type ClaimFailureKind } from './claim-backoff.ts';
+import {
+  ClaimBackoff,
+  goneReportTtlMs,
+  vanishedMs,
+  type ClaimFailureKind,
+} from './claim-backoff.ts';
 
 const id = recordId('ab'.repeat(32));
 
@@ -19,8 +24,12 @@ describe('a part whose claim failed', () => {
   };
 
   it('backs off exponentially up to a bound, with jitter', () => {
-    expect(untils('out-of-reach', 1)).toEqual([1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000, 30_000]);
-    expect(untils('out-of-reach', 0)).toEqual([500, 1_000, 2_000, 4_000, 8_000, 15_000, 15_000, 15_000]);
+    expect(untils('out-of-reach', 1)).toEqual([
+      1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000, 30_000,
+    ]);
+    expect(untils('out-of-reach', 0)).toEqual([
+      500, 1_000, 2_000, 4_000, 8_000, 15_000, 15_000, 15_000,
+    ]);
     expect(untils('contended', 1)).toEqual([400, 800, 1_600, 3_200, 3_200, 3_200, 3_200, 3_200]);
     expect(untils('contended', 0)).toEqual([0, 400, 800, 1_600, 1_600, 1_600, 1_600, 1_600]);
   });
@@ -38,7 +47,10 @@ describe('a part whose claim failed', () => {
     back.onHoldersBack(holdersLostMs, (other) => other !== id);
     expect(back.isLost(id, holdersLostMs)).toBe(true);
     back.onHoldersBack(holdersLostMs, (other) => other === id);
-    expect([back.isLost(id, holdersLostMs), back.isBackingOff(id, holdersLostMs)]).toEqual([false, false]);
+    expect([back.isLost(id, holdersLostMs), back.isBackingOff(id, holdersLostMs)]).toEqual([
+      false,
+      false,
+    ]);
     const had = failing();
     had.reset(id);
     expect(had.isLost(id, holdersLostMs)).toBe(false);
@@ -55,8 +67,16 @@ describe('a part that too few holders have for a majority', () => {
       inVain.failed(id, 'out-of-reach', gone, now, 1);
       return inVain.hasVanished(id, now);
     };
-    expect([failed(true, 0), failed(true, vanishedMs / 2), failed(true, vanishedMs)]).toEqual([false, false, true]);
-    expect([failed(false, vanishedMs), failed(true, vanishedMs), failed(true, 2 * vanishedMs)]).toEqual([false, false, true]);
+    expect([failed(true, 0), failed(true, vanishedMs / 2), failed(true, vanishedMs)]).toEqual([
+      false,
+      false,
+      true,
+    ]);
+    expect([
+      failed(false, vanishedMs),
+      failed(true, vanishedMs),
+      failed(true, 2 * vanishedMs),
+    ]).toEqual([false, false, true]);
   });
 
   it('has not vanished on an expired report', () => {
@@ -74,22 +94,30 @@ describe('a part that too few holders have for a majority', () => {
       inVain.failed(id, gone === true ? 'out-of-reach' : 'contended', gone, now, 1);
       return inVain.hasVanished(id, now);
     };
-    expect([failed(undefined, 0), failed(true, 0), failed(undefined, vanishedMs / 2), failed(true, vanishedMs)]).toEqual([
-      false,
-      false,
-      false,
-      true,
-    ]);
+    expect([
+      failed(undefined, 0),
+      failed(true, 0),
+      failed(undefined, vanishedMs / 2),
+      failed(true, vanishedMs),
+    ]).toEqual([false, false, false, true]);
   });
 });
 
 /** Claims repeatedly, like an idle donor. Returns how often `holder` granted a lease meanwhile. */
-async function claimFor(cluster: QueueCluster, claimants: readonly QueueTab[], holder: QueueTab, ms: number): Promise<number> {
+async function claimFor(
+  cluster: QueueCluster,
+  claimants: readonly QueueTab[],
+  holder: QueueTab,
+  ms: number,
+): Promise<number> {
   const { storage } = holder;
   let grants = 0;
   const write = storage.write.bind(storage);
   storage.write = (ops) => {
-    grants += ops.filter((op) => op.table === 'locks' && 'value' in op && (op.value as { owner: unknown }).owner !== null).length;
+    grants += ops.filter(
+      (op) =>
+        op.table === 'locks' && 'value' in op && (op.value as { owner: unknown }).owner !== null,
+    ).length;
     return write(ops);
   };
   for (const until = cluster.clock.now() + ms; cluster.clock.now() < until;) {
@@ -146,7 +174,9 @@ async function forgetRecords(cluster: QueueCluster, tabs: readonly QueueTab[]): 
   for (const tab of tabs) {
     await cluster.kill(tab);
     for (const table of ['records', 'locks'] as const)
-      await tab.storage.write(unwrap(await tab.storage.keys(table, '')).map((key) => ({ table, key, delete: true })));
+      await tab.storage.write(
+        unwrap(await tab.storage.keys(table, '')).map((key) => ({ table, key, delete: true })),
+      );
     await cluster.add(tab.name, tab.storage);
   }
   await cluster.publishMembers();

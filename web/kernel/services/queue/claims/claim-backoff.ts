@@ -1,4 +1,5 @@
-// Exponential backoff for parts that could not be claimed (rules 3, 4 and 7). Pure. Every granted lease costs a holder a disk write, so both kinds of failure back off:
+// Exponential backoff for parts that could not be claimed (rules 3, 4 and 7). Pure. Every granted
+// lease costs a holder a disk write, so both kinds of failure back off:
 //
 //   contended      another peer has the missing leases, and will announce its claim and release
 //   out of reach   too few holders can grant a lease: this tab is partitioned, or they have left,
@@ -11,10 +12,19 @@ import { holdersLostMs } from '../../../limits.ts';
 export type ClaimFailureKind = 'contended' | 'out-of-reach';
 
 const firstMs: Record<ClaimFailureKind, number> = { contended: 400, 'out-of-reach': 1_000 };
-export const claimBackoffMsMax: Record<ClaimFailureKind, number> = { contended: 3_200, 'out-of-reach': 30_000 };
-/** How long an append may be in flight to its holders. A holder that lacks the part by then will never get it. */
+export const claimBackoffMsMax: Record<ClaimFailureKind, number> = {
+  contended: 3_200,
+  'out-of-reach': 30_000,
+};
+/**
+ * How long an append may be in flight to its holders. A holder that lacks the part by then will
+ * never get it.
+ */
 export const vanishedMs = 1_000;
-/** How long a report that a part is gone stays valid unless repeated: a peer may have owned the part meanwhile. */
+/**
+ * How long a report that a part is gone stays valid unless repeated: a peer may have owned the part
+ * meanwhile.
+ */
 export const goneReportTtlMs = 5_000;
 
 interface BackoffState {
@@ -32,14 +42,27 @@ interface BackoffState {
 export class ClaimBackoff {
   readonly #states = new Map<RecordId, BackoffState>();
 
-  /** Records a failed claim. `gone`: whether the holders that still have the record are too few for a majority; undefined if too few have replied to know. `fraction` in [0, 1) is the jitter. The first contended retry uses the full interval, so that one claimant wins soon. */
-  failed(id: RecordId, how: ClaimFailureKind, gone: boolean | undefined, now: number, fraction: number): void {
+  /**
+   * Records a failed claim. `gone`: whether the holders that still have the record are too few for
+   * a majority; undefined if too few have replied to know. `fraction` in [0, 1) is the jitter. The
+   * first contended retry uses the full interval, so that one claimant wins soon.
+   */
+  failed(
+    id: RecordId,
+    how: ClaimFailureKind,
+    gone: boolean | undefined,
+    now: number,
+    fraction: number,
+  ): void {
     const existing = this.#states.get(id);
     const before = existing?.how === how ? existing : undefined;
     const times = (before?.times ?? 0) + 1;
     const maxMs = backoffMs(times, firstMs[how], claimBackoffMsMax[how]);
     const minMs = times === 1 && how === 'contended' ? 0 : maxMs / 2;
-    const reportedGoneSince = existing !== undefined && now - existing.goneAt <= goneReportTtlMs ? existing.goneSince : undefined;
+    const reportedGoneSince =
+      existing !== undefined && now - existing.goneAt <= goneReportTtlMs
+        ? existing.goneSince
+        : undefined;
     this.#states.delete(id);
     this.#states.set(id, {
       how,
@@ -47,7 +70,8 @@ export class ClaimBackoff {
       last: now,
       until: now + minMs + (maxMs - minMs) * fraction,
       times,
-      goneSince: gone === false ? undefined : gone === true ? (reportedGoneSince ?? now) : reportedGoneSince,
+      goneSince:
+        gone === false ? undefined : gone === true ? (reportedGoneSince ?? now) : reportedGoneSince,
       goneAt: gone === true ? now : (existing?.goneAt ?? -Infinity),
     });
     evictOldest(this.#states, 4_096);
@@ -72,7 +96,10 @@ export class ClaimBackoff {
   isLost(id: RecordId, now: number): boolean {
     const state = this.#states.get(id);
     if (state === undefined || state.how !== 'out-of-reach') return false;
-    return state.last - state.since >= holdersLostMs && now - state.last <= 2 * claimBackoffMsMax['out-of-reach'];
+    return (
+      state.last - state.since >= holdersLostMs &&
+      now - state.last <= 2 * claimBackoffMsMax['out-of-reach']
+    );
   }
 
   hasVanished(id: RecordId, now: number): boolean {
@@ -83,6 +110,7 @@ export class ClaimBackoff {
   /** Ends the backoff of parts that were out of reach without the returning holders. */
   onHoldersBack(now: number, concerns: (id: RecordId) => boolean): void {
     for (const [id, state] of this.#states)
-      if (state.how === 'out-of-reach' && concerns(id)) this.#states.set(id, { ...state, since: now, last: now, until: now, times: 0 });
+      if (state.how === 'out-of-reach' && concerns(id))
+        this.#states.set(id, { ...state, since: now, last: now, until: now, times: 0 });
   }
 }

@@ -1,7 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { jobId, peerId, recordId, storeId } from '../../../lib/ids.ts';
-import { RecordIndex, recordsPerJobAndIdentityMax, tombstonesMax, type QueuedRecord } from '../records/record-index.ts';
-import { chooseNextRecord, claimWindow, SenderBackoff, maxRankAfter, claimSlotMs, claimVerdictOf } from './claim-order.ts';
+import {
+  RecordIndex,
+  recordsPerJobAndIdentityMax,
+  tombstonesMax,
+  type QueuedRecord,
+} from '../records/record-index.ts';
+import {
+  chooseNextRecord,
+  claimWindow,
+  SenderBackoff,
+  maxRankAfter,
+  claimSlotMs,
+  claimVerdictOf,
+} from './claim-order.ts';
 
 const hex = (n: number, digits: number) => n.toString(16).padStart(digits, '0');
 const job = jobId(hex(7, 64));
@@ -30,11 +42,15 @@ describe('the next part', () => {
 
   it('is the first free one for a single claimant', () => {
     expect(chooseNextRecord(queue, always, peers[0]!, [peers[0]!])).toBe(queue[0]);
-    expect(chooseNextRecord(queue, ({ id }) => id !== queue[0]!.id, peers[0]!, [peers[0]!])).toBe(queue[1]);
+    expect(chooseNextRecord(queue, ({ id }) => id !== queue[0]!.id, peers[0]!, [peers[0]!])).toBe(
+      queue[1],
+    );
   });
 
   it('is inside the window, and mostly differs between claimants', () => {
-    const chosen = peers.map((self) => chooseNextRecord(queue, always, self, peers)!.record.range[0]);
+    const chosen = peers.map(
+      (self) => chooseNextRecord(queue, always, self, peers)!.record.range[0],
+    );
     for (const first of chosen) expect(first).toBeLessThan(claimWindow(peers.length));
     expect(new Set(chosen).size).toBeGreaterThanOrEqual(3);
   });
@@ -42,7 +58,10 @@ describe('the next part', () => {
   it('is open to one claimant at first, to one more in each slot, and soon to all', () => {
     const [only] = queue;
     const asking = (freeMs: number) =>
-      peers.filter((self) => chooseNextRecord([only!], always, self, peers, () => maxRankAfter(freeMs)) !== undefined).length;
+      peers.filter(
+        (self) =>
+          chooseNextRecord([only!], always, self, peers, () => maxRankAfter(freeMs)) !== undefined,
+      ).length;
     expect([0, claimSlotMs, 2 * claimSlotMs].map(asking)).toEqual([1, 2, 3]);
     expect(maxRankAfter(10 * claimSlotMs)).toBe(Infinity);
   });
@@ -108,7 +127,13 @@ describe('the record index', () => {
     const entries = [entry(5), entry(1), entry(3, 'b.1', 30), entry(3, 'a.2', 31), entry(0)];
     for (const one of entries) book.add(one);
     book.add(entries[0]!);
-    expect(book.ofJob(job).map(({ record }) => `${record.range[0]}${record.lineage}`)).toEqual(['0a.1', '1a.1', '3a.2', '3b.1', '5a.1']);
+    expect(book.ofJob(job).map(({ record }) => `${record.range[0]}${record.lineage}`)).toEqual([
+      '0a.1',
+      '1a.1',
+      '3a.2',
+      '3b.1',
+      '5a.1',
+    ]);
     book.remove(entries[2]!.id, false);
     expect(book.ofJob(job).map(({ id }) => id)).not.toContain(entries[2]!.id);
     expect(book.size).toBe(4);
@@ -149,7 +174,9 @@ describe('the record index', () => {
     for (let n = 9; n >= 0; n--) book.add(entry(n));
     const first = book.page(null, 4, always);
     expect(first.map(({ record }) => record.range[0])).toEqual([0, 1, 2, 3]);
-    expect(book.page(first.at(-1)!.id, 4, always).map(({ record }) => record.range[0])).toEqual([4, 5, 6, 7]);
+    expect(book.page(first.at(-1)!.id, 4, always).map(({ record }) => record.range[0])).toEqual([
+      4, 5, 6, 7,
+    ]);
     expect(book.page(null, 4, () => false)).toEqual([]);
   });
 });

@@ -6,17 +6,28 @@ import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { QueuedRecord } from '../records/record-index.ts';
 import { majorityOf } from '../records/holder-selection.ts';
 
-/** How far down the queue a claimant looks for a record on which it ranks high: two for each claimant, or one if it is alone. */
+/**
+ * How far down the queue a claimant looks for a record on which it ranks high: two for each
+ * claimant, or one if it is alone.
+ */
 export const claimWindow = (claimants: number) => (claimants <= 1 ? 1 : 2 * claimants);
 
-/** Staggers the claims on a newly free record: each rank waits one more slot, up to `claimSlotsMax`. Otherwise all idle donors would request it together, and none would get a majority. */
+/**
+ * Staggers the claims on a newly free record: each rank waits one more slot, up to `claimSlotsMax`.
+ * Otherwise all idle donors would request it together, and none would get a majority.
+ */
 export const claimSlotMs = 50;
 export const claimSlotsMax = 6;
 
 /** The highest rank that may request a record that has been free for `freeMs`. */
-export const maxRankAfter = (freeMs: number) => (freeMs >= claimSlotsMax * claimSlotMs ? Infinity : Math.floor(freeMs / claimSlotMs));
+export const maxRankAfter = (freeMs: number) =>
+  freeMs >= claimSlotsMax * claimSlotMs ? Infinity : Math.floor(freeMs / claimSlotMs);
 
-/** The first free record if this is the only claimant. Otherwise, among the first `claimWindow` free ones, the record on which `self` ranks highest, which avoids contention. Queue order breaks ties. `maxRankOf`: the highest rank that may request a record yet. */
+/**
+ * The first free record if this is the only claimant. Otherwise, among the first `claimWindow` free
+ * ones, the record on which `self` ranks highest, which avoids contention. Queue order breaks ties.
+ * `maxRankOf`: the highest rank that may request a record yet.
+ */
 export function chooseNextRecord(
   records: Iterable<QueuedRecord>,
   isFree: (entry: QueuedRecord) => boolean,
@@ -61,16 +72,29 @@ export function claimVerdictOf(tally: {
 const deferFirstMs = 1_000;
 const deferMsMax = 30_000;
 
-/** Backs off from senders whose records recently proved bogus: the holders are absent or lack them, or the slices do not decode. Their records come last for a time that doubles, round-robin among such senders, so that one member's fake records cannot use up all attempts of a claim. If all records are from one member, nothing changes. */
+/**
+ * Backs off from senders whose records recently proved bogus: the holders are absent or lack them,
+ * or the slices do not decode. Their records come last for a time that doubles, round-robin among
+ * such senders, so that one member's fake records cannot use up all attempts of a claim. If all
+ * records are from one member, nothing changes.
+ */
 export class SenderBackoff {
-  readonly #of = new Map<string, { readonly times: number; readonly at: number; readonly until: number }>();
+  readonly #of = new Map<
+    string,
+    { readonly times: number; readonly at: number; readonly until: number }
+  >();
 
   failed(charged: string, now: number): void {
     const before = this.#of.get(charged);
     // Failures in one burst of attempts count once.
-    const times = before === undefined ? 1 : now < before.at + deferFirstMs ? before.times : before.times + 1;
+    const times =
+      before === undefined ? 1 : now < before.at + deferFirstMs ? before.times : before.times + 1;
     this.#of.delete(charged);
-    this.#of.set(charged, { times, at: now, until: now + backoffMs(times, deferFirstMs, deferMsMax) });
+    this.#of.set(charged, {
+      times,
+      at: now,
+      until: now + backoffMs(times, deferFirstMs, deferMsMax),
+    });
     evictOldest(this.#of, 256);
   }
 

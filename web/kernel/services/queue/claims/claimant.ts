@@ -1,4 +1,5 @@
-// The claimant's side of the queue: requests the next part from its holders, renews the leases, and announces what it owns (rules 3 and 4).
+// The claimant's side of the queue: requests the next part from its holders, renews the leases, and
+// announces what it owns (rules 3 and 4).
 import type { JobId, PeerId, RecordId, StoreId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
@@ -9,13 +10,25 @@ import type { ServiceContext } from '../../../service.ts';
 import type { RecordBody } from '../../../protocol/jobs/queue-record.ts';
 import { ClaimBackoff } from './claim-backoff.ts';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
-import { chooseNextRecord, SenderBackoff, maxRankAfter, claimSlotMs, claimSlotsMax, claimVerdictOf } from './claim-order.ts';
+import {
+  chooseNextRecord,
+  SenderBackoff,
+  maxRankAfter,
+  claimSlotMs,
+  claimSlotsMax,
+  claimVerdictOf,
+} from './claim-order.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import type { ClaimHints } from './hint-batcher.ts';
 import { isGone, type LockReply, type LockRefusal } from './holder.ts';
 import { majorityOf } from '../records/holder-selection.ts';
 import { LeaseReleaser } from './lease-releaser.ts';
-import { forgedAmong, labelAgrees, decodeRecord, type DecodedRecord } from '../records/record-slices.ts';
+import {
+  forgedAmong,
+  labelAgrees,
+  decodeRecord,
+  type DecodedRecord,
+} from '../records/record-slices.ts';
 
 /** How long to wait for the first holder before asking the others. */
 const probeTimeoutMs = 300;
@@ -24,7 +37,10 @@ const attemptsPerCallMax = 6;
 const waitingCountMax = 1_000;
 const ownClaimsMax = 1_024;
 const locksPerMessage = 256;
-/** A decided part is stopped only after this delay, because this tab's own commit may be what decided it. */
+/**
+ * A decided part is stopped only after this delay, because this tab's own commit may be what
+ * decided it.
+ */
 const decidedGraceMs = 500;
 
 interface OwnClaim {
@@ -78,7 +94,9 @@ export class Claimant {
 
   start(): void {
     this.#releases.start();
-    this.#renewTimer ??= this.context.platform.clock.after(leaseRenewEveryMs, () => this.#renewAll());
+    this.#renewTimer ??= this.context.platform.clock.after(leaseRenewEveryMs, () =>
+      this.#renewAll(),
+    );
   }
 
   stop(): void {
@@ -103,7 +121,8 @@ export class Claimant {
     if (this.#claims.has(id) || this.#claiming.has(id)) return this.context.self.peer;
     const hint = this.#hinted.get(id);
     if (hint === undefined) return null;
-    if (this.context.platform.clock.now() < hint.until && !this.group.isLost(hint.owner)) return hint.owner;
+    if (this.context.platform.clock.now() < hint.until && !this.group.isLost(hint.owner))
+      return hint.owner;
     this.#hinted.delete(id);
     // The owner is lost and the next one resumes its work, so claims need not be staggered.
     this.#freeSince.set(id, -Infinity);
@@ -113,14 +132,18 @@ export class Claimant {
   /** A member announces what it owns and has released. Valid for one lease. */
   onHints(from: PeerId, owned: readonly RecordId[], released: readonly RecordId[]): void {
     const until = this.context.platform.clock.now() + leaseMs;
-    for (const id of owned) if (this.records.get(id) !== undefined) this.#hinted.set(id, { owner: from, until });
+    for (const id of owned)
+      if (this.records.get(id) !== undefined) this.#hinted.set(id, { owner: from, until });
     for (const id of released) {
       if (this.#hinted.get(id)?.owner === from) this.#hinted.delete(id);
       this.#backoff.reset(id);
     }
   }
 
-  /** How many records have no known owner and are not avoided by this tab. Counts only up to a bound. */
+  /**
+   * How many records have no known owner and are not avoided by this tab. Counts only up to a
+   * bound.
+   */
   waiting(jobs: Iterable<JobId>): number {
     let count = 0;
     for (const job of jobs) {
@@ -131,12 +154,20 @@ export class Claimant {
     return count;
   }
 
-  /** Claims the next part among `jobs`, or null. `tried`: there was a candidate, though another peer may have won it. */
-  async claim(jobs: readonly JobId[]): Promise<{ readonly claim: Claim | null; readonly tried: boolean }> {
+  /**
+   * Claims the next part among `jobs`, or null. `tried`: there was a candidate, though another peer
+   * may have won it.
+   */
+  async claim(
+    jobs: readonly JobId[],
+  ): Promise<{ readonly claim: Claim | null; readonly tried: boolean }> {
     const { clock, random } = this.context.platform;
     let tried = false;
     for (let tries = 0; tries < attemptsPerCallMax && this.#claims.size < ownClaimsMax; tries++) {
-      if (tries > 0) await new Promise<void>((resolve) => void clock.after(random.fraction() * claimRetryMsMax, resolve));
+      if (tries > 0)
+        await new Promise<void>(
+          (resolve) => void clock.after(random.fraction() * claimRetryMsMax, resolve),
+        );
       let entry = this.#next(jobs);
       tried ||= entry !== undefined;
       for (let slots = 0; entry === 'soon' && slots <= claimSlotsMax; slots++) {
@@ -151,7 +182,10 @@ export class Claimant {
     return { claim: null, tried };
   }
 
-  /** The next free record, with those of deferred senders last. 'soon': one is free, but this tab's slot has not come yet. */
+  /**
+   * The next free record, with those of deferred senders last. 'soon': one is free, but this tab's
+   * slot has not come yet.
+   */
   #next(jobs: readonly JobId[]): QueuedRecord | 'soon' | undefined {
     const now = this.context.platform.clock.now();
     const claimants = this.group.claimants();
@@ -183,7 +217,10 @@ export class Claimant {
     return soon ? 'soon' : undefined;
   }
 
-  /** Whether the record is unreadable or no majority of its holders responds, so that its items must be appended again (rule 7). */
+  /**
+   * Whether the record is unreadable or no majority of its holders responds, so that its items must
+   * be appended again (rule 7).
+   */
   isLost(id: RecordId): boolean {
     return this.#unreadable.has(id) || this.#backoff.isLost(id, this.context.platform.clock.now());
   }
@@ -191,11 +228,15 @@ export class Claimant {
   /** Retries the parts that were out of reach without these stores. */
   onStoresBack(stores: ReadonlySet<StoreId>): void {
     if (stores.size === 0) return;
-    const isHeldThere = (id: RecordId) => this.records.get(id)?.record.holders.some((store) => stores.has(store)) === true;
+    const isHeldThere = (id: RecordId) =>
+      this.records.get(id)?.record.holders.some((store) => stores.has(store)) === true;
     this.#backoff.onHoldersBack(this.context.platform.clock.now(), isHeldThere);
   }
 
-  /** With 'done' the holders delete the record; with 'release' they unlock it. Does nothing if there is no such claim. */
+  /**
+   * With 'done' the holders delete the record; with 'release' they unlock it. Does nothing if there
+   * is no such claim.
+   */
   end(id: RecordId, how: 'done' | 'release', avoidMs: number): void {
     if (avoidMs > 0) this.#avoid.set(id, this.context.platform.clock.now() + avoidMs);
     const claim = this.#claims.get(id);
@@ -207,7 +248,10 @@ export class Claimant {
     else this.hints.released(id);
   }
 
-  /** The job has ended, or the items were decided. Ends this tab's claim too: immediately, or after a grace period for its commit. */
+  /**
+   * The job has ended, or the items were decided. Ends this tab's claim too: immediately, or after
+   * a grace period for its commit.
+   */
   recordEnded(id: RecordId, immediately: boolean): void {
     this.#hinted.delete(id);
     this.#avoid.delete(id);
@@ -227,14 +271,17 @@ export class Claimant {
     const now = this.context.platform.clock.now();
     for (const [id, until] of this.#avoid) if (now >= until) this.#avoid.delete(id);
     for (const [id, { until }] of this.#hinted) if (now >= until) this.#hinted.delete(id);
-    for (const id of this.#unreadable) if (this.records.get(id) === undefined) this.#unreadable.delete(id);
-    for (const id of this.#freeSince.keys()) if (this.records.get(id) === undefined) this.#freeSince.delete(id);
+    for (const id of this.#unreadable)
+      if (this.records.get(id) === undefined) this.#unreadable.delete(id);
+    for (const id of this.#freeSince.keys())
+      if (this.records.get(id) === undefined) this.#freeSince.delete(id);
   }
 
   #isFree(entry: QueuedRecord): boolean {
     const until = this.#avoid.get(entry.id);
     const now = this.context.platform.clock.now();
-    if ((until !== undefined && now < until) || this.#backoff.isBackingOff(entry.id, now)) return false;
+    if ((until !== undefined && now < until) || this.#backoff.isBackingOff(entry.id, now))
+      return false;
     const free = this.ownerOf(entry.id) === null;
     if (!free) this.#freeSince.delete(entry.id);
     else if (!this.#freeSince.has(entry.id)) this.#freeSince.set(entry.id, now);
@@ -252,10 +299,19 @@ export class Claimant {
   /** Whether other claimants are likely to request or own the record. */
   #isContended({ id }: QueuedRecord): boolean {
     const claimants = this.group.claimants();
-    return claimants.length > 1 && (this.#backoff.failureCount(id) > 0 || rendezvousRank(id, this.context.self.peer, claimants) > 0);
+    return (
+      claimants.length > 1 &&
+      (this.#backoff.failureCount(id) > 0 ||
+        rendezvousRank(id, this.context.self.peer, claimants) > 0)
+    );
   }
 
-  /** Requests the lease from one holder before the others. Most losers then learn with one message that the part is taken, and the winner there usually wins everywhere, so votes are seldom split. The next attempt starts with another holder, because one may lie. A single holder is trusted only when it reports the part as leased. */
+  /**
+   * Requests the lease from one holder before the others. Most losers then learn with one message
+   * that the part is taken, and the winner there usually wins everywhere, so votes are seldom
+   * split. The next attempt starts with another holder, because one may lie. A single holder is
+   * trusted only when it reports the part as leased.
+   */
   async #probeOneHolder({ id, record: { holders } }: QueuedRecord) {
     const from = this.#backoff.failureCount(id);
     const order = holders.map((_, i) => (i + from) % holders.length);
@@ -268,15 +324,22 @@ export class Claimant {
     const reply = this.#lock(holders[index]!, id);
     let cancel: Cancel | undefined;
     const late = new Promise<undefined>(
-      (resolve) => (cancel = this.context.platform.clock.after(probeTimeoutMs, () => resolve(undefined))),
+      (resolve) =>
+        (cancel = this.context.platform.clock.after(probeTimeoutMs, () => resolve(undefined))),
     );
     const response = await Promise.race([reply, late]);
     cancel?.();
-    const refusal = response?.ok === true && !response.value.granted && response.value.why === 'leased' ? response.value : undefined;
+    const refusal =
+      response?.ok === true && !response.value.granted && response.value.why === 'leased'
+        ? response.value
+        : undefined;
     return { index, reply, refusal };
   }
 
-  /** Requests leases from all holders, after a probe if the part is contended, until the replies decide the claim. Late grants are added or released. */
+  /**
+   * Requests leases from all holders, after a probe if the part is contended, until the replies
+   * decide the claim. Late grants are added or released.
+   */
   async #tryClaim(entry: QueuedRecord): Promise<OwnClaim | undefined> {
     const { clock, digest } = this.context.platform;
     const { id, record } = entry;
@@ -287,22 +350,38 @@ export class Claimant {
     const first = this.#isContended(entry) ? await this.#probeOneHolder(entry) : undefined;
     if (first?.refusal !== undefined) {
       this.#claiming.delete(id);
-      this.#refused(entry, { granted: 0, pending: holders.length - 1 }, [first.refusal], clock.now());
+      this.#refused(
+        entry,
+        { granted: 0, pending: holders.length - 1 },
+        [first.refusal],
+        clock.now(),
+      );
       return undefined;
     }
-    const tally = { holders: holders.length, k, granted: 0, slices: 0, read: false, pending: holders.length };
+    const tally = {
+      holders: holders.length,
+      k,
+      granted: 0,
+      slices: 0,
+      read: false,
+      pending: holders.length,
+    };
     const fences = new Map<StoreId, number>();
     const slices = new Map<number, Uint8Array>();
     const refusals: LockRefusal[] = [];
     let opened: DecodedRecord | undefined;
     let isLabelFalse = false;
     let state: 'open' | 'refused' | OwnClaim = 'open';
-    const requests = holders.map((store, index) => ({ store, reply: index === first?.index ? first.reply : this.#lock(store, id) }));
+    const requests = holders.map((store, index) => ({
+      store,
+      reply: index === first?.index ? first.reply : this.#lock(store, id),
+    }));
     const reportForged = (index: number) => this.listener.forged(id, holders[index]!);
     const read = async (index: number, slice: Uint8Array) => {
       slices.set(index, slice);
       if (opened !== undefined) {
-        if (!isLabelFalse) for (const forged of forgedAmong(new Map([[index, slice]]), opened)) reportForged(forged);
+        if (!isLabelFalse)
+          for (const forged of forgedAmong(new Map([[index, slice]]), opened)) reportForged(forged);
         return;
       }
       const found = await decodeRecord(digest, id, record, slices, index);
@@ -328,7 +407,11 @@ export class Claimant {
         state = { entry, fences, stopAt, stopTimer: () => undefined, ended: false, done: false };
         resolve(state);
       };
-      const onReply = async (store: StoreId, index: number, reply: Outcome<LockReply> | undefined) => {
+      const onReply = async (
+        store: StoreId,
+        index: number,
+        reply: Outcome<LockReply> | undefined,
+      ) => {
         if (reply?.ok === true && reply.value.granted) {
           const { fence, slice } = reply.value;
           await read(index, slice);
@@ -336,12 +419,20 @@ export class Claimant {
             fences.set(store, fence);
             tally.granted++;
             tally.slices++;
-          } else if (typeof state === 'object' && this.#claims.get(id) === state) fences.set(store, fence);
-          else this.#endLease(id, store, fence, typeof state === 'object' && state.done ? 'done' : 'release');
+          } else if (typeof state === 'object' && this.#claims.get(id) === state)
+            fences.set(store, fence);
+          else
+            this.#endLease(
+              id,
+              store,
+              fence,
+              typeof state === 'object' && state.done ? 'done' : 'release',
+            );
         } else if (reply?.ok === true && !reply.value.granted) refusals.push(reply.value);
         tally.pending--;
         settle();
-        if (state === 'refused' && tally.pending === 0 && !isLabelFalse) this.#allRefused(entry, refusals);
+        if (state === 'refused' && tally.pending === 0 && !isLabelFalse)
+          this.#allRefused(entry, refusals);
       };
       for (const [index, { store, reply }] of requests.entries()) {
         if (reply === undefined) void onReply(store, index, undefined);
@@ -374,10 +465,17 @@ export class Claimant {
     return claim;
   }
 
-  /** All holders have replied. A non-holder learns of a record only once a majority has it, so if most lack it, it has ended. */
+  /**
+   * All holders have replied. A non-holder learns of a record only once a majority has it, so if
+   * most lack it, it has ended.
+   */
   #allRefused({ id, record }: QueuedRecord, refusals: readonly LockRefusal[]): void {
     const holds = record.holders.includes(this.group.selfStore());
-    if (!holds && !this.#claims.has(id) && 2 * refusals.filter(isGone).length > record.holders.length)
+    if (
+      !holds &&
+      !this.#claims.has(id) &&
+      2 * refusals.filter(isGone).length > record.holders.length
+    )
       this.#vanish(id, this.context.platform.clock.now());
   }
 
@@ -386,7 +484,10 @@ export class Claimant {
     this.listener.vanished(id);
   }
 
-  /** `granted` and `pending`: how many holders had granted the claim, and how many had not replied, when it was refused. */
+  /**
+   * `granted` and `pending`: how many holders had granted the claim, and how many had not replied,
+   * when it was refused.
+   */
   #refused(
     { id, record, charged }: QueuedRecord,
     { granted, pending }: { readonly granted: number; readonly pending: number },
@@ -400,12 +501,22 @@ export class Claimant {
     const outOfReach = granted + pending + leased < majority;
     // Neither granted nor leased to another peer: that is what fake records look like.
     if (outOfReach) this.#senderBackoff.failed(charged, now);
-    // Most claims are refused before all holders reply, which may leave too few replies to know whether a majority has the record.
-    const noMajority = holders - gone < majority ? true : granted + leased >= majority ? false : undefined;
-    this.#backoff.failed(id, outOfReach ? 'out-of-reach' : 'contended', noMajority, now, this.context.platform.random.fraction());
+    // Most claims are refused before all holders reply, which may leave too few replies to know
+    // whether a majority has the record.
+    const noMajority =
+      holders - gone < majority ? true : granted + leased >= majority ? false : undefined;
+    this.#backoff.failed(
+      id,
+      outOfReach ? 'out-of-reach' : 'contended',
+      noMajority,
+      now,
+      this.context.platform.random.fraction(),
+    );
     if (noMajority === true && this.#backoff.hasVanished(id, now)) return this.#vanish(id, now);
-    if (refusals.some(({ why }) => why === 'decided' || why === 'ended')) return void this.#avoid.set(id, now + leaseMs);
-    // After a split vote only some holders name an owner. No peer owns the part yet, so it is retried soon.
+    if (refusals.some(({ why }) => why === 'decided' || why === 'ended'))
+      return void this.#avoid.set(id, now + leaseMs);
+    // After a split vote only some holders name an owner. No peer owns the part yet, so it is
+    // retried soon.
     for (const { owner, retryMs } of refusals) {
       const agreeing = refusals.filter((other) => other.owner === owner).length;
       if (owner !== null && owner !== this.context.self.peer && 2 * agreeing > holders)
@@ -417,7 +528,8 @@ export class Claimant {
     if (how === 'release') return this.#releases.release(record, store, fence);
     const peer = this.group.peerOf(store);
     // Even if this is lost, the holder drops the record once its items are decided.
-    if (peer !== undefined) void this.context.ask(queueContract, 'records', 'delete', { record, fence }, { peer });
+    if (peer !== undefined)
+      void this.context.ask(queueContract, 'records', 'delete', { record, fence }, { peer });
   }
 
   #armExpiry(claim: OwnClaim): void {
@@ -448,7 +560,8 @@ export class Claimant {
     const byStore = new Map<StoreId, OwnClaim[]>();
     for (const claim of this.#claims.values()) {
       if (claim.ended) continue;
-      for (const store of claim.fences.keys()) byStore.set(store, [...(byStore.get(store) ?? []), claim]);
+      for (const store of claim.fences.keys())
+        byStore.set(store, [...(byStore.get(store) ?? []), claim]);
     }
     const requestedAt = clock.now();
     const renewed = new Map<OwnClaim, number>();
@@ -469,7 +582,13 @@ export class Claimant {
   ): Promise<void> {
     const requests = claims.map((claim) => ({ claim, fence: claim.fences.get(store)! }));
     const locks = requests.map(({ claim, fence }) => ({ record: claim.entry.id, fence }));
-    const reply = await this.context.ask(queueContract, 'locks', 'update', { locks }, { peer, timeoutMs: leaseRenewEveryMs });
+    const reply = await this.context.ask(
+      queueContract,
+      'locks',
+      'update',
+      { locks },
+      { peer, timeoutMs: leaseRenewEveryMs },
+    );
     if (!reply.ok) return;
     const held = new Set(reply.value.body.renewed);
     for (const { claim, fence } of requests) {
@@ -478,13 +597,32 @@ export class Claimant {
       if (held.has(claim.entry.id)) {
         renewed.set(claim, (renewed.get(claim) ?? 0) + 1);
         const pending = holders.length - renewed.get(claim)!;
-        if (claimVerdictOf({ holders: holders.length, k: 0, granted: renewed.get(claim)!, slices: 0, read: true, pending }) === 'owned') {
+        if (
+          claimVerdictOf({
+            holders: holders.length,
+            k: 0,
+            granted: renewed.get(claim)!,
+            slices: 0,
+            read: true,
+            pending,
+          }) === 'owned'
+        ) {
           claim.stopAt = Math.max(claim.stopAt, requestedAt + leaseOwnerShare * leaseMs);
         }
       } else if (claim.fences.get(store) === fence) {
         claim.fences.delete(store);
-        // Granted to another peer, or lost by the holder. Below a majority the claim is gone, and waiting would not change that.
-        if (claimVerdictOf({ holders: holders.length, k: 0, granted: claim.fences.size, slices: 0, read: true, pending: 0 }) === 'refused')
+        // Granted to another peer, or lost by the holder. Below a majority the claim is gone, and
+        // waiting would not change that.
+        if (
+          claimVerdictOf({
+            holders: holders.length,
+            k: 0,
+            granted: claim.fences.size,
+            slices: 0,
+            read: true,
+            pending: 0,
+          }) === 'refused'
+        )
           this.#lose(claim);
       }
     }

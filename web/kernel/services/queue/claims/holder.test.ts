@@ -19,7 +19,12 @@ test("limits one submitter's queued parts, whoever appends them, and gives the r
   const { platform } = testPlatform({ name: 'holder', clock, transport });
   const { identity } = platform.signer;
   const book = new RecordIndex();
-  const group = new QueueMembers(makePeerId(identity, platform.random.bytes(8)), identity, platform.storage.store, true);
+  const group = new QueueMembers(
+    makePeerId(identity, platform.random.bytes(8)),
+    identity,
+    platform.storage.store,
+    true,
+  );
   const partsMax = 5;
   const holder = new RecordHolder(
     platform,
@@ -60,9 +65,17 @@ function onItsWay() {
       return kept.write(ops);
     },
   };
-  const platform: Platform = { ...testPlatform({ name: 'holder', clock, transport }).platform, storage };
+  const platform: Platform = {
+    ...testPlatform({ name: 'holder', clock, transport }).platform,
+    storage,
+  };
   const { identity } = platform.signer;
-  const group = new QueueMembers(makePeerId(identity, platform.random.bytes(8)), identity, storage.store, true);
+  const group = new QueueMembers(
+    makePeerId(identity, platform.random.bytes(8)),
+    identity,
+    storage.store,
+    true,
+  );
   const holder = new RecordHolder(
     platform,
     new RecordIndex(),
@@ -83,7 +96,15 @@ function onItsWay() {
     '1'.repeat(64),
     false,
   );
-  return { clock, kept, holder, id, inserted, written: () => written(), claimant: makePeerId(identity, platform.random.bytes(8)) };
+  return {
+    clock,
+    kept,
+    holder,
+    id,
+    inserted,
+    written: () => written(),
+    claimant: makePeerId(identity, platform.random.bytes(8)),
+  };
 }
 
 test('deletes a record that ended while it was being written', async () => {

@@ -1,11 +1,23 @@
-// The holder's side of the queue: stores the slices and locks of the records that name this store, and makes them durable before it replies.
-import { isHex64, isPeerId, recordId, type JobId, type PeerId, type RecordId } from '../../../lib/ids.ts';
+// The holder's side of the queue: stores the slices and locks of the records that name this store,
+// and makes them durable before it replies.
+import {
+  isHex64,
+  isPeerId,
+  recordId,
+  type JobId,
+  type PeerId,
+  type RecordId,
+} from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { partsPerSubmitterMax, leaseMs, recordItemsMax, suspectAfterMs } from '../../../limits.ts';
 import type { Platform, WriteOp } from '../../../platform.ts';
-import { heldRecordSchema, type Labels, type RecordLabel } from '../../../protocol/jobs/queue-record.ts';
+import {
+  heldRecordSchema,
+  type Labels,
+  type RecordLabel,
+} from '../../../protocol/jobs/queue-record.ts';
 import * as v from 'valibot';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
 import type { QueueMembers } from '../queue-members.ts';
@@ -34,13 +46,25 @@ export interface LockRefusal {
   readonly owner: PeerId | null;
 }
 export type LockReply =
-  | { readonly granted: true; readonly fence: number; readonly leaseMs: number; readonly slice: Uint8Array }
+  | {
+      readonly granted: true;
+      readonly fence: number;
+      readonly leaseMs: number;
+      readonly slice: Uint8Array;
+    }
   | LockRefusal;
 /** The holder does not have it, or no longer does. */
 export const isGone = ({ why }: LockRefusal): boolean => why !== 'leased';
-const refusal = (why: 'decided' | 'unknown', retryMs = 0): LockRefusal => ({ granted: false, why, retryMs, owner: null });
+const refusal = (why: 'decided' | 'unknown', retryMs = 0): LockRefusal => ({
+  granted: false,
+  why,
+  retryMs,
+  owner: null,
+});
 
-/** Why a label is invalid; undefined if it is valid. `itemsOf` gives the item count of known jobs. */
+/**
+ * Why a label is invalid; undefined if it is valid. `itemsOf` gives the item count of known jobs.
+ */
 export function validateLabel(
   { job, range: [first, end], k, holders }: RecordLabel,
   itemsOf: (job: JobId) => number | undefined,
@@ -49,7 +73,8 @@ export function validateLabel(
   if (items !== undefined && end > items) return 'The job has no such items.';
   if (end - first > recordItemsMax) return `A part has at most ${recordItemsMax} items.`;
   if (new Set(holders).size !== holders.length) return 'A holder is named twice.';
-  if (k > majorityOf(holders.length)) return 'The part needs more slices than a majority of its holders has.';
+  if (k > majorityOf(holders.length))
+    return 'The part needs more slices than a majority of its holders has.';
   return undefined;
 }
 
@@ -65,7 +90,10 @@ export interface InsertResult {
 export class RecordHolder {
   readonly #locks = new Map<RecordId, LockState>();
   readonly #leases = new Map<string, number>();
-  /** Parts that are being written. Lock requests wait for them; otherwise an early claimant would get 'unknown' and back off for a second. */
+  /**
+   * Parts that are being written. Lock requests wait for them; otherwise an early claimant would
+   * get 'unknown' and back off for a second.
+   */
   readonly #arriving = new Map<RecordId, Promise<InsertResult>>();
   /** Records that have ended and are still in the store. */
   readonly #pendingDeletes = new Set<RecordId>();
@@ -85,7 +113,10 @@ export class RecordHolder {
     this.#isLeaderTab = platform.profileRole !== 'second';
   }
 
-  /** Restores records and locks from storage. Unreadable records are dropped, and the stewards append their items again. */
+  /**
+   * Restores records and locks from storage. Unreadable records are dropped, and the stewards
+   * append their items again.
+   */
   async load(): Promise<void> {
     if (!this.#isLeaderTab) return;
     const { storage, clock } = this.platform;
@@ -96,21 +127,28 @@ export class RecordHolder {
     for (const [key, bytes] of kept.value) {
       if (!isHex64(key)) continue;
       const id = recordId(key);
-      const held = v.safeParse(heldRecordSchema, bytes instanceof Uint8Array ? decodeWire(bytes) : undefined);
+      const held = v.safeParse(
+        heldRecordSchema,
+        bytes instanceof Uint8Array ? decodeWire(bytes) : undefined,
+      );
       if (!held.success || validateLabel(held.output, () => undefined) !== undefined) {
         this.#pendingDeletes.add(id);
         continue;
       }
       const { slice, v: _version, ...record } = held.output;
-      if (this.records.hasCapacity(record.job, restored)) this.records.add({ id, record, slice, charged: restored });
+      if (this.records.hasCapacity(record.job, restored))
+        this.records.add({ id, record, slice, charged: restored });
     }
     const ops: WriteOp[] = [{ table: 'meta', key: leaderTabKey, value: this.group.self }];
     for (const [key, value] of locks.value) {
       const lock = v.safeParse(storedLock, value);
       if (!isHex64(key) || !lock.success) continue;
-      // A store has one leader tab at a time, so the previous one has ended and its leases are free.
-      const owner = lastLeader.ok && lastLeader.value === lock.output.owner ? null : lock.output.owner;
-      if (owner !== lock.output.owner) ops.push({ table: 'locks', key, value: { fence: lock.output.fence, owner } });
+      // A store has one leader tab at a time, so the previous one has ended and its leases are
+      // free.
+      const owner =
+        lastLeader.ok && lastLeader.value === lock.output.owner ? null : lock.output.owner;
+      if (owner !== lock.output.owner)
+        ops.push({ table: 'locks', key, value: { fence: lock.output.fence, owner } });
       this.#set(recordId(key), restoredLock(lock.output.fence, owner, clock.now()));
       this.#restored.add(recordId(key));
     }
@@ -126,35 +164,54 @@ export class RecordHolder {
 
   /** The records restored from storage that are still queued. */
   restored(): QueuedRecord[] {
-    return this.records.jobs().flatMap((job) => this.records.ofJob(job).filter(({ charged }) => charged === restored));
+    return this.records
+      .jobs()
+      .flatMap((job) => this.records.ofJob(job).filter(({ charged }) => charged === restored));
   }
 
   /** Who has a live lease, as far as this holder knows. */
   ownerOf(id: RecordId): PeerId | null {
     const lock = this.#locks.get(id);
-    return lock === undefined || lock.owner === null || this.platform.clock.now() >= lock.until || this.#isLost(id, lock.owner)
+    return lock === undefined ||
+      lock.owner === null ||
+      this.platform.clock.now() >= lock.until ||
+      this.#isLost(id, lock.owner)
       ? null
       : lock.owner;
   }
 
-  /** Whether the owner is suspected or gone. The owner of a restored lock counts as gone if it is not alive `suspectAfterMs` after loading. Otherwise a reloaded holder would reserve a part for a full lease for a peer that has left. */
+  /**
+   * Whether the owner is suspected or gone. The owner of a restored lock counts as gone if it is
+   * not alive `suspectAfterMs` after loading. Otherwise a reloaded holder would reserve a part for
+   * a full lease for a peer that has left.
+   */
   #isLost(id: RecordId, owner: PeerId): boolean {
-    const late = this.#restored.has(id) && this.platform.clock.now() - this.#loadedAt >= suspectAfterMs;
+    const late =
+      this.#restored.has(id) && this.platform.clock.now() - this.#loadedAt >= suspectAfterMs;
     return this.group.isLost(owner) || (late && !this.group.isAlive(owner));
   }
 
-  /** Accepts the parts that are within the limits. Slices for this store are durable when this resolves. @throws FaultError 'storage' if they cannot be written */
+  /**
+   * Accepts the parts that are within the limits. Slices for this store are durable when this
+   * resolves.
+   * @throws FaultError 'storage' if they cannot be written
+   */
   async insert(labels: Labels, charged: string, local: boolean): Promise<InsertResult> {
     const inserting = this.#insert(labels, charged, local);
     for (const { record } of labels.functions) this.#arriving.set(record, inserting);
     try {
       return await inserting;
     } finally {
-      for (const { record } of labels.functions) if (this.#arriving.get(record) === inserting) this.#arriving.delete(record);
+      for (const { record } of labels.functions)
+        if (this.#arriving.get(record) === inserting) this.#arriving.delete(record);
     }
   }
 
-  async #insert({ functions, ...head }: Labels, charged: string, local: boolean): Promise<InsertResult> {
+  async #insert(
+    { functions, ...head }: Labels,
+    charged: string,
+    local: boolean,
+  ): Promise<InsertResult> {
     const index = head.holders.indexOf(this.group.selfStore());
     const canStore = local || (this.platform.storage.durable && this.#isLeaderTab);
     const fresh: QueuedRecord[] = [];
@@ -183,7 +240,9 @@ export class RecordHolder {
           : undefined) ??
         (existing === undefined && fresh.length >= quota ? submitterQuotaMessage : undefined) ??
         (slice !== null && !canStore ? 'This tab has no persistent storage.' : undefined) ??
-        (slice !== null && !(await this.#isValidSlice(id, record, slice, index)) ? 'The slice does not belong to the part.' : undefined);
+        (slice !== null && !(await this.#isValidSlice(id, record, slice, index))
+          ? 'The slice does not belong to the part.'
+          : undefined);
       if (problem !== undefined) {
         refuse(problem);
         continue;
@@ -202,8 +261,10 @@ export class RecordHolder {
         continue;
       }
       const existing = this.records.get(entry.id);
-      // Forwarded records that get replaced must leave storage too. Those that stay in the index are not deleted.
-      for (const { id, slice } of this.records.overlapping(entry.record)) if (slice !== null) this.#pendingDeletes.add(id);
+      // Forwarded records that get replaced must leave storage too. Those that stay in the index
+      // are not deleted.
+      for (const { id, slice } of this.records.overlapping(entry.record))
+        if (slice !== null) this.#pendingDeletes.add(id);
       if (existing !== undefined) this.records.update({ ...entry, charged: existing.charged });
       else if (!this.records.add(entry)) {
         refuse('The part overlaps another part of the same append.');
@@ -216,35 +277,58 @@ export class RecordHolder {
     return { kept, refused, why, added };
   }
 
-  /** Replaces a label that the record's body contradicts. Returns the new entry, if the true label is valid. */
+  /**
+   * Replaces a label that the record's body contradicts. Returns the new entry, if the true label
+   * is valid.
+   */
   async correct(id: RecordId, record: RecordLabel): Promise<QueuedRecord | undefined> {
     const before = this.records.remove(id, false);
     if (before === undefined) return undefined;
     const store = this.group.selfStore();
     const index = record.holders.indexOf(store);
-    const slice = index >= 0 && before.record.holders.indexOf(store) === index ? before.slice : null;
+    const slice =
+      index >= 0 && before.record.holders.indexOf(store) === index ? before.slice : null;
     const entry = { id, record, slice, charged: before.charged };
     if (validateLabel(record, this.itemsOf) !== undefined || !this.records.add(entry)) {
       if (before.slice !== null) this.#pendingDeletes.add(id);
       await this.remove([id], true);
       return undefined;
     }
-    if (slice !== null) await this.#write([{ table: 'records', key: id, value: encodeWire({ v: 2, ...record, slice }) }]);
-    else if (before.slice !== null) await this.#write([{ table: 'records', key: id, delete: true }]);
+    if (slice !== null)
+      await this.#write([
+        { table: 'records', key: id, value: encodeWire({ v: 2, ...record, slice }) },
+      ]);
+    else if (before.slice !== null)
+      await this.#write([{ table: 'records', key: id, delete: true }]);
     return entry;
   }
 
-  /** A copy can be checked against its id. A coded slice can be checked only by claimants, who also have the others. */
-  async #isValidSlice(id: RecordId, record: RecordLabel, slice: Uint8Array, index: number): Promise<boolean> {
+  /**
+   * A copy can be checked against its id. A coded slice can be checked only by claimants, who also
+   * have the others.
+   */
+  async #isValidSlice(
+    id: RecordId,
+    record: RecordLabel,
+    slice: Uint8Array,
+    index: number,
+  ): Promise<boolean> {
     if (record.k > 1) return true;
-    const opened = await decodeRecord(this.platform.digest, id, record, new Map([[index, slice]]), index);
+    const opened = await decodeRecord(
+      this.platform.digest,
+      id,
+      record,
+      new Map([[index, slice]]),
+      index,
+    );
     return opened !== undefined && labelAgrees(record, opened.body);
   }
 
   /** The first half of lock-read-delete (rule 3). @throws FaultError 'storage', 'overloaded' */
   async lock(id: RecordId, by: PeerId): Promise<LockReply> {
     // Only waits: errors go to the record's sender.
-    if ((this.records.get(id)?.slice ?? null) === null) await this.#arriving.get(id)?.catch(() => undefined);
+    if ((this.records.get(id)?.slice ?? null) === null)
+      await this.#arriving.get(id)?.catch(() => undefined);
     const entry = this.records.get(id);
     if (entry === undefined || entry.slice === null || !this.holds(entry))
       return refusal(this.records.hasEnded(id) ? 'decided' : 'unknown');
@@ -254,27 +338,40 @@ export class RecordHolder {
       { kind: 'lock', by, ownerLost: before.owner !== null && this.#isLost(id, before.owner) },
       this.platform.clock.now(),
     );
-    if (decision.kind === 'leased') return { granted: false, why: 'leased', retryMs: decision.retryMs, owner: decision.owner };
-    if (decision.kind !== 'granted') throw new Error(`Unexpected decision for a lock request: ${decision.kind}.`);
+    if (decision.kind === 'leased')
+      return { granted: false, why: 'leased', retryMs: decision.retryMs, owner: decision.owner };
+    if (decision.kind !== 'granted')
+      throw new Error(`Unexpected decision for a lock request: ${decision.kind}.`);
     if (before.owner !== by && (this.#leases.get(identityPart(by)) ?? 0) >= leasesPerIdentityMax)
       throw new FaultError('overloaded', 'The identity has too many leases at this holder.');
-    // Set in memory first, to exclude concurrent claimants. The fencing number is not revealed before it is durable.
+    // Set in memory first, to exclude concurrent claimants. The fencing number is not revealed
+    // before it is durable.
     this.#set(id, after);
-    const written = await this.#write([{ table: 'locks', key: id, value: { fence: after.fence, owner: after.owner } }]);
+    const written = await this.#write([
+      { table: 'locks', key: id, value: { fence: after.fence, owner: after.owner } },
+    ]);
     if (!written.ok) {
-      if (this.#locks.get(id) === after) this.#set(id, { fence: after.fence, owner: null, until: 0 });
+      if (this.#locks.get(id) === after)
+        this.#set(id, { fence: after.fence, owner: null, until: 0 });
       unwrap(written);
     }
     if (this.records.get(id) === undefined) return refusal('decided');
     return { granted: true, fence: decision.fence, leaseMs, slice: entry.slice };
   }
 
-  /** Renews the leases that the requester still owns, and returns their records. Expiry times are not persisted, because a restart grants a full lease anyway. */
+  /**
+   * Renews the leases that the requester still owns, and returns their records. Expiry times are
+   * not persisted, because a restart grants a full lease anyway.
+   */
   renew(locks: readonly { record: RecordId; fence: number }[], by: PeerId): RecordId[] {
     return locks.flatMap(({ record, fence }) => {
       const before = this.#locks.get(record);
       if (before === undefined || this.records.get(record) === undefined) return [];
-      const [after, decision] = decideLock(before, { kind: 'renew', by, fence }, this.platform.clock.now());
+      const [after, decision] = decideLock(
+        before,
+        { kind: 'renew', by, fence },
+        this.platform.clock.now(),
+      );
       if (decision.kind !== 'renewed') return [];
       this.#set(record, after);
       return [record];
@@ -282,13 +379,20 @@ export class RecordHolder {
   }
 
   /** Returns the released records. A stale fencing number releases nothing. */
-  async release(locks: readonly { record: RecordId; fence: number }[], by: PeerId): Promise<RecordId[]> {
+  async release(
+    locks: readonly { record: RecordId; fence: number }[],
+    by: PeerId,
+  ): Promise<RecordId[]> {
     const released: RecordId[] = [];
     const ops: WriteOp[] = [];
     for (const { record, fence } of locks) {
       const before = this.#locks.get(record);
       if (before === undefined) continue;
-      const [after, decision] = decideLock(before, { kind: 'release', by, fence }, this.platform.clock.now());
+      const [after, decision] = decideLock(
+        before,
+        { kind: 'release', by, fence },
+        this.platform.clock.now(),
+      );
       if (decision.kind !== 'released') continue;
       this.#set(record, after);
       released.push(record);
@@ -299,11 +403,18 @@ export class RecordHolder {
     return released;
   }
 
-  /** The owner is done (rule 5c). True if the record may be deleted. @throws FaultError 'conflict' if the fencing number is stale */
+  /**
+   * The owner is done (rule 5c). True if the record may be deleted.
+   * @throws FaultError 'conflict' if the fencing number is stale
+   */
   mayEnd(id: RecordId, by: PeerId, fence: number): boolean {
     const entry = this.records.get(id);
     if (entry === undefined || !this.holds(entry)) return false;
-    const [, decision] = decideLock(this.#locks.get(id) ?? freeLock, { kind: 'end', by, fence }, this.platform.clock.now());
+    const [, decision] = decideLock(
+      this.#locks.get(id) ?? freeLock,
+      { kind: 'end', by, fence },
+      this.platform.clock.now(),
+    );
     switch (decision.kind) {
       case 'ended':
         return true;
@@ -319,7 +430,10 @@ export class RecordHolder {
     }
   }
 
-  /** Removes records and their locks from memory and storage. The next call retries failed deletions, so that no ended record stays on disk. */
+  /**
+   * Removes records and their locks from memory and storage. The next call retries failed
+   * deletions, so that no ended record stays on disk.
+   */
   async remove(ids: readonly RecordId[], ended: boolean): Promise<void> {
     for (const id of ids) {
       const entry = this.records.remove(id, ended);
@@ -338,12 +452,15 @@ export class RecordHolder {
         { table: 'locks', key, delete: true },
       ]),
     );
-    if (!written.ok) for (const id of deletes.slice(0, pendingDeletesMax)) this.#pendingDeletes.add(id);
+    if (!written.ok)
+      for (const id of deletes.slice(0, pendingDeletesMax)) this.#pendingDeletes.add(id);
   }
 
   /** A second tab of the profile does not write to the store: what it holds ends with its page. */
   #write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
-    return this.#isLeaderTab ? this.platform.storage.write(ops) : Promise.resolve(success(undefined));
+    return this.#isLeaderTab
+      ? this.platform.storage.write(ops)
+      : Promise.resolve(success(undefined));
   }
 
   #set(id: RecordId, lock: LockState | undefined): void {

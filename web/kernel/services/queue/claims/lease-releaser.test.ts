@@ -6,9 +6,15 @@ import { queueContract } from '../../../protocol/contracts/queue.ts';
 import { QueueCluster, type QueueTab } from '../../../testing/queue-cluster.ts';
 
 /** Virtual milliseconds until `by` is granted the part at this holder. */
-async function grantedAfter(cluster: QueueCluster, by: QueueTab, at: QueueTab, record: RecordId): Promise<number> {
+async function grantedAfter(
+  cluster: QueueCluster,
+  by: QueueTab,
+  at: QueueTab,
+  record: RecordId,
+): Promise<number> {
   const began = cluster.clock.now();
-  const ask = () => by.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record }, { peer: at.peer });
+  const ask = () =>
+    by.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record }, { peer: at.peer });
   while (!unwrap(await cluster.clock.finish(ask())).body.granted) await cluster.clock.advance(100);
   return cluster.clock.now() - began;
 }
@@ -43,8 +49,13 @@ describe('a lease released while its holder is away', () => {
     await cluster.publishMembers();
     expect(await grantedAfter(cluster, owner, back, claim.record)).toBeLessThan(100);
     await cluster.clock.advance(leaseMs / 2);
-    const asked = other.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record: again.record }, { peer: back.peer });
-    expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({ granted: false, owner: owner.peer });
+    const asked = other.dispatcher
+      .bus('test')
+      .ask(queueContract, 'locks', 'create', { record: again.record }, { peer: back.peer });
+    expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({
+      granted: false,
+      owner: owner.peer,
+    });
   });
 });
 
@@ -102,7 +113,12 @@ describe('a reloaded holder', () => {
     const back = await cluster.add(holder.name, holder.storage);
     await cluster.publishMembers();
     await cluster.clock.advance(3 * suspectAfterMs);
-    const asked = other.dispatcher.bus('test').ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer });
-    expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({ granted: false, owner: owner.peer });
+    const asked = other.dispatcher
+      .bus('test')
+      .ask(queueContract, 'locks', 'create', { record: claim.record }, { peer: back.peer });
+    expect(unwrap(await cluster.clock.finish(asked)).body).toMatchObject({
+      granted: false,
+      owner: owner.peer,
+    });
   });
 });

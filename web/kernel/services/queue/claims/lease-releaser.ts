@@ -1,4 +1,5 @@
-// Releases leases, and retries until the holder acknowledges. Otherwise the holder would block the part until the lease ends, and for a full lease more if it is reloaded.
+// Releases leases, and retries until the holder acknowledges. Otherwise the holder would block the
+// part until the lease ends, and for a full lease more if it is reloaded.
 import type { RecordId, StoreId } from '../../../lib/ids.ts';
 import { leaseMs } from '../../../limits.ts';
 import type { Cancel } from '../../../platform.ts';
@@ -8,7 +9,10 @@ import type { QueueMembers } from '../queue-members.ts';
 
 /** The interval of membership probes, so that a returning holder is notified soon. */
 const retryMs = 1_000;
-/** After this time the lease has ended in any case, even if the holder was reloaded in its last moment. */
+/**
+ * After this time the lease has ended in any case, even if the holder was reloaded in its last
+ * moment.
+ */
 const retryForMsMax = 2 * leaseMs;
 
 interface PendingRelease {
@@ -47,7 +51,9 @@ export class LeaseReleaser {
   async #send(store: StoreId, releases: readonly PendingRelease[]): Promise<void> {
     const peer = this.group.peerOf(store);
     const locks = releases.map(({ record, fence }) => ({ record, fence }));
-    const acknowledged = peer !== undefined && (await this.context.ask(queueContract, 'locks', 'delete', { locks }, { peer })).ok;
+    const acknowledged =
+      peer !== undefined &&
+      (await this.context.ask(queueContract, 'locks', 'delete', { locks }, { peer })).ok;
     if (acknowledged || !this.#running) return;
     this.#pending.set(store, [...(this.#pending.get(store) ?? []), ...releases].slice(-256));
     this.#timer ??= this.context.platform.clock.after(retryMs, () => this.#retry());

@@ -7,7 +7,8 @@ import { decideLock, freeLock, restoredLock, type LockDecision, type LockState }
 
 const peer = (n: number): PeerId => peerId(`${'0'.repeat(32)}-${n.toString(16).padStart(16, '0')}`);
 const [ann, bob] = [peer(1), peer(2)];
-const lock = (state: LockState, by: PeerId, now: number, ownerLost = false) => decideLock(state, { kind: 'lock', by, ownerLost }, now);
+const lock = (state: LockState, by: PeerId, now: number, ownerLost = false) =>
+  decideLock(state, { kind: 'lock', by, ownerLost }, now);
 
 describe('a lock', () => {
   it('is granted with the number after the highest ever granted', () => {
@@ -18,7 +19,10 @@ describe('a lock', () => {
 
   it('is refused with a retry time while a live owner has it', () => {
     const [held] = lock(freeLock, ann, 0);
-    expect(lock(held, bob, 4_000)).toEqual([held, { kind: 'leased', retryMs: leaseMs - 4_000, owner: ann }]);
+    expect(lock(held, bob, 4_000)).toEqual([
+      held,
+      { kind: 'leased', retryMs: leaseMs - 4_000, owner: ann },
+    ]);
   });
 
   it('is granted again once the lease has expired', () => {
@@ -38,18 +42,33 @@ describe('a lock', () => {
     expect(again.until).toBe(500 + leaseMs);
   });
 
-  it.each(['renew', 'release', 'end'] as const)('refuses to %s with a superseded number, or for another peer', (kind) => {
-    const [first] = lock(freeLock, ann, 0);
-    const [second] = lock(first, bob, 1_000, true);
-    expect(decideLock(second, { kind, by: ann, fence: 1 }, 1_100)).toEqual([second, { kind: 'superseded' }]);
-    expect(decideLock(second, { kind, by: ann, fence: 2 }, 1_100)).toEqual([second, { kind: 'superseded' }]);
-  });
+  it.each(['renew', 'release', 'end'] as const)(
+    'refuses to %s with a superseded number, or for another peer',
+    (kind) => {
+      const [first] = lock(freeLock, ann, 0);
+      const [second] = lock(first, bob, 1_000, true);
+      expect(decideLock(second, { kind, by: ann, fence: 1 }, 1_100)).toEqual([
+        second,
+        { kind: 'superseded' },
+      ]);
+      expect(decideLock(second, { kind, by: ann, fence: 2 }, 1_100)).toEqual([
+        second,
+        { kind: 'superseded' },
+      ]);
+    },
+  );
 
-  it.each(['renew', 'release', 'end'] as const)("refuses to %s with an older number from the same owner's delayed message", (kind) => {
-    const [first] = lock(freeLock, ann, 0);
-    const [again] = lock(first, ann, 1_000);
-    expect(decideLock(again, { kind, by: ann, fence: 1 }, 1_100)).toEqual([again, { kind: 'superseded' }]);
-  });
+  it.each(['renew', 'release', 'end'] as const)(
+    "refuses to %s with an older number from the same owner's delayed message",
+    (kind) => {
+      const [first] = lock(freeLock, ann, 0);
+      const [again] = lock(first, ann, 1_000);
+      expect(decideLock(again, { kind, by: ann, fence: 1 }, 1_100)).toEqual([
+        again,
+        { kind: 'superseded' },
+      ]);
+    },
+  );
 
   it('keeps its number when released', () => {
     const [held] = lock(freeLock, ann, 0);
@@ -62,7 +81,10 @@ describe('a lock', () => {
     const found = restoredLock(3, ann, 50_000);
     expect(lock(found, bob, 50_000 + leaseMs - 1)[1].kind).toBe('leased');
     expect(lock(found, bob, 50_000 + leaseMs)[1]).toEqual({ kind: 'granted', fence: 4 });
-    expect(lock(restoredLock(3, null, 50_000), bob, 50_000)[1]).toEqual({ kind: 'granted', fence: 4 });
+    expect(lock(restoredLock(3, null, 50_000), bob, 50_000)[1]).toEqual({
+      kind: 'granted',
+      fence: 4,
+    });
   });
 
   it('grants strictly increasing numbers for any sequence of requests', () => {
@@ -99,7 +121,9 @@ describe('a lock', () => {
 });
 
 describe('ownership by majority', () => {
-  // Owners count 80 % of the lease from before their request, and holders all of it from their grant, each on its own clock. While the clocks drift by less than the difference, two claimants never own one record at the same time.
+  // Owners count 80 % of the lease from before their request, and holders all of it from their
+  // grant, each on its own clock. While the clocks drift by less than the difference, two claimants
+  // never own one record at the same time.
   it('is exclusive under any interleaving and with clock drift', () => {
     const claimants = 4;
     const step = fc.record({
@@ -110,7 +134,10 @@ describe('ownership by majority', () => {
       reaches: fc.array(fc.boolean(), { minLength: 3, maxLength: 3 }),
       delay: fc.integer({ min: 0, max: 400 }),
     });
-    const rates = fc.array(fc.double({ min: 0.92, max: 1.08, noNaN: true }), { minLength: 3 + claimants, maxLength: 3 + claimants });
+    const rates = fc.array(fc.double({ min: 0.92, max: 1.08, noNaN: true }), {
+      minLength: 3 + claimants,
+      maxLength: 3 + claimants,
+    });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), rates, (steps, rate) => {
         let now = 0;
@@ -126,13 +153,22 @@ describe('ownership by majority', () => {
           if (what === 'wait') now += ms;
           if (what === 'restart') {
             const holder = who % 3;
-            holders[holder] = restoredLock(holders[holder]!.fence, holders[holder]!.owner, holderNow(holder));
+            holders[holder] = restoredLock(
+              holders[holder]!.fence,
+              holders[holder]!.owner,
+              holderNow(holder),
+            );
           }
           if (what === 'release') {
             mine.stopAt = -1; // an owner stops before it releases
             holders.forEach(
               (state, h) =>
-                reaches[h] && ([holders[h]] = decideLock(state, { kind: 'release', by: peer(who), fence: mine.fences[h]! }, holderNow(h))),
+                reaches[h] &&
+                ([holders[h]] = decideLock(
+                  state,
+                  { kind: 'release', by: peer(who), fence: mine.fences[h]! },
+                  holderNow(h),
+                )),
             );
           }
           if (what === 'claim' || what === 'renew') {

@@ -1,4 +1,5 @@
-// The state machine of one record's lock at a holder (rules 3 and 4). Pure: the caller persists the new state, then replies.
+// The state machine of one record's lock at a holder (rules 3 and 4). Pure: the caller persists the
+// new state, then replies.
 //
 //            lock: fence + 1                         release, end: by the owner, with its fence
 //   free  ------------------>  leased  -------------------------------------------------------->  free / deleted
@@ -12,12 +13,16 @@ export interface LockState {
   /** The highest number ever granted here; 0 before the first. */
   readonly fence: number;
   readonly owner: PeerId | null;
-  /** When the lease ends, on the holder's own monotonic clock. It means nothing without an owner. */
+  /**
+   * When the lease ends, on the holder's own monotonic clock. It means nothing without an owner.
+   */
   readonly until: number;
 }
 
 export type LockRequest =
-  /** `ownerLost`: membership suspects the present owner, or saw it go (the early grant of rule 4). */
+  /**
+   * `ownerLost`: membership suspects the present owner, or saw it go (the early grant of rule 4).
+   */
   | { readonly kind: 'lock'; readonly by: PeerId; readonly ownerLost: boolean }
   | { readonly kind: 'renew' | 'release' | 'end'; readonly by: PeerId; readonly fence: number };
 
@@ -30,14 +35,21 @@ export type LockDecision =
 
 export const freeLock: LockState = { fence: 0, owner: null, until: 0 };
 
-/** A lock found in the store after a restart. How long its lease had left is unknown, so it runs in full from now. */
+/**
+ * A lock found in the store after a restart. How long its lease had left is unknown, so it runs in
+ * full from now.
+ */
 export const restoredLock = (fence: number, owner: PeerId | null, now: number): LockState => ({
   fence,
   owner,
   until: owner === null ? 0 : now + leaseMs,
 });
 
-export function decideLock(state: LockState, request: LockRequest, now: number): readonly [LockState, LockDecision] {
+export function decideLock(
+  state: LockState,
+  request: LockRequest,
+  now: number,
+): readonly [LockState, LockDecision] {
   if (request.kind === 'lock') {
     const { owner } = state;
     if (owner !== null && owner !== request.by && !request.ownerLost && now < state.until) {
@@ -50,7 +62,11 @@ export function decideLock(state: LockState, request: LockRequest, now: number):
     ];
   }
   // An expired lease still belongs to its owner until a higher number is granted.
-  if (state.owner !== request.by || state.fence !== request.fence) return [state, { kind: 'superseded' }];
+  if (state.owner !== request.by || state.fence !== request.fence)
+    return [state, { kind: 'superseded' }];
   if (request.kind === 'renew') return [{ ...state, until: now + leaseMs }, { kind: 'renewed' }];
-  return [{ ...state, owner: null, until: 0 }, { kind: request.kind === 'release' ? 'released' : 'ended' }];
+  return [
+    { ...state, owner: null, until: 0 },
+    { kind: request.kind === 'release' ? 'released' : 'ended' },
+  ];
 }

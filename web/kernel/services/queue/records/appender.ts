@@ -1,9 +1,15 @@
-// Appends parts to the queue (rules 2 and 7). One append is one lineage with one set of holders. The holders are written first, then the other members are notified.
+// Appends parts to the queue (rules 2 and 7). One append is one lineage with one set of holders.
+// The holders are written first, then the other members are notified.
 import type { JobId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { FaultError, failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { callTimeoutMs } from '../../../limits.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
-import { recordsPerMessageMax, recordSaltBytes, type Labels, type RecordLabel } from '../../../protocol/jobs/queue-record.ts';
+import {
+  recordsPerMessageMax,
+  recordSaltBytes,
+  type Labels,
+  type RecordLabel,
+} from '../../../protocol/jobs/queue-record.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { QueuedRecord } from './record-index.ts';
@@ -15,7 +21,10 @@ import { encodeRecord, type EncodedRecord } from './record-slices.ts';
 const messageBytesMax = 128 * 1024;
 /** The size of a part in a message, without its slice. */
 const labelBytes = 112;
-/** Attempts to notify an unresponsive member. One that is away for longer pulls the records when it returns. */
+/**
+ * Attempts to notify an unresponsive member. One that is away for longer pulls the records when it
+ * returns.
+ */
 const notifyAttemptsMax = 3;
 
 /** The labels of one append as messages, with the slices of holder `index`, or without slices. */
@@ -24,13 +33,22 @@ export function appendMessages(
   index: number | null,
 ): Labels[] {
   return labelMessages(
-    entries.map(({ record, sealed: { id, slices } }) => ({ id, record, slice: index === null ? null : slices[index]! })),
+    entries.map(({ record, sealed: { id, slices } }) => ({
+      id,
+      record,
+      slice: index === null ? null : slices[index]!,
+    })),
     messageBytesMax,
   );
 }
 
-/** The labels of records as messages. Those of one append stay together, and no message is too long. */
-export function labelMessages(entries: readonly Pick<QueuedRecord, 'id' | 'record' | 'slice'>[], bytesMax = messageBytesMax): Labels[] {
+/**
+ * The labels of records as messages. Those of one append stay together, and no message is too long.
+ */
+export function labelMessages(
+  entries: readonly Pick<QueuedRecord, 'id' | 'record' | 'slice'>[],
+  bytesMax = messageBytesMax,
+): Labels[] {
   const open = new Map<string, { labels: Labels; bytes: number }>();
   const messages: Labels[] = [];
   for (const { id, record, slice } of entries) {
@@ -38,7 +56,11 @@ export function labelMessages(entries: readonly Pick<QueuedRecord, 'id' | 'recor
     const key = `${head.job} ${head.lineage} ${head.round} ${head.k} ${head.holders.join()}`;
     const bytes = labelBytes + (slice?.length ?? 0);
     let last = open.get(key);
-    if (last === undefined || last.bytes + bytes > bytesMax || last.labels.functions.length >= recordsPerMessageMax) {
+    if (
+      last === undefined ||
+      last.bytes + bytes > bytesMax ||
+      last.labels.functions.length >= recordsPerMessageMax
+    ) {
       last = { labels: { ...head, functions: [] }, bytes: 0 };
       open.set(key, last);
       messages.push(last.labels);
@@ -68,8 +90,8 @@ export class RecordAppender {
   }
 
   /**
-   * Appends `ranges` in order, and resolves once a majority of the holders has them durably. @throws FaultError 'unreachable' when no set
-   * of holders answers
+   * Appends `ranges` in order, and resolves once a majority of the holders has them durably.
+   * @throws FaultError 'unreachable' when no set of holders answers
    */
   async append(
     job: JobId,
@@ -85,7 +107,10 @@ export class RecordAppender {
       const lineage = `${this.context.self.peer}.${++this.#appends}`;
       const holders = chooseHolders(`${job} ${lineage}`, this.group.candidates(silent));
       if (holders.length === 0) break;
-      const entries = await this.#seal({ job, lineage, round, k: slicesNeeded(holders.length), holders }, ranges);
+      const entries = await this.#seal(
+        { job, lineage, round, k: slicesNeeded(holders.length), holders },
+        ranges,
+      );
       const replies = await Promise.all(
         holders.map(async (store, index) => ({
           store,
@@ -94,14 +119,25 @@ export class RecordAppender {
       );
       const acknowledged = replies.filter(({ outcome }) => outcome.ok).length;
       if (acknowledged >= majorityOf(holders.length)) {
-        // Notify the others only now, so that the holders already have whatever a claimant requests.
-        this.addLocally(entries.map(({ record, sealed }) => ({ id: sealed.id, record, slice: null, charged: this.context.self.identity })));
+        // Notify the others only now, so that the holders already have whatever a claimant
+        // requests.
+        this.addLocally(
+          entries.map(({ record, sealed }) => ({
+            id: sealed.id,
+            record,
+            slice: null,
+            charged: this.context.self.identity,
+          })),
+        );
         const informed = new Set<PeerId>([
           this.context.self.peer,
-          ...replies.flatMap(({ store, outcome }) => (outcome.ok ? (this.group.peerOf(store) ?? []) : [])),
+          ...replies.flatMap(({ store, outcome }) =>
+            outcome.ok ? (this.group.peerOf(store) ?? []) : [],
+          ),
         ]);
         const labels = appendMessages(entries, null);
-        for (const { peer } of this.group.others()) if (!informed.has(peer)) this.#notify(peer, labels, 1);
+        for (const { peer } of this.group.others())
+          if (!informed.has(peer)) this.#notify(peer, labels, 1);
         return { lineage, acknowledged, holders };
       }
       for (const { store, outcome } of replies) {
@@ -115,7 +151,11 @@ export class RecordAppender {
 
   /** Sends a member the labels of records that it may lack, without slices. */
   offer(peer: PeerId, entries: readonly QueuedRecord[]): void {
-    this.#notify(peer, labelMessages(entries.map(({ id, record }) => ({ id, record, slice: null }))), notifyAttemptsMax);
+    this.#notify(
+      peer,
+      labelMessages(entries.map(({ id, record }) => ({ id, record, slice: null }))),
+      notifyAttemptsMax,
+    );
   }
 
   async #seal(head: Omit<RecordLabel, 'range'>, ranges: readonly Range[]) {
@@ -135,7 +175,10 @@ export class RecordAppender {
     if (peer === undefined) return failure('unreachable', 'A chosen holder has left the group.');
     let outcome: Outcome<void> = success(undefined);
     for (const labels of messages) {
-      const reply = await this.context.ask(queueContract, 'records', 'insert', labels, { peer, timeoutMs: callTimeoutMs });
+      const reply = await this.context.ask(queueContract, 'records', 'insert', labels, {
+        peer,
+        timeoutMs: callTimeoutMs,
+      });
       if (!reply.ok) return reply;
       const { refused, why } = reply.value.body;
       if (refused > 0) outcome = failure('refused', why);
@@ -145,10 +188,12 @@ export class RecordAppender {
 
   #notify(peer: PeerId, messages: readonly Labels[], attempts: number): void {
     void this.#sendAll(peer, messages).then((outcome) => {
-      const isRetryable = !outcome.ok && (outcome.fault.code === 'unreachable' || outcome.fault.code === 'too-late');
+      const isRetryable =
+        !outcome.ok && (outcome.fault.code === 'unreachable' || outcome.fault.code === 'too-late');
       if (!isRetryable || attempts >= notifyAttemptsMax || !this.#running) return;
       this.context.platform.clock.after(700, () => {
-        if (this.#running && this.group.others().some((member) => member.peer === peer)) this.#notify(peer, messages, attempts + 1);
+        if (this.#running && this.group.others().some((member) => member.peer === peer))
+          this.#notify(peer, messages, attempts + 1);
       });
     });
   }

@@ -8,7 +8,12 @@ const hex = (n: number, digits: number) => n.toString(16).padStart(digits, '0');
 it('lists each forger once, with a count and the latest record, up to a bound', () => {
   const forgeries = new ForgeryLog();
   const note = (n: number, record: number) =>
-    forgeries.record('slice', identityId(hex(n, 64)), storeId(hex(n, 32)), recordId(hex(record, 64)));
+    forgeries.record(
+      'slice',
+      identityId(hex(n, 64)),
+      storeId(hex(n, 32)),
+      recordId(hex(record, 64)),
+    );
   expect(note(1, 1)).toBe(true);
   expect(note(1, 2)).toBe(false);
   expect(forgeries.record('label', identityId(hex(1, 64)), null, recordId(hex(3, 64)))).toBe(true);

@@ -1,4 +1,5 @@
-// The in-memory index of queued records, by job and in queue order: their labels, and this tab's slices of those that it holds. Locks are in holder.ts.
+// The in-memory index of queued records, by job and in queue order: their labels, and this tab's
+// slices of those that it holds. Locks are in holder.ts.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import type { RecordLabel } from '../../../protocol/jobs/queue-record.ts';
@@ -15,7 +16,9 @@ export interface QueuedRecord {
 
 export const recordsMax = 200_000;
 export const recordsPerIdentityMax = 120_000;
-/** A steward queues at most 1 024 waiting parts, and no identity may use up a job's whole capacity. */
+/**
+ * A steward queues at most 1 024 waiting parts, and no identity may use up a job's whole capacity.
+ */
 export const recordsPerJobAndIdentityMax = 8_192;
 /** Tombstones keep a late copy from reviving an ended record. */
 export const tombstonesMax = 20_000;
@@ -23,10 +26,20 @@ export const tombstonesMax = 20_000;
 /** The order of the queue: by first item, then by lineage. */
 const inOrder = (a: QueuedRecord, b: QueuedRecord) =>
   a.record.range[0] - b.record.range[0] ||
-  (a.record.lineage < b.record.lineage ? -1 : a.record.lineage > b.record.lineage ? 1 : a.id < b.id ? -1 : 1);
+  (a.record.lineage < b.record.lineage
+    ? -1
+    : a.record.lineage > b.record.lineage
+      ? 1
+      : a.id < b.id
+        ? -1
+        : 1);
 
-/** Whether this identity made the append: a lineage begins with a peer id, and that with half of the identity. */
-const isAuthor = (lineage: string, identity: string) => lineage.startsWith(`${identity.slice(0, 32)}-`);
+/**
+ * Whether this identity made the append: a lineage begins with a peer id, and that with half of the
+ * identity.
+ */
+const isAuthor = (lineage: string, identity: string) =>
+  lineage.startsWith(`${identity.slice(0, 32)}-`);
 
 export class RecordIndex {
   readonly #byId = new Map<RecordId, QueuedRecord>();
@@ -57,7 +70,10 @@ export class RecordIndex {
     return this.#byJob.get(job) ?? [];
   }
 
-  /** Whether one more record of `job` from `charged` fits, besides `pending` others that are not added yet. */
+  /**
+   * Whether one more record of `job` from `charged` fits, besides `pending` others that are not
+   * added yet.
+   */
   hasCapacity(job: JobId, charged: string, pending = 0): boolean {
     return (
       this.size + pending < recordsMax &&
@@ -79,11 +95,15 @@ export class RecordIndex {
       else high = middle;
     }
     const found: QueuedRecord[] = [];
-    for (let at = low; at < list.length && list[at]!.record.range[0] < range[1]; at++) found.push(list[at]!);
+    for (let at = low; at < list.length && list[at]!.record.range[0] < range[1]; at++)
+      found.push(list[at]!);
     return found;
   }
 
-  /** False for a duplicate, or if the record overlaps another of its lineage. A record from the lineage's author replaces forwarded ones. */
+  /**
+   * False for a duplicate, or if the record overlaps another of its lineage. A record from the
+   * lineage's author replaces forwarded ones.
+   */
   add(entry: QueuedRecord): boolean {
     if (this.#byId.has(entry.id)) return false;
     const others = this.overlapping(entry.record);
@@ -141,10 +161,14 @@ export class RecordIndex {
     }
   }
 
-  /** One page for a joining member: up to `max` records of the jobs that `includes` accepts, sorted by id, starting after `after`. */
+  /**
+   * One page for a joining member: up to `max` records of the jobs that `includes` accepts, sorted
+   * by id, starting after `after`.
+   */
   page(after: RecordId | null, max: number, includes: (job: JobId) => boolean): QueuedRecord[] {
     const ids: RecordId[] = [];
-    for (const [id, { record }] of this.#byId) if ((after === null || id > after) && includes(record.job)) ids.push(id);
+    for (const [id, { record }] of this.#byId)
+      if ((after === null || id > after) && includes(record.job)) ids.push(id);
     return ids
       .toSorted()
       .slice(0, max)

@@ -17,7 +17,8 @@ const labelOf = (holders: number, k = slicesNeeded(holders)): RecordLabel => ({
   k,
   holders: Array.from({ length: holders }, (_, i) => storeId(hex(i, 32))),
 });
-const given = (slices: readonly Uint8Array[], which: readonly number[]) => new Map(which.map((index) => [index, slices[index]!]));
+const given = (slices: readonly Uint8Array[], which: readonly number[]) =>
+  new Map(which.map((index) => [index, slices[index]!]));
 const all = (n: number) => Array.from({ length: n }, (_, index) => index);
 
 describe('an erasure-coded record', () => {
@@ -46,7 +47,9 @@ describe('an erasure-coded record', () => {
     ]) {
       const label = labelOf(holders!, k);
       const { id, slices } = await encodeRecord(testDigest, label, salt);
-      expect(await decodeRecord(testDigest, id, label, given(slices, all(k! - 1)), 0)).toBeUndefined();
+      expect(
+        await decodeRecord(testDigest, id, label, given(slices, all(k! - 1)), 0),
+      ).toBeUndefined();
     }
   });
 
@@ -55,7 +58,9 @@ describe('an erasure-coded record', () => {
     const { id } = await encodeRecord(testDigest, label, salt);
     const guess = await encodeRecord(testDigest, label, new Uint8Array(16));
     expect(guess.id).not.toBe(id);
-    expect(await decodeRecord(testDigest, id, label, given(guess.slices, all(6)), 0)).toBeUndefined();
+    expect(
+      await decodeRecord(testDigest, id, label, given(guess.slices, all(6)), 0),
+    ).toBeUndefined();
   });
 
   it('decodes while k slices are authentic, and identifies exactly the forged ones', async () => {
@@ -92,7 +97,9 @@ describe('an erasure-coded record', () => {
           const honest = order.filter((index) => !forgers.includes(index));
           expect(opened !== undefined).toBe(honest.length >= label.k);
           if (opened === undefined) return;
-          expect(new Set(forgedAmong(came, opened))).toEqual(new Set(order.filter((index) => forgers.includes(index))));
+          expect(new Set(forgedAmong(came, opened))).toEqual(
+            new Set(order.filter((index) => forgers.includes(index))),
+          );
         },
       ),
       { numRuns: 300, seed: 7 },
@@ -120,7 +127,9 @@ describe('an erasure-coded record', () => {
   it('does not decode under another id', async () => {
     const label = labelOf(1);
     const { slices } = await encodeRecord(testDigest, label, salt);
-    expect(await decodeRecord(testDigest, recordId(hex(5, 64)), label, given(slices, [0]), 0)).toBeUndefined();
+    expect(
+      await decodeRecord(testDigest, recordId(hex(5, 64)), label, given(slices, [0]), 0),
+    ).toBeUndefined();
   });
 });
 

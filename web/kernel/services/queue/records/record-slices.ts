@@ -1,4 +1,5 @@
-// Erasure-codes a record's body into slices, and decodes it. Bodies are small and a claim waits for them, so this runs inline and not in a Worker.
+// Erasure-codes a record's body into slices, and decodes it. Bodies are small and a claim waits for
+// them, so this runs inline and not in a Worker.
 import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import { encodeScalar, recoverScalar } from '../../../lib/erasure/scalar.ts';
 import { joinSlices } from '../../../lib/erasure/slices.ts';
@@ -6,7 +7,11 @@ import { recordId, type RecordId } from '../../../lib/ids.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Digest } from '../../../platform.ts';
-import { recordBodySchema, type RecordBody, type RecordLabel } from '../../../protocol/jobs/queue-record.ts';
+import {
+  recordBodySchema,
+  type RecordBody,
+  type RecordLabel,
+} from '../../../protocol/jobs/queue-record.ts';
 
 /** The body's length prefix (u16, little-endian), needed because slices are padded. */
 const headBytes = 2;
@@ -18,10 +23,17 @@ export interface EncodedRecord {
 }
 
 /** The record for a label: its id, and a slice for each holder. */
-export async function encodeRecord(digest: Digest, label: RecordLabel, salt: Uint8Array): Promise<EncodedRecord> {
+export async function encodeRecord(
+  digest: Digest,
+  label: RecordLabel,
+  salt: Uint8Array,
+): Promise<EncodedRecord> {
   const { job, lineage, round, range, k, holders } = label;
   const body = encodeWire({ v: 2, job, lineage, round, k, holders, range, salt });
-  return { id: recordId(hexOf(await digest.sha256(body))), slices: slicesOf(body, k, holders.length) };
+  return {
+    id: recordId(hexOf(await digest.sha256(body))),
+    slices: slicesOf(body, k, holders.length),
+  };
 }
 
 export interface DecodedRecord {
@@ -30,7 +42,11 @@ export interface DecodedRecord {
   readonly slices: readonly Uint8Array[];
 }
 
-/** Decodes record `id` from k of the received slices, keyed by index. Only subsets with the slice `newest` are tried, because the others were tried before. Undefined if no subset hashes to the id: some slices are forged, or there are too few. */
+/**
+ * Decodes record `id` from k of the received slices, keyed by index. Only subsets with the slice
+ * `newest` are tried, because the others were tried before. Undefined if no subset hashes to the
+ * id: some slices are forged, or there are too few.
+ */
 export async function decodeRecord(
   digest: Digest,
   id: RecordId,
@@ -41,7 +57,11 @@ export async function decodeRecord(
   const n = holders.length;
   const others = [...received.keys()].filter((index) => index !== newest);
   for (const set of subsets(others, k - 1)) {
-    const bytes = bodyFrom(new Map([newest, ...set].map((index) => [index, received.get(index)!])), k, n);
+    const bytes = bodyFrom(
+      new Map([newest, ...set].map((index) => [index, received.get(index)!])),
+      k,
+      n,
+    );
     if (bytes === undefined || hexOf(await digest.sha256(bytes)) !== id) continue;
     const parsed = parse(recordBodySchema, decodeWire(bytes));
     // The author encoded an invalid body, so no other subset can help.
@@ -65,14 +85,21 @@ export function labelAgrees(label: RecordLabel, body: RecordBody): boolean {
 }
 
 /** The indexes of the given slices that do not belong to the body. */
-export function forgedAmong(received: ReadonlyMap<number, Uint8Array>, { slices }: DecodedRecord): number[] {
-  return [...received].flatMap(([index, slice]) => (slices[index] !== undefined && equalBytes(slices[index], slice) ? [] : [index]));
+export function forgedAmong(
+  received: ReadonlyMap<number, Uint8Array>,
+  { slices }: DecodedRecord,
+): number[] {
+  return [...received].flatMap(([index, slice]) =>
+    slices[index] !== undefined && equalBytes(slices[index], slice) ? [] : [index],
+  );
 }
 
 /** All sets of `size` items, in order. */
 export function subsets<T>(items: readonly T[], size: number): T[][] {
   if (size === 0) return [[]];
-  return items.flatMap((item, at) => subsets(items.slice(at + 1), size - 1).map((rest) => [item, ...rest]));
+  return items.flatMap((item, at) =>
+    subsets(items.slice(at + 1), size - 1).map((rest) => [item, ...rest]),
+  );
 }
 
 function slicesOf(body: Uint8Array, k: number, n: number): Uint8Array[] {
@@ -82,7 +109,11 @@ function slicesOf(body: Uint8Array, k: number, n: number): Uint8Array[] {
   return encodeScalar(framed, k, n);
 }
 
-function bodyFrom(slices: ReadonlyMap<number, Uint8Array>, k: number, n: number): Uint8Array | undefined {
+function bodyFrom(
+  slices: ReadonlyMap<number, Uint8Array>,
+  k: number,
+  n: number,
+): Uint8Array | undefined {
   let framed: Uint8Array;
   try {
     const data = recoverScalar(
@@ -98,6 +129,11 @@ function bodyFrom(slices: ReadonlyMap<number, Uint8Array>, k: number, n: number)
     throw error;
   }
   if (framed.length < headBytes) return undefined;
-  const length = new DataView(framed.buffer, framed.byteOffset, framed.byteLength).getUint16(0, true);
-  return headBytes + length <= framed.length ? framed.subarray(headBytes, headBytes + length) : undefined;
+  const length = new DataView(framed.buffer, framed.byteOffset, framed.byteLength).getUint16(
+    0,
+    true,
+  );
+  return headBytes + length <= framed.length
+    ? framed.subarray(headBytes, headBytes + length)
+    : undefined;
 }

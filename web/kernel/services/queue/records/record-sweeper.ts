@@ -1,4 +1,5 @@
-// Garbage collection for the queue: drops records and checkpoints whose items are decided, whose job has ended or is unknown, or whose holders are lost.
+// Garbage collection for the queue: drops records and checkpoints whose items are decided, whose
+// job has ended or is unknown, or whose holders are lost.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
 import { isDormant, ledgerContract } from '../../../protocol/contracts/ledger.ts';
@@ -10,7 +11,10 @@ import type { RecordSync } from './record-sync.ts';
 
 /** How long to retain the records of an unknown job: its manifest may still be in flight. */
 const unknownJobMs = 60_000;
-/** How long to retain records whose holders are lost: by then the stewards have appended their items again. */
+/**
+ * How long to retain records whose holders are lost: by then the stewards have appended their items
+ * again.
+ */
 const lostRetentionMs = 60_000;
 const lookupMax = 10_000;
 
@@ -32,29 +36,49 @@ export class RecordSweeper {
     this.#drop(this.deps.records.ofJob(job).slice(), true);
   }
 
-  onDecided({ job, ranges, ended }: { job: JobId; ranges: readonly Range[]; ended: boolean }): void {
+  onDecided({
+    job,
+    ranges,
+    ended,
+  }: {
+    job: JobId;
+    ranges: readonly Range[];
+    ended: boolean;
+  }): void {
     const { records, checkpoints } = this.deps;
-    void checkpoints.sweep((one) => one.job === job && (ended || ranges.some(([first, end]) => first <= one.item && one.item < end)));
+    void checkpoints.sweep(
+      (one) =>
+        one.job === job &&
+        (ended || ranges.some(([first, end]) => first <= one.item && one.item < end)),
+    );
     if (ended) return this.dropJob(job);
     const covered: QueuedRecord[] = [];
     const touched = new Set<RecordId>();
     for (const entry of records.ofJob(job)) {
       const { range } = entry.record;
-      if (ranges.some(([first, last]) => first <= range[0] && range[1] <= last)) covered.push(entry);
-      else if (ranges.some(([first, last]) => first < range[1] && range[0] < last)) touched.add(entry.id);
+      if (ranges.some(([first, last]) => first <= range[0] && range[1] <= last))
+        covered.push(entry);
+      else if (ranges.some(([first, last]) => first < range[1] && range[0] < last))
+        touched.add(entry.id);
     }
     this.#drop(covered, false);
     if (touched.size > 0) void this.#dropDecided(job, ({ id }) => touched.has(id));
   }
 
-  /** The periodic pass. It also repeats this tab's ownership hints, and pulls records if a job has none. */
+  /**
+   * The periodic pass. It also repeats this tab's ownership hints, and pulls records if a job has
+   * none.
+   */
   async sweep(): Promise<void> {
-    const { context, records, jobs, group, holder, claimant, hints, checkpoints, remove } = this.deps;
+    const { context, records, jobs, group, holder, claimant, hints, checkpoints, remove } =
+      this.deps;
     claimant.sweep();
     await holder.remove([], false);
     const now = context.platform.clock.now();
-    for (const { id, items, manifest } of jobs.values()) if (hasCheckpoints(manifest)) await checkpoints.catchUp(id, items);
-    // Only the root ledger says when items that have left this group no longer need their checkpoints.
+    for (const { id, items, manifest } of jobs.values())
+      if (hasCheckpoints(manifest)) await checkpoints.catchUp(id, items);
+    // Only the root ledger says when items that have left this group no longer need their
+    // checkpoints.
     for (const job of jobs.values())
       if (job.partial && isDormant(job) && checkpoints.of(job.id, [0, job.items]).length > 0)
         void context.ask(ledgerContract, 'finds', 'lookup', { job: job.id });
@@ -71,7 +95,8 @@ export class RecordSweeper {
         continue;
       }
       this.#unknownSince.delete(job);
-      if (hasEnded(summary) || (summary.sharding !== undefined && isDormant(summary))) this.dropJob(job);
+      if (hasEnded(summary) || (summary.sharding !== undefined && isDormant(summary)))
+        this.dropJob(job);
       else await this.#dropDecided(job, () => true);
       for (const { id, record } of records.ofJob(job).slice()) {
         if (!group.holdersLost(record.holders, now) && !claimant.isLost(id)) {
@@ -83,10 +108,14 @@ export class RecordSweeper {
         if (now - since >= lostRetentionMs) remove([id], true);
       }
     }
-    for (const job of this.#unknownSince.keys()) if (records.ofJob(job).length === 0) this.#unknownSince.delete(job);
-    for (const id of this.#lostSince.keys()) if (records.get(id) === undefined) this.#lostSince.delete(id);
+    for (const job of this.#unknownSince.keys())
+      if (records.ofJob(job).length === 0) this.#unknownSince.delete(job);
+    for (const id of this.#lostSince.keys())
+      if (records.get(id) === undefined) this.#lostSince.delete(id);
     for (const id of claimant.owned()) hints.owned(id); // Repeated, because a hint lasts only as long as a lease.
-    const idle = [...jobs.values()].some((job) => !hasEnded(job) && !isDormant(job) && records.ofJob(job.id).length === 0);
+    const idle = [...jobs.values()].some(
+      (job) => !hasEnded(job) && !isDormant(job) && records.ofJob(job.id).length === 0,
+    );
     if (idle) this.sync.pullIfDue(now);
   }
 
@@ -107,7 +136,12 @@ export class RecordSweeper {
     let from = entries[0]!.record.range[0];
     const undecided: Range[] = [];
     while (from < end) {
-      const reply = await context.ask(ledgerContract, 'decisions', 'lookup', { job, from, end, max: lookupMax });
+      const reply = await context.ask(ledgerContract, 'decisions', 'lookup', {
+        job,
+        from,
+        end,
+        max: lookupMax,
+      });
       if (!reply.ok) return;
       const page = reply.value.body.undecided;
       undecided.push(...page.map(({ range }) => range));

@@ -1,4 +1,5 @@
-// Spreads queue records between members: pulls those that this tab has missed, and offers those that it has restored from storage.
+// Spreads queue records between members: pulls those that this tab has missed, and offers those
+// that it has restored from storage.
 import type { PeerId, RecordId } from '../../../lib/ids.ts';
 import { callTimeoutMs } from '../../../limits.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -14,7 +15,10 @@ const pullPagesMax = 600;
 const firstPullRetryMs = 1_000;
 /** Minimum interval between pulls while an unfinished job has no record here. */
 const pullAgainMs = 15_000;
-/** For this long after its start, a tab offers its restored records to each member it meets, which may lack them. */
+/**
+ * For this long after its start, a tab offers its restored records to each member it meets, which
+ * may lack them.
+ */
 const offerMs = 60_000;
 
 export class RecordSync {
@@ -44,7 +48,11 @@ export class RecordSync {
   /** Call after each membership view. `ready` resolves once the stored records are loaded. */
   onView(ready: Promise<void>): void {
     void ready.then(() => this.#offerRestored());
-    if (!this.#hasPulled && this.#aliveOthers().length > 0 && this.#now - this.#lastPullAt > firstPullRetryMs)
+    if (
+      !this.#hasPulled &&
+      this.#aliveOthers().length > 0 &&
+      this.#now - this.#lastPullAt > firstPullRetryMs
+    )
       void ready.then(() => this.#pull());
   }
 
@@ -76,7 +84,13 @@ export class RecordSync {
 
   async #pullFrom({ peer, identity }: Member): Promise<boolean> {
     const fetchPage = (after: RecordId | null) =>
-      this.context.ask(queueContract, 'records', 'lookup', { after, max: recordsPerPageMax }, { peer, timeoutMs: callTimeoutMs });
+      this.context.ask(
+        queueContract,
+        'records',
+        'lookup',
+        { after, max: recordsPerPageMax },
+        { peer, timeoutMs: callTimeoutMs },
+      );
     let after: RecordId | null = null;
     for (let page = 0; page < pullPagesMax && this.#running; page++) {
       const reply: Awaited<ReturnType<typeof fetchPage>> = await fetchPage(after);
@@ -93,7 +107,10 @@ export class RecordSync {
     return true;
   }
 
-  /** When a whole group restarts, its tabs start in any order. Each offers its records to the others, so that all are known again. */
+  /**
+   * When a whole group restarts, its tabs start in any order. Each offers its records to the
+   * others, so that all are known again.
+   */
   #offerRestored(): void {
     if (this.#now - this.#startedAt > offerMs) return this.#offeredTo.clear();
     const unmet = this.#aliveOthers().filter(({ peer }) => !this.#offeredTo.has(peer));

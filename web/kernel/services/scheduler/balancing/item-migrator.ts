@@ -1,4 +1,6 @@
-// Migrates a running item to another donor, the target: when its submitter asks, or when it is a straggler. This is pre-copy migration built from ordinary checkpoints and an ordinary claim, so either tab may die at any point.
+// Migrates a running item to another donor, the target: when its submitter asks, or when it is a
+// straggler. This is pre-copy migration built from ordinary checkpoints and an ordinary claim, so
+// either tab may die at any point.
 //
 //   1. Find the fastest member with a free worker.
 //   2. Save a checkpoint and let the target fetch it, while the item keeps running.
@@ -10,7 +12,11 @@ import { objectsOf } from '../../../protocol/checkpoints/checkpoint.ts';
 import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
-import { schedulerContract, statusRunsMax, type RunningItem } from '../../../protocol/contracts/scheduler.ts';
+import {
+  schedulerContract,
+  statusRunsMax,
+  type RunningItem,
+} from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RunCheckpointer, CheckpointManager } from '../checkpoints/checkpointer.ts';
 
@@ -19,7 +25,10 @@ const roundsMax = 5;
 const smallIncrementBytes = 256 * 1024;
 const lookupTimeoutMs = 2_000;
 const fetchMsMax = 120_000;
-/** A straggler has run here at least this long, and an idle member computes the job's items `speedupMin` times as fast. */
+/**
+ * A straggler has run here at least this long, and an idle member computes the job's items
+ * `speedupMin` times as fast.
+ */
 const stragglerMsMin = 30_000;
 const speedupMin = 2;
 const checkEveryMs = 10_000;
@@ -65,7 +74,16 @@ export class ItemMigrator {
     this.#current = running.flatMap(({ job, record, item, progress, phase }) => {
       const saver = this.checkpoints.get(record);
       if (saver === undefined || item === undefined || phase !== 'running') return [];
-      return [{ job, record, item, progress, saver, since: this.#find(job, item)?.since ?? this.context.platform.clock.now() }];
+      return [
+        {
+          job,
+          record,
+          item,
+          progress,
+          saver,
+          since: this.#find(job, item)?.since ?? this.context.platform.clock.now(),
+        },
+      ];
     });
   }
 
@@ -92,13 +110,29 @@ export class ItemMigrator {
   /** Called periodically. Moves the item that has run longest, if it is a straggler. */
   tick(): void {
     const now = this.context.platform.clock.now();
-    const [oldest] = this.#current.filter(({ job }) => this.host.mayMove(job)).toSorted((a, b) => a.since - b.since);
-    if (oldest === undefined || now - oldest.since < stragglerMsMin || now - this.#checkedAt < checkEveryMs) return;
+    const [oldest] = this.#current
+      .filter(({ job }) => this.host.mayMove(job))
+      .toSorted((a, b) => a.since - b.since);
+    if (
+      oldest === undefined ||
+      now - oldest.since < stragglerMsMin ||
+      now - this.#checkedAt < checkEveryMs
+    )
+      return;
     this.#checkedAt = now;
-    if (!this.host.members().some(({ offer }) => offer !== null && offer.sandbox.claimed < offer.sandbox.workersAllowed)) return;
-    // An item that is merely long stays with a donor that was quick with the others, so it does not go back and forth.
+    if (
+      !this.host
+        .members()
+        .some(({ offer }) => offer !== null && offer.sandbox.claimed < offer.sandbox.workersAllowed)
+    )
+      return;
+    // An item that is merely long stays with a donor that was quick with the others, so it does not
+    // go back and forth.
     const itemMs = this.host.itemMs(oldest.job) ?? now - oldest.since;
-    void this.#move(oldest, (target) => target !== undefined && target.itemMs * speedupMin <= itemMs);
+    void this.#move(
+      oldest,
+      (target) => target !== undefined && target.itemMs * speedupMin <= itemMs,
+    );
   }
 
   /** Removes and returns the peer that should get a released part. */
@@ -113,27 +147,52 @@ export class ItemMigrator {
     return { free: this.host.isFreeFor(job), itemMs: this.host.itemMs(job) ?? null };
   }
 
-  /** Called on the target: fetches the latest state of the item that `from` has saved. Returns true once this tab is ready to resume from it. */
+  /**
+   * Called on the target: fetches the latest state of the item that `from` has saved. Returns true
+   * once this tab is ready to resume from it.
+   */
   async prefetch(job: JobId, item: number, from: IdentityId): Promise<boolean> {
     if (!this.host.isFreeFor(job)) return false;
-    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range: [item, item + 1] }, { timeoutMs: 60_000 });
-    const latest = found.ok ? found.value.body.checkpoints.find(({ by }) => by === from) : undefined;
+    const found = await this.context.ask(
+      queueContract,
+      'checkpoints',
+      'lookup',
+      { job, range: [item, item + 1] },
+      { timeoutMs: 60_000 },
+    );
+    const latest = found.ok
+      ? found.value.body.checkpoints.find(({ by }) => by === from)
+      : undefined;
     if (latest === undefined) return false;
-    return (await this.context.ask(executorContract, 'states', 'create', { job, objects: objectsOf(latest) }, { timeoutMs: fetchMsMax }))
-      .ok;
+    return (
+      await this.context.ask(
+        executorContract,
+        'states',
+        'create',
+        { job, objects: objectsOf(latest) },
+        { timeoutMs: fetchMsMax },
+      )
+    ).ok;
   }
 
   #find(job: JobId, item: number): RunningCheckpointedItem | undefined {
     return this.#current.find((one) => one.job === job && one.item === item);
   }
 
-  /** `accepts` is also called without a target. The part then goes to whoever claims it, such as a tab that does not support migration. */
-  async #move(one: RunningCheckpointedItem, accepts: (target: MigrationTarget | undefined) => boolean): Promise<void> {
+  /**
+   * `accepts` is also called without a target. The part then goes to whoever claims it, such as a
+   * tab that does not support migration.
+   */
+  async #move(
+    one: RunningCheckpointedItem,
+    accepts: (target: MigrationTarget | undefined) => boolean,
+  ): Promise<void> {
     const { job, item, record } = one;
     const fastest = await this.#fastestFree(job);
     if (!accepts(fastest) || this.#moving.has(record)) return;
     this.#moving.add(record);
-    const target = fastest !== undefined && (await this.#preCopy(one, fastest.peer)) ? fastest : undefined;
+    const target =
+      fastest !== undefined && (await this.#preCopy(one, fastest.peer)) ? fastest : undefined;
     this.#moving.delete(record);
     if (!accepts(target) || this.#find(job, item)?.saver !== one.saver) return;
     if (target !== undefined) this.#targets.set(record, target.peer);
@@ -142,11 +201,21 @@ export class ItemMigrator {
   }
 
   async #fastestFree(job: JobId): Promise<MigrationTarget | undefined> {
-    const replies = this.host.members().map(async ({ peer, status }): Promise<MigrationTarget[]> => {
-      if (peer === this.context.self.peer || status !== 'alive') return [];
-      const reply = await this.context.ask(schedulerContract, 'moves', 'lookup', { job }, { peer, timeoutMs: lookupTimeoutMs });
-      return reply.ok && reply.value.body.free ? [{ peer, itemMs: reply.value.body.itemMs ?? Infinity }] : [];
-    });
+    const replies = this.host
+      .members()
+      .map(async ({ peer, status }): Promise<MigrationTarget[]> => {
+        if (peer === this.context.self.peer || status !== 'alive') return [];
+        const reply = await this.context.ask(
+          schedulerContract,
+          'moves',
+          'lookup',
+          { job },
+          { peer, timeoutMs: lookupTimeoutMs },
+        );
+        return reply.ok && reply.value.body.free
+          ? [{ peer, itemMs: reply.value.body.itemMs ?? Infinity }]
+          : [];
+      });
     return (await Promise.all(replies)).flat().toSorted((a, b) => a.itemMs - b.itemMs)[0];
   }
 
@@ -155,9 +224,16 @@ export class ItemMigrator {
     for (let round = 1, before = Infinity; ; round++) {
       const bytes = await saver.saveNow();
       if (bytes === undefined) return false;
-      const reply = await this.context.ask(schedulerContract, 'moves', 'update', { job, item }, { peer, timeoutMs: fetchMsMax });
+      const reply = await this.context.ask(
+        schedulerContract,
+        'moves',
+        'update',
+        { job, item },
+        { peer, timeoutMs: fetchMsMax },
+      );
       if (!reply.ok || !reply.value.body.ready) return false;
-      // In the first round the target fetches everything, however little was new, and the item changes meanwhile.
+      // In the first round the target fetches everything, however little was new, and the item
+      // changes meanwhile.
       if (round === 1) continue;
       if (bytes <= smallIncrementBytes || bytes > before * 0.8 || round === roundsMax) return true;
       before = bytes;

@@ -42,29 +42,52 @@ const situation = (more: Partial<SheddingInputs> = {}): SheddingInputs => ({
 
 describe('a donor sheds', () => {
   it('half of its unstarted items for one idle worker, and equal shares for more', () => {
-    expect(planShedding(situation())).toEqual({ kind: 'tail', record: record(1), keep: 61, pieces: 1 });
-    expect(planShedding(situation({ idleElsewhere: 3 }))).toEqual({ kind: 'tail', record: record(1), keep: 41, pieces: 3 });
-    expect(planShedding(situation({ idleElsewhere: 0, idleHere: 1 }))).toEqual({ kind: 'tail', record: record(1), keep: 61, pieces: 1 });
+    expect(planShedding(situation())).toEqual({
+      kind: 'tail',
+      record: record(1),
+      keep: 61,
+      pieces: 1,
+    });
+    expect(planShedding(situation({ idleElsewhere: 3 }))).toEqual({
+      kind: 'tail',
+      record: record(1),
+      keep: 41,
+      pieces: 3,
+    });
+    expect(planShedding(situation({ idleElsewhere: 0, idleHere: 1 }))).toEqual({
+      kind: 'tail',
+      record: record(1),
+      keep: 61,
+      pieces: 1,
+    });
   });
 
   it('whole unstarted parts first, starting with the latest claimed', () => {
     const ahead = [held(2, { begun: false, finished: 0 }), held(3, { begun: false, finished: 0 })];
-    expect(planShedding(situation({ held: [held(1), ...ahead] }))).toEqual({ kind: 'whole', records: [record(3)] });
+    expect(planShedding(situation({ held: [held(1), ...ahead] }))).toEqual({
+      kind: 'whole',
+      records: [record(3)],
+    });
     expect(planShedding(situation({ held: [held(1), ...ahead], idleElsewhere: 5 }))).toEqual({
       kind: 'whole',
       records: [record(2), record(3)],
     });
     // Its own workers pick up parts claimed ahead by themselves.
-    expect(planShedding(situation({ held: [held(1), ...ahead], idleElsewhere: 0, idleHere: 1 }))?.kind).toBe('tail');
+    expect(
+      planShedding(situation({ held: [held(1), ...ahead], idleElsewhere: 0, idleHere: 1 }))?.kind,
+    ).toBe('tail');
   });
 
   it('the tail of its longest part', () => {
-    expect(planShedding(situation({ held: [held(1), held(2, { itemMs: 500 }), held(3)] }))).toMatchObject({ record: record(2) });
+    expect(
+      planShedding(situation({ held: [held(1), held(2, { itemMs: 500 }), held(3)] })),
+    ).toMatchObject({ record: record(2) });
   });
 
   it('no work if parts are queued, no worker is idle, or during the cooldown', () => {
     expect(planShedding(situation({ waiting: 1 }))).toBeUndefined();
-    // Eight seconds are left. If three round trips take longer than half of that, shedding does not pay.
+    // Eight seconds are left. If three round trips take longer than half of that, shedding does not
+    // pay.
     expect(planShedding(situation({ rttMs: 1_000 }))?.kind).toBe('tail');
     expect(planShedding(situation({ rttMs: 1_500 }))).toBeUndefined();
     expect(planShedding(situation({ idleElsewhere: 0 }))).toBeUndefined();
@@ -76,15 +99,27 @@ describe('a donor sheds', () => {
   it('no work until others have been idle for a while, and later if higher-ranked donors may shed', () => {
     expect(planShedding(situation({ idleSince: 100_000 - idleSettleMs + 1 }))).toBeUndefined();
     const third = { rank: 2, idleElsewhere: 1 };
-    expect(planShedding(situation({ ...third, idleSince: 100_000 - idleSettleMs }))).toBeUndefined();
-    expect(planShedding(situation({ ...third, idleSince: 100_000 - idleSettleMs - 2 * shedRankDelayMs }))).toBeDefined();
-    expect(planShedding(situation({ rank: 2, idleElsewhere: 3, idleSince: 100_000 - idleSettleMs }))).toBeDefined();
+    expect(
+      planShedding(situation({ ...third, idleSince: 100_000 - idleSettleMs })),
+    ).toBeUndefined();
+    expect(
+      planShedding(
+        situation({ ...third, idleSince: 100_000 - idleSettleMs - 2 * shedRankDelayMs }),
+      ),
+    ).toBeDefined();
+    expect(
+      planShedding(situation({ rank: 2, idleElsewhere: 3, idleSince: 100_000 - idleSettleMs })),
+    ).toBeDefined();
   });
 
   it('no work that is faster to do than to shed, and never the item in progress', () => {
     expect(planShedding(situation({ held: [held(1, { itemMs: 3 })] }))).toBeUndefined();
-    expect(planShedding(situation({ held: [held(1, { finished: 99, items: 100, itemMs: 60_000 })] }))).toBeUndefined();
-    expect(planShedding(situation({ held: [held(1, { finished: 98, items: 100, itemMs: 60_000 })] }))).toMatchObject({
+    expect(
+      planShedding(situation({ held: [held(1, { finished: 99, items: 100, itemMs: 60_000 })] })),
+    ).toBeUndefined();
+    expect(
+      planShedding(situation({ held: [held(1, { finished: 98, items: 100, itemMs: 60_000 })] })),
+    ).toMatchObject({
       keep: 99,
       pieces: 1,
     });
@@ -99,7 +134,9 @@ describe('a donor sheds', () => {
         fc.integer({ min: 1, max: 30 }),
         (finished, more, itemMs, idle) => {
           const items = finished + more;
-          const gift = planShedding(situation({ idleElsewhere: idle, held: [held(1, { finished, items, itemMs })] }));
+          const gift = planShedding(
+            situation({ idleElsewhere: idle, held: [held(1, { finished, items, itemMs })] }),
+          );
           if (gift === undefined) return true;
           if (gift.kind !== 'tail') return false;
           const given = items - gift.keep;
@@ -109,7 +146,11 @@ describe('a donor sheds', () => {
             given <= more - 1 &&
             gift.pieces >= 1 &&
             gift.pieces <= Math.min(idle, shedPartsMax, given);
-          return fair && given * itemMs >= shedMsMin && gift.keep - finished + 1 >= Math.floor((more - 1) / (gift.pieces + 1));
+          return (
+            fair &&
+            given * itemMs >= shedMsMin &&
+            gift.keep - finished + 1 >= Math.floor((more - 1) / (gift.pieces + 1))
+          );
         },
       ),
       { numRuns: 500, seed: 5 },
@@ -125,11 +166,16 @@ describe('a tail', () => {
 
   it('starts after the retained items, across gaps', () => {
     const ranges = pieces.map(({ range }) => range);
-    expect([0, 9, 10, 15, 20, 99].map((keep) => endAfter(ranges, keep))).toEqual([0, 9, 20, 25, 30, 30]);
+    expect([0, 9, 10, 15, 20, 99].map((keep) => endAfter(ranges, keep))).toEqual([
+      0, 9, 20, 25, 30, 30,
+    ]);
   });
 
   it('and its head add up to the whole', () => {
-    for (let at = 0; at <= 31; at++) expect(countSpanItems(spansBefore(pieces, at)) + countSpanItems(spansFrom(pieces, at))).toBe(20);
+    for (let at = 0; at <= 31; at++)
+      expect(countSpanItems(spansBefore(pieces, at)) + countSpanItems(spansFrom(pieces, at))).toBe(
+        20,
+      );
     expect(spansBefore(pieces, 25)).toEqual([pieces[0], { range: [20, 25], round: 2 }]);
     expect(spansFrom(pieces, 25)).toEqual([{ range: [25, 30], round: 2 }]);
   });

@@ -1,15 +1,22 @@
-// Plans work shedding: what a busy donor gives up while other workers, remote or its own, are idle. That is either a whole part that it has not started, or the unstarted items of its longest part, in equal shares for itself and the idle workers. Pure.
+// Plans work shedding: what a busy donor gives up while other workers, remote or its own, are idle.
+// That is either a whole part that it has not started, or the unstarted items of its longest part,
+// in equal shares for itself and the idle workers. Pure.
 import type { RecordId } from '../../../lib/ids.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 
-/** Less work than this is faster to do than to shed: the items have to be appended and claimed, and the results announced. */
+/**
+ * Less work than this is faster to do than to shed: the items have to be appended and claimed, and
+ * the results announced.
+ */
 export const shedMsMin = 300;
 const shedRoundTrips = 3;
 /** By then the group has seen the effect of the last shedding. */
 export const shedCooldownMs = 1_200;
 /** A worker is briefly idle between two parts. */
 export const idleSettleMs = 300;
-/** For each owner that ranks before it, a tab waits this much longer, so that they can act first. */
+/**
+ * For each owner that ranks before it, a tab waits this much longer, so that they can act first.
+ */
 export const shedRankDelayMs = 400;
 export const shedPartsMax = 7;
 
@@ -44,7 +51,12 @@ export interface SheddingInputs {
 export type SheddingPlan =
   | { readonly kind: 'whole'; readonly records: readonly RecordId[] }
   /** Retains the first `keep` items, and sheds the rest in up to `pieces` parts. */
-  | { readonly kind: 'tail'; readonly record: RecordId; readonly keep: number; readonly pieces: number };
+  | {
+      readonly kind: 'tail';
+      readonly record: RecordId;
+      readonly keep: number;
+      readonly pieces: number;
+    };
 
 export function planShedding({
   now,
@@ -60,9 +72,11 @@ export function planShedding({
   const minMs = Math.max(shedMsMin, shedRoundTrips * rttMs);
   const idle = idleHere + idleElsewhere;
   if (waiting > 0 || idle === 0 || now - lastShedAt < shedCooldownMs) return undefined;
-  if (now - idleSince < idleSettleMs + Math.max(0, rank - idle + 1) * shedRankDelayMs) return undefined;
+  if (now - idleSince < idleSettleMs + Math.max(0, rank - idle + 1) * shedRankDelayMs)
+    return undefined;
   const ahead = held.filter(({ begun, items, itemMs }) => !begun && items * itemMs >= minMs);
-  if (ahead.length > 0 && idleElsewhere > 0) return { kind: 'whole', records: ahead.slice(-idleElsewhere).map(({ record }) => record) };
+  if (ahead.length > 0 && idleElsewhere > 0)
+    return { kind: 'whole', records: ahead.slice(-idleElsewhere).map(({ record }) => record) };
   let longest: PartProgress | undefined;
   let longestMs = 0;
   for (const one of held) {
@@ -80,7 +94,10 @@ export function planShedding({
 /** How many items have not started. One is in progress. */
 const unstartedOf = ({ finished, items }: PartProgress) => Math.max(0, items - finished - 1);
 
-/** The item at which to end, so that `keep` items of `ranges` (in ascending order, without overlaps) come before it. */
+/**
+ * The item at which to end, so that `keep` items of `ranges` (in ascending order, without overlaps)
+ * come before it.
+ */
 export function endAfter(ranges: readonly Range[], keep: number): number {
   let rest = keep;
   for (const [first, end] of ranges) {
@@ -97,20 +114,34 @@ export interface RoundRange {
 
 /** The spans before item `at`; below, the spans from it on. */
 export const spansBefore = <T extends RoundRange>(pieces: readonly T[], at: number): T[] =>
-  pieces.flatMap((span) => (span.range[0] < at ? [{ ...span, range: [span.range[0], Math.min(at, span.range[1])] as const }] : []));
+  pieces.flatMap((span) =>
+    span.range[0] < at
+      ? [{ ...span, range: [span.range[0], Math.min(at, span.range[1])] as const }]
+      : [],
+  );
 export const spansFrom = <T extends RoundRange>(pieces: readonly T[], at: number): T[] =>
-  pieces.flatMap((span) => (span.range[1] > at ? [{ ...span, range: [Math.max(at, span.range[0]), span.range[1]] as const }] : []));
+  pieces.flatMap((span) =>
+    span.range[1] > at
+      ? [{ ...span, range: [Math.max(at, span.range[0]), span.range[1]] as const }]
+      : [],
+  );
 export const countSpanItems = (pieces: readonly { readonly range: Range }[]) =>
   pieces.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
 
-/** Splits the spans into about `count` parts, grouped by round, because one append has one round. */
-export function splitIntoParts(pieces: readonly RoundRange[], count: number): Map<number, [number, number][]> {
+/**
+ * Splits the spans into about `count` parts, grouped by round, because one append has one round.
+ */
+export function splitIntoParts(
+  pieces: readonly RoundRange[],
+  count: number,
+): Map<number, [number, number][]> {
   const size = Math.max(1, Math.ceil(countSpanItems(pieces) / count));
   const byRound = new Map<number, [number, number][]>();
   for (const { range, round } of pieces) {
     const ranges = byRound.get(round) ?? [];
     byRound.set(round, ranges);
-    for (let first = range[0]; first < range[1]; first += size) ranges.push([first, Math.min(first + size, range[1])]);
+    for (let first = range[0]; first < range[1]; first += size)
+      ranges.push([first, Math.min(first + size, range[1])]);
   }
   return byRound;
 }

@@ -1,4 +1,8 @@
-// Sheds work that others could finish sooner (shedding-plan.ts decides what). Shedding the tail of a part takes three steps, and nothing is lost if the tab dies between any two. First the run is shortened, while the part still covers all its items. Then the tail is appended as a new lineage. Once the head is committed the old part ends, because each of its undecided items has another part.
+// Sheds work that others could finish sooner (shedding-plan.ts decides what). Shedding the tail of
+// a part takes three steps, and nothing is lost if the tab dies between any two. First the run is
+// shortened, while the part still covers all its items. Then the tail is appended as a new lineage.
+// Once the head is committed the old part ends, because each of its undecided items has another
+// part.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
@@ -8,7 +12,15 @@ import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { medianRttMs } from '../median-rtt.ts';
-import { spansBefore, splitIntoParts, endAfter, spansFrom, planShedding, type PartProgress, type RoundRange } from './shedding-plan.ts';
+import {
+  spansBefore,
+  splitIntoParts,
+  endAfter,
+  spansFrom,
+  planShedding,
+  type PartProgress,
+  type RoundRange,
+} from './shedding-plan.ts';
 
 /** The view of a claimed part that the shedder reads and updates. */
 export interface SheddablePart {
@@ -52,8 +64,10 @@ export class WorkShedder<T extends SheddablePart> {
     this.#running = new Map(running.map((one) => [one.record, one]));
     const now = this.context.platform.clock.now();
     for (const { record, phase } of running)
-      if (phase === 'running' && !this.#runningSince.has(record)) this.#runningSince.set(record, now);
-    for (const record of this.#runningSince.keys()) if (!this.#running.has(record)) this.#runningSince.delete(record);
+      if (phase === 'running' && !this.#runningSince.has(record))
+        this.#runningSince.set(record, now);
+    for (const record of this.#runningSince.keys())
+      if (!this.#running.has(record)) this.#runningSince.delete(record);
   }
 
   setWaiting(parts: number): void {
@@ -77,7 +91,9 @@ export class WorkShedder<T extends SheddablePart> {
   /** Releases the part that runs this item. Returns false if there is none. */
   releasePartOf(job: JobId, item: number): boolean {
     const runsIt = ({ phase, runnable, ...one }: T) =>
-      one.job.id === job && phase === 'running' && runnable?.some(({ range: [first, end] }) => first <= item && item < end);
+      one.job.id === job &&
+      phase === 'running' &&
+      runnable?.some(({ range: [first, end] }) => first <= item && item < end);
     const part = [...this.host.claimedParts()].find(runsIt);
     if (part === undefined || !this.hasBegun(part.claim.record)) return false;
     this.host.release([part]);
@@ -93,7 +109,9 @@ export class WorkShedder<T extends SheddablePart> {
       return;
     }
     this.#idleSince ??= now;
-    const sheddable = [...this.host.claimedParts()].filter((one) => one.phase === 'running' && !one.stopping && one.shedding === undefined);
+    const sheddable = [...this.host.claimedParts()].filter(
+      (one) => one.phase === 'running' && !one.stopping && one.shedding === undefined,
+    );
     const held = sheddable.flatMap((one) => this.#progressOf(one, now) ?? []);
     const plan = planShedding({
       now,
@@ -110,10 +128,14 @@ export class WorkShedder<T extends SheddablePart> {
     this.#lastShedAt = now;
     switch (plan.kind) {
       case 'whole':
-        return this.host.release(sheddable.filter(({ claim }) => plan.records.includes(claim.record)));
+        return this.host.release(
+          sheddable.filter(({ claim }) => plan.records.includes(claim.record)),
+        );
       case 'tail': {
         const one = sheddable.find(({ claim }) => claim.record === plan.record)!;
-        one.shedding = this.#shedTail(one, plan.keep, plan.pieces).finally(() => (one.shedding = undefined));
+        one.shedding = this.#shedTail(one, plan.keep, plan.pieces).finally(
+          () => (one.shedding = undefined),
+        );
       }
     }
   }
@@ -127,7 +149,9 @@ export class WorkShedder<T extends SheddablePart> {
       idleElsewhere += Math.max(0, workersAllowed - claimed);
       if (claimed > 0) busy.push(peer);
     }
-    const claimedParts = [...this.host.claimedParts()].filter(({ phase }) => phase === 'running').length;
+    const claimedParts = [...this.host.claimedParts()].filter(
+      ({ phase }) => phase === 'running',
+    ).length;
     const rank = rendezvousRank('gift', this.context.self.peer, busy);
     return { idleHere: Math.max(0, this.host.allowed() - claimedParts), idleElsewhere, rank };
   }
@@ -138,35 +162,59 @@ export class WorkShedder<T extends SheddablePart> {
     const { record, finished, items } = run;
     const since = this.#runningSince.get(record);
     const measuredMs = this.#itemMs.get(one.job.id) ?? 0;
-    if (since === undefined) return { record, begun: false, finished: 0, items, itemMs: measuredMs || this.#firstItemMs(run.job, now) };
+    if (since === undefined)
+      return {
+        record,
+        begun: false,
+        finished: 0,
+        items,
+        itemMs: measuredMs || this.#firstItemMs(run.job, now),
+      };
     const itemMs = finished > 0 ? (now - since) / finished : Math.max(now - since, measuredMs);
     return { record, begun: true, finished, items, itemMs };
   }
 
-  /** Before any item has finished, the longest-running one gives a lower bound for the item time. */
+  /**
+   * Before any item has finished, the longest-running one gives a lower bound for the item time.
+   */
   #firstItemMs(job: JobId, now: number): number {
-    const first = [...this.#running.values()].filter((run) => run.job === job && run.finished === 0);
+    const first = [...this.#running.values()].filter(
+      (run) => run.job === job && run.finished === 0,
+    );
     return Math.max(0, ...first.map(({ record }) => now - (this.#runningSince.get(record) ?? now)));
   }
 
   async #shedTail(one: T, keep: number, pieces: number): Promise<void> {
     const ranges = one.runnable!.map(({ range }) => range);
     const { record } = one.claim;
-    const reply = await this.context.ask(executorContract, 'runs', 'update', { record, end: endAfter(ranges, keep) });
+    const reply = await this.context.ask(executorContract, 'runs', 'update', {
+      record,
+      end: endAfter(ranges, keep),
+    });
     if (!reply.ok) return;
     const { end } = reply.value.body;
     const until = one.shedFrom ?? ranges.at(-1)![1];
     one.shortenedTo = end;
     if (end >= until) return;
-    if (await this.append(one.job.id, spansBefore(spansFrom(one.runnable!, end), until), pieces)) one.shedFrom = end;
+    if (await this.append(one.job.id, spansBefore(spansFrom(one.runnable!, end), until), pieces))
+      one.shedFrom = end;
   }
 
   /** Appends parts for these items. Returns false unless all were appended. */
   async append(job: JobId, items: readonly RoundRange[], count: number): Promise<boolean> {
     for (const [round, ranges] of splitIntoParts(items, count)) {
-      const reply = await this.context.ask(queueContract, 'records', 'create', { job, round, ranges }, { timeoutMs: 15_000 });
+      const reply = await this.context.ask(
+        queueContract,
+        'records',
+        'create',
+        { job, round, ranges },
+        { timeoutMs: 15_000 },
+      );
       if (reply.ok) continue;
-      this.context.platform.report('warning', `A part could not be split for other donors: ${reply.fault.message}`);
+      this.context.platform.report(
+        'warning',
+        `A part could not be split for other donors: ${reply.fault.message}`,
+      );
       return false;
     }
     return true;

@@ -1,4 +1,6 @@
-// Stores the states of unfinished items where other donors can find them (rule 16). A state is a list of chunks: a full state, then increments. Each chunk is uploaded once, and those inherited from the previous donor not at all.
+// Stores the states of unfinished items where other donors can find them (rule 16). A state is a
+// list of chunks: a full state, then increments. Each chunk is uploaded once, and those inherited
+// from the previous donor not at all.
 //
 //   a run starts     look up the checkpoints that its items can resume from
 //   every 10 s       upload new chunks, as the budget allows, and announce a checkpoint
@@ -7,7 +9,11 @@ import { formatDurationLong } from '../../../lib/jobs/format-duration.ts';
 import type { ObjectId, RecordId } from '../../../lib/ids.ts';
 import { nameOf } from '../../../lib/identity/generated-names.ts';
 import type { Cancel } from '../../../platform.ts';
-import { objectsOf, computeTimeByDonor, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
+import {
+  objectsOf,
+  computeTimeByDonor,
+  type Checkpoint,
+} from '../../../protocol/checkpoints/checkpoint.ts';
 import { executorContract, type SavedState } from '../../../protocol/contracts/executor.ts';
 import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
@@ -63,7 +69,9 @@ export class CheckpointManager {
   ) {
     const { clock } = context.platform;
     this.#budget = new CheckpointUploadBudget(() => clock.now(), uploadMiBPerDay, uploadedMiBToday);
-    this.#handovers = new HandoverReporter(clock, (handOver) => context.publish('handOver', handOver));
+    this.#handovers = new HandoverReporter(clock, (handOver) =>
+      context.publish('handOver', handOver),
+    );
   }
 
   /** Undefined unless the part is claimed here and its job has checkpoints. */
@@ -71,12 +79,19 @@ export class CheckpointManager {
     return this.#byRecord.get(record);
   }
 
-  async attach(claim: Claim, manifest: JobManifest, spans: readonly RoundSpan[], policy?: ResumePolicy): Promise<CheckpointedRun> {
+  async attach(
+    claim: Claim,
+    manifest: JobManifest,
+    spans: readonly RoundSpan[],
+    policy?: ResumePolicy,
+  ): Promise<CheckpointedRun> {
     if (!hasCheckpoints(manifest)) return withoutCheckpoints;
-    const roundOf = (item: number) => spans.find(({ range: [first, end] }) => first <= item && item < end)?.round;
+    const roundOf = (item: number) =>
+      spans.find(({ range: [first, end] }) => first <= item && item < end)?.round;
     const saved = await this.#resumePointsOf(claim, roundOf, policy);
     const upload = new StateUpload(this.context, manifest, this.#budget);
-    const ended = () => this.#byRecord.get(claim.record) === checkpointer && this.#byRecord.delete(claim.record);
+    const ended = () =>
+      this.#byRecord.get(claim.record) === checkpointer && this.#byRecord.delete(claim.record);
     const checkpointer: RunCheckpointer = new RunCheckpointer(
       this.context,
       { claim, roundOf, policy, upload, share: this.#budget, handOvers: this.#handovers, ended },
@@ -92,8 +107,16 @@ export class CheckpointManager {
     roundOf: RunCheckpointerDeps['roundOf'],
     policy?: ResumePolicy,
   ): Promise<CheckpointedRun['saved']> {
-    const found = await this.context.ask(queueContract, 'checkpoints', 'lookup', { job, range }, { timeoutMs: 60_000 });
-    const current = (found.ok ? found.value.body.checkpoints : []).filter(({ item, round }) => round === roundOf(item));
+    const found = await this.context.ask(
+      queueContract,
+      'checkpoints',
+      'lookup',
+      { job, range },
+      { timeoutMs: 60_000 },
+    );
+    const current = (found.ok ? found.value.body.checkpoints : []).filter(
+      ({ item, round }) => round === roundOf(item),
+    );
     const chosen = (await policy?.choose(current)) ?? current;
     return chosen.map((one) => {
       const receipts = receiptsOf(one, found.ok ? found.value.body.ends : [], policy !== undefined);
@@ -137,22 +160,36 @@ export class RunCheckpointer implements CheckpointedRun {
     this.#schedule();
   }
 
-  /** How much of an item that has run here for `ranMs` would be lost if this tab died now, and just before the next checkpoint. */
+  /**
+   * How much of an item that has run here for `ranMs` would be lost if this tab died now, and just
+   * before the next checkpoint.
+   */
   atRisk(ranMs: number): { readonly unsavedMs: number; readonly unsavedMsMax: number } {
     const now = this.context.platform.clock.now();
     const unsavedMs = Math.max(0, Math.min(ranMs, now - (this.#acknowledged?.at ?? -Infinity)));
     return { unsavedMs, unsavedMsMax: unsavedMs + Math.max(0, this.#nextAt - now) };
   }
 
-  /** Saves the current item. Returns the bytes uploaded; undefined if there is no state, or others did not get it. */
+  /**
+   * Saves the current item. Returns the bytes uploaded; undefined if there is no state, or others
+   * did not get it.
+   */
   saveNow(): Promise<number | undefined> {
     return this.#serialize(async () => {
       if (this.#stopped) return undefined;
       this.#timer?.();
       const { record } = this.deps.claim;
-      const reply = await this.context.ask(executorContract, 'states', 'get', { record }, { timeoutMs: snapshotMsMax });
+      const reply = await this.context.ask(
+        executorContract,
+        'states',
+        'get',
+        { record },
+        { timeoutMs: snapshotMsMax },
+      );
       if (!reply.ok && reply.fault.code === 'not-found') this.stop();
-      const [state, buffers] = reply.ok ? [reply.value.body.saved, reply.value.buffers] : [null, []];
+      const [state, buffers] = reply.ok
+        ? [reply.value.body.saved, reply.value.buffers]
+        : [null, []];
       const bytes = state === null ? 0 : this.#unsentBytes(state, buffers);
       const isStored = state !== null && (await this.#save(state, buffers));
       this.#schedule();
@@ -164,7 +201,9 @@ export class RunCheckpointer implements CheckpointedRun {
     this.stop();
     if (!finalState || this.#isStored(finalState)) return;
     // There is no later checkpoint to make up for this one, so it gets a second try.
-    const saving = this.#serialize(async () => (await this.#save(finalState, buffers)) || this.#save(finalState, buffers));
+    const saving = this.#serialize(
+      async () => (await this.#save(finalState, buffers)) || this.#save(finalState, buffers),
+    );
     await this.deps.handOvers.track(saving, () => this.#unsentBytes(finalState, buffers));
   }
 
@@ -178,7 +217,10 @@ export class RunCheckpointer implements CheckpointedRun {
     if (this.#stopped) return;
     const { clock } = this.context.platform;
     const now = clock.now();
-    this.#nextAt = Math.max(now + (this.deps.policy?.saveEveryMs ?? saveEveryMs), this.deps.share.nextUploadAt);
+    this.#nextAt = Math.max(
+      now + (this.deps.policy?.saveEveryMs ?? saveEveryMs),
+      this.deps.share.nextUploadAt,
+    );
     this.#timer = clock.after(this.#nextAt - now, () => void this.saveNow());
   }
 
@@ -189,12 +231,21 @@ export class RunCheckpointer implements CheckpointedRun {
   }
 
   #isStored({ item, step, data, inherited }: State): boolean {
-    return data.length === inherited.length || (this.#acknowledged?.item === item && this.#acknowledged.step === step);
+    return (
+      data.length === inherited.length ||
+      (this.#acknowledged?.item === item && this.#acknowledged.step === step)
+    );
   }
 
   #unsentBytes({ before, data, inherited }: State, buffers: readonly Uint8Array[]): number {
-    const unsent = data.filter((_, index) => !this.#stored.has(before + index) && !(this.#inherits && index < inherited.length));
-    return Math.max(0, unsent.reduce((sum, buffer) => sum + buffers[buffer]!.length, 0) - this.deps.upload.sentBytes);
+    const unsent = data.filter(
+      (_, index) =>
+        !this.#stored.has(before + index) && !(this.#inherits && index < inherited.length),
+    );
+    return Math.max(
+      0,
+      unsent.reduce((sum, buffer) => sum + buffers[buffer]!.length, 0) - this.deps.upload.sentBytes,
+    );
   }
 
   /** Resolves to true once others can resume from this state. */
@@ -210,8 +261,18 @@ export class RunCheckpointer implements CheckpointedRun {
     const before = await this.#objectsOf(state, buffers);
     if (before === undefined) return false;
     const object = before.pop()!;
-    const checkpoint = { job: this.deps.claim.job, item, round, step, object, ...(before.length > 0 && { before }) };
-    const reply = await this.context.ask(queueContract, 'checkpoints', 'create', { ...checkpoint, ...this.deps.policy?.originOf(item) });
+    const checkpoint = {
+      job: this.deps.claim.job,
+      item,
+      round,
+      step,
+      object,
+      ...(before.length > 0 && { before }),
+    };
+    const reply = await this.context.ask(queueContract, 'checkpoints', 'create', {
+      ...checkpoint,
+      ...this.deps.policy?.originOf(item),
+    });
     if (!reply.ok && reply.fault.code === 'conflict') {
       this.#stored.clear();
       this.#inherits = false;
@@ -222,17 +283,23 @@ export class RunCheckpointer implements CheckpointedRun {
   }
 
   /** Stores the chunks that others lack. Undefined if no store accepts them. */
-  async #objectsOf({ step, before, data, inherited }: State, buffers: readonly Uint8Array[]): Promise<ObjectId[] | undefined> {
+  async #objectsOf(
+    { step, before, data, inherited }: State,
+    buffers: readonly Uint8Array[],
+  ): Promise<ObjectId[] | undefined> {
     const { upload } = this.deps;
     for (const number of this.#stored.keys()) if (number < before) this.#stored.delete(number);
     const objects: ObjectId[] = [];
     for (const [index, buffer] of data.entries()) {
-      const inheritedObject = this.#inherits && !this.#stored.has(before + index) ? inherited[index] : undefined;
+      const inheritedObject =
+        this.#inherits && !this.#stored.has(before + index) ? inherited[index] : undefined;
       if (inheritedObject !== undefined && (await upload.isHeld(inheritedObject))) {
         objects.push(inheritedObject);
         continue;
       }
-      const object = this.#stored.get(before + index) ?? (await upload.store(`step=${step};piece=${index}`, buffers[buffer]!));
+      const object =
+        this.#stored.get(before + index) ??
+        (await upload.store(`step=${step};piece=${index}`, buffers[buffer]!));
       if (object === undefined) return undefined;
       this.#stored.set(before + index, object);
       objects.push(object);

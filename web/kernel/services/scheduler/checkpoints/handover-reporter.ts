@@ -1,4 +1,5 @@
-// Publishes the progress of uploading stopped items' states, for the donor to see. Items that stop together are shown as one handover.
+// Publishes the progress of uploading stopped items' states, for the donor to see. Items that stop
+// together are shown as one handover.
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { Cancel, Clock } from '../../../platform.ts';
 import type { HandoverProgress } from '../../../protocol/contracts/scheduler.ts';
@@ -21,7 +22,8 @@ export class HandoverReporter {
 
   /** Waits, with a timeout, for `saving`, which resolves to whether others have the state. */
   async track(saving: Promise<boolean>, leftBytes: () => number): Promise<void> {
-    if (this.#sending.size === 0) [this.#since, this.#bytes, this.#failed] = [this.clock.now(), 0, false];
+    if (this.#sending.size === 0)
+      [this.#since, this.#bytes, this.#failed] = [this.clock.now(), 0, false];
     this.#sending.add(leftBytes);
     this.#bytes += leftBytes();
     this.#report();
@@ -41,7 +43,12 @@ export class HandoverReporter {
     const state = this.#sending.size > 0 ? 'sending' : this.#failed ? 'failed' : 'done';
     const leftBytes = [...this.#sending].reduce((sum, left) => sum + left(), 0);
     this.#bytes = Math.max(this.#bytes, leftBytes);
-    this.publish({ state, ms: Math.max(0, this.clock.now() - this.#since), bytes: this.#bytes, leftBytes });
+    this.publish({
+      state,
+      ms: Math.max(0, this.clock.now() - this.#since),
+      bytes: this.#bytes,
+      leftBytes,
+    });
     if (state === 'sending') this.#timer = this.clock.after(publishEveryMs, () => this.#report());
   }
 }

@@ -1,4 +1,5 @@
-// Uploads the chunks of an item's state as objects, and counts the bytes for the upload budget and the handover progress.
+// Uploads the chunks of an item's state as objects, and counts the bytes for the upload budget and
+// the handover progress.
 import type { ObjectId } from '../../../lib/ids.ts';
 import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
@@ -26,11 +27,16 @@ export class StateUpload {
     private readonly budget: CheckpointUploadBudget,
   ) {}
 
-  /** `mark` makes the object new even if an equal one was dropped before. Undefined if no store accepts it. */
+  /**
+   * `mark` makes the object new even if an equal one was dropped before. Undefined if no store
+   * accepts it.
+   */
   async store(mark: string, chunk: Uint8Array): Promise<ObjectId | undefined> {
     const { expires, submitter: owner } = this.manifest;
     const settings = { name: '', type: `${checkpointType};${mark}`, expires, owner };
-    const stored = await (chunk.length > segmentBytes ? this.#putInSegments(settings, chunk) : this.#putWhole(settings, chunk));
+    const stored = await (chunk.length > segmentBytes
+      ? this.#putInSegments(settings, chunk)
+      : this.#putWhole(settings, chunk));
     this.sentBytes = 0;
     if (stored !== undefined) this.budget.recordUpload(chunk.length, stored.copies);
     return stored?.id;
@@ -43,7 +49,13 @@ export class StateUpload {
   }
 
   async #putWhole(settings: ObjectSettings, chunk: Uint8Array): Promise<StoredChunk> {
-    const stored = await this.bus.ask(blocksContract, 'objects', 'insert', { ...settings, segments: [0] }, { buffers: [chunk], timeoutMs });
+    const stored = await this.bus.ask(
+      blocksContract,
+      'objects',
+      'insert',
+      { ...settings, segments: [0] },
+      { buffers: [chunk], timeoutMs },
+    );
     return stored.ok ? stored.value.body : undefined;
   }
 
@@ -55,13 +67,26 @@ export class StateUpload {
     const send = async (): Promise<boolean> => {
       while (next < chunk.length) {
         const segment = chunk.subarray(next, (next += segmentBytes));
-        if (!(await this.bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, { buffers: [segment], timeoutMs })).ok) return false;
+        if (
+          !(
+            await this.bus.ask(
+              blocksContract,
+              'puts',
+              'insert',
+              { put, data: 0 },
+              { buffers: [segment], timeoutMs },
+            )
+          ).ok
+        )
+          return false;
         this.sentBytes += segment.length;
       }
       return true;
     };
     const sent = await Promise.all(Array.from({ length: putSegmentsInFlightMax }, send));
-    const stored = sent.every(Boolean) ? await this.bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs }) : undefined;
+    const stored = sent.every(Boolean)
+      ? await this.bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs })
+      : undefined;
     if (stored?.ok === true) return stored.value.body;
     await this.bus.ask(blocksContract, 'puts', 'delete', { put });
     return undefined;

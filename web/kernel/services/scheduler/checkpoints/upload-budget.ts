@@ -1,4 +1,5 @@
-// Rate-limits checkpoint uploads to a tenth of the donor's daily upload allowance. The budget lasts the whole day, because the less of it remains, the longer the pause between uploads.
+// Rate-limits checkpoint uploads to a tenth of the donor's daily upload allowance. The budget lasts
+// the whole day, because the less of it remains, the longer the pause between uploads.
 const share = 0.1;
 /** A handover cannot wait, so it may overdraw the budget, up to this share of the allowance. */
 const shareMax = 0.2;
@@ -27,7 +28,10 @@ export class CheckpointUploadBudget {
   allows(stateBytes: number): boolean {
     const bytes = stateBytes * this.#copies;
     const allowance = this.#allowance();
-    return this.#spentAt(this.now()) + bytes <= shareMax * allowance && this.uploadedMiBToday() * 2 ** 20 + bytes <= allowance;
+    return (
+      this.#spentAt(this.now()) + bytes <= shareMax * allowance &&
+      this.uploadedMiBToday() * 2 ** 20 + bytes <= allowance
+    );
   }
 
   recordUpload(stateBytes: number, copies = 1): void {

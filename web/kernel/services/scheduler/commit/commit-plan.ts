@@ -18,8 +18,16 @@ export interface PlannedEvent {
   readonly round: number;
 }
 
-/** Plans events that cover the intersection of `blob` and `spans` (ascending, without overlaps): one per contiguous range of one round, and more if over `failedRangesMax` ranges failed. All of them name the same result object. */
-export function planComputedEvents(blob: Range, failed: readonly Range[], spans: readonly RoundSpan[]): PlannedEvent[] {
+/**
+ * Plans events that cover the intersection of `blob` and `spans` (ascending, without overlaps): one
+ * per contiguous range of one round, and more if over `failedRangesMax` ranges failed. All of them
+ * name the same result object.
+ */
+export function planComputedEvents(
+  blob: Range,
+  failed: readonly Range[],
+  spans: readonly RoundSpan[],
+): PlannedEvent[] {
   const events: PlannedEvent[] = [];
   for (const span of joinAdjacent(spans)) {
     const end = Math.min(blob[1], span.range[1]);
@@ -44,7 +52,13 @@ function joinAdjacent(spans: readonly RoundSpan[]): RoundSpan[] {
   for (const { range, round, shard, said } of spans) {
     const before = result.at(-1);
     const isVotedOn = said !== undefined || before?.said !== undefined;
-    if (before !== undefined && !isVotedOn && before.round === round && before.shard === shard && before.range[1] === range[0])
+    if (
+      before !== undefined &&
+      !isVotedOn &&
+      before.round === round &&
+      before.shard === shard &&
+      before.range[1] === range[0]
+    )
       result[result.length - 1] = { range: [before.range[0], range[1]], round, shard };
     else result.push({ range, round, shard, said });
   }

@@ -1,4 +1,5 @@
-// Commits the results of a run (rule 5): first the object, acknowledged by its stores, then the event, acknowledged by members.
+// Commits the results of a run (rule 5): first the object, acknowledged by its stores, then the
+// event, acknowledged by members.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { EventId, IdentityId, JobId, ObjectId, RecordId } from '../../../lib/ids.ts';
@@ -27,9 +28,15 @@ import type { JobBackoff } from '../donor/job-backoff.ts';
 
 const retryAfterMs = 500;
 const storeTimeoutMs = 60_000;
-/** The slowest upload rate, for all copies together, that does not time out. If nothing moves at all, the blocks service gives up much sooner. */
+/**
+ * The slowest upload rate, for all copies together, that does not time out. If nothing moves at
+ * all, the blocks service gives up much sooner.
+ */
 const storeBytesPerMs = 10;
-/** The longest pause before a small result is offered to full stores again. A large one waits longer, since each attempt uploads it. */
+/**
+ * The longest pause before a small result is offered to full stores again. A large one waits
+ * longer, since each attempt uploads it.
+ */
 const fullRetryMsMax = 15_000;
 const segmentsPerPut = 64;
 /** A member that has not responded for this long is gone, and is no longer waited for. */
@@ -59,7 +66,9 @@ export interface PlannedResult extends PlannedEvent {
 export class Committer {
   /** The mark of the team that this tab donates for. */
   team: string | null = null;
-  /** Set when a result found no second store in time. Until then, later results do not wait for one. */
+  /**
+   * Set when a result found no second store in time. Until then, later results do not wait for one.
+   */
   #skipReplicationUntil = -Infinity;
   /** Likewise, when no store node took a result. */
   #noStoreNodeUntil = -Infinity;
@@ -72,7 +81,10 @@ export class Committer {
     private readonly isSharded: (job: JobId) => boolean,
   ) {}
 
-  /** Stores a result blob, and announces the items of it that lie in `spans`. Returns false on failure, which only loses time. */
+  /**
+   * Stores a result blob, and announces the items of it that lie in `spans`. Returns false on
+   * failure, which only loses time.
+   */
   async commit(
     job: JobId,
     manifest: JobManifest,
@@ -85,7 +97,11 @@ export class Committer {
   }
 
   /** The run's results for `spans`. */
-  async planResults(manifest: JobManifest, run: FinishedRun, spans: readonly RoundSpan[]): Promise<PlannedResult[]> {
+  async planResults(
+    manifest: JobManifest,
+    run: FinishedRun,
+    spans: readonly RoundSpan[],
+  ): Promise<PlannedResult[]> {
     const blob = decodeResultBlob(run.bytes);
     if (blob === undefined) {
       this.context.platform.report('bug', 'The executor returned an invalid result blob.');
@@ -138,18 +154,31 @@ export class Committer {
 
   /** Creates an event, and returns its id once enough members hold it. Undefined on failure. */
   async announce(job: JobId, body: EventBody): Promise<EventId | undefined> {
-    const done = await this.#withRetries(() => this.context.ask(ledgerContract, 'events', 'create', { job, body }, { timeoutMs: 15_000 }));
+    const done = await this.#withRetries(() =>
+      this.context.ask(ledgerContract, 'events', 'create', { job, body }, { timeoutMs: 15_000 }),
+    );
     return done?.body.event;
   }
 
-  /** While the stores are full, the result waits in memory and no more of its job is claimed: computing it again would not help. */
-  async #storeWhenPossible(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | undefined> {
+  /**
+   * While the stores are full, the result waits in memory and no more of its job is claimed:
+   * computing it again would not help.
+   */
+  async #storeWhenPossible(
+    job: JobId,
+    manifest: JobManifest,
+    run: FinishedRun,
+  ): Promise<ObjectId | undefined> {
     let stored = await this.#store(job, manifest, run);
     if (stored !== 'full') return stored;
     const { platform } = this.context;
     platform.report('warning', 'A result is waiting for storage: all stores are full.');
     for (let tries = 1; stored === 'full' && this.isNeeded(job); tries++) {
-      const pauseMs = backoffMs(tries, retryAfterMs, fullRetryMsMax + run.bytes.length / storeBytesPerMs);
+      const pauseMs = backoffMs(
+        tries,
+        retryAfterMs,
+        fullRetryMsMax + run.bytes.length / storeBytesPerMs,
+      );
       this.backoff.backOffFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
       await new Promise<void>((resolve) => void platform.clock.after(pauseMs, resolve));
       if (this.isNeeded(job)) stored = await this.#store(job, manifest, run);
@@ -158,10 +187,15 @@ export class Committer {
     return stored === 'full' ? undefined : stored;
   }
 
-  async #store(job: JobId, manifest: JobManifest, run: FinishedRun): Promise<ObjectId | 'full' | undefined> {
+  async #store(
+    job: JobId,
+    manifest: JobManifest,
+    run: FinishedRun,
+  ): Promise<ObjectId | 'full' | undefined> {
     const step = run.bytes.length > segmentsPerPut * segmentBytes ? segmentBytesMax : segmentBytes;
     const buffers: Uint8Array[] = [];
-    for (let at = 0; at < run.bytes.length; at += step) buffers.push(run.bytes.subarray(at, at + step));
+    for (let at = 0; at < run.bytes.length; at += step)
+      buffers.push(run.bytes.subarray(at, at + step));
     const request = {
       name: '',
       type: resultType(run.used, run.hasReceipts),
@@ -171,16 +205,26 @@ export class Committer {
     };
     const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;
     const stored = await this.#withRetries(async () => {
-      const reply = await this.context.ask(blocksContract, 'objects', 'insert', request, { buffers, timeoutMs });
+      const reply = await this.context.ask(blocksContract, 'objects', 'insert', request, {
+        buffers,
+        timeoutMs,
+      });
       return reply.ok || isOutOfSpace(reply.fault) ? success(reply) : reply;
     });
     if (stored === undefined) return undefined;
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
-    return copies > 1 || (await this.#awaitReplication(job, id, manifest.submitter, run.bytes.length)) ? id : 'full';
+    return copies > 1 ||
+      (await this.#awaitReplication(job, id, manifest.submitter, run.bytes.length))
+      ? id
+      : 'full';
   }
 
-  async #copyToStoreNode(object: ObjectId, bytes: number, waitsForSpace: boolean): Promise<'copied' | 'full' | 'none'> {
+  async #copyToStoreNode(
+    object: ObjectId,
+    bytes: number,
+    waitsForSpace: boolean,
+  ): Promise<'copied' | 'full' | 'none'> {
     const { clock } = this.context.platform;
     if (clock.now() < this.#noStoreNodeUntil) return 'none';
     const status = await copyObjectToStores(this.context, clock, object, bytes);
@@ -189,28 +233,47 @@ export class Committer {
   }
 
   /**
-   * Resolves to whether a result may be announced. Every peer relies on an announced result, and a single store may leave for good.
+   * Resolves to whether a result may be announced. Every peer relies on an announced result, and a
+   * single store may leave for good.
    *
-   * If others store data, this waits until repair has copied the result to one more of them, or to the submitter. A lone donor asks a store node, and waits if that is full. If no peer accepts a copy, one store has to do. A result that exists only in this page's memory, or has been lost, is announced only if no other peer stores anything and it is still here.
+   * If others store data, this waits until repair has copied the result to one more of them, or to
+   * the submitter. A lone donor asks a store node, and waits if that is full. If no peer accepts a
+   * copy, one store has to do. A result that exists only in this page's memory, or has been lost,
+   * is announced only if no other peer stores anything and it is still here.
    */
-  async #awaitReplication(job: JobId, object: ObjectId, submitter: IdentityId, bytes: number): Promise<boolean> {
+  async #awaitReplication(
+    job: JobId,
+    object: ObjectId,
+    submitter: IdentityId,
+    bytes: number,
+  ): Promise<boolean> {
     const { platform, self } = this.context;
     const { clock } = platform;
     const until = clock.now() + replicationWaitMsMax;
     for (;;) {
       const found = await this.context.ask(blocksContract, 'objects', 'lookup', { id: object });
-      const { held, k, heldHereBytes } = found.ok ? found.value.body : { held: 0, k: 1, heldHereBytes: 0 };
+      const { held, k, heldHereBytes } = found.ok
+        ? found.value.body
+        : { held: 0, k: 1, heldHereBytes: 0 };
       if (held > k || (held === k && clock.now() < this.#skipReplicationUntil)) return true;
       const view = await this.context.ask(membershipContract, 'members', 'query', {});
       const members = view.ok ? view.value.body.members : [];
       const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
-      if (!members.some((member) => member.identity !== self.identity && keeps(member) && !isStoreNode(member.offer))) {
-        // A submitter who is online reads the result, and a shard's results get their second copy on delivery.
-        const isUnattended = !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
+      if (
+        !members.some(
+          (member) =>
+            member.identity !== self.identity && keeps(member) && !isStoreNode(member.offer),
+        )
+      ) {
+        // A submitter who is online reads the result, and a shard's results get their second copy
+        // on delivery.
+        const isUnattended =
+          !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
         const status = await this.#copyToStoreNode(object, bytes, isUnattended);
         return status === 'none' ? held >= k || heldHereBytes > 0 : status === 'copied';
       }
-      const accepts = (member: Member) => keeps(member) || (member.store !== null && member.identity === submitter);
+      const accepts = (member: Member) =>
+        keeps(member) || (member.store !== null && member.identity === submitter);
       const acceptors = new Set(members.filter(accepts).map(({ identity }) => identity));
       if (held >= k && held >= acceptors.size) return true;
       if (clock.now() < until) {
@@ -227,19 +290,30 @@ export class Committer {
     for (let tries = 1; ; tries++) {
       const outcome = await attempt();
       if (outcome.ok) return outcome.value;
-      const isPermanent = ['refused', 'malformed', 'too-large', 'not-found', 'not-built'].includes(outcome.fault.code);
+      const isPermanent = ['refused', 'malformed', 'too-large', 'not-found', 'not-built'].includes(
+        outcome.fault.code,
+      );
       if (isPermanent || tries >= 3) {
-        this.context.platform.report('warning', `A result could not be committed: ${outcome.fault.message}`);
+        this.context.platform.report(
+          'warning',
+          `A result could not be committed: ${outcome.fault.message}`,
+        );
         return undefined;
       }
-      await new Promise<void>((resolve) => void this.context.platform.clock.after(backoffMs(tries, retryAfterMs), resolve));
+      await new Promise<void>(
+        (resolve) =>
+          void this.context.platform.clock.after(backoffMs(tries, retryAfterMs), resolve),
+      );
     }
   }
 
   /** A hash of hashes, so that large results need not be copied just to be hashed. */
   async #hash({ ends, bytes }: Packed): Promise<string> {
     const { digest } = this.context.platform;
-    const [a, b] = [await digest.sha256(new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength)), await digest.sha256(bytes)];
+    const [a, b] = [
+      await digest.sha256(new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength)),
+      await digest.sha256(bytes),
+    ];
     return hexOf(await digest.sha256(concatBytes([a, b])));
   }
 }

@@ -1,4 +1,6 @@
-// Commits the first finished items of a new tab while its part is still running. That part takes a second or more, and until something is committed nobody can see that the tab works, or how fast. This happens once per tab.
+// Commits the first finished items of a new tab while its part is still running. That part takes a
+// second or more, and until something is committed nobody can see that the tab works, or how fast.
+// This happens once per tab.
 import type { RecordId } from '../../../lib/ids.ts';
 import type { Cancel, Clock } from '../../../platform.ts';
 import { executorContract } from '../../../protocol/contracts/executor.ts';
@@ -25,8 +27,14 @@ export class EarlyCommit {
     this.#isDisabled = true;
   }
 
-  /** Commits early results of the run that starts now, unless something was committed already. The returned function stops the polling, and resolves once all results taken have been committed. */
-  follow(record: RecordId, commit: (blobs: ResultBlobs, buffers: readonly Uint8Array[]) => Promise<void>): () => Promise<void> {
+  /**
+   * Commits early results of the run that starts now, unless something was committed already. The
+   * returned function stops the polling, and resolves once all results taken have been committed.
+   */
+  follow(
+    record: RecordId,
+    commit: (blobs: ResultBlobs, buffers: readonly Uint8Array[]) => Promise<void>,
+  ): () => Promise<void> {
     if (this.#isDisabled) return async () => undefined;
     let cancel: Cancel = () => undefined;
     let polling: Promise<void> | undefined;
@@ -37,7 +45,8 @@ export class EarlyCommit {
       this.#isPolling = false;
       if (!reply.ok) return;
       const { blobs } = reply.value.body;
-      if (blobs.length === 0) return schedulePoll(Math.min(pollAfterMsMax, pollBackoffFactor * waitMs));
+      if (blobs.length === 0)
+        return schedulePoll(Math.min(pollAfterMsMax, pollBackoffFactor * waitMs));
       this.disable();
       await commit(blobs, reply.value.buffers);
     };

@@ -23,11 +23,18 @@ export class PartCommit {
 
   constructor(private readonly host: PartCommitHost) {}
 
-  /** Commits blobs in order, and skips the rest after a failure. The blobs refer to `buffers` by index. */
+  /**
+   * Commits blobs in order, and skips the rest after a failure. The blobs refer to `buffers` by
+   * index.
+   */
   async commitBlobs(blobs: ResultBlobs, buffers: readonly Uint8Array[]): Promise<void> {
     for (const { data, ...blob } of blobs) {
       const bytes = buffers[data];
-      if (bytes === undefined || this.host.isOver() || !(await this.host.commit({ ...blob, bytes }))) {
+      if (
+        bytes === undefined ||
+        this.host.isOver() ||
+        !(await this.host.commit({ ...blob, bytes }))
+      ) {
         this.isComplete = false;
         return;
       }

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
-import { localMissPauseMs, ClaimPacer, emptyQueuePauseMs, failedClaimPauseMs } from './claim-pacer.ts';
+import {
+  localMissPauseMs,
+  ClaimPacer,
+  emptyQueuePauseMs,
+  failedClaimPauseMs,
+} from './claim-pacer.ts';
 
 function paced() {
   const clock = new VirtualClock();
@@ -44,7 +49,9 @@ test('claims new parts almost immediately, every time, if no holder was contacte
     pace.onQueueChanged(4);
     expect(pace.ready()).toBe(false);
     await clock.advance(localMissPauseMs);
-    expect(went.map((at) => at - began)).toEqual(Array.from({ length: turn }, (_, i) => (i + 1) * localMissPauseMs));
+    expect(went.map((at) => at - began)).toEqual(
+      Array.from({ length: turn }, (_, i) => (i + 1) * localMissPauseMs),
+    );
   }
 });
 

@@ -1,4 +1,6 @@
-// Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was empty the pause is longer, but ends when a part becomes claimable: almost immediately if no holder was contacted, as when a job is known before its parts.
+// Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was
+// empty the pause is longer, but ends when a part becomes claimable: almost immediately if no
+// holder was contacted, as when a job is known before its parts.
 import type { Cancel, Clock } from '../../../platform.ts';
 
 /** The minimum pause after a failed claim. */
@@ -11,7 +13,10 @@ export const emptyQueuePauseMs = 250;
 export class ClaimPacer {
   #notBefore = -Infinity;
   #until = -Infinity;
-  /** The queue was empty, so an update may end the pause. If holders were contacted, this applies only if the previous pause did not end early too: the new parts may not be for this tab. */
+  /**
+   * The queue was empty, so an update may end the pause. If holders were contacted, this applies
+   * only if the previous pause did not end early too: the new parts may not be for this tab.
+   */
   #mayEndEarly = false;
   #endedEarly = false;
   #timer: Cancel | undefined;
@@ -24,14 +29,21 @@ export class ClaimPacer {
     private readonly onReady: () => void,
   ) {}
 
-  /** `waiting`: how many parts were claimable. `tried`: whether any holder was contacted. `found` is undefined if the request failed. */
+  /**
+   * `waiting`: how many parts were claimable. `tried`: whether any holder was contacted. `found` is
+   * undefined if the request failed.
+   */
   onClaimFailed(found: { readonly waiting: number; readonly tried: boolean } | undefined): void {
     const now = this.clock.now();
     this.mayHaveParts = (found?.waiting ?? 0) > 0;
     const isLocalMiss = found?.tried === false;
     // A concurrent claim may have set a longer pause.
-    this.#notBefore = Math.max(this.#notBefore, now + (isLocalMiss ? localMissPauseMs : failedClaimPauseMs));
-    this.#until = now + (found !== undefined && found.waiting > 0 ? failedClaimPauseMs : emptyQueuePauseMs);
+    this.#notBefore = Math.max(
+      this.#notBefore,
+      now + (isLocalMiss ? localMissPauseMs : failedClaimPauseMs),
+    );
+    this.#until =
+      now + (found !== undefined && found.waiting > 0 ? failedClaimPauseMs : emptyQueuePauseMs);
     this.#mayEndEarly = found?.waiting === 0 && (isLocalMiss || !this.#endedEarly);
     this.#endedEarly = false;
   }

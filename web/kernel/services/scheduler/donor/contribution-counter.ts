@@ -1,4 +1,6 @@
-// Counts what this tab has contributed since it was opened, and its current rate. It counts like the receipts (receipts.ts): parts with at least one committed item, committed items, and all worker time, whatever its outcome.
+// Counts what this tab has contributed since it was opened, and its current rate. It counts like
+// the receipts (receipts.ts): parts with at least one committed item, committed items, and all
+// worker time, whatever its outcome.
 export interface ContributionTotals {
   readonly parts: number;
   readonly items: number;
@@ -33,6 +35,11 @@ export class ContributionCounter {
   read(now: number): ContributionTotals {
     while (this.#recent.length > 0 && now - this.#recent[0]!.at > windowMs) this.#recent.shift();
     const items = this.#recent.reduce((sum, one) => sum + one.items, 0);
-    return { parts: this.#parts, items: this.#items, cpuMs: this.#cpuMs, itemsPerSecond: items / (windowMs / 1_000) };
+    return {
+      parts: this.#parts,
+      items: this.#items,
+      cpuMs: this.#cpuMs,
+      itemsPerSecond: items / (windowMs / 1_000),
+    };
   }
 }

@@ -1,8 +1,10 @@
-// The donor's loop: claims parts ahead of need, runs them, commits their results, and releases the rest.
+// The donor's loop: claims parts ahead of need, runs them, commits their results, and releases the
+// rest.
 //
 //   claim --> look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit --> done / release
 //
-// Claiming continues while other parts run and commit. A part that ends early first commits its finished items.
+// Claiming continues while other parts run and commit. A part that ends early first commits its
+// finished items.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import type { Cancel } from '../../../platform.ts';
 import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
@@ -40,7 +42,10 @@ import { lookUpUndecided } from './undecided-items.ts';
 import { idleReasonOf } from './idle-reason.ts';
 
 const claimsInFlightMax = 4;
-/** How many parts may be committing while others run. With more than that, no further ones are claimed. */
+/**
+ * How many parts may be committing while others run. With more than that, no further ones are
+ * claimed.
+ */
 const commitsMax = (workers: number) => 2 * workers + 4;
 const deferredAvoidMs = 3_000;
 /** How long parts that were shed are left to others. */
@@ -56,7 +61,10 @@ interface ClaimedPart extends SheddablePart {
   readonly job: JobSummary;
   readonly debit: FairShareDebit;
   phase: 'running' | 'committing';
-  /** The claim was lost or the job stopped. Finished items may still be committed, unless the job has ended. */
+  /**
+   * The claim was lost or the job stopped. Finished items may still be committed, unless the job
+   * has ended.
+   */
   stopping: boolean;
   /** The whole part was shed, and is left to others. */
   isShed: boolean;
@@ -100,10 +108,15 @@ export class DonorLoop {
       (id) => this.#jobs.get(id)?.sharding !== undefined,
     );
     this.#verifier = new Verifier(context, this.#committer, {
-      mayRun: (id) => this.#allowed() > 0 && this.#jobs.has(id) && isJobActive(this.#jobs.get(id)!) && !this.declines(id),
+      mayRun: (id) =>
+        this.#allowed() > 0 &&
+        this.#jobs.has(id) &&
+        isJobActive(this.#jobs.get(id)!) &&
+        !this.declines(id),
       ran: (job, { ended, workerMs }) => {
         this.contribution.addWorkerTime(workerMs);
-        if (ended !== 'no-engine') this.receipts.add(job, { ended, cpuMs: workerMs, items: 0, failed: 0, bytes: 0 });
+        if (ended !== 'no-engine')
+          this.receipts.add(job, { ended, cpuMs: workerMs, items: 0, failed: 0, bytes: 0 });
       },
     });
     const { clock, storage, report } = context.platform;
@@ -118,14 +131,17 @@ export class DonorLoop {
     );
     this.migrator = new ItemMigrator(context, this.#checkpoints, {
       members: () => this.#members,
-      isFreeFor: (job) => this.counts().running < this.#allowed() && !this.#finishing() && this.#accepts(job),
+      isFreeFor: (job) =>
+        this.counts().running < this.#allowed() && !this.#finishing() && this.#accepts(job),
       mayMove: (job) => this.#jobs.has(job) && !isVoted(this.#jobs.get(job)!.manifest),
       itemMs: (job) => this.#shedder.itemMs(job),
       leave: (job, item) => this.#shedder.releasePartOf(job, item),
     });
     this.receipts = new ReceiptStore(clock, storage, (message) => report('warning', message));
     this.#fairShare = new FairShare(
-      (submitter) => submitter === context.self.identity || this.#resources?.limits.follow.includes(submitter) === true,
+      (submitter) =>
+        submitter === context.self.identity ||
+        this.#resources?.limits.follow.includes(submitter) === true,
     );
     this.#shedder = new WorkShedder(context, {
       allowed: () => this.#allowed(),
@@ -153,11 +169,13 @@ export class DonorLoop {
     this.#pacer.stop();
     for (const claimedPart of this.#claimed.values()) {
       claimedPart.stopping = true;
-      // A part that has not started has nothing to commit, so it can be released before this tab closes.
+      // A part that has not started has nothing to commit, so it can be released before this tab
+      // closes.
       if (claimedPart.phase === 'running' && !this.#shedder.hasBegun(claimedPart.claim.record))
         this.#endClaim(claimedPart.claim, 'release', 0);
     }
-    if (this.#claimed.size > 0) void this.context.ask(executorContract, 'runs', 'delete', { records: null });
+    if (this.#claimed.size > 0)
+      void this.context.ask(executorContract, 'runs', 'delete', { records: null });
   }
 
   setTeam(mark: string | null): void {
@@ -179,7 +197,8 @@ export class DonorLoop {
     this.#resources = state;
     if (!isSameExclusion) this.#stopRuns(({ job }) => this.#excluded(job) !== '');
     this.#verifier.tick(this.#jobs, this.#members);
-    // The executor stops its workers by itself. This releases the parts that are only waiting for a slot.
+    // The executor stops its workers by itself. This releases the parts that are only waiting for a
+    // slot.
     const after = this.#allowed();
     if (after === 0 && before > 0) this.#stopRuns(() => true);
     else if (after < before) this.#releaseSurplus(2 * after);
@@ -191,7 +210,10 @@ export class DonorLoop {
     // A new job's parts may have been announced before the job itself.
     if ([...jobs.keys()].some((id) => !this.#jobs.has(id))) this.#pacer.onQueueChanged(1);
     for (const claimedPart of this.#claimed.values())
-      if (jobs.get(claimedPart.job.id)?.sharding?.version !== this.#jobs.get(claimedPart.job.id)?.sharding?.version)
+      if (
+        jobs.get(claimedPart.job.id)?.sharding?.version !==
+        this.#jobs.get(claimedPart.job.id)?.sharding?.version
+      )
         void this.#stopIfRevoked(claimedPart);
     this.#jobs = new Map(jobs);
     this.#stopRuns(({ claim }) => {
@@ -219,7 +241,9 @@ export class DonorLoop {
   }
 
   counts(): { claimed: number; running: number } {
-    const runningNow = [...this.#claimed.values()].filter(({ phase }) => phase === 'running').length;
+    const runningNow = [...this.#claimed.values()].filter(
+      ({ phase }) => phase === 'running',
+    ).length;
     return { claimed: this.#claimed.size, running: Math.min(runningNow, this.#allowed()) };
   }
 
@@ -251,11 +275,14 @@ export class DonorLoop {
   }
 
   /** Whether the donor has excluded the job, or allows less memory than it needs. */
-  declines = (id: JobId): boolean => this.#jobs.has(id) && this.#excluded(this.#jobs.get(id)!) !== '';
+  declines = (id: JobId): boolean =>
+    this.#jobs.has(id) && this.#excluded(this.#jobs.get(id)!) !== '';
 
-  readonly #excluded = (job: JobSummary) => exclusionCodeOf(job, this.#resources, this.context.self.identity);
+  readonly #excluded = (job: JobSummary) =>
+    exclusionCodeOf(job, this.#resources, this.context.self.identity);
 
-  readonly #accepts = (id: JobId) => this.#jobs.has(id) && !this.declines(id) && this.#backoff.get(id) === undefined;
+  readonly #accepts = (id: JobId) =>
+    this.#jobs.has(id) && !this.declines(id) && this.#backoff.get(id) === undefined;
 
   #finishing(): boolean {
     return this.#resources?.finishing === true;
@@ -265,27 +292,37 @@ export class DonorLoop {
     return this.#running ? (this.#resources?.workersAllowed ?? 0) : 0;
   }
 
-  /** Retains `count` claimed parts. Of those that have not started, the latest are released first. */
+  /**
+   * Retains `count` claimed parts. Of those that have not started, the latest are released first.
+   */
   #releaseSurplus(count: number): void {
-    const running = [...this.#claimed.values()].filter(({ phase, stopping }) => phase === 'running' && !stopping);
+    const running = [...this.#claimed.values()].filter(
+      ({ phase, stopping }) => phase === 'running' && !stopping,
+    );
     const ahead = running.filter(({ claim }) => !this.#shedder.hasBegun(claim.record));
-    const surplus = new Set(ahead.slice(Math.max(0, ahead.length - Math.max(0, running.length - count))));
+    const surplus = new Set(
+      ahead.slice(Math.max(0, ahead.length - Math.max(0, running.length - count))),
+    );
     this.#stopRuns((claimedPart) => surplus.has(claimedPart));
   }
 
   async #stopIfRevoked(claimedPart: ClaimedPart): Promise<void> {
-    if ((await lookUpUndecided(this.context, claimedPart.claim))?.pieces.length === 0) this.#stopRuns((other) => other === claimedPart);
+    if ((await lookUpUndecided(this.context, claimedPart.claim))?.pieces.length === 0)
+      this.#stopRuns((other) => other === claimedPart);
   }
 
   #stopRuns(matches: (claimedPart: ClaimedPart) => boolean): void {
     const records: RecordId[] = [];
     for (const claimedPart of this.#claimed.values()) {
-      if (claimedPart.phase !== 'running' || claimedPart.stopping || !matches(claimedPart)) continue;
+      if (claimedPart.phase !== 'running' || claimedPart.stopping || !matches(claimedPart))
+        continue;
       claimedPart.stopping = true;
       records.push(claimedPart.claim.record);
     }
     for (let i = 0; i < records.length; i += 256)
-      void this.context.ask(executorContract, 'runs', 'delete', { records: records.slice(i, i + 256) });
+      void this.context.ask(executorContract, 'runs', 'delete', {
+        records: records.slice(i, i + 256),
+      });
   }
 
   #schedulePoll(): void {
@@ -307,9 +344,14 @@ export class DonorLoop {
     const running = phases.filter((phase) => phase === 'running').length;
     if (!this.#pacer.ready()) return;
     if (phases.length - running > commitsMax(workers)) return;
-    for (let slots = 2 * workers - running - this.#claimsInFlight; slots > 0 && this.#claimsInFlight < claimsInFlightMax; slots--) {
+    for (
+      let slots = 2 * workers - running - this.#claimsInFlight;
+      slots > 0 && this.#claimsInFlight < claimsInFlightMax;
+      slots--
+    ) {
       const preference = this.#preference();
-      // With no eligible job, claiming stops. A new job restarts it, as does the poll once a backoff has ended.
+      // With no eligible job, claiming stops. A new job restarts it, as does the poll once a
+      // backoff has ended.
       if (preference.length === 0) {
         this.#waiting = 0;
         return;
@@ -324,7 +366,13 @@ export class DonorLoop {
 
   async #claim(preference: readonly BackloggedJob[]): Promise<void> {
     const jobs = preference.map(({ id }) => id);
-    const reply = await this.context.ask(queueContract, 'claims', 'create', { jobs }, { timeoutMs: 30_000 });
+    const reply = await this.context.ask(
+      queueContract,
+      'claims',
+      'create',
+      { jobs },
+      { timeoutMs: 30_000 },
+    );
     const claim = reply.ok ? reply.value.body.claim : null;
     this.#waiting = reply.ok ? reply.value.body.waiting : 0;
     if (claim === null) {
@@ -344,7 +392,9 @@ export class DonorLoop {
     )
       return this.#endClaim(claim, 'release', 0);
     const { submitter } = job.manifest;
-    const skipped = new Set(preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter));
+    const skipped = new Set(
+      preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter),
+    );
     skipped.delete(submitter);
     const claimedPart: ClaimedPart = {
       claim,
@@ -371,7 +421,12 @@ export class DonorLoop {
 
   #preference(): BackloggedJob[] {
     const backlogged = [...this.#jobs.values()]
-      .filter((job) => mayHaveWork(job, this.#pacer.mayHaveParts) && this.#excluded(job) === '' && this.#backoff.get(job.id) === undefined)
+      .filter(
+        (job) =>
+          mayHaveWork(job, this.#pacer.mayHaveParts) &&
+          this.#excluded(job) === '' &&
+          this.#backoff.get(job.id) === undefined,
+      )
       // A job that this tab was not allocated to is not claimed ahead of need.
       .filter(({ id }) => this.#claimed.size === 0 || this.allocations.allocated(id) !== false)
       .map(({ id, manifest: { submitter, createdAt }, priority, sharding }) => ({
@@ -390,21 +445,35 @@ export class DonorLoop {
     const found = await lookUpUndecided(this.context, claim);
     if (found === undefined) return this.#endClaim(claim, 'release', errorAvoidMs);
     const { pieces } = found;
-    if (pieces.length === 0 || wasSplit(claim.range, pieces)) return this.#endClaim(claim, 'done', 0);
+    if (pieces.length === 0 || wasSplit(claim.range, pieces))
+      return this.#endClaim(claim, 'done', 0);
     const checked = isVoted(job.manifest);
-    const runnable = checked ? this.#verifier.filterRunnable(job.id, pieces) : this.#deferral.filterRunnable(claim.record, found);
-    if (runnable.length === 0) return this.#endClaim(claim, 'release', checked ? sealedAvoidMs : deferredAvoidMs);
+    const runnable = checked
+      ? this.#verifier.filterRunnable(job.id, pieces)
+      : this.#deferral.filterRunnable(claim.record, found);
+    if (runnable.length === 0)
+      return this.#endClaim(claim, 'release', checked ? sealedAvoidMs : deferredAvoidMs);
     const resumePolicy = checked ? this.#verifier.createResumePolicy(job, runnable) : undefined;
-    const checkpointed = await this.#checkpoints.attach(claim, job.manifest, runnable, resumePolicy);
+    const checkpointed = await this.#checkpoints.attach(
+      claim,
+      job.manifest,
+      runnable,
+      resumePolicy,
+    );
     if (claimedPart.stopping || resumePolicy?.interrupted || this.#allowed() === 0)
       return this.#endClaim(claim, 'release', claimedPart.isShed ? shedAvoidMs : 0);
     claimedPart.runnable = runnable;
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
-    const retained = () => (claimedPart.shortenedTo === undefined ? runnable : spansBefore(runnable, claimedPart.shortenedTo));
+    const retained = () =>
+      claimedPart.shortenedTo === undefined
+        ? runnable
+        : spansBefore(runnable, claimedPart.shortenedTo);
     const partCommit = this.#createPartCommit(claimedPart, retained, resumePolicy);
     const endEarly = checked
       ? async () => undefined
-      : this.#earlyCommit.follow(claim.record, (blobs, buffers) => partCommit.commitBlobs(blobs, buffers));
+      : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
+          partCommit.commitBlobs(blobs, buffers),
+        );
     const reply = await this.context.ask(
       executorContract,
       'runs',
@@ -416,7 +485,11 @@ export class DonorLoop {
     this.#pump();
     await endEarly();
     if (!reply.ok) {
-      this.#backoff.backOff(job.id, 'broken', `This tab could not run a part: ${reply.fault.message}`);
+      this.#backoff.backOff(
+        job.id,
+        'broken',
+        `This tab could not run a part: ${reply.fault.message}`,
+      );
       return this.#endClaim(claim, 'release', errorAvoidMs);
     }
     const { ended, message, workerMs, interrupted, blobs, saved } = reply.value.body;
@@ -428,26 +501,60 @@ export class DonorLoop {
     const failures = partCommit.failed > 0;
     this.contribution.addWorkerTime(workerMs);
     if (ended !== 'no-engine')
-      this.receipts.add(job, { ended, cpuMs: workerMs, items: partCommit.items, failed: partCommit.failed, bytes: partCommit.bytes });
-    if (interrupted !== null && interrupted.ranMs >= longItemMsMin && this.#allowed() === 0 && !this.#hasEnded(job.id)) {
-      const round = runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])?.round ?? 0;
+      this.receipts.add(job, {
+        ended,
+        cpuMs: workerMs,
+        items: partCommit.items,
+        failed: partCommit.failed,
+        bytes: partCommit.bytes,
+      });
+    if (
+      interrupted !== null &&
+      interrupted.ranMs >= longItemMsMin &&
+      this.#allowed() === 0 &&
+      !this.#hasEnded(job.id)
+    ) {
+      const round =
+        runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])
+          ?.round ?? 0;
       await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
     }
-    if (ended === 'unloadable') await this.#unloadable.report(job.id, message, this.#deferral.othersMayTry({ failedBy: [] }));
-    else if (ended === 'no-engine') this.#backoff.backOffFor(job.id, unloadableBackoffMs, 1, ended, message);
+    if (ended === 'unloadable')
+      await this.#unloadable.report(job.id, message, this.#deferral.othersMayTry({ failedBy: [] }));
+    else if (ended === 'no-engine')
+      this.#backoff.backOffFor(job.id, unloadableBackoffMs, 1, ended, message);
     else if (ended === 'no-data')
-      this.#backoff.backOff(job.id, 'no-data', message === '' ? 'Waiting for input data from others.' : message);
-    else if (ended === 'died') this.#backoff.backOff(job.id, 'broken', message === '' ? 'The last part crashed its sandbox.' : message);
+      this.#backoff.backOff(
+        job.id,
+        'no-data',
+        message === '' ? 'Waiting for input data from others.' : message,
+      );
+    else if (ended === 'died')
+      this.#backoff.backOff(
+        job.id,
+        'broken',
+        message === '' ? 'The last part crashed its sandbox.' : message,
+      );
     else if (committed) this.#backoff.reset(job.id);
     // Until the shed tail has been appended, this part covers all items.
     await claimedPart.shedding;
-    const owed = claimedPart.shedFrom === undefined ? pieces : spansBefore(pieces, claimedPart.shedFrom);
+    const owed =
+      claimedPart.shedFrom === undefined ? pieces : spansBefore(pieces, claimedPart.shedFrom);
     // A checked part stays in the queue until enough donors have computed it.
     if (checked && committed)
-      return this.#endClaim(claim, (await this.#verifier.waitUntilSettled(claim)) ? 'done' : 'release', sealedAvoidMs);
-    const complete = ended === 'finished' && partCommit.isComplete && !failures && countSpanItems(retained()) === countSpanItems(owed);
+      return this.#endClaim(
+        claim,
+        (await this.#verifier.waitUntilSettled(claim)) ? 'done' : 'release',
+        sealedAvoidMs,
+      );
+    const complete =
+      ended === 'finished' &&
+      partCommit.isComplete &&
+      !failures &&
+      countSpanItems(retained()) === countSpanItems(owed);
     // A part that stopped by itself without results must not be reclaimed immediately.
-    const free = ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
+    const free =
+      ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
     await this.#finish(claimedPart, complete, failures, free);
   }
 
@@ -474,19 +581,36 @@ export class DonorLoop {
     return partCommit;
   }
 
-  /** 'done' only if every item of the record is decided. What failed or did not run stays for others. */
-  async #finish(claimedPart: ClaimedPart, complete: boolean, failures: boolean, releaseImmediately: boolean): Promise<void> {
+  /**
+   * 'done' only if every item of the record is decided. What failed or did not run stays for
+   * others.
+   */
+  async #finish(
+    claimedPart: ClaimedPart,
+    complete: boolean,
+    failures: boolean,
+    releaseImmediately: boolean,
+  ): Promise<void> {
     const { claim, shedFrom } = claimedPart;
     const undecided = complete ? [] : (await lookUpUndecided(this.context, claim))?.pieces;
-    const left = undecided === undefined || shedFrom === undefined ? undecided : spansBefore(undecided, shedFrom);
+    const left =
+      undecided === undefined || shedFrom === undefined
+        ? undecided
+        : spansBefore(undecided, shedFrom);
     if (left?.length === 0) return this.#endClaim(claim, 'done', 0);
-    // The tail has its own parts. The rest of the head gets one too, so that claiming this record does not rerun the tail.
+    // The tail has its own parts. The rest of the head gets one too, so that claiming this record
+    // does not rerun the tail.
     const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
-    if (isShared && (await this.#shedder.append(claim.job, left, 1))) return this.#endClaim(claim, 'done', 0);
+    if (isShared && (await this.#shedder.append(claim.job, left, 1)))
+      return this.#endClaim(claim, 'done', 0);
     if (claimedPart.isShed) return this.#endClaim(claim, 'release', shedAvoidMs);
     if (releaseImmediately) return this.#endClaim(claim, 'release', 0);
     const elsewhere = failures && left?.some((span) => this.#deferral.othersMayTry(span)) === true;
-    return this.#endClaim(claim, 'release', elsewhere ? deferredAvoidMs : failures ? 0 : errorAvoidMs);
+    return this.#endClaim(
+      claim,
+      'release',
+      elsewhere ? deferredAvoidMs : failures ? 0 : errorAvoidMs,
+    );
   }
 
   #hasEnded(id: JobId): boolean {
@@ -497,6 +621,11 @@ export class DonorLoop {
   #endClaim(claim: Claim, how: 'done' | 'release', avoidMs: number): void {
     if (how === 'done') this.#deferral.delete(claim.record);
     const heir = this.migrator.takeTarget(claim.record);
-    void this.context.ask(queueContract, 'claims', 'delete', { record: claim.record, how, avoidMs, ...(heir && { heir }) });
+    void this.context.ask(queueContract, 'claims', 'delete', {
+      record: claim.record,
+      how,
+      avoidMs,
+      ...(heir && { heir }),
+    });
   }
 }

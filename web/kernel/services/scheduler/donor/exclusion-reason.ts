@@ -7,22 +7,35 @@ import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import { filterReasonOf, isSameFilter } from './job-filter.ts';
 
 /** Why this tab is backing off from a job. */
-export type JobBackoffCode = Extract<ExclusionCode, 'unloadable' | 'no-engine' | 'no-data' | 'no-storage' | 'broken'>;
+export type JobBackoffCode = Extract<
+  ExclusionCode,
+  'unloadable' | 'no-engine' | 'no-data' | 'no-storage' | 'broken'
+>;
 
 /** The donor is using the machine, and only their forced job runs. */
-export const yieldsToForcedJob = (job: JobId, resources: Pick<ResourceState, 'anyway'> | undefined): boolean =>
-  resources?.anyway?.alone === true && resources.anyway.job !== job;
+export const yieldsToForcedJob = (
+  job: JobId,
+  resources: Pick<ResourceState, 'anyway'> | undefined,
+): boolean => resources?.anyway?.alone === true && resources.anyway.job !== job;
 
-/** Why the job is excluded by its ledger, or by the donor's settings or activity; '' if it may run. */
+/**
+ * Why the job is excluded by its ledger, or by the donor's settings or activity; '' if it may run.
+ */
 export const exclusionCodeOf = (
   job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable'>,
   resources: ResourceState | undefined,
   self: IdentityId,
-) => (job.unwritable ? 'ledger-full' : yieldsToForcedJob(job.id, resources) ? 'not-chosen' : filterReasonOf(job, resources?.limits, self));
+) =>
+  job.unwritable
+    ? 'ledger-full'
+    : yieldsToForcedJob(job.id, resources)
+      ? 'not-chosen'
+      : filterReasonOf(job, resources?.limits, self);
 
 export const excludesSameJobs = (a: ResourceState | undefined, b: ResourceState): boolean =>
   isSameFilter(a?.limits, b.limits) && exclusiveJobOf(a) === exclusiveJobOf(b);
-const exclusiveJobOf = (resources: ResourceState | undefined) => (resources?.anyway?.alone === true ? resources.anyway.job : null);
+const exclusiveJobOf = (resources: ResourceState | undefined) =>
+  resources?.anyway?.alone === true ? resources.anyway.job : null;
 
 export interface ExclusionFacts {
   readonly self: IdentityId;
@@ -30,7 +43,9 @@ export interface ExclusionFacts {
   readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable'> | undefined;
   readonly hasWork: boolean;
   /** Undefined until the first resource state is published. */
-  readonly resources: Pick<ResourceState, 'state' | 'reason' | 'workersAllowed' | 'finishing' | 'limits' | 'anyway'> | undefined;
+  readonly resources:
+    | Pick<ResourceState, 'state' | 'reason' | 'workersAllowed' | 'finishing' | 'limits' | 'anyway'>
+    | undefined;
   readonly backoff: JobBackoffCode | undefined;
   /** How many parts of other jobs are claimed. */
   readonly others: number;
@@ -48,7 +63,8 @@ export function exclusionOf(facts: ExclusionFacts): ExclusionCode | ReasonCode {
   if (job.unwritable) return 'ledger-full';
   const choice = filterReasonOf(job, resources.limits, self);
   if (choice !== '') return choice;
-  if (resources.workersAllowed === 0 || resources.finishing || yieldsToForcedJob(job.id, resources)) return code === '' ? 'starting' : code;
+  if (resources.workersAllowed === 0 || resources.finishing || yieldsToForcedJob(job.id, resources))
+    return code === '' ? 'starting' : code;
   if (!hasWork) return 'nothing-wanted';
   return backoff ?? (others > 0 ? 'other-jobs' : claimable > 0 ? 'about-to' : 'none-free');
 }

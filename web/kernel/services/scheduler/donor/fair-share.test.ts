@@ -24,15 +24,25 @@ interface Demand {
   readonly toMs: number;
 }
 
-/** Simulates a donor's workers: the time that each submitter got, and the longest that a backlogged one got nothing. */
+/**
+ * Simulates a donor's workers: the time that each submitter got, and the longest that a backlogged
+ * one got nothing.
+ */
 function donor(demands: readonly Demand[], workers: number, untilMs: number, share = fresh()) {
   const got = new Map<IdentityId, number>(demands.map(({ submitter }) => [submitter, 0]));
   const servedAt = new Map<IdentityId, number>();
   let longestWaitMs = 0;
-  const running: { readonly debit: FairShareDebit; readonly begunAt: number; readonly endsAt: number }[] = [];
+  const running: {
+    readonly debit: FairShareDebit;
+    readonly begunAt: number;
+    readonly endsAt: number;
+  }[] = [];
   let now = 0;
   let n = 0;
-  const jobs = demands.map((demand) => ({ demand, own: Array.from({ length: demand.jobs }, () => job(++n, demand.submitter)) }));
+  const jobs = demands.map((demand) => ({
+    demand,
+    own: Array.from({ length: demand.jobs }, () => job(++n, demand.submitter)),
+  }));
   while (now < untilMs) {
     const active = jobs.filter(({ demand }) => demand.fromMs <= now && now < demand.toMs);
     while (active.length > 0 && running.length < workers) {
@@ -41,7 +51,11 @@ function donor(demands: readonly Demand[], workers: number, untilMs: number, sha
       const since = Math.max(demand.fromMs, servedAt.get(next!.submitter) ?? 0);
       longestWaitMs = Math.max(longestWaitMs, now - since);
       servedAt.set(next!.submitter, now);
-      running.push({ debit: share.onPartClaimed(next!.submitter), begunAt: now, endsAt: now + demand.partMs });
+      running.push({
+        debit: share.onPartClaimed(next!.submitter),
+        begunAt: now,
+        endsAt: now + demand.partMs,
+      });
     }
     const endsAt = Math.min(...running.map((one) => one.endsAt), now + 50);
     now = Math.max(now + 1, endsAt);
@@ -57,7 +71,12 @@ function donor(demands: readonly Demand[], workers: number, untilMs: number, sha
 describe('the order of jobs', () => {
   it("follows priority and then age among a submitter's own, and no priority pushes others aside", () => {
     const share = fresh();
-    const jobs = [job(1, who(10), 0, 5), job(2, who(10), 50, 9), job(3, who(10), 0, 1), job(4, who(20))];
+    const jobs = [
+      job(1, who(10), 0, 5),
+      job(2, who(10), 50, 9),
+      job(3, who(10), 0, 1),
+      job(4, who(20)),
+    ];
     expect(numbers(share.order(jobs))).toEqual([2, 3, 1, 4]);
     share.onPartClaimed(who(10));
     expect(numbers(share.order(jobs))).toEqual([4, 2, 3, 1]);
@@ -85,8 +104,17 @@ describe('worker time', () => {
   });
 
   it('is half for a followed submitter, and half for all others together', () => {
-    const strangers = Array.from({ length: 5 }, (_, n) => ({ submitter: who(10 + n), jobs: 3, partMs: 200 + 100 * n, ...always }));
-    const { got } = donor([{ submitter: self, jobs: 1, partMs: 300, ...always }, ...strangers], 1, 200_000);
+    const strangers = Array.from({ length: 5 }, (_, n) => ({
+      submitter: who(10 + n),
+      jobs: 3,
+      partMs: 200 + 100 * n,
+      ...always,
+    }));
+    const { got } = donor(
+      [{ submitter: self, jobs: 1, partMs: 300, ...always }, ...strangers],
+      1,
+      200_000,
+    );
     expect(got.get(self)! / 200_000).toBeCloseTo(0.5, 1);
     for (const { submitter } of strangers) expect(got.get(submitter)! / 20_000).toBeCloseTo(1, 1);
   });
@@ -124,7 +152,8 @@ describe('worker time', () => {
     const jobs = [job(1, who(10)), job(2, who(20))];
     share.onPartEnded(share.onPartClaimed(who(10)), 60_000); // expected 100 ms
     let turns = 0;
-    for (; share.order(jobs)[0]!.submitter === who(20); turns++) share.onPartEnded(share.onPartClaimed(who(20)), 1_000);
+    for (; share.order(jobs)[0]!.submitter === who(20); turns++)
+      share.onPartEnded(share.onPartClaimed(who(20)), 1_000);
     expect(turns).toBeGreaterThanOrEqual(59);
     expect(turns).toBeLessThanOrEqual(61);
   });
@@ -132,10 +161,17 @@ describe('worker time', () => {
   it('is shared equally within each level under any demand, without starvation', () => {
     fc.assert(
       fc.property(
-        fc.array(fc.record({ jobs: fc.integer({ min: 1, max: 40 }), partMs: fc.integer({ min: 5, max: 2_000 }), late: fc.nat(20_000) }), {
-          minLength: 2,
-          maxLength: 8,
-        }),
+        fc.array(
+          fc.record({
+            jobs: fc.integer({ min: 1, max: 40 }),
+            partMs: fc.integer({ min: 5, max: 2_000 }),
+            late: fc.nat(20_000),
+          }),
+          {
+            minLength: 2,
+            maxLength: 8,
+          },
+        ),
         fc.integer({ min: 1, max: 4 }),
         fc.boolean(),
         (drawn, workers, withSelf) => {
@@ -151,16 +187,22 @@ describe('worker time', () => {
           const before = donor(demands, workers, begin).got;
           const { got, longestWaitMs } = donor(demands, workers, until);
           const longest = Math.max(...demands.map(({ partMs }) => partMs));
-          // Start-time fair queueing lags by a part of each, and here each worker has one under way.
+          // Start-time fair queueing lags by a part of each, and here each worker has one under
+          // way.
           const slack = 2 * (workers + 1) * longest;
           const strangers = demands.filter(({ submitter }) => submitter !== self);
           const since = (submitter: IdentityId) => got.get(submitter)! - before.get(submitter)!;
           for (const a of strangers)
-            for (const b of strangers) expect(Math.abs(since(a.submitter) - since(b.submitter))).toBeLessThanOrEqual(2 * slack);
+            for (const b of strangers)
+              expect(Math.abs(since(a.submitter) - since(b.submitter))).toBeLessThanOrEqual(
+                2 * slack,
+              );
           const theirs = strangers.reduce((sum, { submitter }) => sum + since(submitter), 0);
           const apart = withSelf ? Math.abs(since(self) - theirs) : 0;
           expect(apart).toBeLessThanOrEqual(2 * slack);
-          expect(longestWaitMs).toBeLessThanOrEqual(2 * (demands.length + 1) * (workers + 1) * longest);
+          expect(longestWaitMs).toBeLessThanOrEqual(
+            2 * (demands.length + 1) * (workers + 1) * longest,
+          );
         },
       ),
       { numRuns: 60, seed: 3 },

@@ -1,4 +1,7 @@
-// Chooses whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this donor follows, itself included, has its own share; all others split one share equally, however many jobs they have. A submitter's jobs are ordered by priority, then by age.
+// Chooses whose job this tab serves next: weighted fair queueing of worker time, after Goyal, Vin
+// and Cheng, "Start-time Fair Queueing" (SIGCOMM 1996), in two levels. Each submitter that this
+// donor follows, itself included, has its own share; all others split one share equally, however
+// many jobs they have. A submitter's jobs are ordered by priority, then by age.
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 
 export interface BackloggedJob {
@@ -23,13 +26,22 @@ const partMsGuess = 100;
 const submittersMax = 1_024;
 const othersFlow = 'others';
 
-/** A flow shares worker time with its siblings. Virtual time is worker time divided by weight, in milliseconds. */
+/**
+ * A flow shares worker time with its siblings. Virtual time is worker time divided by weight, in
+ * milliseconds.
+ */
 interface Flow {
-  /** The time received so far, plus the expected time of its claimed parts. The lowest is served first. */
+  /**
+   * The time received so far, plus the expected time of its claimed parts. The lowest is served
+   * first.
+   */
   virtualMs: number;
   /** Breaks ties: the least recently served comes first. */
   lastTurn: number;
-  /** Whether it had work at the last ordering. If not, it rejoins at the level's virtual time, so that no flow can save up time. */
+  /**
+   * Whether it had work at the last ordering. If not, it rejoins at the level's virtual time, so
+   * that no flow can save up time.
+   */
   isBacklogged: boolean;
 }
 
@@ -62,7 +74,10 @@ export class FairShare {
     private readonly shares: Shares = equalShares,
   ) {}
 
-  /** Jobs in order of preference: all jobs of the submitter to serve first, then those of the next, in case the first have nothing to claim. */
+  /**
+   * Jobs in order of preference: all jobs of the submitter to serve first, then those of the next,
+   * in case the first have nothing to claim.
+   */
   order(jobs: readonly BackloggedJob[]): BackloggedJob[] {
     const bySubmitter = new Map<IdentityId, BackloggedJob[]>();
     for (const job of jobs) {
@@ -89,7 +104,10 @@ export class FairShare {
       );
   }
 
-  /** The submitters in `skipped` ranked higher but had nothing to claim. They are waiting for parts, not for this donor, so they save up no time. */
+  /**
+   * The submitters in `skipped` ranked higher but had nothing to claim. They are waiting for parts,
+   * not for this donor, so they save up no time.
+   */
   onPartClaimed(submitter: IdentityId, skipped: Iterable<IdentityId> = []): FairShareDebit {
     const account = this.#account(submitter);
     account.claimed++;
@@ -120,7 +138,8 @@ export class FairShare {
 
   #charge(submitter: IdentityId, ms: number): void {
     const [top, inner] = this.#path(submitter);
-    top!.queue.virtualMs += ms / (inner === undefined ? this.shares.eachFollowed : this.shares.allOthers);
+    top!.queue.virtualMs +=
+      ms / (inner === undefined ? this.shares.eachFollowed : this.shares.allOthers);
     if (inner !== undefined) inner.queue.virtualMs += ms;
   }
 
@@ -135,7 +154,8 @@ export class FairShare {
 
   #account(submitter: IdentityId): Account {
     let account = this.#accounts.get(submitter);
-    if (account === undefined) this.#accounts.set(submitter, (account = { claimed: 0, partMs: partMsGuess }));
+    if (account === undefined)
+      this.#accounts.set(submitter, (account = { claimed: 0, partMs: partMsGuess }));
     return account;
   }
 
@@ -153,7 +173,11 @@ export class FairShare {
 
 function flowOf(level: Level, name: string): Flow {
   let queue = level.queues.get(name);
-  if (queue === undefined) level.queues.set(name, (queue = { virtualMs: level.virtualMs, lastTurn: 0, isBacklogged: false }));
+  if (queue === undefined)
+    level.queues.set(
+      name,
+      (queue = { virtualMs: level.virtualMs, lastTurn: 0, isBacklogged: false }),
+    );
   return queue;
 }
 
@@ -175,7 +199,9 @@ function markBacklogged(level: Level, names: readonly string[]): void {
 const serviceOrder = (level: Level) =>
   [...level.queues]
     .filter(([, { isBacklogged }]) => isBacklogged)
-    .toSorted(([a, x], [b, y]) => x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn || compare(a, b))
+    .toSorted(
+      ([a, x], [b, y]) => x.virtualMs - y.virtualMs || x.lastTurn - y.lastTurn || compare(a, b),
+    )
     .map(([name]) => name);
 
 const compare = <T extends string>(a: T, b: T) => (a < b ? -1 : a > b ? 1 : 0);

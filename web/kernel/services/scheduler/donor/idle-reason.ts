@@ -19,13 +19,24 @@ export interface IdleFacts {
 }
 
 /** '' while something runs. */
-export function idleReasonOf({ mayRun, reason, claimed, jobs, isExcluded, backoffReasonOf, claimable }: IdleFacts): string {
+export function idleReasonOf({
+  mayRun,
+  reason,
+  claimed,
+  jobs,
+  isExcluded,
+  backoffReasonOf,
+  claimable,
+}: IdleFacts): string {
   if (!mayRun) return reason ?? 'This tab is still starting.';
   if (claimed > 0) return '';
   const all = jobs.filter(isJobActive);
   const open = all.filter((job) => !isExcluded(job));
   if (open.length === 0 && all.length > 0) return 'Your settings exclude all waiting jobs.';
-  if (open.length === 0) return jobs.some(({ state }) => state === 'paused') ? 'All waiting jobs are paused.' : 'No job is waiting.';
+  if (open.length === 0)
+    return jobs.some(({ state }) => state === 'paused')
+      ? 'All waiting jobs are paused.'
+      : 'No job is waiting.';
   const withWork = open.filter(hasUndecidedItems);
   if (withWork.length === 0) return 'The open jobs are waiting for more input.';
   const backoffs = withWork.flatMap(({ id }) => backoffReasonOf(id) ?? []);

@@ -1,4 +1,5 @@
-// Defers some items of a claimed part to other donors for a while: those that failed here, and those that take longer than this machine usually stays idle.
+// Defers some items of a claimed part to other donors for a while: those that failed here, and
+// those that take longer than this machine usually stays idle.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
@@ -26,13 +27,22 @@ export class ItemDeferral {
     this.#deferredSince.delete(record);
   }
 
-  /** Repeatedly interrupted items are first left to members that stay idle for longer than this machine. */
+  /**
+   * Repeatedly interrupted items are first left to members that stay idle for longer than this
+   * machine.
+   */
   filterRunnable(record: RecordId, { pieces, long }: UndecidedItems): UndecidedRange[] {
     const { peer } = this.self;
-    const idleSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox.stretchSeconds;
+    const idleSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox
+      .stretchSeconds;
     const tooLong = itemsTooLongHere(long, idleSeconds);
-    const candidates = tooLong.length > 0 && this.#deferredMs(record) < longDeferralMsMax ? withoutItems(pieces, tooLong) : pieces;
-    return candidates.filter((span) => !this.#defersFailed(record, span)).slice(0, undecidedSpansMax);
+    const candidates =
+      tooLong.length > 0 && this.#deferredMs(record) < longDeferralMsMax
+        ? withoutItems(pieces, tooLong)
+        : pieces;
+    return candidates
+      .filter((span) => !this.#defersFailed(record, span))
+      .slice(0, undecidedSpansMax);
   }
 
   /** How long this part has been deferred here. */
@@ -44,7 +54,9 @@ export class ItemDeferral {
     return now - since;
   }
 
-  /** Items that failed here are deferred while another donor has not tried them, up to a time limit. */
+  /**
+   * Items that failed here are deferred while another donor has not tried them, up to a time limit.
+   */
   #defersFailed(record: RecordId, span: UndecidedRange): boolean {
     if (!span.failedBy.includes(this.self.identity) || !this.othersMayTry(span)) return false;
     return this.#deferredMs(record) < failedDeferralMsMax;
@@ -53,7 +65,10 @@ export class ItemDeferral {
   othersMayTry({ failedBy }: Pick<UndecidedRange, 'failedBy'>): boolean {
     return this.members().some(
       ({ identity, status, offer }) =>
-        identity !== this.self.identity && status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0 && !failedBy.includes(identity),
+        identity !== this.self.identity &&
+        status === 'alive' &&
+        (offer?.sandbox.workersAllowed ?? 0) > 0 &&
+        !failedBy.includes(identity),
     );
   }
 }

@@ -3,12 +3,22 @@ import { groupId, identityId, jobId } from '../../../lib/ids.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { filterReasonOf, isSameFilter, type JobFilter } from './job-filter.ts';
 
-const [me, friend, stranger] = ['a', 'b', 'c'].map((digit) => identityId(digit.repeat(64))) as [never, never, never];
+const [me, friend, stranger] = ['a', 'b', 'c'].map((digit) => identityId(digit.repeat(64))) as [
+  never,
+  never,
+  never,
+];
 const job = jobId('d'.repeat(64));
 const [here, there] = [groupId('1'.repeat(32)), groupId('2'.repeat(32))];
 const of = (submitter: string, memoryMiB?: number, home = here) =>
   ({ id: job, home, manifest: { submitter, memoryMiB, home: here } }) as JobSummary;
-const choice = (change: Partial<JobFilter> = {}): JobFilter => ({ jobs: 'all', follow: [], never: [], memoryMiB: 512, ...change });
+const choice = (change: Partial<JobFilter> = {}): JobFilter => ({
+  jobs: 'all',
+  follow: [],
+  never: [],
+  memoryMiB: 512,
+  ...change,
+});
 
 test('runs every job without a filter', () => {
   expect(filterReasonOf(of(stranger), choice(), me)).toBe('');
@@ -24,7 +34,9 @@ test('the follow list admits only followed submitters and own jobs', () => {
 
 test('the never list excludes a submitter or a job, even if followed', () => {
   expect(filterReasonOf(of(stranger), choice({ never: [stranger] }), me)).toBe('not-chosen');
-  expect(filterReasonOf(of(friend), choice({ never: [job], jobs: 'followed', follow: [friend] }), me)).toBe('not-chosen');
+  expect(
+    filterReasonOf(of(friend), choice({ never: [job], jobs: 'followed', follow: [friend] }), me),
+  ).toBe('not-chosen');
   expect(filterReasonOf(of(me), choice({ never: [me] }), me)).toBe('');
 });
 

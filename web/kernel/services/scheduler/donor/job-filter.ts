@@ -8,7 +8,9 @@ import { checkingOf } from '../../../protocol/jobs/job-manifest.ts';
 
 export type JobFilter = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
-/** Why the job does not run here; '' if it may. The code does not reveal which list the job is on. */
+/**
+ * Why the job does not run here; '' if it may. The code does not reveal which list the job is on.
+ */
 export function filterReasonOf(
   { id, manifest, home }: Pick<JobSummary, 'id' | 'manifest' | 'home'>,
   filter: JobFilter | undefined,
@@ -19,13 +21,21 @@ export function filterReasonOf(
   const { math } = checkingOf(manifest);
   if (math !== undefined && math !== mathFingerprint()) return 'other-math';
   if (manifest.submitter === self) return '';
-  // Checks the job's present home and the group it was submitted in, because it may have moved since.
-  if ([id, manifest.submitter, home, manifest.home].some((each) => filter.never.includes(each))) return 'not-chosen';
-  if (filter.jobs === 'followed' && !filter.follow.includes(manifest.submitter)) return 'not-chosen';
+  // Checks the job's present home and the group it was submitted in, because it may have moved
+  // since.
+  if ([id, manifest.submitter, home, manifest.home].some((each) => filter.never.includes(each)))
+    return 'not-chosen';
+  if (filter.jobs === 'followed' && !filter.follow.includes(manifest.submitter))
+    return 'not-chosen';
   return '';
 }
 
 export const isSameFilter = (a: JobFilter | undefined, b: JobFilter): boolean =>
-  a !== undefined && a.jobs === b.jobs && a.memoryMiB === b.memoryMiB && sameList(a.follow, b.follow) && sameList(a.never, b.never);
+  a !== undefined &&
+  a.jobs === b.jobs &&
+  a.memoryMiB === b.memoryMiB &&
+  sameList(a.follow, b.follow) &&
+  sameList(a.never, b.never);
 
-const sameList = (a: readonly string[], b: readonly string[]) => a.length === b.length && a.every((one, i) => one === b[i]);
+const sameList = (a: readonly string[], b: readonly string[]) =>
+  a.length === b.length && a.every((one, i) => one === b[i]);

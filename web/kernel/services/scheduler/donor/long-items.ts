@@ -1,13 +1,25 @@
-// Filters out repeatedly interrupted items, so that they go only to members that stay idle for longer than the items ran. Pure.
+// Filters out repeatedly interrupted items, so that they go only to members that stay idle for
+// longer than the items ran. Pure.
 import type { LongItem } from '../../../protocol/contracts/ledger.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 
-/** `idleSeconds` is how long this machine usually stays idle, as in its offer; undefined until that is known. */
-export const itemsTooLongHere = (long: readonly LongItem[], idleSeconds: number | undefined): number[] =>
-  idleSeconds === undefined ? [] : long.filter(({ ranMs }) => ranMs >= idleSeconds * 1_000).map(({ item }) => item);
+/**
+ * `idleSeconds` is how long this machine usually stays idle, as in its offer; undefined until that
+ * is known.
+ */
+export const itemsTooLongHere = (
+  long: readonly LongItem[],
+  idleSeconds: number | undefined,
+): number[] =>
+  idleSeconds === undefined
+    ? []
+    : long.filter(({ ranMs }) => ranMs >= idleSeconds * 1_000).map(({ item }) => item);
 
 /** The spans without these items, which must be in ascending order. */
-export function withoutItems<T extends { readonly range: Range }>(spans: readonly T[], items: readonly number[]): T[] {
+export function withoutItems<T extends { readonly range: Range }>(
+  spans: readonly T[],
+  items: readonly number[],
+): T[] {
   if (items.length === 0) return [...spans];
   return spans.flatMap((span) => {
     const remaining: T[] = [];

@@ -8,7 +8,13 @@ const part = { ended: 'finished', items: 5, failed: 1, cpuMs: 100, bytes: 30 } a
 /** A receipt for this many parts, one per millisecond from `at`. */
 function receipt(job: number, parts: number, at: number): Receipt {
   let made: Receipt | undefined;
-  for (let i = 0; i < parts; i++) made = addPartToReceipt(made, { id: jobId(hexNumber(job)), manifest: manifestOf(10) }, part, at + i);
+  for (let i = 0; i < parts; i++)
+    made = addPartToReceipt(
+      made,
+      { id: jobId(hexNumber(job)), manifest: manifestOf(10) },
+      part,
+      at + i,
+    );
   return made!;
 }
 
@@ -25,5 +31,8 @@ test('adds work done before the store opened to the stored receipts, the latest 
 
 test('drops the oldest receipts beyond the limit', () => {
   const full = Array.from({ length: receiptsMax }, (_, i) => receipt(i, 1, i));
-  expect(mergeReceipts(full, [receipt(99_999, 1, 1e6)])).toEqual([...full.slice(1), receipt(99_999, 1, 1e6)]);
+  expect(mergeReceipts(full, [receipt(99_999, 1, 1e6)])).toEqual([
+    ...full.slice(1),
+    receipt(99_999, 1, 1e6),
+  ]);
 });

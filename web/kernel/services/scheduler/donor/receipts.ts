@@ -1,4 +1,5 @@
-// Records what this machine has computed, job by job. Receipts are stored, shown and exportable, so that donors can show what ran here and for whom.
+// Records what this machine has computed, job by job. Receipts are stored, shown and exportable, so
+// that donors can show what ran here and for whom.
 import * as v from 'valibot';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { Cancel, Clock, Storage } from '../../../platform.ts';
@@ -11,7 +12,10 @@ export const receiptsKey = 'scheduler/receipts';
 const writeEveryMs = 3_000;
 const storedReceiptsSchema = v.pipe(v.array(receiptSchema), v.maxLength(receiptsMax));
 
-/** The outcome of one part. It counts as a done part if any item was committed. How it ended is counted in any case. */
+/**
+ * The outcome of one part. It counts as a done part if any item was committed. How it ended is
+ * counted in any case.
+ */
 export interface PartOutcome {
   readonly ended: Exclude<RunOutcome['ended'], 'no-engine'>;
   readonly items: number;
@@ -60,7 +64,11 @@ function receiptsIn(stored: unknown): Receipt[] {
   return parsed.success ? parsed.output : [];
 }
 
-/** Merges the value stored under `receiptsKey` with the work done before the store opened (`since`). Not idempotent, because it adds them up. The least recently changed receipts come first, and are dropped if there are too many. Pure. */
+/**
+ * Merges the value stored under `receiptsKey` with the work done before the store opened (`since`).
+ * Not idempotent, because it adds them up. The least recently changed receipts come first, and are
+ * dropped if there are too many. Pure.
+ */
 export function mergeReceipts(before: unknown, since: unknown): Receipt[] {
   const byJob = new Map(receiptsIn(before).map((receipt) => [receipt.job, receipt]));
   for (const recent of receiptsIn(since)) {
@@ -108,7 +116,8 @@ export class ReceiptStore {
     const stored = await this.storage.get('meta', receiptsKey);
     const since = [...this.#byJob.values()];
     this.#byJob.clear();
-    for (const receipt of [...receiptsIn(stored.ok ? stored.value : undefined), ...since]) this.#byJob.set(receipt.job, receipt);
+    for (const receipt of [...receiptsIn(stored.ok ? stored.value : undefined), ...since])
+      this.#byJob.set(receipt.job, receipt);
   }
 
   add(job: Pick<JobSummary, 'id' | 'manifest'>, part: PartOutcome): void {
@@ -139,7 +148,9 @@ export class ReceiptStore {
   }
 
   async #write(): Promise<void> {
-    const outcome = await this.storage.write([{ table: 'meta', key: receiptsKey, value: [...this.#byJob.values()] }]);
+    const outcome = await this.storage.write([
+      { table: 'meta', key: receiptsKey, value: [...this.#byJob.values()] },
+    ]);
     if (!outcome.ok) this.warn(`The receipts could not be saved: ${outcome.fault.message}`);
   }
 }

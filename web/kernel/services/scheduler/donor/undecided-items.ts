@@ -13,7 +13,10 @@ export interface UndecidedItems {
   readonly long: readonly LongItem[];
 }
 
-export async function lookUpUndecided(bus: Bus, { job, range }: Claim): Promise<UndecidedItems | undefined> {
+export async function lookUpUndecided(
+  bus: Bus,
+  { job, range }: Claim,
+): Promise<UndecidedItems | undefined> {
   const reply = await bus.ask(ledgerContract, 'decisions', 'lookup', {
     job,
     from: range[0],
@@ -25,7 +28,10 @@ export async function lookUpUndecided(bus: Bus, { job, range }: Claim): Promise<
   // Clipped, because the ledger may return a whole undecided span that only touches the range.
   const { undecided, long } = reply.value.body;
   const pieces = undecided.flatMap((span) => {
-    const [first, end]: Range = [Math.max(span.range[0], range[0]), Math.min(span.range[1], range[1])];
+    const [first, end]: Range = [
+      Math.max(span.range[0], range[0]),
+      Math.min(span.range[1], range[1]),
+    ];
     return first < end ? [{ ...span, range: [first, end] as Range }] : [];
   });
   return { pieces, long };

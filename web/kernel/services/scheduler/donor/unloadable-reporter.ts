@@ -1,4 +1,6 @@
-// Reports in the ledger that a job's code cannot be loaded here. It reports once, because others must confirm before the job fails. It reports again if they make no progress either, and soon if there are no others.
+// Reports in the ledger that a job's code cannot be loaded here. It reports once, because others
+// must confirm before the job fails. It reports again if they make no progress either, and soon if
+// there are no others.
 import type { JobId } from '../../../lib/ids.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
@@ -35,14 +37,25 @@ export class UnloadableReporter {
     if (hasOtherDonors && now - previous.at < retryMs) return;
     const times = previous.times + 1;
     const last = times >= itemAttemptsMax || (previous.times > 0 && (await this.#someDecided(job)));
-    this.backoff.backOffFor(job, last ? unloadableBackoffMs : hasOtherDonors ? retryMs : aloneRetryMs, times, 'unloadable', why);
+    this.backoff.backOffFor(
+      job,
+      last ? unloadableBackoffMs : hasOtherDonors ? retryMs : aloneRetryMs,
+      times,
+      'unloadable',
+      why,
+    );
     if (times > itemAttemptsMax || (last && times < itemAttemptsMax)) return;
     this.#reports.set(job, { times, at: now });
     await this.committer.announce(job, { kind: 'unloadable', message: message.slice(0, 2_000) });
   }
 
   async #someDecided(job: JobId): Promise<boolean> {
-    const reply = await this.bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 1, view: 'root' });
+    const reply = await this.bus.ask(ledgerContract, 'decisions', 'query', {
+      job,
+      from: 0,
+      max: 1,
+      view: 'root',
+    });
     return reply.ok && reply.value.body.spans.length > 0;
   }
 }

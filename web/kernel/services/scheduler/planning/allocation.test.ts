@@ -7,7 +7,11 @@ import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { Allocator, Allocations, allocateMembers, declineCooldownMs } from './allocation.ts';
 
-const member = (n: number, workersAllowed: number, changes: { claimed?: number; status?: Member['status'] } = {}): Member => ({
+const member = (
+  n: number,
+  workersAllowed: number,
+  changes: { claimed?: number; status?: Member['status'] } = {},
+): Member => ({
   peer: makePeerId(someIdentity(n), new Uint8Array(8)),
   identity: someIdentity(n),
   store: storeId(`${n}`.padStart(32, '0')),
@@ -17,7 +21,12 @@ const member = (n: number, workersAllowed: number, changes: { claimed?: number; 
     state: 'idle',
     reason: '',
     machine: { cores: 4, memoryMiB: null },
-    sandbox: { workersAllowed, workersRunning: 0, claimed: changes.claimed ?? 0, itemsPerSecond: 0 },
+    sandbox: {
+      workersAllowed,
+      workersRunning: 0,
+      claimed: changes.claimed ?? 0,
+      itemsPerSecond: 0,
+    },
     storage: { keeps: true, usedMiB: 0, allowedMiB: 1 },
   },
 });
@@ -40,17 +49,29 @@ describe('an allocation', () => {
 
   it('never includes a member without workers, a suspected one, or more members than parts', () => {
     const members = fc.array(
-      fc.record({ workers: fc.nat(4), claimed: fc.nat(8), status: fc.constantFrom<Member['status']>('alive', 'suspect') }),
+      fc.record({
+        workers: fc.nat(4),
+        claimed: fc.nat(8),
+        status: fc.constantFrom<Member['status']>('alive', 'suspect'),
+      }),
       { maxLength: 24 },
     );
     fc.assert(
       fc.property(members, fc.nat(60), fc.nat(23), (list, parts, before) => {
         const all = list.map(({ workers, ...changes }, n) => member(n, workers, changes));
-        const chosen = allocateMembers(all, parts, new Set(all.slice(0, before).map(({ peer }) => peer)));
-        const able = all.filter(({ status, offer }) => status === 'alive' && offer!.sandbox.workersAllowed > 0);
+        const chosen = allocateMembers(
+          all,
+          parts,
+          new Set(all.slice(0, before).map(({ peer }) => peer)),
+        );
+        const able = all.filter(
+          ({ status, offer }) => status === 'alive' && offer!.sandbox.workersAllowed > 0,
+        );
         for (const peer of chosen) expect(able.some((one) => one.peer === peer)).toBe(true);
         expect(chosen.size).toBeLessThanOrEqual(parts);
-        const workers = able.filter(({ peer }) => chosen.has(peer)).reduce((sum, { offer }) => sum + offer!.sandbox.workersAllowed, 0);
+        const workers = able
+          .filter(({ peer }) => chosen.has(peer))
+          .reduce((sum, { offer }) => sum + offer!.sandbox.workersAllowed, 0);
         expect(chosen.size === able.length || workers >= parts).toBe(true);
       }),
     );
@@ -81,9 +102,19 @@ describe('a steward', () => {
     const context = {
       self: { peer: self.peer },
       platform: { clock },
-      ask: (_contract: unknown, _resource: unknown, _verb: unknown, { jobs }: Told, { peer }: { peer: PeerId }) => {
-        said.push(...jobs.map(({ allocated }) => `${peer === ann.peer ? 'ann' : 'bob'} ${allocated}`));
-        const declined = jobs.flatMap((one) => (one.allocated && declining.has(peer) ? [one.job] : []));
+      ask: (
+        _contract: unknown,
+        _resource: unknown,
+        _verb: unknown,
+        { jobs }: Told,
+        { peer }: { peer: PeerId },
+      ) => {
+        said.push(
+          ...jobs.map(({ allocated }) => `${peer === ann.peer ? 'ann' : 'bob'} ${allocated}`),
+        );
+        const declined = jobs.flatMap((one) =>
+          one.allocated && declining.has(peer) ? [one.job] : [],
+        );
         return Promise.resolve(success({ body: { declined }, buffers: [] }));
       },
     } as unknown as ConstructorParameters<typeof Allocator>[0];
@@ -92,7 +123,9 @@ describe('a steward', () => {
     allocator.setMembers([self, ann, bob]);
     return { clock, said, words, allocator };
   }
-  type Told = { readonly jobs: readonly { readonly job: typeof job; readonly allocated: boolean }[] };
+  type Told = {
+    readonly jobs: readonly { readonly job: typeof job; readonly allocated: boolean }[];
+  };
 
   it('replaces a member that declines, and asks it again after a while', async () => {
     const declining = new Set([member(1, 1).peer, member(2, 1).peer]);
@@ -101,7 +134,8 @@ describe('a steward', () => {
     await clock.advance(1);
     expect(said).toEqual(['ann true', 'bob true', 'ann false']);
     expect(words.allocated(job)).toBeNull();
-    // With more parts than willing workers there is no replacement, and no member is asked repeatedly.
+    // With more parts than willing workers there is no replacement, and no member is asked
+    // repeatedly.
     for (let look = 0; look < 5; look++) {
       allocator.update(job, 9);
       await clock.advance(1_000);

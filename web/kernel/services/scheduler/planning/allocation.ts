@@ -1,4 +1,6 @@
-// Allocates members to a job. The job's steward chooses them by their offers, and notifies only the members concerned. An allocation is advisory: a member that was not chosen does not claim ahead, and the locks decide in any case.
+// Allocates members to a job. The job's steward chooses them by their offers, and notifies only the
+// members concerned. An allocation is advisory: a member that was not chosen does not claim ahead,
+// and the locks decide in any case.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
@@ -9,9 +11,17 @@ const updatesPerMessageMax = 256;
 /** How long a member that declined a job is not asked again. Its donor may change their mind. */
 export const declineCooldownMs = 60_000;
 
-/** Chooses the fewest members that have a worker for each part: first those chosen before, then those with the most spare workers. Members without workers are never chosen. */
-export function allocateMembers(members: readonly Member[], parts: number, before: ReadonlySet<PeerId>): Set<PeerId> {
-  const workersOf = ({ status, offer }: Member) => (status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0);
+/**
+ * Chooses the fewest members that have a worker for each part: first those chosen before, then
+ * those with the most spare workers. Members without workers are never chosen.
+ */
+export function allocateMembers(
+  members: readonly Member[],
+  parts: number,
+  before: ReadonlySet<PeerId>,
+): Set<PeerId> {
+  const workersOf = ({ status, offer }: Member) =>
+    status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0;
   const spareOf = (member: Member) => workersOf(member) - (member.offer?.sandbox.claimed ?? 0);
   const eligible = members
     .filter((member) => workersOf(member) > 0)
@@ -47,7 +57,9 @@ export class Allocator {
     private readonly declines: (job: JobId) => boolean,
   ) {}
 
-  /** Offers may have changed. Members that no longer allow computing are deallocated immediately. */
+  /**
+   * Offers may have changed. Members that no longer allow computing are deallocated immediately.
+   */
   setMembers(members: readonly Member[]): void {
     this.#members = members;
     for (const [job, { parts, peers }] of this.#allocated) {
@@ -59,7 +71,8 @@ export class Allocator {
     }
     const gone = (peer: PeerId) => !members.some((member) => member.peer === peer);
     for (const peer of this.#unsent.keys()) if (gone(peer)) this.#unsent.delete(peer);
-    for (const untils of this.#declined.values()) for (const peer of untils.keys()) if (gone(peer)) untils.delete(peer);
+    for (const untils of this.#declined.values())
+      for (const peer of untils.keys()) if (gone(peer)) untils.delete(peer);
     this.#flush();
   }
 
@@ -91,7 +104,10 @@ export class Allocator {
     for (const job of jobs) {
       const allocated = this.#allocated.get(job);
       if (allocated?.peers.has(peer) !== true) continue;
-      this.#declined.set(job, (this.#declined.get(job) ?? new Map<PeerId, number>()).set(peer, until));
+      this.#declined.set(
+        job,
+        (this.#declined.get(job) ?? new Map<PeerId, number>()).set(peer, until),
+      );
       this.update(job, allocated.parts);
     }
   }
@@ -109,11 +125,16 @@ export class Allocator {
       for (const [job] of batch) allocations.delete(job);
       if (allocations.size === 0) this.#unsent.delete(peer);
       const jobs = batch.map(([job, allocated]) => ({ job, allocated }));
-      void this.context.ask(schedulerContract, 'allocations', 'update', { jobs }, { peer }).then((reply) => {
-        // Failed updates are resent with the next change in the group, unless newer ones are queued by then.
-        if (reply.ok) this.#onDeclined(peer, reply.value.body.declined);
-        else for (const [job, allocated] of batch) if (this.#unsent.get(peer)?.has(job) !== true) this.#enqueue(peer, job, allocated);
-      });
+      void this.context
+        .ask(schedulerContract, 'allocations', 'update', { jobs }, { peer })
+        .then((reply) => {
+          // Failed updates are resent with the next change in the group, unless newer ones are
+          // queued by then.
+          if (reply.ok) this.#onDeclined(peer, reply.value.body.declined);
+          else
+            for (const [job, allocated] of batch)
+              if (this.#unsent.get(peer)?.has(job) !== true) this.#enqueue(peer, job, allocated);
+        });
     }
   }
 }
@@ -130,12 +151,16 @@ export class Allocations {
   }
 
   setMembers(members: readonly Member[]): void {
-    this.#alive = new Set(members.filter(({ status }) => status === 'alive').map(({ peer }) => peer));
+    this.#alive = new Set(
+      members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+    );
   }
 
   /** null if no live member has sent an allocation for the job. */
   allocated(job: JobId): boolean | null {
     const allocation = this.#byJob.get(job);
-    return allocation === undefined || !this.#alive.has(allocation.by) ? null : allocation.allocated;
+    return allocation === undefined || !this.#alive.has(allocation.by)
+      ? null
+      : allocation.allocated;
   }
 }

@@ -1,4 +1,5 @@
-// Plans what a job's steward appends (rules 7 and 8): items that are undecided and that no live record covers. Pure.
+// Plans what a job's steward appends (rules 7 and 8): items that are undecided and that no live
+// record covers. Pure.
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
@@ -11,7 +12,10 @@ export interface UndecidedRange {
   readonly range: Range;
   readonly round: number;
   readonly failedBy: readonly IdentityId[];
-  /** Set if a donor has voted on exactly these items, so others must compute them together as well (rule 14). */
+  /**
+   * Set if a donor has voted on exactly these items, so others must compute them together as well
+   * (rule 14).
+   */
   readonly said?: PartVotes | undefined;
   readonly shard?: EventId | undefined;
 }
@@ -42,35 +46,67 @@ export interface PlannedAppend {
   readonly ranges: Range[];
 }
 
-/** Items that have failed go into small parts, so that others need not wait for them, or be run again with them. */
+/**
+ * Items that have failed go into small parts, so that others need not wait for them, or be run
+ * again with them.
+ */
 const retryItems = 8;
 const rangesPerAppendMax = 1_024;
 
 const partsAheadMin = 8;
-/** How many parts should be waiting, so that no core idles between two checks of the steward. Until `timingsMax` parts have been measured, their size is still a guess, so a single worker gets fewer: early parts are short, and later ones are not. */
+/**
+ * How many parts should be waiting, so that no core idles between two checks of the steward. Until
+ * `timingsMax` parts have been measured, their size is still a guess, so a single worker gets
+ * fewer: early parts are short, and later ones are not.
+ */
 export const partsAhead = (workers: number, measured: number) =>
-  Math.min(rangesPerAppendMax, Math.max(measured < timingsMax ? 1 : partsAheadMin, 4 * Math.max(1, workers)));
+  Math.min(
+    rangesPerAppendMax,
+    Math.max(measured < timingsMax ? 1 : partsAheadMin, 4 * Math.max(1, workers)),
+  );
 
-/** An unfinished part gets this long, plus twice the expected time of four items or of the largest part that a steward makes. */
+/**
+ * An unfinished part gets this long, plus twice the expected time of four items or of the largest
+ * part that a steward makes.
+ */
 const overdueBaseMs = 60_000;
 const overdueItems = 4;
 const overdueParts = 3;
 
 /**
- * How long a record may stay undecided, while there are workers, before it no longer counts as queued (rule 7). Its holders and its owner
- * might respond and renew for ever without making progress. Appending the items again costs work, but never results.
+ * How long a record may stay undecided, while there are workers, before it no longer counts as
+ * queued (rule 7). Its holders and its owner might respond and renew for ever without making
+ * progress. Appending the items again costs work, but never results.
  */
-export function overdueAfterMs(items: number, itemMsMax: number, recent: readonly PartTiming[], partItemsMin = 1): number {
+export function overdueAfterMs(
+  items: number,
+  itemMsMax: number,
+  recent: readonly PartTiming[],
+  partItemsMin = 1,
+): number {
   const measured = recent.filter((one) => one.items > 0).map((one) => one.tookMs / one.items);
   const itemMs = measured.length === 0 ? itemMsMax : Math.min(itemMsMax, Math.max(...measured));
-  return overdueBaseMs + 2 * Math.min(items * itemMs, Math.max(overdueItems * partItemsMin * itemMs, overdueParts * partTargetMs));
+  return (
+    overdueBaseMs +
+    2 *
+      Math.min(
+        items * itemMs,
+        Math.max(overdueItems * partItemsMin * itemMs, overdueParts * partTargetMs),
+      )
+  );
 }
 
 /** Whether a record's part was split (rule 14). The resulting ranges need their own records. */
 export const wasSplit = ([first, end]: Range, undecided: readonly UndecidedRange[]): boolean =>
-  undecided.some(({ range, said }) => said?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first);
+  undecided.some(
+    ({ range, said }) =>
+      said?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first,
+  );
 
-/** Appends nothing while at least half of the target number of parts is waiting, so that appends come in batches. */
+/**
+ * Appends nothing while at least half of the target number of parts is waiting, so that appends
+ * come in batches.
+ */
 export function planAppends(inputs: AppendPlanInputs): PlannedAppend[] {
   const ahead = partsAhead(inputs.workers, inputs.recent.length);
   if (2 * inputs.waiting >= ahead) return [];
@@ -81,10 +117,19 @@ export function planAppends(inputs: AppendPlanInputs): PlannedAppend[] {
   for (const { range, round, failedBy, said } of open) {
     let first = range[0];
     while (first < range[1] && inputs.waiting + appended < ahead) {
-      const timed = nextPartSize(inputs.recent, remaining, inputs.workers, inputs.rttMs, inputs.partMs);
+      const timed = nextPartSize(
+        inputs.recent,
+        remaining,
+        inputs.workers,
+        inputs.rttMs,
+        inputs.partMs,
+      );
       const sized = inputs.recent.length === 0 ? timed : Math.max(timed, inputs.partItemsMin ?? 1);
       const items = failedBy.length > 0 ? Math.min(sized, retryItems) : sized;
-      const end = said === undefined ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(inputs.batches, first))) : range[1];
+      const end =
+        said === undefined
+          ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(inputs.batches, first)))
+          : range[1];
       let ranges = byRound.get(round);
       if (ranges === undefined) byRound.set(round, (ranges = []));
       ranges.push([first, end]);

@@ -27,18 +27,21 @@ describe('the overdue timeout of a part', () => {
 });
 
 describe('the size of a part', () => {
-  it.each([0.01, 0.1, 1, 10, 100, 1_000, 5_000])('comes to about a second where an item takes %d ms', (itemMs) => {
-    const recent: PartTiming[] = [];
-    let rounds = 0;
-    let size = 0;
-    for (; rounds < 12; rounds++) {
-      size = nextPartSize(recent, 10_000_000, 4, 0);
-      recent.push({ items: size, tookMs: size * itemMs });
-    }
-    const took = size * itemMs;
-    expect(took).toBeLessThanOrEqual(Math.max(partTargetMs, itemMs));
-    expect(took).toBeGreaterThan(partTargetMs * 0.49);
-  });
+  it.each([0.01, 0.1, 1, 10, 100, 1_000, 5_000])(
+    'comes to about a second where an item takes %d ms',
+    (itemMs) => {
+      const recent: PartTiming[] = [];
+      let rounds = 0;
+      let size = 0;
+      for (; rounds < 12; rounds++) {
+        size = nextPartSize(recent, 10_000_000, 4, 0);
+        recent.push({ items: size, tookMs: size * itemMs });
+      }
+      const took = size * itemMs;
+      expect(took).toBeLessThanOrEqual(Math.max(partTargetMs, itemMs));
+      expect(took).toBeGreaterThan(partTargetMs * 0.49);
+    },
+  );
 
   it('reaches tens of thousands within seven parts where items do nothing', () => {
     const recent: PartTiming[] = [];
@@ -90,25 +93,45 @@ describe('the size of a part', () => {
     const object = objectId(hex(1));
     expect(inputEnd({ kind: 'chunks', object, items: 100, bytes: 1024 * 1024 }, 10)).toBe(18);
     expect(inputEnd({ kind: 'chunks', object, items: 100, bytes: 64 * 1024 * 1024 }, 10)).toBe(11);
-    const lines: JobInput = { kind: 'lines', object, items: 120, perSegment: Array.from({ length: 12 }, () => 10) };
+    const lines: JobInput = {
+      kind: 'lines',
+      object,
+      items: 120,
+      perSegment: Array.from({ length: 12 }, () => 10),
+    };
     expect(inputEnd(lines, 0)).toBe(80);
     expect(inputEnd(lines, 15)).toBe(90);
     expect(inputEnd(lines, 115)).toBe(120);
   });
 
   it('ends with its batch of input', () => {
-    const chunks: JobInput = { kind: 'chunks', object: objectId(hex(1)), items: 20, bytes: 1024 * 1024 };
+    const chunks: JobInput = {
+      kind: 'chunks',
+      object: objectId(hex(1)),
+      items: 20,
+      bytes: 1024 * 1024,
+    };
     const batches = [
       { batch: null, first: 0, input: { kind: 'range' as const, items: 10, offset: 0 } },
       { batch: eventId(hex(2)), first: 10, input: chunks },
     ];
-    expect([0, 9, 10, 13, 27].map((first) => batchEnd(batches, first))).toEqual([10, 10, 18, 21, 30]);
+    expect([0, 9, 10, 13, 27].map((first) => batchEnd(batches, first))).toEqual([
+      10, 10, 18, 21, 30,
+    ]);
     const undecided = [
       { range: [4, 10] as const, round: 0, failedBy: [] },
       { range: [10, 30] as const, round: 0, failedBy: [] },
     ];
     const recent = [{ items: 1_000, tookMs: 10 }];
-    const [plan] = planAppends({ batches, undecided, queued: [], waiting: 0, workers: 1, rttMs: 0, recent });
+    const [plan] = planAppends({
+      batches,
+      undecided,
+      queued: [],
+      waiting: 0,
+      workers: 1,
+      rttMs: 0,
+      recent,
+    });
     expect(plan?.ranges).toEqual([
       [4, 10],
       [10, 18],
@@ -155,13 +178,20 @@ describe('the steward', () => {
 
   it('appends again what only lost records cover', () => {
     const [append] = planAppends(situation({ undecided: [piece(0, 30)], queued: [[10, 30]] }));
-    expect(append!.ranges.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i))).toEqual([
-      0, 1, 2, 3, 4, 5, 6, 7, 8, 9,
-    ]);
+    expect(
+      append!.ranges.flatMap(([first, end]) =>
+        Array.from({ length: end - first }, (_, i) => first + i),
+      ),
+    ).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
   });
 
   it('puts failed items in small parts of their own, and each round in its own append', () => {
-    const plan = planAppends(situation({ recent: [{ items: 100, tookMs: 100 }], undecided: [piece(0, 10, 0, [1]), piece(10, 40, 1)] }));
+    const plan = planAppends(
+      situation({
+        recent: [{ items: 100, tookMs: 100 }],
+        undecided: [piece(0, 10, 0, [1]), piece(10, 40, 1)],
+      }),
+    );
     expect(plan).toEqual([
       {
         round: 0,
@@ -176,12 +206,15 @@ describe('the steward', () => {
 
   it('covers each open item once and nothing else, whatever is queued', () => {
     const ranges = fc.array(
-      fc.tuple(fc.nat({ max: 200 }), fc.integer({ min: 1, max: 30 })).map(([first, size]): Range => [first, first + size]),
+      fc
+        .tuple(fc.nat({ max: 200 }), fc.integer({ min: 1, max: 30 }))
+        .map(([first, size]): Range => [first, first + size]),
       { maxLength: 12 },
     );
     fc.assert(
       fc.property(ranges, ranges, (wanted, queued) => {
-        const inside = (list: readonly Range[], item: number) => list.some(([first, end]) => first <= item && item < end);
+        const inside = (list: readonly Range[], item: number) =>
+          list.some(([first, end]) => first <= item && item < end);
         const merged: Range[] = [];
         for (let item = 0; item < 240; item++) {
           if (!inside(wanted, item)) continue;

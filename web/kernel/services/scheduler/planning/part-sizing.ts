@@ -8,17 +8,26 @@ export interface PartTiming {
   readonly tookMs: number;
 }
 
-/** How many parts an estimate is based on. Only the latest count, because items may get longer or shorter along the input. */
+/**
+ * How many parts an estimate is based on. Only the latest count, because items may get longer or
+ * shorter along the input.
+ */
 export const timingsMax = 16;
-/** What an item costs besides its own time, to be packed, hashed and stored. This limits parts whose items take no time. */
+/**
+ * What an item costs besides its own time, to be packed, hashed and stored. This limits parts whose
+ * items take no time.
+ */
 const itemOverheadMs = 0.005;
-/** The next part may have three times as many items as the last few together, or eight times if those took less than this, which is too short to measure. */
+/**
+ * The next part may have three times as many items as the last few together, or eight times if
+ * those took less than this, which is too short to measure.
+ */
 const briefMs = 100;
 const briefGrowth = 8;
 const normalGrowth = 3;
 /**
- * At the end of a job the work is spread over all workers, but not in parts that take less time than claiming the next one, which takes one
- * round trip at best.
+ * At the end of a job the work is spread over all workers, but not in parts that take less time
+ * than claiming the next one, which takes one round trip at best.
  */
 const tailPartMsMin = 100;
 const tailRoundTrips = 2;
@@ -44,17 +53,25 @@ export function nextPartSize(
   const timings = recent.slice(-timingsMax).filter(({ items }) => items > 0);
   // An unmeasured item may take an hour.
   if (timings.length === 0) return 1;
-  // The longer of the two averages: parts that are too small cost little, but one that is too large keeps everybody waiting for the last
-  // worker.
+  // The longer of the two averages: parts that are too small cost little, but one that is too large
+  // keeps everybody waiting for the last worker.
   const itemMs = Math.max(meanMs(timings), meanMs(timings.slice(-recentTimings))) + itemOverheadMs;
   const seen = totalOf(timings.slice(-growthTimings));
   const growth = seen.tookMs < briefMs ? briefGrowth : normalGrowth;
   const target = Math.min(partMs / itemMs, seen.items * growth, recordItemsMax);
-  return Math.max(1, Math.floor(Math.min(target, Math.max(share, Math.max(tailPartMsMin, tailRoundTrips * rttMs) / itemMs))));
+  return Math.max(
+    1,
+    Math.floor(
+      Math.min(target, Math.max(share, Math.max(tailPartMsMin, tailRoundTrips * rttMs) / itemMs)),
+    ),
+  );
 }
 
 function totalOf(measured: readonly PartTiming[]): PartTiming {
-  return measured.reduce((sum, one) => ({ items: sum.items + one.items, tookMs: sum.tookMs + one.tookMs }), { items: 0, tookMs: 0 });
+  return measured.reduce(
+    (sum, one) => ({ items: sum.items + one.items, tookMs: sum.tookMs + one.tookMs }),
+    { items: 0, tookMs: 0 },
+  );
 }
 
 function meanMs(measured: readonly PartTiming[]): number {
@@ -62,14 +79,19 @@ function meanMs(measured: readonly PartTiming[]): number {
   return tookMs / items;
 }
 
-/** Like `inputEnd`, for a job whose input has several batches. No part reaches into the next batch. */
+/**
+ * Like `inputEnd`, for a job whose input has several batches. No part reaches into the next batch.
+ */
 export function batchEnd(batches: readonly InputBatch[], first: number): number {
   const batch = batches.find((each) => first < each.first + each.input.items);
   if (batch === undefined) return first + 1;
   return batch.first + Math.min(batch.input.items, inputEnd(batch.input, first - batch.first));
 }
 
-/** One past the last item of a part that begins at `first` and fetches at most `partBytesMax` of input. It has at least one item. */
+/**
+ * One past the last item of a part that begins at `first` and fetches at most `partBytesMax` of
+ * input. It has at least one item.
+ */
 export function inputEnd(input: JobInput, first: number): number {
   switch (input.kind) {
     case 'range':
@@ -82,7 +104,11 @@ export function inputEnd(input: JobInput, first: number): number {
       let begun = 0;
       for (let i = 0; i < input.perSegment.length; i++) {
         begun += input.perSegment[i]!;
-        if (begun > first) return begun + input.perSegment.slice(i + 1, i + segments).reduce((sum, items) => sum + items, 0);
+        if (begun > first)
+          return (
+            begun +
+            input.perSegment.slice(i + 1, i + segments).reduce((sum, items) => sum + items, 0)
+          );
       }
       return input.items;
     }

@@ -1,4 +1,5 @@
-// The steward's loop (rule 8): checks each active job, and appends missing parts once this tab's rank is due.
+// The steward's loop (rule 8): checks each active job, and appends missing parts once this tab's
+// rank is due.
 import type { GroupId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
@@ -16,11 +17,20 @@ import { Allocator, type Allocations } from './allocation.ts';
 import { medianRttMs } from '../median-rtt.ts';
 import { isJobActive } from '../job-predicates.ts';
 import { timingsMax, type PartTiming } from './part-sizing.ts';
-import { overdueAfterMs, planAppends, wasSplit, type PlannedAppend, type UndecidedRange } from './append-plan.ts';
+import {
+  overdueAfterMs,
+  planAppends,
+  wasSplit,
+  type PlannedAppend,
+  type UndecidedRange,
+} from './append-plan.ts';
 import { withoutStragglers } from '../balancing/speculative-execution.ts';
 
 const checkEveryMs = 1_000;
-/** How soon the first steward checks again after items were decided, because short parts are used up quickly. */
+/**
+ * How soon the first steward checks again after items were decided, because short parts are used up
+ * quickly.
+ */
 const checkSoonMs = 15;
 const appendTimeoutMs = 30_000;
 const lookupMax = 10_000;
@@ -29,7 +39,11 @@ const warmUpMs = 2_000;
 /** How long others leave a new member out of the ranking. By then it has caught up. */
 const newcomerMs = warmUpMs / 2;
 const firstSeenMax = 4_096;
-/** The submitter appends a job's first parts itself. Others that learn of the job before its parts wait this long. Otherwise a single late message would cause everything to be queued and run twice. */
+/**
+ * The submitter appends a job's first parts itself. Others that learn of the job before its parts
+ * wait this long. Otherwise a single late message would cause everything to be queued and run
+ * twice.
+ */
 const submitterFirstMs = stewardDelayMs;
 /** Stewards further down take no measurements, because they will hardly ever act. */
 const measuringRanks = 3;
@@ -91,7 +105,8 @@ export class Stewardship {
   setMembers(members: readonly Member[]): void {
     this.#members = members;
     const now = this.context.platform.clock.now();
-    for (const { peer } of members) if (!this.#firstSeenAt.has(peer)) this.#firstSeenAt.set(peer, now);
+    for (const { peer } of members)
+      if (!this.#firstSeenAt.has(peer)) this.#firstSeenAt.set(peer, now);
     const here = new Set(members.map(({ peer }) => peer));
     for (const oldest of this.#firstSeenAt.keys()) {
       if (this.#firstSeenAt.size <= firstSeenMax) break;
@@ -105,7 +120,8 @@ export class Stewardship {
 
   setGroups(view: GroupsView): void {
     // Until the directory places it, a tab is its own group. That group ceases to exist afterwards.
-    if (this.#groups === undefined && this.#members.length <= 1) this.#provisionalGroup = view.group;
+    if (this.#groups === undefined && this.#members.length <= 1)
+      this.#provisionalGroup = view.group;
     this.#groups = view;
   }
 
@@ -115,7 +131,8 @@ export class Stewardship {
 
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
     for (const { id, sharding } of jobs.values())
-      if ((sharding?.here ?? 0) > (this.#jobs.get(id)?.sharding?.here ?? 0) && this.#rank(id) === 0) this.#checkSoon(id);
+      if ((sharding?.here ?? 0) > (this.#jobs.get(id)?.sharding?.here ?? 0) && this.#rank(id) === 0)
+        this.#checkSoon(id);
     this.#jobs = new Map(jobs);
     this.#jobsLoadedAt = Math.min(this.#jobsLoadedAt, this.context.platform.clock.now());
     for (const id of this.#stewarded.keys()) {
@@ -135,11 +152,17 @@ export class Stewardship {
     if (rank === 0) this.#checkSoon(job);
   }
 
-  /** Called on the submitter: appends the first parts now, regardless of rank. Returns how many parts are waiting. */
+  /**
+   * Called on the submitter: appends the first parts now, regardless of rank. Returns how many
+   * parts are waiting.
+   */
   async submit(job: JobId): Promise<number> {
     if (!this.#jobs.has(job)) {
-      const summary = unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(({ id }) => id === job);
-      if (summary === undefined) throw new FaultError('not-found', 'The job was not found in this tab.');
+      const summary = unwrap(
+        await this.context.ask(ledgerContract, 'jobs', 'query', {}),
+      ).body.jobs.find(({ id }) => id === job);
+      if (summary === undefined)
+        throw new FaultError('not-found', 'The job was not found in this tab.');
       this.#jobs.set(job, summary);
       this.#schedule();
     }
@@ -160,7 +183,11 @@ export class Stewardship {
   }
 
   #isStranded({ away, home, manifest }: JobSummary): boolean {
-    return away === true && home === this.#provisionalGroup && manifest.submitter === this.context.self.identity;
+    return (
+      away === true &&
+      home === this.#provisionalGroup &&
+      manifest.submitter === this.context.self.identity
+    );
   }
 
   #stewardedFor(id: JobId): StewardedJob {
@@ -182,15 +209,23 @@ export class Stewardship {
 
   /** Whether this tab has just started, joined this group, or received the job list. */
   get #isWarmingUp(): boolean {
-    return this.context.platform.clock.now() - Math.max(this.#startedAt, this.#joinedAt, this.#jobsLoadedAt) < warmUpMs;
+    return (
+      this.context.platform.clock.now() -
+        Math.max(this.#startedAt, this.#joinedAt, this.#jobsLoadedAt) <
+      warmUpMs
+    );
   }
 
-  /** This tab's rank among the live members that are not new; 0 acts first. If this tab is new itself, all of them count. */
+  /**
+   * This tab's rank among the live members that are not new; 0 acts first. If this tab is new
+   * itself, all of them count.
+   */
   #rank(job: JobId): number {
     const { peer: self } = this.context.self;
     const now = this.context.platform.clock.now();
     const counts = ({ peer, status }: Member) =>
-      status === 'alive' && (peer === self || this.#isWarmingUp || now - this.#firstSeenAt.get(peer)! >= newcomerMs);
+      status === 'alive' &&
+      (peer === self || this.#isWarmingUp || now - this.#firstSeenAt.get(peer)! >= newcomerMs);
     return rendezvousRank(
       `steward ${job}`,
       self,
@@ -200,13 +235,15 @@ export class Stewardship {
 
   /** The timer runs only while there is an active job. */
   #schedule(): void {
-    if (this.#startedAt === Infinity || ![...this.#jobs.keys()].some((id) => this.#isOpen(id))) return;
+    if (this.#startedAt === Infinity || ![...this.#jobs.keys()].some((id) => this.#isOpen(id)))
+      return;
     this.#tick ??= this.context.platform.clock.after(checkEveryMs / 4, () => {
       this.#tick = undefined;
       this.#schedule();
       const now = this.context.platform.clock.now();
       for (const id of this.#jobs.keys()) {
-        if (this.#isOpen(id) && now - this.#stewardedFor(id).checkedAt >= checkEveryMs) void this.#check(id);
+        if (this.#isOpen(id) && now - this.#stewardedFor(id).checkedAt >= checkEveryMs)
+          void this.#check(id);
       }
     });
   }
@@ -241,7 +278,8 @@ export class Stewardship {
       }
       if (queued === 0 && this.#isBeingSubmitted(job, stewarded)) return;
       stewarded.missingSince ??= clock.now();
-      // Each steward gives the higher-ranked ones time to act. If one of them did, no parts are missing.
+      // Each steward gives the higher-ranked ones time to act. If one of them did, no parts are
+      // missing.
       if (clock.now() - stewarded.missingSince < this.#rank(job) * stewardDelayMs) return;
       stewarded.missingSince = undefined;
       await this.#append(job, plan);
@@ -255,13 +293,21 @@ export class Stewardship {
 
   #isBeingSubmitted(job: JobId, stewarded: StewardedJob): boolean {
     const { committed, manifest } = this.#jobs.get(job)!;
-    if (committed > 0 || this.context.platform.clock.now() - stewarded.knownAt >= submitterFirstMs) return false;
-    return this.#members.some(({ identity, status }) => identity === manifest.submitter && status === 'alive');
+    if (committed > 0 || this.context.platform.clock.now() - stewarded.knownAt >= submitterFirstMs)
+      return false;
+    return this.#members.some(
+      ({ identity, status }) => identity === manifest.submitter && status === 'alive',
+    );
   }
 
   async #plan(job: JobId, stewarded: StewardedJob) {
     const summary = this.#jobs.get(job)!;
-    const decisions = await this.context.ask(ledgerContract, 'decisions', 'lookup', { job, from: 0, max: lookupMax, scope: 'queueable' });
+    const decisions = await this.context.ask(ledgerContract, 'decisions', 'lookup', {
+      job,
+      from: 0,
+      max: lookupMax,
+      scope: 'queueable',
+    });
     if (!decisions.ok) return decisions;
     const records = await this.context.ask(queueContract, 'records', 'query', { job });
     if (!records.ok) return records;
@@ -295,33 +341,65 @@ export class Stewardship {
     return { ok: true as const, value: { plan, queued: live.length } };
   }
 
-  /** A job that was submitted before the directory placed this tab gets its present group as its home. */
+  /**
+   * A job that was submitted before the directory placed this tab gets its present group as its
+   * home.
+   */
   async #rehome(job: JobId): Promise<void> {
     if (!this.#isStranded(this.#jobs.get(job)!)) return;
     const body = { kind: 'setting' as const, version: 1, home: this.context.self.group() };
-    unwrap(await this.context.ask(ledgerContract, 'events', 'create', { job, body }, { timeoutMs: appendTimeoutMs }));
+    unwrap(
+      await this.context.ask(
+        ledgerContract,
+        'events',
+        'create',
+        { job, body },
+        { timeoutMs: appendTimeoutMs },
+      ),
+    );
   }
 
   /** The batches of input that hold the undecided items. */
-  async #batches({ id, manifest }: JobSummary, undecided: readonly UndecidedRange[]): Promise<Outcome<readonly InputBatch[]>> {
-    if (manifest.open !== true || undecided.length === 0) return success([{ batch: null, first: 0, input: manifest.input }]);
+  async #batches(
+    { id, manifest }: JobSummary,
+    undecided: readonly UndecidedRange[],
+  ): Promise<Outcome<readonly InputBatch[]>> {
+    if (manifest.open !== true || undecided.length === 0)
+      return success([{ batch: null, first: 0, input: manifest.input }]);
     const [from, end] = [undecided[0]!.range[0], undecided.at(-1)!.range[1]];
-    const reply = await this.context.ask(ledgerContract, 'batches', 'query', { job: id, from, end });
+    const reply = await this.context.ask(ledgerContract, 'batches', 'query', {
+      job: id,
+      from,
+      end,
+    });
     return reply.ok ? success(reply.value.body.batches) : reply;
   }
 
   /** The records that are neither lost nor overdue. */
-  #liveRecords(records: readonly RecordView[], stewarded: StewardedJob, itemMs: number, partItemsMin: number): RecordView[] {
+  #liveRecords(
+    records: readonly RecordView[],
+    stewarded: StewardedJob,
+    itemMs: number,
+    partItemsMin: number,
+  ): RecordView[] {
     const now = this.context.platform.clock.now();
     const before = new Map(stewarded.since);
     stewarded.since.clear();
     // A part that waits behind busy workers is not overdue.
-    const allAreBusy = this.#members.every(({ offer }) => offer === null || offer.sandbox.claimed >= offer.sandbox.workersAllowed);
+    const allAreBusy = this.#members.every(
+      ({ offer }) => offer === null || offer.sandbox.claimed >= offer.sandbox.workersAllowed,
+    );
     for (const { record, state } of this.#workers() > 0 ? records : [])
-      stewarded.since.set(record, state === 'waiting' && allAreBusy ? now : (before.get(record) ?? now));
+      stewarded.since.set(
+        record,
+        state === 'waiting' && allAreBusy ? now : (before.get(record) ?? now),
+      );
     return records.filter(({ record, range, state }) => {
       const ageMs = now - (stewarded.since.get(record) ?? now);
-      return state !== 'lost' && ageMs <= overdueAfterMs(range[1] - range[0], itemMs, stewarded.recent, partItemsMin);
+      return (
+        state !== 'lost' &&
+        ageMs <= overdueAfterMs(range[1] - range[0], itemMs, stewarded.recent, partItemsMin)
+      );
     });
   }
 
@@ -340,13 +418,25 @@ export class Stewardship {
   }
 
   #workers(): number {
-    const others = this.#members.filter(({ peer, status }) => peer !== this.context.self.peer && status === 'alive');
-    return others.reduce((sum, { offer }) => sum + (offer?.sandbox.workersAllowed ?? 0), this.#ownWorkers);
+    const others = this.#members.filter(
+      ({ peer, status }) => peer !== this.context.self.peer && status === 'alive',
+    );
+    return others.reduce(
+      (sum, { offer }) => sum + (offer?.sandbox.workersAllowed ?? 0),
+      this.#ownWorkers,
+    );
   }
 
-  /** Adds how long the decided items from `from` on took. All spans of one event count as one part. */
+  /**
+   * Adds how long the decided items from `from` on took. All spans of one event count as one part.
+   */
   async #measure(job: JobId, from: number, max: number): Promise<void> {
-    const reply = await this.context.ask(ledgerContract, 'decisions', 'query', { job, from, max, view: 'local' });
+    const reply = await this.context.ask(ledgerContract, 'decisions', 'query', {
+      job,
+      from,
+      max,
+      view: 'local',
+    });
     if (!reply.ok) return;
     const byEvent = new Map<string, { items: number; tookMs: number }>();
     const first = reply.value.body.spans[0]?.event;
@@ -361,4 +451,5 @@ export class Stewardship {
   }
 }
 
-const countOf = (plan: readonly PlannedAppend[]) => plan.reduce((sum, { ranges }) => sum + ranges.length, 0);
+const countOf = (plan: readonly PlannedAppend[]) =>
+  plan.reduce((sum, { ranges }) => sum + ranges.length, 0);

@@ -1,10 +1,20 @@
-// The decisions of an audit (rule 17): what is sampled, and which events follow from the mismatches. Pure.
-import { auditSampleSize, auditSamplesMax, drawSample } from '../../../lib/verification/audit-sample.ts';
+// The decisions of an audit (rule 17): what is sampled, and which events follow from the
+// mismatches. Pure.
+import {
+  auditSampleSize,
+  auditSamplesMax,
+  drawSample,
+} from '../../../lib/verification/audit-sample.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
 import { countItems, intersect, subtract, union } from '../../../lib/collections/range-list.ts';
 import { auditExcludedMax } from '../../../limits.ts';
 import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
-import { acceptedSpansMax, failedRangesMax, type AuditState, type EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import {
+  acceptedSpansMax,
+  failedRangesMax,
+  type AuditState,
+  type EventBody,
+} from '../../../protocol/jobs/ledger-event.ts';
 import { wrongMaxOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 
@@ -12,7 +22,10 @@ const batchMs = 1_000;
 const batchItemsMax = 256;
 
 export interface AuditSample {
-  /** The results under audit, fixed before the draw. Only these very events are accepted, so none can be replaced afterwards. */
+  /**
+   * The results under audit, fixed before the draw. Only these very events are accepted, so none
+   * can be replaced afterwards.
+   */
   readonly pending: readonly DecidedSpan[];
   readonly drawn: readonly { readonly item: number; readonly span: DecidedSpan }[];
   readonly before: AuditState;
@@ -34,23 +47,46 @@ export function drawAuditSample(
   fraction: () => number,
 ): AuditSample {
   let [at, skipped] = [0, 0];
-  const drawn = drawSample(itemsIn(pending), sampleSizeOf(manifest, before), fraction).map((position) => {
-    while (position - skipped >= countItems([pending[at]!.range])) skipped += countItems([pending[at++]!.range]);
-    return { item: pending[at]!.range[0] + position - skipped, span: pending[at]! };
-  });
+  const drawn = drawSample(itemsIn(pending), sampleSizeOf(manifest, before), fraction).map(
+    (position) => {
+      while (position - skipped >= countItems([pending[at]!.range]))
+        skipped += countItems([pending[at++]!.range]);
+      return { item: pending[at]!.range[0] + position - skipped, span: pending[at]! };
+    },
+  );
   return { pending, drawn, before };
 }
 
-/** Short items share a run, because a sandbox has to be restarted between runs of different jobs. Each of `workers` gets a batch. */
-export function auditBatchesOf(drawn: AuditSample['drawn'], workers: number): AuditSample['drawn'][] {
-  const itemMs = drawn.reduce((sum, { span }) => sum + span.tookMs / countItems([span.range]), 0) / drawn.length;
-  return chunks(drawn, Math.max(1, Math.min(batchItemsMax, Math.ceil(drawn.length / workers), Math.floor(batchMs / (itemMs || 1)))));
+/**
+ * Short items share a run, because a sandbox has to be restarted between runs of different jobs.
+ * Each of `workers` gets a batch.
+ */
+export function auditBatchesOf(
+  drawn: AuditSample['drawn'],
+  workers: number,
+): AuditSample['drawn'][] {
+  const itemMs =
+    drawn.reduce((sum, { span }) => sum + span.tookMs / countItems([span.range]), 0) / drawn.length;
+  return chunks(
+    drawn,
+    Math.max(
+      1,
+      Math.min(
+        batchItemsMax,
+        Math.ceil(drawn.length / workers),
+        Math.floor(batchMs / (itemMs || 1)),
+      ),
+    ),
+  );
 }
 
 /** Whether every pending item is recomputed, so that nothing is left to chance. */
-export const isExhaustive = ({ pending, drawn }: AuditSample): boolean => drawn.length === itemsIn(pending);
+export const isExhaustive = ({ pending, drawn }: AuditSample): boolean =>
+  drawn.length === itemsIn(pending);
 
-export const authorsOf = (mismatches: readonly AuditMismatch[]): IdentityId[] => [...new Set(mismatches.flatMap(({ by }) => by ?? []))];
+export const authorsOf = (mismatches: readonly AuditMismatch[]): IdentityId[] => [
+  ...new Set(mismatches.flatMap(({ by }) => by ?? [])),
+];
 
 /** `suspect`: the pending items whose authors are behind a mismatch. */
 export function concludeAudit(
@@ -66,8 +102,13 @@ export function concludeAudit(
   const isVerified = wrong.length === 0 || isExhaustive(sample);
   const passed = isVerified ? acceptances(pending, (range) => subtract([range], wrong)) : [];
   if (wrong.length === 0 || (isVerified && isLast)) {
-    const reset = before.failedSamples === 0 ? [] : [setting({ audit: { failedSamples: 0, excluded: [] } })];
-    return [...reset, ...passed, ...acceptances(pending, (range) => intersect([range], wrong), true)];
+    const reset =
+      before.failedSamples === 0 ? [] : [setting({ audit: { failedSamples: 0, excluded: [] } })];
+    return [
+      ...reset,
+      ...passed,
+      ...acceptances(pending, (range) => intersect([range], wrong), true),
+    ];
   }
   const otherAuthors = authorsOf(mismatches).filter((author) => author !== submitter);
   const excluded = [...new Set([...before.excluded, ...otherAuthors])].slice(0, auditExcludedMax);
@@ -78,20 +119,29 @@ export function concludeAudit(
   return [...voided.map((ranges) => setting({ audit, round: { round: 1, ranges } })), ...passed];
 }
 
-function acceptances(pending: readonly DecidedSpan[], select: (range: Range) => [number, number][], unsteady?: true): EventBody[] {
+function acceptances(
+  pending: readonly DecidedSpan[],
+  select: (range: Range) => [number, number][],
+  unsteady?: true,
+): EventBody[] {
   const spans = pending.flatMap(({ range, event }) =>
     select(range).map((subset) => ({ range: subset, event, ...(unsteady && { unsteady }) })),
   );
   return chunks(spans, acceptedSpansMax).map((subset) => ({ kind: 'accepted', spans: subset }));
 }
 
-const setting = (fields: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>): EventBody => ({
+const setting = (
+  fields: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>,
+): EventBody => ({
   kind: 'setting',
   version: 1,
   ...fields,
 });
 
-const itemsIn = (spans: readonly DecidedSpan[]): number => countItems(spans.map(({ range }) => range));
+const itemsIn = (spans: readonly DecidedSpan[]): number =>
+  countItems(spans.map(({ range }) => range));
 
 const chunks = <T>(all: readonly T[], size: number): T[][] =>
-  Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size));
+  Array.from({ length: Math.ceil(all.length / size) }, (_, i) =>
+    all.slice(i * size, (i + 1) * size),
+  );

@@ -1,4 +1,5 @@
-// Audits this identity's own jobs (rule 17): recomputes a sample of the donors' results, then accepts them all or voids some.
+// Audits this identity's own jobs (rule 17): recomputes a sample of the donors' results, then
+// accepts them all or voids some.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, JobId, ObjectId } from '../../../lib/ids.ts';
@@ -10,7 +11,11 @@ import { decodeResultBlob, type ResultBlob } from '../../../lib/jobs/result-blob
 import { roundValues } from '../../../lib/verification/rounded-values.ts';
 import { bufferBytesMax, slowTransferMsMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { ledgerContract, type DecidedSpan, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type DecidedSpan,
+  type JobSummary,
+} from '../../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { checkingOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -34,7 +39,10 @@ const concurrency = 8;
 const spansPerQuery = 10_000;
 const retryMs = 1_000;
 const retryMsMax = 15_000;
-/** A result that cannot be fetched for this long is a mismatch, or a liar would withhold whatever is drawn. */
+/**
+ * A result that cannot be fetched for this long is a mismatch, or a liar would withhold whatever is
+ * drawn.
+ */
 const unreadableMs = 60_000;
 
 /** A sample survives interruptions: drawing again would give cheaters another chance. */
@@ -69,13 +77,19 @@ export class Auditor {
   ) {}
 
   retainOnly(jobs: ReadonlyMap<JobId, JobSummary>): void {
-    for (const id of this.#audits.keys()) if (!jobs.get(id)?.audit?.pending) this.#audits.delete(id);
+    for (const id of this.#audits.keys())
+      if (!jobs.get(id)?.audit?.pending) this.#audits.delete(id);
   }
 
   async tick(job: JobSummary): Promise<void> {
     const { self, platform } = this.context;
     const audit = this.#audits.get(job.id) ?? { dueAt: 0, tries: 0, progress: undefined };
-    if (job.manifest.submitter !== self.identity || platform.clock.now() < audit.dueAt || !(audit.progress ?? isDue(job))) return;
+    if (
+      job.manifest.submitter !== self.identity ||
+      platform.clock.now() < audit.dueAt ||
+      !(audit.progress ?? isDue(job))
+    )
+      return;
     this.#audits.set(job.id, audit);
     audit.dueAt = Infinity;
     try {
@@ -90,16 +104,22 @@ export class Auditor {
 
   async #draw(id: JobId): Promise<AuditProgress | undefined> {
     // The published summary may predate this tab's last verdict.
-    const job = unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find((one) => one.id === id);
+    const job = unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(
+      (one) => one.id === id,
+    );
     if (job === undefined || !isDue(job)) return undefined;
     const pending: DecidedSpan[] = [];
     for (let from = 0; from < job.items;) {
       const request = { job: id, from, max: spansPerQuery, view: 'root' as const };
-      const { spans } = unwrap(await this.context.ask(ledgerContract, 'decisions', 'query', request)).body;
+      const { spans } = unwrap(
+        await this.context.ask(ledgerContract, 'decisions', 'query', request),
+      ).body;
       pending.push(...spans.filter(({ accepted }) => !accepted));
       from = spans.length < spansPerQuery ? Infinity : spans.at(-1)!.range[1];
     }
-    const sample = drawAuditSample(pending, job.manifest, job.audit!, () => this.context.platform.random.fraction());
+    const sample = drawAuditSample(pending, job.manifest, job.audit!, () =>
+      this.context.platform.random.fraction(),
+    );
     return { sample, verdicts: new Map(), unreadableSince: new Map() };
   }
 
@@ -114,28 +134,44 @@ export class Auditor {
       for (const batch of queue) await this.#check(job, batch, progress);
     };
     await Promise.all(Array.from({ length: concurrency }, work));
-    if (verdicts.size < sample.drawn.length) throw new FaultError('unreachable', 'Some of the sample is still unchecked.');
+    if (verdicts.size < sample.drawn.length)
+      throw new FaultError('unreachable', 'Some of the sample is still unchecked.');
     const mismatches = [...verdicts.values()].filter((verdict) => verdict !== 'match');
-    const suspect = mismatches.length === 0 || isExhaustive(sample) ? [] : await this.#resultsOf(job.id, sample, authorsOf(mismatches));
+    const suspect =
+      mismatches.length === 0 || isExhaustive(sample)
+        ? []
+        : await this.#resultsOf(job.id, sample, authorsOf(mismatches));
     for (const body of concludeAudit(sample, job.manifest.submitter, mismatches, suspect))
-      if ((await this.committer.announce(job.id, body)) === undefined) throw new FaultError('storage', 'The audit could not be recorded.');
+      if ((await this.committer.announce(job.id, body)) === undefined)
+        throw new FaultError('storage', 'The audit could not be recorded.');
   }
 
   /** Records the verdicts that can be reached now. */
-  async #check(job: JobSummary, batch: AuditSample['drawn'], progress: AuditProgress): Promise<void> {
+  async #check(
+    job: JobSummary,
+    batch: AuditSample['drawn'],
+    progress: AuditProgress,
+  ): Promise<void> {
     const reported = await this.#reportedResultsOf(job, batch, progress);
     const first = await this.#recompute(job, reported);
-    const differing = reported.filter(({ item, value }) => first.has(item) && first.get(item) !== value);
-    // This machine may have flaked. If it disagrees with itself and with the donor, the sample fails, but not through the donor's fault.
+    const differing = reported.filter(
+      ({ item, value }) => first.has(item) && first.get(item) !== value,
+    );
+    // This machine may have flaked. If it disagrees with itself and with the donor, the sample
+    // fails, but not through the donor's fault.
     const second = await this.#recompute(job, differing);
     for (const { item, by, value } of reported) {
       const own = [first.get(item), second.get(item)];
       if (own.includes(value)) progress.verdicts.set(item, 'match');
-      else if (second.has(item)) progress.verdicts.set(item, { item, by: own[0] === own[1] ? by : undefined });
+      else if (second.has(item))
+        progress.verdicts.set(item, { item, by: own[0] === own[1] ? by : undefined });
     }
   }
 
-  /** The results that donors reported for these items. One that is invalid, or withheld for too long, gets its verdict instead. */
+  /**
+   * The results that donors reported for these items. One that is invalid, or withheld for too
+   * long, gets its verdict instead.
+   */
   async #reportedResultsOf(
     job: JobSummary,
     batch: AuditSample['drawn'],
@@ -145,53 +181,91 @@ export class Auditor {
     let last: { readonly result: ObjectId; readonly bytes: Uint8Array | undefined } | undefined;
     for (const { item, span } of batch) {
       const [part] = (await this.#partsOf(job.id, span, [item, item + 1])) ?? [];
-      if (part !== undefined && part.result !== last?.result) last = { result: part.result, bytes: await this.#fetch(part.result) };
+      if (part !== undefined && part.result !== last?.result)
+        last = { result: part.result, bytes: await this.#fetch(part.result) };
       if (part === undefined || last?.bytes === undefined) {
         const now = this.context.platform.clock.now();
         if (!unreadableSince.has(item)) unreadableSince.set(item, now);
-        if (now - unreadableSince.get(item)! >= unreadableMs) verdicts.set(item, { item, by: part?.by });
+        if (now - unreadableSince.get(item)! >= unreadableMs)
+          verdicts.set(item, { item, by: part?.by });
         continue;
       }
       const { by, outcome } = part;
       const blob = decodeResultBlob(last.bytes);
-      if (blob === undefined || !isReadable(blob, part) || outcome !== span.outcome) verdicts.set(item, { item, by });
-      else reported.push({ item, by, value: outcome === 'failed' ? null : await this.#valueIn(job.manifest, blob, item) });
+      if (blob === undefined || !isReadable(blob, part) || outcome !== span.outcome)
+        verdicts.set(item, { item, by });
+      else
+        reported.push({
+          item,
+          by,
+          value: outcome === 'failed' ? null : await this.#valueIn(job.manifest, blob, item),
+        });
     }
     return reported;
   }
 
   /** Lacks the items that an interrupted run did not reach. */
-  async #recompute(job: JobSummary, reported: readonly ReportedResult[]): Promise<Map<number, ValueHash>> {
+  async #recompute(
+    job: JobSummary,
+    reported: readonly ReportedResult[],
+  ): Promise<Map<number, ValueHash>> {
     const values = new Map<number, ValueHash>();
     const ranges = union(reported.map(({ item }): Range => [item, item + 1]));
-    for (const { range, failed, bytes } of ranges.length === 0 ? [] : (await this.runs.run(job, ranges)).runs) {
+    for (const { range, failed, bytes } of ranges.length === 0
+      ? []
+      : (await this.runs.run(job, ranges)).runs) {
       const blob = decodeResultBlob(bytes)!;
       for (let item = range[0]; item < range[1]; item++)
-        values.set(item, intersect(failed, [[item, item + 1]]).length > 0 ? null : await this.#valueIn(job.manifest, blob, item));
+        values.set(
+          item,
+          intersect(failed, [[item, item + 1]]).length > 0
+            ? null
+            : await this.#valueIn(job.manifest, blob, item),
+        );
     }
     return values;
   }
 
-  async #valueIn(manifest: JobManifest, { values, first }: ResultBlob, item: number): Promise<ValueHash> {
+  async #valueIn(
+    manifest: JobManifest,
+    { values, first }: ResultBlob,
+    item: number,
+  ): Promise<ValueHash> {
     const { close } = checkingOf(manifest);
     const value = slicePacked(values, item - first, item - first + 1);
-    return hexOf(await this.context.platform.digest.sha256((close === undefined ? value : roundValues(value, close)).bytes));
+    return hexOf(
+      await this.context.platform.digest.sha256(
+        (close === undefined ? value : roundValues(value, close)).bytes,
+      ),
+    );
   }
 
   /** The pending items of these authors, and those whose authors cannot be determined. */
-  async #resultsOf(job: JobId, { pending }: AuditSample, authors: readonly IdentityId[]): Promise<Range[]> {
+  async #resultsOf(
+    job: JobId,
+    { pending }: AuditSample,
+    authors: readonly IdentityId[],
+  ): Promise<Range[]> {
     const ranges: Range[] = [];
     for (const span of pending)
-      for (const { range } of (await this.#partsOf(job, span, span.range))?.filter(({ by }) => authors.includes(by)) ?? [span])
+      for (const { range } of (await this.#partsOf(job, span, span.range))?.filter(({ by }) =>
+        authors.includes(by),
+      ) ?? [span])
         ranges.push(range);
     return ranges;
   }
 
   /** The donors' own events behind a span; undefined if its bundle cannot be read now. */
-  async #partsOf(job: JobId, span: DecidedSpan, [first, end]: Range): Promise<DecidedSpan[] | undefined> {
+  async #partsOf(
+    job: JobId,
+    span: DecidedSpan,
+    [first, end]: Range,
+  ): Promise<DecidedSpan[] | undefined> {
     if (span.shard === undefined) return [span];
     const request = { job, event: span.event, ranges: [[first, end] as [number, number]] };
-    const reply = await this.context.ask(ledgerContract, 'deliveries', 'get', request, { timeoutMs: slowTransferMsMax });
+    const reply = await this.context.ask(ledgerContract, 'deliveries', 'get', request, {
+      timeoutMs: slowTransferMsMax,
+    });
     return reply.ok ? reply.value.body.spans : undefined;
   }
 
@@ -201,7 +275,13 @@ export class Auditor {
     if (!found.ok || found.value.body.manifest.size > bufferBytesMax) return undefined;
     const parts: Uint8Array[] = [];
     for (const segment of found.value.body.manifest.segments.keys()) {
-      const reply = await this.context.ask(blocksContract, 'segments', 'get', { object, segment, pin: true }, options);
+      const reply = await this.context.ask(
+        blocksContract,
+        'segments',
+        'get',
+        { object, segment, pin: true },
+        options,
+      );
       if (!reply.ok) return undefined;
       parts.push(...reply.value.buffers);
     }
@@ -212,11 +292,17 @@ export class Auditor {
 function isDue({ manifest, audit, committed, failed, items, open, partial }: JobSummary): boolean {
   if (audit === undefined || audit.pending === 0 || partial) return false;
   return (
-    committed + failed >= items || (open && audit.failedSamples === 0 && audit.pending >= samplesPerBatch * sampleSizeOf(manifest, audit))
+    committed + failed >= items ||
+    (open &&
+      audit.failedSamples === 0 &&
+      audit.pending >= samplesPerBatch * sampleSizeOf(manifest, audit))
   );
 }
 
 /** Whether a reader would take the span's values from this blob. */
-const isReadable = (blob: ResultBlob, { checked, resultHash, outcome, range }: DecidedSpan): boolean =>
+const isReadable = (
+  blob: ResultBlob,
+  { checked, resultHash, outcome, range }: DecidedSpan,
+): boolean =>
   announcedIn(blob, checked!.range, resultHash) !== undefined &&
   (outcome === 'failed' || !blob.errors.some(({ index }) => index >= range[0] && index < range[1]));

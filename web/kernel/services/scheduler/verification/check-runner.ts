@@ -1,10 +1,15 @@
-// Executes runs that check the work of others. They have no claim, so they are stopped and accounted for here.
+// Executes runs that check the work of others. They have no claim, so they are stopped and
+// accounted for here.
 import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import { recordId, type JobId, type RecordId } from '../../../lib/ids.ts';
 import { slicePacked } from '../../../lib/bytes/packed-list.ts';
 import { decodeResultBlob } from '../../../lib/jobs/result-blob.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
-import { executorContract, type Check, type RunOutcome } from '../../../protocol/contracts/executor.ts';
+import {
+  executorContract,
+  type Check,
+  type RunOutcome,
+} from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -41,29 +46,45 @@ export class CheckRunner {
       executorContract,
       'runs',
       'submit',
-      { job: job.id, record, ranges: ranges.map(([first, end]): [number, number] => [first, end]), ...(check && { check }) },
+      {
+        job: job.id,
+        record,
+        ranges: ranges.map(([first, end]): [number, number] => [first, end]),
+        ...(check && { check }),
+      },
       { timeoutMs: runTimeoutMs },
     );
     this.#running.delete(record);
     if (!reply.ok) return { ended: 'died', message: reply.fault.message, runs: [] };
     const { body, buffers } = reply.value;
     this.host.ran(job, body);
-    return { ended: body.ended, message: body.message, runs: body.blobs.map(({ data, ...blob }) => ({ ...blob, bytes: buffers[data]! })) };
+    return {
+      ended: body.ended,
+      message: body.message,
+      runs: body.blobs.map(({ data, ...blob }) => ({ ...blob, bytes: buffers[data]! })),
+    };
   }
 
   stopDisallowed(): void {
-    const records = [...this.#running].filter(([, job]) => !this.host.mayRun(job)).map(([record]) => record);
+    const records = [...this.#running]
+      .filter(([, job]) => !this.host.mayRun(job))
+      .map(([record]) => record);
     if (records.length > 0) void this.context.ask(executorContract, 'runs', 'delete', { records });
   }
 }
 
 /** Whether a finished check holds for all its items, and the first error if there was one. */
-export function checkVerdictOf({ runs }: CheckOutcome): { readonly same: boolean; readonly problem: string | undefined } {
+export function checkVerdictOf({ runs }: CheckOutcome): {
+  readonly same: boolean;
+  readonly problem: string | undefined;
+} {
   const blobs = runs.map(({ bytes }) => decodeResultBlob(bytes)!);
   const yes = encodeValue(true);
   const [error] = blobs.flatMap(({ errors }) => errors);
   return {
-    same: blobs.every(({ values }) => values.ends.every((_, index) => equalBytes(slicePacked(values, index, index + 1).bytes, yes))),
+    same: blobs.every(({ values }) =>
+      values.ends.every((_, index) => equalBytes(slicePacked(values, index, index + 1).bytes, yes)),
+    ),
     problem: error && `${error.name}: ${error.message}`,
   };
 }

@@ -1,4 +1,7 @@
-// Decides which checkpoints a run of a checked job may resume from (rule 14). A state could be forged, so only those of one lane (lanes.ts) qualify, or before manifest version 4 only the donor's own. With 'intervals', until the item is disputed, any donor's qualify after one of the intervals that led to them has been recomputed:
+// Decides which checkpoints a run of a checked job may resume from (rule 14). A state could be
+// forged, so only those of one lane (lanes.ts) qualify, or before manifest version 4 only the
+// donor's own. With 'intervals', until the item is disputed, any donor's qualify after one of the
+// intervals that led to them has been recomputed:
 //
 //   taken over --o--o--o==o--o--o--> furthest checkpoint --> this tab computes the rest
 //                      drawn here, after all of them were signed
@@ -44,27 +47,41 @@ export class CheckedResumePolicy implements ResumePolicy {
   async choose(found: readonly Checkpoint[]): Promise<Checkpoint[]> {
     const chosen: Checkpoint[] = [];
     for (const span of this.#usesLanes ? [] : this.spans) {
-      const inSpan = found.filter(({ item, lane }) => lane === undefined && span.range[0] <= item && item < span.range[1]);
-      const sampled = this.#byIntervals && span.said?.disputed !== true ? await this.#verifyBySampling(inSpan, span) : undefined;
+      const inSpan = found.filter(
+        ({ item, lane }) => lane === undefined && span.range[0] <= item && item < span.range[1],
+      );
+      const sampled =
+        this.#byIntervals && span.said?.disputed !== true
+          ? await this.#verifyBySampling(inSpan, span)
+          : undefined;
       chosen.push(...(sampled ?? inSpan.filter((one) => this.#isOwnWork(one))));
     }
     // A sample may just have caused a dispute.
-    if (this.#usesLanes) return [...new Set(found.map(({ item }) => item))].flatMap((item) => this.#enterLane(item, found));
+    if (this.#usesLanes)
+      return [...new Set(found.map(({ item }) => item))].flatMap((item) =>
+        this.#enterLane(item, found),
+      );
     // Step 0 would pass for this donor's own start.
-    for (const one of chosen) this.#since.set(one.item, this.#isOwn(one) ? (one.since ?? 0) : Math.max(1, one.step));
+    for (const one of chosen)
+      this.#since.set(one.item, this.#isOwn(one) ? (one.since ?? 0) : Math.max(1, one.step));
     return chosen;
   }
 
   originOf(item: number): Pick<Checkpoint, 'since' | 'lane'> {
-    if (this.#usesLanes) return { lane: this.#lanes.get(item) ?? chooseLane([], this.#factsOf(item)).lane };
+    if (this.#usesLanes)
+      return { lane: this.#lanes.get(item) ?? chooseLane([], this.#factsOf(item)).lane };
     return this.#byIntervals ? { since: this.#since.get(item) ?? 0 } : {};
   }
 
   /** The lanes of these items, merged; undefined if they contain only this donor's work. */
   sharedLane([first, end]: UndecidedRange['range']): Lane | undefined {
-    const lanes = [...this.#lanes].flatMap(([item, lane]) => (first <= item && item < end ? [lane] : []));
+    const lanes = [...this.#lanes].flatMap(([item, lane]) =>
+      first <= item && item < end ? [lane] : [],
+    );
     const authors = [...new Set(lanes.flatMap((lane) => lane.authors))];
-    return authors.length > 1 ? { number: Math.max(...lanes.map(({ number }) => number)), authors } : undefined;
+    return authors.length > 1
+      ? { number: Math.max(...lanes.map(({ number }) => number)), authors }
+      : undefined;
   }
 
   get #usesLanes(): boolean {
@@ -76,7 +93,9 @@ export class CheckedResumePolicy implements ResumePolicy {
     const ofItem = found.filter((one) => one.item === item);
     const { lane, from } = chooseLane(ofItem, facts);
     // One result names the authors of all its items.
-    const fits = new Set([lane, ...this.#lanes.values()].flatMap(({ authors }) => authors)).size <= laneAuthorsMax;
+    const fits =
+      new Set([lane, ...this.#lanes.values()].flatMap(({ authors }) => authors)).size <=
+      laneAuthorsMax;
     if (fits) this.#lanes.set(item, lane);
     return fits && from.length > 0 ? from : ofItem.filter((one) => this.#isOwnWork(one));
   }
@@ -84,7 +103,13 @@ export class CheckedResumePolicy implements ResumePolicy {
   #factsOf(item: number): LaneFacts {
     const { said } = this.spans.find(({ range }) => range[0] <= item && item < range[1]) ?? {};
     const { manifest, caught = [] } = this.job;
-    return { self: this.context.self.identity, quorum: quorumOf(manifest), said, present: this.present, caught };
+    return {
+      self: this.context.self.identity,
+      quorum: quorumOf(manifest),
+      said,
+      present: this.present,
+      caught,
+    };
   }
 
   /** Whether any of these items resumes from another donor's work. */
@@ -93,10 +118,14 @@ export class CheckedResumePolicy implements ResumePolicy {
   }
 
   /** The furthest checkpoint of each item; undefined if one of them does not pass. */
-  async #verifyBySampling(found: readonly Checkpoint[], span: UndecidedRange): Promise<Checkpoint[] | undefined> {
+  async #verifyBySampling(
+    found: readonly Checkpoint[],
+    span: UndecidedRange,
+  ): Promise<Checkpoint[] | undefined> {
     const usable = found.filter(({ by }) => !this.job.caught?.includes(by));
     const heads = usable.filter(({ item }, index) => usable[index - 1]?.item !== item);
-    for (const head of heads) if (!this.#isOwn(head) && !(await this.#verifyInterval(head, span))) return undefined;
+    for (const head of heads)
+      if (!this.#isOwn(head) && !(await this.#verifyInterval(head, span))) return undefined;
     return heads;
   }
 

@@ -1,4 +1,6 @@
-// Commit-reveal voting for checked jobs (rule 14). For most results this tab first publishes only a salted hash, the seal, and reveals the result once enough others have sealed theirs. If the tab closes before that, its seal is void and another donor computes the part.
+// Commit-reveal voting for checked jobs (rule 14). For most results this tab first publishes only a
+// salted hash, the seal, and reveals the result once enough others have sealed theirs. If the tab
+// closes before that, its seal is void and another donor computes the part.
 import type { EventId, JobId, RecordId } from '../../../lib/ids.ts';
 import { wasStopped } from '../../../lib/jobs/terminal-states.ts';
 import { sealedAheadMax } from '../../../limits.ts';
@@ -35,16 +37,23 @@ export class CommitReveal {
     private readonly checks: SpotChecks,
   ) {}
 
-  /** The spans that this tab may compute: those for which it has neither revealed nor sealed a result. */
+  /**
+   * The spans that this tab may compute: those for which it has neither revealed nor sealed a
+   * result.
+   */
   filterRunnable(job: JobId, spans: readonly UndecidedRange[]): UndecidedRange[] {
     if (this.#sealed.size >= sealedAheadMax) return [];
     return spans.filter(
       ({ range, round, said }) =>
-        said?.answered.includes(this.context.self.identity) !== true && !this.#sealed.has(keyOf(job, range, round)),
+        said?.answered.includes(this.context.self.identity) !== true &&
+        !this.#sealed.has(keyOf(job, range, round)),
     );
   }
 
-  /** Publishes a finished run's results directly if they count as they are, and seals the others. Returns false on failure. */
+  /**
+   * Publishes a finished run's results directly if they count as they are, and seals the others.
+   * Returns false on failure.
+   */
   async submit(
     summary: JobSummary,
     record: RecordId,
@@ -65,17 +74,25 @@ export class CommitReveal {
     }
     for (const answer of results) {
       const at = { range: [...answer.range] as [number, number], round: answer.round };
-      const reputation = await this.context.ask(ledgerContract, 'people', 'get', { job, identity: self.identity, at });
+      const reputation = await this.context.ask(ledgerContract, 'people', 'get', {
+        job,
+        identity: self.identity,
+        at,
+      });
       const isTrusted = reputation.ok && reputation.value.body.known;
       const { said } = await this.#votes(job, run, answer);
-      const others = said?.seals.some(({ identity }) => identity !== self.identity && !said.answered.includes(identity)) === true;
+      const others =
+        said?.seals.some(
+          ({ identity }) => identity !== self.identity && !said.answered.includes(identity),
+        ) === true;
       // A trusted donor seals only if another donor needs its agreement.
       const isSplit = spans.some((span) => span.said?.split && span.range[0] === answer.range[0]);
       const lane = from.sharedLane(answer.range);
       // A shared lane's last checkpoint gives the result away, so a seal would hide nothing.
       const isPublic = lane !== undefined || said?.lanes !== undefined;
       if (said?.disputed === true || isPublic || (isTrusted && !others && !isSplit)) {
-        if (!(await this.committer.publish(job, manifest, record, run, [{ ...answer, lane }]))) return false;
+        if (!(await this.committer.publish(job, manifest, record, run, [{ ...answer, lane }])))
+          return false;
         if (isTrusted) void this.checks.maybeSpotCheck(summary);
         continue;
       }
@@ -85,16 +102,31 @@ export class CommitReveal {
         ...(run.batch !== null && { part: run.batch }),
         range: [answer.range[0], answer.range[1]] as [number, number],
         round: answer.round,
-        seal: sealOf(job, self.identity, salt, { ...answer, resultHash: sealedHashOf(manifest, answer) }),
+        seal: sealOf(job, self.identity, salt, {
+          ...answer,
+          resultHash: sealedHashOf(manifest, answer),
+        }),
       };
       const seal = await this.committer.announce(job, body);
       if (seal === undefined) return false;
-      this.#sealed.set(keyOf(job, answer.range, answer.round), { job, manifest, record, run, answer, salt, seal, opening: false });
+      this.#sealed.set(keyOf(job, answer.range, answer.round), {
+        job,
+        manifest,
+        record,
+        run,
+        answer,
+        salt,
+        seal,
+        opening: false,
+      });
     }
     return true;
   }
 
-  /** Reveals the results for which enough others have sealed theirs, and drops those that are no longer needed. */
+  /**
+   * Reveals the results for which enough others have sealed theirs, and drops those that are no
+   * longer needed.
+   */
   async tick(jobs: ReadonlyMap<JobId, JobSummary>): Promise<void> {
     for (const [key, sealed] of this.#sealed) {
       const job = jobs.get(sealed.job);
@@ -102,22 +134,36 @@ export class CommitReveal {
       if (!this.#sealed.has(key) || sealed.opening) continue;
       sealed.opening = true;
       const { said, decided } = await this.#votes(sealed.job, sealed.run, sealed.answer);
-      // A trusted donor's result decides the part immediately. This one is revealed anyway: it may differ, and it adds to this donor's reputation. If this tab's seal is missing, the part has moved to another shard.
+      // A trusted donor's result decides the part immediately. This one is revealed anyway: it may
+      // differ, and it adds to this donor's reputation. If this tab's seal is missing, the part has
+      // moved to another shard.
       const hasMoved = said?.seals.some(({ event }) => event === sealed.seal) !== true;
       if (hasMoved || (await this.#reveal(sealed, said)) || decided) this.#sealed.delete(key);
       else sealed.opening = false;
     }
   }
 
-  async #reveal({ job, manifest, record, run, answer, salt, seal }: SealedResult, said: PartVotes): Promise<boolean> {
+  async #reveal(
+    { job, manifest, record, run, answer, salt, seal }: SealedResult,
+    said: PartVotes,
+  ): Promise<boolean> {
     const byIdentity = new Map(said.seals.map(({ identity, event }) => [identity, event]));
     byIdentity.set(this.context.self.identity, seal);
-    if (byIdentity.size < quorumOf(manifest) && !said.disputed && said.lanes === undefined) return false;
-    const others = [...byIdentity.values()].filter((event) => event !== seal).slice(0, sealsNamedMax - 1);
-    return this.committer.publish(job, manifest, record, run, [{ ...answer, opens: { salt, seals: [seal, ...others] } }]);
+    if (byIdentity.size < quorumOf(manifest) && !said.disputed && said.lanes === undefined)
+      return false;
+    const others = [...byIdentity.values()]
+      .filter((event) => event !== seal)
+      .slice(0, sealsNamedMax - 1);
+    return this.committer.publish(job, manifest, record, run, [
+      { ...answer, opens: { salt, seals: [seal, ...others] } },
+    ]);
   }
 
-  async #votes(job: JobId, { batch }: FinishedRun, { range, round }: PlannedResult): Promise<{ said: PartVotes | null; decided: boolean }> {
+  async #votes(
+    job: JobId,
+    { batch }: FinishedRun,
+    { range, round }: PlannedResult,
+  ): Promise<{ said: PartVotes | null; decided: boolean }> {
     const reply = await this.context.ask(ledgerContract, 'votes', 'get', {
       job,
       ...(batch !== null && { part: batch }),

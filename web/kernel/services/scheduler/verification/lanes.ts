@@ -1,4 +1,6 @@
-// Chooses which lane of a long checked item a donor serves (rule 14). Each required copy is a lane, and any donor may resume one from its checkpoint. Results confirm each other only if their lanes share no author, so no donor serves two. Pure.
+// Chooses which lane of a long checked item a donor serves (rule 14). Each required copy is a lane,
+// and any donor may resume one from its checkpoint. Results confirm each other only if their lanes
+// share no author, so no donor serves two. Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { laneAuthorsMax } from '../../../limits.ts';
 import { laneKeyOf, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
@@ -20,10 +22,19 @@ export interface LaneChoice {
   readonly from: readonly Checkpoint[];
 }
 
-/** The donors whose work is already in a result. The seal of a donor that has left will never be revealed, so it does not count. */
-export function usedAuthorsOf({ self, said, present }: Pick<LaneFacts, 'self' | 'said' | 'present'>): ReadonlySet<IdentityId> {
+/**
+ * The donors whose work is already in a result. The seal of a donor that has left will never be
+ * revealed, so it does not count.
+ */
+export function usedAuthorsOf({
+  self,
+  said,
+  present,
+}: Pick<LaneFacts, 'self' | 'said' | 'present'>): ReadonlySet<IdentityId> {
   const { answered = [], seals = [], lanes = [] } = said ?? {};
-  const sealers = seals.map(({ identity }) => identity).filter((identity) => identity !== self && present.has(identity));
+  const sealers = seals
+    .map(({ identity }) => identity)
+    .filter((identity) => identity !== self && present.has(identity));
   return new Set([...answered, ...sealers, ...lanes.flatMap(({ authors }) => authors)]);
 }
 
@@ -31,20 +42,37 @@ export function usedAuthorsOf({ self, said, present }: Pick<LaneFacts, 'self' | 
 export function chooseLane(checkpoints: readonly Checkpoint[], facts: LaneFacts): LaneChoice {
   const { self, quorum, said, present, caught } = facts;
   const lanes = lanesIn(checkpoints);
-  const number = Math.max(-1, ...[...lanes.map(({ lane }) => lane), ...(said?.lanes ?? [])].map((lane) => lane.number)) + 1;
-  const fresh = { lane: { number: Math.min(number, Number.MAX_SAFE_INTEGER), authors: [self] }, from: [] };
+  const number =
+    Math.max(
+      -1,
+      ...[...lanes.map(({ lane }) => lane), ...(said?.lanes ?? [])].map((lane) => lane.number),
+    ) + 1;
+  const fresh = {
+    lane: { number: Math.min(number, Number.MAX_SAFE_INTEGER), authors: [self] },
+    from: [],
+  };
   const used = usedAuthorsOf(facts);
-  // Having served a finished lane, this donor can only replace it with one that has no other authors.
-  if (used.has(self)) return lanes.find(({ lane }) => lane.authors.every((author) => author === self)) ?? fresh;
-  const open = lanes.filter(({ lane }) => !lane.authors.some((author) => used.has(author) || caught.includes(author)));
+  // Having served a finished lane, this donor can only replace it with one that has no other
+  // authors.
+  if (used.has(self))
+    return lanes.find(({ lane }) => lane.authors.every((author) => author === self)) ?? fresh;
+  const open = lanes.filter(
+    ({ lane }) => !lane.authors.some((author) => used.has(author) || caught.includes(author)),
+  );
   const own = open.find(({ lane }) => lane.authors.includes(self));
   if (own !== undefined) return own;
   const finished =
-    (said?.lanes?.length ?? 0) + [...used].filter((one) => !said?.lanes?.some(({ authors }) => authors.includes(one))).length;
+    (said?.lanes?.length ?? 0) +
+    [...used].filter((one) => !said?.lanes?.some(({ authors }) => authors.includes(one))).length;
   if (finished + open.length < quorum) return fresh;
-  const attended = ({ lane }: LaneChoice) => lane.authors.filter((author) => present.has(author)).length;
-  const [next] = open.filter(({ lane }) => lane.authors.length < laneAuthorsMax).toSorted((a, b) => attended(a) - attended(b));
-  return next === undefined ? fresh : { ...next, lane: { ...next.lane, authors: [...next.lane.authors, self] } };
+  const attended = ({ lane }: LaneChoice) =>
+    lane.authors.filter((author) => present.has(author)).length;
+  const [next] = open
+    .filter(({ lane }) => lane.authors.length < laneAuthorsMax)
+    .toSorted((a, b) => attended(a) - attended(b));
+  return next === undefined
+    ? fresh
+    : { ...next, lane: { ...next.lane, authors: [...next.lane.authors, self] } };
 }
 
 /** The furthest lane first. A signer counts as an author whatever its checkpoint says. */
@@ -55,5 +83,7 @@ function lanesIn(checkpoints: readonly Checkpoint[]): LaneChoice[] {
     const authors = [...new Set(from.flatMap(({ lane, by }) => [...lane!.authors, by]))];
     return { lane: { number: from[0]!.lane!.number, authors }, from };
   });
-  return lanes.filter(({ lane }) => lane.authors.length <= laneAuthorsMax).toSorted((a, b) => b.from[0]!.step - a.from[0]!.step);
+  return lanes
+    .filter(({ lane }) => lane.authors.length <= laneAuthorsMax)
+    .toSorted((a, b) => b.from[0]!.step - a.from[0]!.step);
 }

@@ -21,19 +21,27 @@ import type { RoundSpan } from '../commit/commit-plan.ts';
 import type { Committer } from '../commit/committer.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
 
-/** The time that each donor gets for a closing check before the next one steps in, plus twice the time of the part. */
+/**
+ * The time that each donor gets for a closing check before the next one steps in, plus twice the
+ * time of the part.
+ */
 const staggerMs = 3_000;
 const staggerMsMax = 600_000;
 const retryMsMax = 60_000;
 const tasksMax = 4_096;
-/** A further donor gets more time to appear if an item would fail without any tie-breaker having tried it. */
+/**
+ * A further donor gets more time to appear if an item would fail without any tie-breaker having
+ * tried it.
+ */
 const tieMs = { decisive: 5_000, other: 500 };
 /** The exclusion codes of a member that will eventually run a tied part. */
 const willing: readonly string[] = ['', 'other-jobs', 'about-to', 'none-free'];
 
 export class SpotChecks {
   readonly #tasks = new Map<string, { dueAt: number; tries: number }>();
-  #poll: { readonly job: JobId; readonly at: number; readonly willing: Promise<readonly IdentityId[]> } | undefined;
+  #poll:
+    | { readonly job: JobId; readonly at: number; readonly willing: Promise<readonly IdentityId[]> }
+    | undefined;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -45,14 +53,20 @@ export class SpotChecks {
   async maybeSpotCheck(job: JobSummary): Promise<void> {
     const { random } = this.context.platform;
     if (random.fraction() >= spotCheckShare) return;
-    const found = await this.context.ask(ledgerContract, 'lone', 'get', { job: job.id, share: random.fraction() });
+    const found = await this.context.ask(ledgerContract, 'lone', 'get', {
+      job: job.id,
+      share: random.fraction(),
+    });
     if (found.ok && found.value.body.part !== null) await this.#compute(job, found.value.body.part);
   }
 
   /** Starts the closing checks and comparisons that are due here. */
   async tick(job: JobSummary, donors: readonly IdentityId[]): Promise<void> {
     const { identity } = this.context.self;
-    const hasTasks = !hasUndecidedItems(job) || votesByItem(job.manifest) || checkingOf(job.manifest).comparator !== undefined;
+    const hasTasks =
+      !hasUndecidedItems(job) ||
+      votesByItem(job.manifest) ||
+      checkingOf(job.manifest).comparator !== undefined;
     if (!hasTasks || job.caught?.includes(identity)) return;
     const reply = await this.context.ask(ledgerContract, 'votes', 'query', { job: job.id });
     if (!reply.ok) return;
@@ -61,26 +75,42 @@ export class SpotChecks {
       void this.#once(`${keyOf(one)} ${one.other.resultHash}`, 0, () => this.#compare(job, one));
     for (const tie of reply.value.body.ties) {
       if (!tie.answered.includes(identity)) {
-        void this.#once(`${keyOf(tie)} recomputed ${tie.tookMs}`, 0, () => this.#recompute(job, tie));
+        void this.#once(`${keyOf(tie)} recomputed ${tie.tookMs}`, 0, () =>
+          this.#recompute(job, tie),
+        );
         continue;
       }
-      const isDecisive = tie.range[1] - tie.range[0] === 1 && tie.answered.length === quorumOf(job.manifest);
+      const isDecisive =
+        tie.range[1] - tie.range[0] === 1 && tie.answered.length === quorumOf(job.manifest);
       const waitMs = isDecisive ? tieMs.decisive : tieMs.other;
       // The same part may be voted on again in a later shard.
       const key = `${keyOf(tie)} tied ${tie.tookMs} ${tie.answered.length}`;
-      void this.#once(key, waitMs, async () => !(await this.#hasTieBreaker(job, tie, donors)) && this.#declareTie(job, tie));
+      void this.#once(
+        key,
+        waitMs,
+        async () => !(await this.#hasTieBreaker(job, tie, donors)) && this.#declareTie(job, tie),
+      );
       // A member may claim to be willing for ever.
-      void this.#once(`${key} overdue`, staggerMsMax + 4 * tie.tookMs, () => this.#declareTie(job, tie));
+      void this.#once(`${key} overdue`, staggerMsMax + 4 * tie.tookMs, () =>
+        this.#declareTie(job, tie),
+      );
     }
     for (const part of reply.value.body.closing) {
       if (part.answered.includes(identity)) continue;
-      const eligible = donors.filter((donor) => !part.answered.includes(donor) && !job.caught?.includes(donor));
-      const waitMs = rendezvousRank(keyOf(part), identity, eligible) * Math.min(staggerMsMax, staggerMs + 2 * part.tookMs);
+      const eligible = donors.filter(
+        (donor) => !part.answered.includes(donor) && !job.caught?.includes(donor),
+      );
+      const waitMs =
+        rendezvousRank(keyOf(part), identity, eligible) *
+        Math.min(staggerMsMax, staggerMs + 2 * part.tookMs);
       void this.#once(keyOf(part), waitMs, () => this.#compute(job, part));
     }
   }
 
-  /** Runs `work` once, `waitMs` after the first call with this key, and retries with backoff if it fails. */
+  /**
+   * Runs `work` once, `waitMs` after the first call with this key, and retries with backoff if it
+   * fails.
+   */
   async #once(key: string, waitMs: number, work: () => Promise<boolean>): Promise<void> {
     const { clock } = this.context.platform;
     const task = this.#tasks.get(key) ?? { dueAt: clock.now() + waitMs, tries: 0 };
@@ -91,37 +121,61 @@ export class SpotChecks {
     if (!(await work())) task.dueAt = clock.now() + backoffMs(++task.tries, staggerMs, retryMsMax);
   }
 
-  async #hasTieBreaker(job: JobSummary, { answered }: ClosingCheck, donors: readonly IdentityId[]): Promise<boolean> {
+  async #hasTieBreaker(
+    job: JobSummary,
+    { answered }: ClosingCheck,
+    donors: readonly IdentityId[],
+  ): Promise<boolean> {
     const now = this.context.platform.clock.now();
     // Ties come in bursts, and a poll asks every member.
     if (this.#poll?.job !== job.id || now > this.#poll.at + staggerMs)
       this.#poll = { job: job.id, at: now, willing: this.#willingAmong(job, donors) };
-    return (await this.#poll.willing).some((identity) => !answered.includes(identity) && !job.caught?.includes(identity));
+    return (await this.#poll.willing).some(
+      (identity) => !answered.includes(identity) && !job.caught?.includes(identity),
+    );
   }
 
-  /** The donors that will eventually run the job's parts. One that does not respond is assumed to. */
-  async #willingAmong(job: JobSummary, donors: readonly IdentityId[]): Promise<readonly IdentityId[]> {
+  /**
+   * The donors that will eventually run the job's parts. One that does not respond is assumed to.
+   */
+  async #willingAmong(
+    job: JobSummary,
+    donors: readonly IdentityId[],
+  ): Promise<readonly IdentityId[]> {
     const reply = await this.context.ask(schedulerContract, 'standings', 'query', { job: job.id });
     if (!reply.ok) return donors;
     return reply.value.body.members
-      .filter(({ identity, standing }) => (standing === null ? donors.includes(identity) : willing.includes(standing.excludedBy)))
+      .filter(({ identity, standing }) =>
+        standing === null ? donors.includes(identity) : willing.includes(standing.excludedBy),
+      )
       .map(({ identity }) => identity);
   }
 
   async #declareTie(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
-    return (await this.committer.announce(job.id, { kind: 'tied', ...(part && { part }), range, round })) !== undefined;
+    return (
+      (await this.committer.announce(job.id, {
+        kind: 'tied',
+        ...(part && { part }),
+        range,
+        round,
+      })) !== undefined
+    );
   }
 
   async #compute(job: JobSummary, part: RoundSpan): Promise<boolean> {
     const { ended, runs } = await this.runs.run(job, [part.range]);
     if (ended !== 'finished') return false;
-    for (const run of runs) if (!(await this.committer.commit(job.id, job.manifest, null, run, [part]))) return false;
+    for (const run of runs)
+      if (!(await this.committer.commit(job.id, job.manifest, null, run, [part]))) return false;
     return true;
   }
 
   async #recompute(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
     const { ended, runs } = await this.runs.run(job, [range]);
-    const [result] = ended === 'finished' && runs[0] ? await this.committer.planResults(job.manifest, runs[0], [{ range, round }]) : [];
+    const [result] =
+      ended === 'finished' && runs[0]
+        ? await this.committer.planResults(job.manifest, runs[0], [{ range, round }])
+        : [];
     if (result === undefined) return false;
     const { failed, resultHash, near } = result;
     const body = {
@@ -138,7 +192,10 @@ export class SpotChecks {
   async #compare(job: JobSummary, { own, other, ...part }: Comparison): Promise<boolean> {
     const outcome = await this.runs.run(job, [part.range], { kind: 'comparison', own, other });
     if (outcome.ended !== 'finished' && outcome.ended !== 'unloadable') return false;
-    const { same, problem } = outcome.ended === 'finished' ? checkVerdictOf(outcome) : { same: false, problem: outcome.message };
+    const { same, problem } =
+      outcome.ended === 'finished'
+        ? checkVerdictOf(outcome)
+        : { same: false, problem: outcome.message };
     const body = {
       ...part,
       resultHash: other.resultHash,

@@ -19,7 +19,10 @@ import { lookUpUndecided } from '../donor/undecided-items.ts';
 
 const settlePollMs = 200;
 const settleMsMax = 5_000;
-/** How often a donor that has served a lane defers the item to others, before it starts over without them. */
+/**
+ * How often a donor that has served a lane defers the item to others, before it starts over without
+ * them.
+ */
 const deferralsMax = 10;
 const deferredItemsMax = 4_096;
 
@@ -51,21 +54,27 @@ export class Verifier {
     for (const job of jobs.values()) {
       if (isAudited(job.manifest) && this.host.mayRun(job.id)) void this.#auditor.tick(job);
       if (!isVoted(job.manifest) || !this.host.mayRun(job.id)) continue;
-      const donors = members.filter(({ status, offer }) => status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0);
+      const donors = members.filter(
+        ({ status, offer }) => status === 'alive' && (offer?.sandbox.workersAllowed ?? 0) > 0,
+      );
       void this.#spotChecks.tick(job, [...new Set(donors.map(({ identity }) => identity))]);
     }
   }
 
   /** The spans that this tab should compute. */
   filterRunnable(job: JobId, pieces: readonly UndecidedRange[]): UndecidedRange[] {
-    return this.commitReveal.filterRunnable(job, pieces).filter((span) => !this.#defersToOthers(job, span));
+    return this.commitReveal
+      .filterRunnable(job, pieces)
+      .filter((span) => !this.#defersToOthers(job, span));
   }
 
   #defersToOthers(job: JobId, { range, round, said }: UndecidedRange): boolean {
     if (said?.lanes === undefined) return false;
     const self = this.context.self.identity;
     const used = usedAuthorsOf({ self, said, present: this.#present });
-    const hasOthers = this.#members.some(({ identity, offer }) => offer !== null && offer.state !== 'off' && !used.has(identity));
+    const hasOthers = this.#members.some(
+      ({ identity, offer }) => offer !== null && offer.state !== 'off' && !used.has(identity),
+    );
     if (!used.has(self) || !hasOthers) return false;
     const key = `${job} ${round} ${range[0]}`;
     const deferrals = (this.#deferrals.get(key) ?? 0) + 1;
@@ -79,16 +88,27 @@ export class Verifier {
   }
 
   createResumePolicy(job: JobSummary, pieces: readonly UndecidedRange[]): CheckedResumePolicy {
-    return new CheckedResumePolicy(this.context, this.committer, this.#runs, job, pieces, this.#present);
+    return new CheckedResumePolicy(
+      this.context,
+      this.committer,
+      this.#runs,
+      job,
+      pieces,
+      this.#present,
+    );
   }
 
-  /** Whether a part that this tab has voted on is decided or split. Waits while results are revealed and compared, or a third donor would compute it. */
+  /**
+   * Whether a part that this tab has voted on is decided or split. Waits while results are revealed
+   * and compared, or a third donor would compute it.
+   */
   async waitUntilSettled(claim: Claim): Promise<boolean> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + settleMsMax; ;) {
       const left = (await lookUpUndecided(this.context, claim))?.pieces;
       if (left !== undefined && wasSplit(claim.range, left)) return true;
-      if (!left?.some(({ said }) => said?.settling) || clock.now() >= until) return left?.length === 0;
+      if (!left?.some(({ said }) => said?.settling) || clock.now() >= until)
+        return left?.length === 0;
       await new Promise<void>((resolve) => void clock.after(settlePollMs, resolve));
     }
   }

@@ -3,7 +3,14 @@ import { identityId } from '../../../lib/ids.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import { measures, type Finding } from '../../../protocol/contracts/usage.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
-import { alarmsIn, faultsFound, flat, noise, overDays, shareFound } from '../testing/planted-faults.ts';
+import {
+  alarmsIn,
+  faultsFound,
+  flat,
+  noise,
+  overDays,
+  shareFound,
+} from '../testing/planted-faults.ts';
 import { fitBaseline } from './baseline.ts';
 import { AnomalyDetector } from './anomaly-detector.ts';
 import { spectralPeaks } from './spectrum.ts';
@@ -11,22 +18,30 @@ import { spectralPeaks } from './spectrum.ts';
 describe('trend and periodicity', () => {
   test('the spectrum peaks at the periodic components', () => {
     const values = noise('peaks', 256, 0.2).map(
-      (value, i) => value + Math.sin((2 * Math.PI * 11 * i) / 256) + Math.sin((2 * Math.PI * 40 * i) / 256),
+      (value, i) =>
+        value + Math.sin((2 * Math.PI * 11 * i) / 256) + Math.sin((2 * Math.PI * 40 * i) / 256),
     );
     expect(new Set(spectralPeaks(values).slice(0, 2))).toEqual(new Set([11, 40]));
   });
 
   test('predicts the next day for a machine that is away eight hours a day', () => {
     const truth = (hour: number) => 0.002 * hour + Math.sin((2 * Math.PI * hour) / 24);
-    const points = noise('nights', 480, 0.1).map((value, at) => ({ at, value: Math.min(value, 0.3) + truth(at) }));
+    const points = noise('nights', 480, 0.1).map((value, at) => ({
+      at,
+      value: Math.min(value, 0.3) + truth(at),
+    }));
     const baseline = fitBaseline(points.filter(({ at }) => at % 24 < 16));
-    for (let hour = 480; hour < 496; hour++) expect(Math.abs(baseline(hour) - truth(hour))).toBeLessThan(0.2);
+    for (let hour = 480; hour < 496; hour++)
+      expect(Math.abs(baseline(hour) - truth(hour))).toBeLessThan(0.2);
   });
 
   test('the dominant cycle sets the window of the fit', () => {
     const windowFor = (period: number) => {
       let window = 0;
-      const points = Array.from({ length: 512 }, (_, at) => ({ at, value: Math.sin((2 * Math.PI * at) / period) }));
+      const points = Array.from({ length: 512 }, (_, at) => ({
+        at,
+        value: Math.sin((2 * Math.PI * at) / period),
+      }));
       alarmsIn(points, (some) => ((window = some.length), fitBaseline(some)));
       return window;
     };
@@ -34,14 +49,19 @@ describe('trend and periodicity', () => {
   });
 
   test('reports a lasting change once, and then treats it as normal', () => {
-    const points = overDays('step', noise('step', 800, 0.1)).map(({ at, value }, i) => ({ at, value: value + (i < 400 ? 0 : 2) }));
+    const points = overDays('step', noise('step', 800, 0.1)).map(({ at, value }, i) => ({
+      at,
+      value: value + (i < 400 ? 0 : 2),
+    }));
     expect(alarmsIn(points)).toEqual([{ sample: 402, side: 'more' }]);
   });
 
   test('raise no alarm, and hide faults unless they are removed', () => {
     const all = ['a', 'b', 'c', 'd'].map((seed) => overDays(seed, noise(seed, 1_000, 0.15)));
     const found = (fit?: typeof fitBaseline) =>
-      shareFound(all.flatMap((points) => faultsFound(points, 2, fit)).filter(({ day }) => day >= 2));
+      shareFound(
+        all.flatMap((points) => faultsFound(points, 2, fit)).filter(({ day }) => day >= 2),
+      );
     expect(all.flatMap((points) => alarmsIn(points))).toEqual([]);
     expect(found()).toBeGreaterThanOrEqual(0.95);
     expect(found(flat)).toBeLessThan(0.85);
@@ -54,13 +74,21 @@ test('finds a daily cycle from a sample every four minutes, and retains it acros
   const chance = noise('dense', 8 * 1_440, 0.1);
   const feed = (detector: AnomalyDetector, fromHour: number, toHour: number, factor = 1) => {
     for (let minute = 60 * fromHour; minute < 60 * toHour; minute += 4) {
-      const tookMs = factor * 1_000 * Math.exp(0.8 * Math.sin((2 * Math.PI * minute) / 1_440) + chance[minute]!);
-      detector.add({ by, at: 60_000 * minute, range: [minute, minute + 1], partial: false, tookMs });
+      const tookMs =
+        factor * 1_000 * Math.exp(0.8 * Math.sin((2 * Math.PI * minute) / 1_440) + chance[minute]!);
+      detector.add({
+        by,
+        at: 60_000 * minute,
+        range: [minute, minute + 1],
+        partial: false,
+        tookMs,
+      });
     }
     return detector;
   };
   const histories = feed(new AnomalyDetector(['time']), 0, 144).histories();
-  const morning = (detector: AnomalyDetector, factor: number) => feed(feed(detector, 160, 162), 174, 174.5, factor).findings();
+  const morning = (detector: AnomalyDetector, factor: number) =>
+    feed(feed(detector, 160, 162), 174, 174.5, factor).findings();
   expect(morning(new AnomalyDetector(['time'], histories), 1)).toEqual([]);
   const [finding] = morning(new AnomalyDetector(['time'], histories), 3);
   expect(finding!.periodMs! / hourMs).toBeCloseTo(24, 0);
@@ -85,16 +113,36 @@ describe('among three donors', () => {
   const [odd] = donors;
 
   /** 300 parts of one item each, round robin. */
-  function detectorWith(differs: (item: number, isOdd: boolean) => ResourceUsage | false, spread = 0.1): AnomalyDetector {
+  function detectorWith(
+    differs: (item: number, isOdd: boolean) => ResourceUsage | false,
+    spread = 0.1,
+  ): AnomalyDetector {
     const detector = new AnomalyDetector(measures);
     for (const [item, chance] of noise('parts', 300, spread).entries()) {
       const by = donors[item % 3]!;
-      const used = { calls: 1, cpuMs: 1_000, systemCalls: 50, memoryPeakBytes: 1e6, outputBytes: 400, ...differs(item, by === odd) };
-      detector.add({ by, at: 1_000 * item, range: [item, item + 1], partial: false, tookMs: used.cpuMs! * Math.exp(chance) }, used);
+      const used = {
+        calls: 1,
+        cpuMs: 1_000,
+        systemCalls: 50,
+        memoryPeakBytes: 1e6,
+        outputBytes: 400,
+        ...differs(item, by === odd),
+      };
+      detector.add(
+        {
+          by,
+          at: 1_000 * item,
+          range: [item, item + 1],
+          partial: false,
+          tookMs: used.cpuMs! * Math.exp(chance),
+        },
+        used,
+      );
     }
     return detector;
   }
-  const findingsWith = (...given: Parameters<typeof detectorWith>): Finding[] => detectorWith(...given).findings();
+  const findingsWith = (...given: Parameters<typeof detectorWith>): Finding[] =>
+    detectorWith(...given).findings();
 
   test.each([
     ['time', { cpuMs: 9_000 }, 9],

@@ -21,16 +21,21 @@ const partMsMin = 20;
 /** A number takes 1 to 9 bytes depending on its size, which is not an anomaly. */
 const outputBytesMin = 16;
 
-const perItem = (amount: number | undefined, { calls }: ResourceUsage, min: number): number | undefined =>
+const perItem = (
+  amount: number | undefined,
+  { calls }: ResourceUsage,
+  min: number,
+): number | undefined =>
   amount === undefined || !calls ? undefined : Math.max(amount / calls, min);
 
 /** Undefined if the part has no value for the measure. */
-const valueOf: Readonly<Record<Measure, (part: Part, used: ResourceUsage) => number | undefined>> = {
-  time: ({ tookMs, range }) => (tookMs < partMsMin ? undefined : tookMs / (range[1] - range[0])),
-  calls: (_, used) => perItem(used.systemCalls, used, 1),
-  memory: (_, used) => used.memoryPeakBytes,
-  output: (_, used) => perItem(used.outputBytes, used, outputBytesMin),
-};
+const valueOf: Readonly<Record<Measure, (part: Part, used: ResourceUsage) => number | undefined>> =
+  {
+    time: ({ tookMs, range }) => (tookMs < partMsMin ? undefined : tookMs / (range[1] - range[0])),
+    calls: (_, used) => perItem(used.systemCalls, used, 1),
+    memory: (_, used) => used.memoryPeakBytes,
+    output: (_, used) => perItem(used.outputBytes, used, outputBytesMin),
+  };
 
 interface Track {
   readonly measure: Measure;
@@ -52,7 +57,11 @@ export class AnomalyDetector {
     this.#tracks = measures.map((measure) => ({
       measure,
       neighbours: new NeighbourComparison(),
-      donors: new Map(histories.filter((one) => one.measure === measure).map(({ donor, bins }) => [donor, alarmsFrom(bins)])),
+      donors: new Map(
+        histories
+          .filter((one) => one.measure === measure)
+          .map(({ donor, bins }) => [donor, alarmsFrom(bins)]),
+      ),
     }));
   }
 
@@ -78,14 +87,22 @@ export class AnomalyDetector {
     }
   }
 
-  /** Does not wait for an alarm: a slow donor yields few samples, and a false positive only costs one part on an idle machine. */
+  /**
+   * Does not wait for an alarm: a slow donor yields few samples, and a false positive only costs
+   * one part on an idle machine.
+   */
   slowDonors(): IdentityId[] {
     const donors = this.#tracks.find(({ measure }) => measure === 'time')?.donors ?? [];
-    return [...donors].flatMap(([donor, { elsewhere }]) => (Math.exp(elsewhere.more.pendingDeviation) >= slowFactor ? [donor] : []));
+    return [...donors].flatMap(([donor, { elsewhere }]) =>
+      Math.exp(elsewhere.more.pendingDeviation) >= slowFactor ? [donor] : [],
+    );
   }
 
   findings(): Finding[] {
-    return this.#tracks.flatMap((track) => [...findingsOf(track, 'more'), ...(track.measure === 'time' ? [] : findingsOf(track, 'less'))]);
+    return this.#tracks.flatMap((track) => [
+      ...findingsOf(track, 'more'),
+      ...(track.measure === 'time' ? [] : findingsOf(track, 'less')),
+    ]);
   }
 }
 
@@ -114,12 +131,18 @@ function findingsOf({ measure, donors }: Track, side: keyof AlarmPair): Finding[
           ]
         : [];
     });
-  const elsewhere = compared('elsewhere').filter(({ factor }) => measure !== 'time' || factor >= slowFactor);
-  const before = compared('before').filter(({ donor }) => !elsewhere.some((finding) => finding.donor === donor));
+  const elsewhere = compared('elsewhere').filter(
+    ({ factor }) => measure !== 'time' || factor >= slowFactor,
+  );
+  const before = compared('before').filter(
+    ({ donor }) => !elsewhere.some((finding) => finding.donor === donor),
+  );
   return [...elsewhere, ...mergeOverlapping(before)];
 }
 
-/** Anomalies of several donors in the same range of the input are one finding, about the program. */
+/**
+ * Anomalies of several donors in the same range of the input are one finding, about the program.
+ */
 function mergeOverlapping(findings: readonly Finding[]): Finding[] {
   const groups: Finding[][] = [];
   for (const finding of findings.toSorted((a, b) => a.range[0] - b.range[0])) {

@@ -1,4 +1,5 @@
-// Turns an app's cumulative counters into samples: what each keeper has added since the last poll. Pure.
+// Turns an app's cumulative counters into samples: what each keeper has added since the last poll.
+// Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import type { UsageLine } from '../../../protocol/usage.ts';
@@ -17,7 +18,11 @@ export class AppSamples {
     for (const [by, total] of totals) {
       const used = addUsed(total, before.get(by) ?? {}, -1);
       const { calls = 0, cpuMs = 0 } = used;
-      if (calls > 0) this.detector.add({ by, at, range: [this.#calls, this.#calls + calls], partial: false, tookMs: cpuMs }, used);
+      if (calls > 0)
+        this.detector.add(
+          { by, at, range: [this.#calls, this.#calls + calls], partial: false, tookMs: cpuMs },
+          used,
+        );
     }
     this.#before = totals;
     this.#calls = lines.reduce((sum, { used }) => sum + (used.calls ?? 0), 0);

@@ -1,4 +1,6 @@
-// Fits the baseline of a series: a trend plus periodic components, such as a daily cycle. The spectrum locates a component roughly, and a bank of narrow filters around it gives its frequency, amplitude and phase. The filters use the samples' own times, so gaps do no harm.
+// Fits the baseline of a series: a trend plus periodic components, such as a daily cycle. The
+// spectrum locates a component roughly, and a bank of narrow filters around it gives its frequency,
+// amplitude and phase. The filters use the samples' own times, so gaps do no harm.
 import { spectralPeaks } from './spectrum.ts';
 
 export interface SeriesPoint {
@@ -14,7 +16,10 @@ const peaksTried = 3;
 const binsMax = 256;
 /** Anything slower is indistinguishable from a trend. */
 const cyclesMin = 1.5;
-/** A component must explain this many times the variance of one sample. In noise, the best of a few hundred filters explains about 12. */
+/**
+ * A component must explain this many times the variance of one sample. In noise, the best of a few
+ * hundred filters explains about 12.
+ */
 const significance = 20;
 /** How far the trend is extrapolated past the last sample, as a share of the time observed. */
 const trendReach = 0.25;
@@ -41,7 +46,10 @@ export function fitBaseline(points: readonly SeriesPoint[]): Baseline {
     // An unfinished cycle has tilted the line.
     subtract(trendOf(residuals));
   }
-  return Object.assign((at: number) => curves.reduce((sum, curve) => sum + curve((at - first) / span), 0), { period });
+  return Object.assign(
+    (at: number) => curves.reduce((sum, curve) => sum + curve((at - first) / span), 0),
+    { period },
+  );
 }
 
 const meanOf = (points: readonly SeriesPoint[], of: (point: SeriesPoint) => number): number =>
@@ -50,7 +58,9 @@ const meanOf = (points: readonly SeriesPoint[], of: (point: SeriesPoint) => numb
 /** The least-squares line. */
 function trendOf(points: readonly SeriesPoint[]): Curve {
   const [centre, level] = [meanOf(points, ({ at }) => at), meanOf(points, ({ value }) => value)];
-  const slope = meanOf(points, ({ at, value }) => (at - centre) * value) / meanOf(points, ({ at }) => (at - centre) ** 2);
+  const slope =
+    meanOf(points, ({ at, value }) => (at - centre) * value) /
+    meanOf(points, ({ at }) => (at - centre) ** 2);
   return (at) => level + slope * (Math.min(at, 1 + trendReach) - centre);
 }
 
@@ -58,8 +68,12 @@ function strongestPeriodicityOf(points: readonly SeriesPoint[]): Band | undefine
   const variance = meanOf(points, ({ value }) => value ** 2);
   if (variance < 1e-6) return undefined;
   const bins = Array.from({ length: Math.min(binsMax, points.length) }, (): SeriesPoint[] => []);
-  for (const point of points) bins[Math.min(bins.length - 1, Math.floor(point.at * bins.length))]!.push(point);
-  const peaks = spectralPeaks(bins.map((bin) => meanOf(bin, ({ value }) => value))).slice(0, peaksTried);
+  for (const point of points)
+    bins[Math.min(bins.length - 1, Math.floor(point.at * bins.length))]!.push(point);
+  const peaks = spectralPeaks(bins.map((bin) => meanOf(bin, ({ value }) => value))).slice(
+    0,
+    peaksTried,
+  );
   const coarse = strongest(points, peaks, 1 / 3);
   if (coarse === undefined || coarse.energy < significance * variance) return undefined;
   return strongest(points, [coarse.cycles], 1 / 24);
@@ -73,9 +87,15 @@ interface Band {
 }
 
 /** The filter bank: nine filters around each centre, `step` cycles apart. */
-function strongest(points: readonly SeriesPoint[], centres: readonly number[], step: number): Band | undefined {
+function strongest(
+  points: readonly SeriesPoint[],
+  centres: readonly number[],
+  step: number,
+): Band | undefined {
   return centres
-    .flatMap((centre) => Array.from({ length: 9 }, (_, i) => Math.max(centre, cyclesMin + 4 * step) + (i - 4) * step))
+    .flatMap((centre) =>
+      Array.from({ length: 9 }, (_, i) => Math.max(centre, cyclesMin + 4 * step) + (i - 4) * step),
+    )
     .map((cycles) => bandOf(points, cycles))
     .toSorted((a, b) => b.energy - a.energy)[0];
 }
@@ -97,5 +117,9 @@ function bandOf(points: readonly SeriesPoint[], cycles: number): Band {
   const determinant = cosCos * sinSin - cosSin ** 2;
   const a = (withCos * sinSin - withSin * cosSin) / determinant;
   const b = (withSin * cosCos - withCos * cosSin) / determinant;
-  return { cycles, energy: a * withCos + b * withSin, curve: (at) => a * Math.cos(omega * at) + b * Math.sin(omega * at) };
+  return {
+    cycles,
+    energy: a * withCos + b * withSin,
+    curve: (at) => a * Math.cos(omega * at) + b * Math.sin(omega * at),
+  };
 }

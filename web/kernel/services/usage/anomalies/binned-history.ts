@@ -1,4 +1,5 @@
-// The long-term history of a series: one median per half hour, for two weeks. That is small enough to store, and long enough to show a daily cycle.
+// The long-term history of a series: one median per half hour, for two weeks. That is small enough
+// to store, and long enough to show a daily cycle.
 import type { SeriesPoint } from './baseline.ts';
 import { median, pushBounded } from './robust-statistics.ts';
 
@@ -18,7 +19,14 @@ export class BinnedHistory {
     // After a reload, the latest parts are seen a second time.
     if (this.bins.length > 0 && binOf(point) <= binOf(this.bins.at(-1)!)) return;
     if (this.#open.length > 0 && binOf(point) > binOf(this.#open[0]!)) {
-      pushBounded(this.bins, { at: median(this.#open.map(({ at }) => at)), value: median(this.#open.map(({ value }) => value)) }, binsMax);
+      pushBounded(
+        this.bins,
+        {
+          at: median(this.#open.map(({ at }) => at)),
+          value: median(this.#open.map(({ value }) => value)),
+        },
+        binsMax,
+      );
       this.#open = [];
     }
     pushBounded(this.#open, point, samplesPerBinMax);

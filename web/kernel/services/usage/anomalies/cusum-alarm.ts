@@ -1,5 +1,5 @@
-// Decides when deviations in one direction are more than chance, by a cumulative sum (CUSUM). Values are logarithms, so a deviation is a
-// factor.
+// Decides when deviations in one direction are more than chance, by a cumulative sum (CUSUM).
+// Values are logarithms, so a deviation is a factor.
 import type { Range } from '../../../protocol/schemas.ts';
 import { median, pushBounded } from './robust-statistics.ts';
 
@@ -47,7 +47,10 @@ export class CusumAlarm {
     return this.#candidate.deviation;
   }
 
-  /** `excess`: how far the sample is out in this alarm's direction. `deviation`: the figure to report. */
+  /**
+   * `excess`: how far the sample is out in this alarm's direction. `deviation`: the figure to
+   * report.
+   */
   add(range: Range, excess: number, spread: number, deviation: number): void {
     const step = Math.min(excess / Math.max(spread, spreadMin), sampleMax) - allowance;
     if (step > 0) this.#candidate.add(range, deviation);

@@ -1,4 +1,6 @@
-// Compares each part with the parts that other donors computed just before and after it in the input. That way no donor is blamed for items that get harder along the input, or for a cycle that all machines share.
+// Compares each part with the parts that other donors computed just before and after it in the
+// input. That way no donor is blamed for items that get harder along the input, or for a cycle that
+// all machines share.
 import type { Range } from '../../../protocol/schemas.ts';
 import type { AlarmPair } from './cusum-alarm.ts';
 import { median, middleValues, pushBounded, spreadOf } from './robust-statistics.ts';
@@ -21,9 +23,12 @@ export class NeighbourComparison {
 
   add(sample: Sample): void {
     const last = this.#recent.findLast(({ donor }) => donor === sample.donor);
-    if (last !== undefined) pushBounded(this.#steps, (sample.value - last.value) / Math.SQRT2, recentMax);
+    if (last !== undefined)
+      pushBounded(this.#steps, (sample.value - last.value) / Math.SQRT2, recentMax);
     pushBounded(this.#recent, sample, recentMax);
-    this.#waiting = this.#waiting.filter((earlier) => earlier.donor === sample.donor || !this.#judge(earlier));
+    this.#waiting = this.#waiting.filter(
+      (earlier) => earlier.donor === sample.donor || !this.#judge(earlier),
+    );
     if (!this.#judge(sample)) pushBounded(this.#waiting, sample, recentMax);
   }
 
@@ -32,7 +37,8 @@ export class NeighbourComparison {
     const { donor, range, value } = sample;
     const [before, after] = [this.#nearest(sample, -1), this.#nearest(sample, 1)];
     if (after.length === 0) return false;
-    // One side is enough only if the other donors were working at the same time, not long afterwards.
+    // One side is enough only if the other donors were working at the same time, not long
+    // afterwards.
     if (before.length === 0 && sample !== this.#recent.at(-1)) return true;
     const usual = [before, after].filter((side) => side.length > 0).flatMap(middleValues);
     const [spread, deviation] = [spreadOf(this.#steps), value - median([...before, ...after])];
@@ -47,7 +53,11 @@ export class NeighbourComparison {
     const nearest = new Map<AlarmPair, { distance: number; value: number }>();
     for (const { donor, range, value } of this.#recent) {
       const distance = side * (range[0] - sample.range[0]);
-      if (donor !== sample.donor && distance >= 0 && distance < (nearest.get(donor)?.distance ?? Infinity))
+      if (
+        donor !== sample.donor &&
+        distance >= 0 &&
+        distance < (nearest.get(donor)?.distance ?? Infinity)
+      )
         nearest.set(donor, { distance, value });
     }
     return [...nearest.values()].map(({ value }) => value);

@@ -13,7 +13,10 @@ export interface ObservedRun {
 
 const partsMin = 16;
 const partsMax = 512;
-/** Progress is reported in batches, so the yardstick is the longest whole part. It assumes nothing about how times are distributed. */
+/**
+ * Progress is reported in batches, so the yardstick is the longest whole part. It assumes nothing
+ * about how times are distributed.
+ */
 const longestFactor = 3;
 /** A donor who gives a tenth of the time pauses nine times as long as an item took. */
 const usualFactor = 12;
@@ -25,7 +28,8 @@ export class OverdueRunDetector {
   #since = new Map<string, number>();
 
   add({ range, tookMs, partial }: Pick<ComputedPart, 'range' | 'tookMs' | 'partial'>): void {
-    if (!partial) pushBounded(this.#parts, { ms: tookMs, itemMs: tookMs / (range[1] - range[0]) }, partsMax);
+    if (!partial)
+      pushBounded(this.#parts, { ms: tookMs, itemMs: tookMs / (range[1] - range[0]) }, partsMax);
   }
 
   observe(runs: readonly ObservedRun[], now: number): Finding[] {
@@ -33,7 +37,11 @@ export class OverdueRunDetector {
     this.#since = new Map(runs.map((run) => [keyOf(run), this.#since.get(keyOf(run)) ?? now]));
     if (this.#parts.length < partsMin) return [];
     const usualMs = Math.max(1, median(this.#parts.map(({ itemMs }) => itemMs)));
-    const limitMs = Math.max(overdueMsMin, usualFactor * usualMs, ...this.#parts.map(({ ms }) => longestFactor * ms));
+    const limitMs = Math.max(
+      overdueMsMin,
+      usualFactor * usualMs,
+      ...this.#parts.map(({ ms }) => longestFactor * ms),
+    );
     return runs.flatMap((run): Finding[] => {
       const {
         donor,

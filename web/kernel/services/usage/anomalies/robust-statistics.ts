@@ -11,9 +11,14 @@ export function median(values: readonly number[]): number {
   return (lower + upper) / 2;
 }
 
-/** The standard deviation of errors around 0, from the size that four in five stay below: 1.28 deviations, if they are normal. */
+/**
+ * The standard deviation of errors around 0, from the size that four in five stay below: 1.28
+ * deviations, if they are normal.
+ */
 export function spreadOf(errors: readonly number[]): number {
-  return (Float64Array.from(errors, Math.abs).toSorted()[Math.floor(0.8 * errors.length)] ?? 0) / 1.28;
+  return (
+    (Float64Array.from(errors, Math.abs).toSorted()[Math.floor(0.8 * errors.length)] ?? 0) / 1.28
+  );
 }
 
 /** Appends to a list, retaining only its last `max` entries. */

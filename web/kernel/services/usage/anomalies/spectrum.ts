@@ -1,6 +1,10 @@
-// The maximum entropy spectrum of evenly spaced values. It finds a periodic component in fewer cycles than a periodogram needs.
+// The maximum entropy spectrum of evenly spaced values. It finds a periodic component in fewer
+// cycles than a periodogram needs.
 
-/** Burg's method: the coefficients, 1 first, of the filter that predicts the values best, forwards and backwards. */
+/**
+ * Burg's method: the coefficients, 1 first, of the filter that predicts the values best, forwards
+ * and backwards.
+ */
 function burg(values: readonly number[], order: number): number[] {
   const [forward, backward] = [Float64Array.from(values), Float64Array.from(values)];
   let filter = [1];
@@ -16,12 +20,16 @@ function burg(values: readonly number[], order: number): number[] {
       backward[i] = backward[i - 1]! + reflection * forward[i]!;
       forward[i]! += reflection * backward[i - 1]!;
     }
-    filter = [...filter, 0].map((coefficient, i, before) => coefficient + reflection * before[m - i]!);
+    filter = [...filter, 0].map(
+      (coefficient, i, before) => coefficient + reflection * before[m - i]!,
+    );
   }
   return filter;
 }
 
-/** The peaks of the spectrum, the highest first, in cycles over all the values and to half a cycle. */
+/**
+ * The peaks of the spectrum, the highest first, in cycles over all the values and to half a cycle.
+ */
 export function spectralPeaks(values: readonly number[]): number[] {
   const filter = burg(values, Math.min(32, values.length >> 2));
   const power = values.map((_, halfCycles) => {
