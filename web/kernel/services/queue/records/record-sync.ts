@@ -71,7 +71,8 @@ export class RecordSync {
   /** Fetches the records of unfinished jobs from a random member. */
   async #pull(): Promise<void> {
     this.#lastPullAt = this.#now;
-    for (let attempts = 0; attempts < 3 && this.#running; attempts++) {
+    for (let attempts = 0; attempts < 3; attempts++) {
+      if (!this.#running) return;
       const others = this.#aliveOthers();
       const source = others[Math.floor(this.context.platform.random.fraction() * others.length)];
       if (source === undefined) return;
