@@ -531,7 +531,7 @@ test('connecting to a site without Lull times out with a message; closing reject
     again: true,
     nobody: expect.stringContaining('did not respond'),
     noAddress: expect.stringContaining('bad-input'),
-    closed: 'aborted: The connection was closed.',
+    closed: 'aborted: The connection was closed by close(). Call connect() again.',
     frames: 0,
   });
 });

@@ -1,4 +1,6 @@
 // The New job page: the editor's completions, input generators and drafts.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
@@ -108,4 +110,25 @@ test('a draft outlives its tab, and is submitted once despite navigation', async
   const later = await profile.tab(`${cluster.server.url}/jobs/new`);
   await expect(later.getByLabel('Name', { exact: true })).toHaveValue('');
   await expect(later.getByText('You wrote a job in another tab')).toHaveCount(0);
+});
+
+test('a dropped folder adds its files with their paths', async ({ cluster }, { outputDir }) => {
+  const folder = join(outputDir, 'inputs');
+  await mkdir(join(folder, 'deep'), { recursive: true });
+  await writeFile(join(folder, 'deep', 'rates.bin'), 'abc');
+  const { page } = await cluster.join('/jobs/new');
+  const card = page.locator('.code-card');
+  await card.scrollIntoViewIfNeeded();
+  const { x, y } = (await card.boundingBox())!;
+  // Only a drag from outside of the page carries folders.
+  const session = await page.context().newCDPSession(page);
+  const data = { items: [], files: [folder], dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+    await session.send('Input.dispatchDragEvent', {
+      type,
+      x: x + 30,
+      y: Math.max(y, 100) + 30,
+      data,
+    });
+  await expect(page.locator('.file-list')).toContainText('deep/rates.bin');
 });

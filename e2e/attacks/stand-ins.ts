@@ -1,4 +1,4 @@
-// The stand-ins that the command line bundles with a job (web/terminal/stand-ins), as code to put
+// The stand-ins that the command line bundles with a job (web/terminal/bundler/shims), as code to put
 // before an attempt.
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -126,7 +126,10 @@ function parsePlan(text: string, supported: BootVocabulary): BootPlan {
   const enterSection = (tag: Tag) => {
     const section = sections.find((name) => name === tag.name);
     if (section === undefined)
-      throw new BootError(tag.offset, `<${tag.name}> is not allowed inside <lull>.`);
+      throw new BootError(
+        tag.offset,
+        `<${tag.name}> is not allowed inside <lull>. Expected one of: ${sections.join(', ')}.`,
+      );
     checkAttributes(tag, []);
     if (seen.includes(section)) throw new BootError(tag.offset, `<${section}> appears twice.`);
     const later = seen.find((name) => sections.indexOf(name) > sections.indexOf(section));

@@ -45,7 +45,10 @@ export class SecurityManager {
     if (access === 'local')
       return failure('refused', 'This operation is not available to remote peers.');
     if (!this.may(from.identity, 'join'))
-      return failure('refused', 'This identity is not allowed to join this network.');
+      return failure(
+        'refused',
+        'This identity is blocked in this network. Ask the operator of the site.',
+      );
     return success(undefined);
   }
 

@@ -136,7 +136,7 @@ export class CommandApp implements Program {
 
   async #call(text: unknown): Promise<string> {
     if (typeof text !== 'string')
-      throw new ProgramError('TypeError', 'A compiled app is called with a line of text.');
+      throw new ProgramError('TypeError', 'A call to a compiled app must be a line of text.');
     // A program that has exited restarts, with its files.
     if (this.#input === undefined) await this.#boot(this.#files());
     const [machine, input] = [this.#machine, this.#input];
@@ -219,10 +219,7 @@ export class CommandApp implements Program {
     if (machine.threads.size === 0 || waitsForInput()) return;
     // Makes the next call restart the programs.
     input.readers = 0;
-    throw new ProgramError(
-      'Stopped',
-      'The programs wait for each other, and none of them can go on.',
-    );
+    throw new ProgramError('Stopped', 'Deadlock: the programs wait for each other.');
   }
 }
 

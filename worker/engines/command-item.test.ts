@@ -10,5 +10,5 @@ test('an item may have one file twice, but not two files of one name', async () 
       3,
     );
   expect((await given('a')).commands[0]!.args).toEqual(['cmp', 'x', 'x']);
-  await expect(given('b')).rejects.toThrow('Two files of the item are called "x".');
+  await expect(given('b')).rejects.toThrow('Two files of the item are named "x".');
 });

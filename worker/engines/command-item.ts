@@ -61,7 +61,7 @@ function valueIn(item: unknown, column: string | null): unknown {
   if (column === null) return item;
   if (typeof item !== 'object' || item === null || isFile(item) || bytesIn(item) !== undefined)
     throw new Error(
-      `The command asks for {${column}}, and the item is no row of a table. Braces that are plain text stand in single quotes.`,
+      `The command uses {${column}}, but the item is not a table row. Put literal braces in single quotes.`,
     );
   if (!Object.hasOwn(item, column))
     throw new Error(missingColumnMessage(column, Object.keys(item)));
@@ -88,7 +88,7 @@ async function textOf(
     // From manifest version 3 on a file may occur twice, as on the diagonal of an all-against-all
     // comparison.
     if (files.has(name) && (version === undefined || !equalBytes(files.get(name)!, bytes)))
-      throw new Error(`Two files of the item are called "${name}".`);
+      throw new Error(`Two files of the item are named "${name}".`);
     files.set(name, bytes);
     // A name that begins with a dash would be taken for an option.
     return name.startsWith('-') ? `./${name}` : name;

@@ -46,7 +46,7 @@ export function machineFor(
     if (typeof entryAt(machine.root, `/${name}`) !== 'number')
       throw new ProgramError(
         'Error',
-        `The item's file is called "${name}", and so is something that is there for all items. Rename one of them.`,
+        `The item's file "${name}" has the same name as a shared file or folder. Rename one of them.`,
       );
     addEntry(machine, `/${name}`, newFile(machine, bytes));
   }
@@ -98,13 +98,13 @@ function openedAt(
   if (typeof file === 'number')
     throw new ProgramError(
       'Error',
-      `"${name}" behind "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`,
+      `"${name}" after "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`,
     );
   return file;
 }
 const problems: Readonly<Partial<Record<number, string>>> = {
-  [errors.noEntry]: 'is not there, or its folder is not.',
-  [errors.notFolder]: 'would be in a folder that is a file.',
+  [errors.noEntry]: 'does not exist, or its folder does not.',
+  [errors.notFolder]: 'has a file in place of a folder in its path.',
   [errors.isFolder]: 'is a folder.',
-  [errors.access]: 'is there for all items, and stays as it is.',
+  [errors.access]: 'is a shared file, which is read-only.',
 };

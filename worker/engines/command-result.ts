@@ -51,7 +51,7 @@ export function errorOf(
       : `${process.program}, program ${machine.processes.indexOf(process) + 1} of ${length}: `;
   const ofMemory =
     memoryBytes > (memoryMiB / 2) * 2 ** 20
-      ? `Its memory had grown to ${mebibytes(memoryBytes)} of the ${memoryMiB} MiB that limits.memoryMiB of the job lets it have.`
+      ? `Its memory had grown to ${mebibytes(memoryBytes)} of the ${memoryMiB} MiB allowed by limits.memoryMiB.`
       : '';
   const end = [reason, ofMemory].filter((part) => part !== '').join(' ');
   const output =
@@ -68,7 +68,7 @@ export function errorOf(
  */
 const endOf = (output: MemoryFile) =>
   decoder.decode(contentOf(output).slice(-errorMessageCharsMax / 4)).trim() ||
-  'The program said nothing about it.';
+  'The program printed no error message.';
 
 /** @throws ProgramError if the output exceeds the size limit of a result */
 export function resultOf({ root, output, posix, memory: { recording } }: Machine): CommandResult {
@@ -79,7 +79,7 @@ export function resultOf({ root, output, posix, memory: { recording } }: Machine
   if (bytes > outputMax)
     throw new ProgramError(
       'Stopped',
-      `What the program printed and wrote into the folder out has ${mebibytes(bytes)} MiB, and one item may give at most ${mebibytes(resultItemBytesMax)} MiB.`,
+      `The output and the files in the folder "out" total ${mebibytes(bytes)} MiB, but the limit for one item is ${mebibytes(resultItemBytesMax)} MiB.`,
     );
   const named = files.map(
     ([path, file]) =>

@@ -103,10 +103,7 @@ export class ItemRun {
           ({ ended }) => ended !== undefined && ended.exitCode !== 0,
         );
       if (end === 'stuck')
-        throw new ProgramError(
-          'Stopped',
-          'The programs wait for each other, and none of them can go on.',
-        );
+        throw new ProgramError('Stopped', 'Deadlock: the programs wait for each other.');
       await (end === 'outside' ? bytes.fetchMissing() : context.pause());
       // The page has taken the state, and will terminate this Worker.
       if (this.#stopped) await new Promise(() => undefined);

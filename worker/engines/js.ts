@@ -20,7 +20,7 @@ function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
 }
 
 /**
- * For the `fetch` that the command line bundles with a job (web/terminal/stand-ins). Unlike
+ * For the `fetch` that the command line bundles with a job (web/terminal/bundler/shims). Unlike
  * `task.read`, it works while the code loads.
  */
 function provideSharedFiles({ shared, read }: EngineContext): void {

@@ -65,7 +65,7 @@ test('resumes 3 000 calls deep, and memory.grow fails as it did before', async (
 });
 
 test('reports recursion that is too deep for the browser', async () => {
-  await expect((await opened()).run('x'.repeat(1_000), task)).rejects.toThrow('itself too deeply');
+  await expect((await opened()).run('x'.repeat(1_000), task)).rejects.toThrow('too deeply');
 });
 
 test('a state that does not fit in memory is refused, and the item can restart', async () => {

@@ -80,7 +80,7 @@ test('an item is an argument, a file in the working folder, or standard input', 
     "['item'] ['dev', 'item', 'out', 'tmp']",
   );
   await expect(run(echo, new File(['x'], 'out'))).rejects.toThrow(
-    'called "out", and so is something',
+    '"out" has the same name as a shared file',
   );
 
   const read = await opened(command('print(repr(sys.stdin.buffer.read()))'));
@@ -100,7 +100,7 @@ test('an item is an argument, a file in the working folder, or standard input', 
   await expect(run(row, { beta: 0.5 })).rejects.toThrow(
     'uses {the name}, but the columns are beta',
   );
-  await expect(run(row, 5)).rejects.toThrow('no row of a table');
+  await expect(run(row, 5)).rejects.toThrow('not a table row');
 });
 
 test('files in out are returned by path, and other files are named in the log', async () => {
@@ -135,15 +135,15 @@ test('a failing program fails its item with the tail of its output', async () =>
   ).toMatch(/^Exit code 3: step \d+\n[^]*step 999$/);
   expect(logs.splice(0)).toHaveLength(1000);
   expect(await fails('print("no such tree"); sys.exit(2)')).toBe('Exit code 2: no such tree');
-  expect(await fails('sys.exit(2)')).toBe('Exit code 2: The program said nothing about it.');
+  expect(await fails('sys.exit(2)')).toBe('Exit code 2: The program printed no error message.');
   expect(await fails('print("10%\\r20%\\rbad", file=sys.stderr); os.abort()')).toMatch(
-    /^Stopped: bad\nThe program gave up/,
+    /^Stopped: bad\nThe program crashed/,
   );
   expect(await fails('open("out/x", "w").write("x" * 17_000_000)')).toContain(
-    'has 16.2 MiB, and one item may give at most 16 MiB',
+    'total 16.2 MiB, but the limit for one item is 16 MiB',
   );
   expect(await fails('a = ["x" * 1000 + str(n) for n in range(100_000)]')).toMatch(
-    /MemoryError[^]*of the 64 MiB that limits.memoryMiB/,
+    /MemoryError[^]*of the 64 MiB allowed by limits.memoryMiB/,
   );
 });
 
@@ -202,12 +202,12 @@ test('files behind <, > and >> are read and written as by a shell', async () => 
   );
   expect(await text(`${first} | ${copy()} >> out/log`, 1)).toEqual(['', 'log: first 0\n']);
   await expect(text(`${copy()} < data/b.txt`, 1)).rejects.toThrow(
-    '"data/b.txt" behind "<" is not there',
+    '"data/b.txt" after "<" does not exist',
   );
   await expect(text(`${copy()} > {}`, 'data/a.txt')).rejects.toThrow(
-    '"data/a.txt" behind ">" is there for all items',
+    '"data/a.txt" after ">" is a shared file',
   );
-  await expect(text(`${copy()} >> out`, 1)).rejects.toThrow('"out" behind ">>" is a folder');
+  await expect(text(`${copy()} >> out`, 1)).rejects.toThrow('"out" after ">>" is a folder');
 });
 
 test('a pipeline fails with its first failed program, but not for unread or large intermediate output', async () => {
@@ -225,7 +225,7 @@ test('a pipeline fails with its first failed program, but not for unread or larg
     /^Exit code 1: nj, program 2 of 2: nj: this is no FASTA/,
   );
   expect(await fails(`${much(65)} | nj`)).toMatch(
-    /^Stopped: python, program 1 of 2: What the program prints for the next one[^]* more than 64 MiB/,
+    /^Stopped: python, program 1 of 2: The data in the pipe[^]* more than 64 MiB/,
   );
   // Data that has been read frees its quota.
   const count = command('print(sum(map(len, sys.stdin)))');
@@ -285,5 +285,5 @@ test('a replayed program gets the recorded values and gives the same output', as
     { before: recording },
     { layers },
   );
-  await expect(run(other, '')).rejects.toThrow('does not do what it did when it was recorded');
+  await expect(run(other, '')).rejects.toThrow('diverged from the recording');
 });

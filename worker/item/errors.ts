@@ -28,7 +28,7 @@ export function describeThrown(thrown: unknown, index: number, codeUrl: string):
     ),
     message: part(
       () => (isObject(thrown) ? thrown['message'] : thrown),
-      'Something was thrown that cannot be shown.',
+      'The code threw a value that cannot be displayed.',
     ).slice(0, errorMessageCharsMax),
     stack: ours
       ? ''

@@ -51,6 +51,6 @@ export function encodeResult(
 
 const tooLarge = (what: string, bytes: number, bytesMax: number) =>
   new ResultError(
-    `The ${what} is too large: ${mebibytes(bytes)} MiB, and one item may give at most ${mebibytes(bytesMax)} MiB.`,
+    `The ${what} is too large: ${mebibytes(bytes)} MiB, but the limit for one item is ${mebibytes(bytesMax)} MiB.`,
   );
 const mebibytes = (bytes: number) => (bytes / 2 ** 20).toFixed(1);

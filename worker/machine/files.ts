@@ -165,7 +165,7 @@ export function writePipe(quota: FileQuota, pipe: Pipe, data: Uint8Array): numbe
     const bytes =
       pipe.from > length / 2 ? pipe.bytes : new Uint8Array(Math.max(2 * (held + written), 4_096));
     if (bytes.length - length > quota.max - quota.held)
-      throw quotaError(quota, 'What the program prints for the next one, together with all files,');
+      throw quotaError(quota, 'The data in the pipe, together with all files,');
     quota.held += bytes.length - length;
     bytes.set(pipe.bytes.subarray(pipe.from, pipe.to));
     [pipe.bytes, pipe.from, pipe.to] = [bytes, 0, held];
@@ -192,7 +192,7 @@ function reserve(quota: FileQuota, file: MemoryFile, end: number): void {
   if (end <= length) return;
   if (file.outputMax !== undefined && end > file.outputMax)
     throw new Stopped(
-      `The program printed more than ${mebibytes(file.outputMax)} MiB, which is the most that one item may give.`,
+      `The program printed more than ${mebibytes(file.outputMax)} MiB, the limit for one item.`,
     );
   requireQuota(quota, end - length);
   const free = quota.max - quota.held;
@@ -204,7 +204,7 @@ function reserve(quota: FileQuota, file: MemoryFile, end: number): void {
 
 const quotaError = ({ max }: FileQuota, what: string) =>
   new Stopped(
-    `${what} would have more than ${mebibytes(max)} MiB. There may be as much as its memory has: limits.memoryMiB of the job.`,
+    `${what} would exceed ${mebibytes(max)} MiB. Raise limits.memoryMiB, which also limits files.`,
   );
 
 const mebibytes = (bytes: number) => (bytes / 2 ** 20).toLocaleString('en');

@@ -174,7 +174,7 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
           : typeof recorded === 'object' && recorded.length === call.bytes;
       if (recorded === undefined || !fits)
         throw new Stopped(
-          'The program does not do what it did when it was recorded: it is another one, or has other input.',
+          'The program diverged from the recording: the program or its input has changed.',
         );
       return typeof recorded === 'bigint' ? { now: recorded } : { data: recorded };
     };

@@ -100,13 +100,9 @@ test('shared files are read-only, and exceeding a limit stops the program with a
 });
 
 test.each([
-  ['unreachable();', '', 'gave up'],
+  ['unreachable();', '', 'crashed'],
   ['store<u32>(0xfffffff0, 1);', '', 'outside of its memory'],
-  [
-    'deep(1);',
-    'function deep(n: i32): i32 { return deep(n + 1) + n; }',
-    'called itself too deeply',
-  ],
+  ['deep(1);', 'function deep(n: i32): i32 { return deep(n + 1) + n; }', 'Stack overflow'],
   [
     'proc_exit(1 / zero);',
     'let zero: i32 = 0;\nexport function set(n: i32): void { zero = n; }',
@@ -115,7 +111,7 @@ test.each([
   [
     'proc_exit(call_indirect<i32>(place, 1));',
     'let place: i32 = 77;\nexport function set(n: i32): void { place = n; }',
-    'wrong pointer',
+    'invalid pointer',
   ],
   ['sock_accept(3, 0, piece);', '', 'uses the network'],
 ])('explains a trap: %s', async (body, before, meaning) => {

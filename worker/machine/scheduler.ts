@@ -413,7 +413,7 @@ export class Scheduler {
         if (missing > 0) memory.grow(missing);
       } catch {
         throw new Error(
-          `The saved state needs ${Math.ceil(bytes.length / 2 ** 20)} MiB of memory, and this browser does not give so much.`,
+          `The saved state needs ${Math.ceil(bytes.length / 2 ** 20)} MiB of memory, which this browser cannot allocate.`,
         );
       }
       new Uint8Array(memory.buffer).set(bytes);
@@ -428,7 +428,7 @@ type Import = (...args: readonly (number | bigint)[]) => number | Blocked;
 
 const noStack = new Uint8Array(0);
 const tooDeepToStop =
-  'The program calls itself too deeply to be stopped and moved. Submit the job with checkpoints: false: then it runs as it is, and begins anew if its donor leaves.';
+  'The program recurses too deeply for checkpoints. Submit the job with checkpoints: false; an item then restarts if its donor leaves.';
 
 /**
  * Replacements for the atomic wait and notify instructions, which need shared memory that a page

@@ -222,7 +222,7 @@ export function wasiFunctions(
   };
 
   const noNetwork = (): never => {
-    throw new Stopped('The program uses the network, and there is none where it runs.');
+    throw new Stopped('The program uses the network, but jobs have no network access.');
   };
 
   return {
@@ -359,7 +359,7 @@ export function wasiFunctions(
       throw new Exit(code);
     },
     proc_raise(signal: number) {
-      throw new Stopped(`The program ended itself with signal ${signal}.`);
+      throw new Stopped(`The program raised signal ${signal}.`);
     },
     random_get(at: number, length: number) {
       const place = guest.bytes(at, length);

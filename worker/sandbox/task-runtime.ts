@@ -150,7 +150,7 @@ scope.addEventListener('unhandledrejection', (event) => {
   // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there
   // would slow the page.
   event.preventDefault();
-  taskLog.line(['A promise was rejected and nobody handled it:', event.reason]);
+  taskLog.line(['Unhandled promise rejection:', event.reason]);
 });
 
 const unremovable = scrub(scope);

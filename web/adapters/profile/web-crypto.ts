@@ -179,7 +179,10 @@ function identityOf(
           ? failure('not-found', 'This identity’s secret is not stored in this browser.')
           : success(seed.slice());
       } catch {
-        return failure('storage', 'The secret could not be read.');
+        return failure(
+          'storage',
+          'The identity’s secret key could not be read from browser storage.',
+        );
       }
     },
     importSeed,
@@ -198,7 +201,10 @@ function identityOf(
           ? failure('not-found', 'The selected identity’s secret is not stored in this browser.')
           : await importSeed(seed);
       } catch {
-        return failure('storage', 'The secret could not be read.');
+        return failure(
+          'storage',
+          'The identity’s secret key could not be read from browser storage.',
+        );
       }
     },
     remove: async (other) => {
@@ -216,7 +222,10 @@ function identityOf(
           ? failure('refused', 'The identity cannot be removed while it is in use.')
           : success(undefined);
       } catch {
-        return failure('storage', 'The secret could not be deleted.');
+        return failure(
+          'storage',
+          'The identity’s secret key could not be deleted from browser storage.',
+        );
       }
     },
   };

@@ -175,7 +175,10 @@ class PeerjsTransport implements Transport {
       // Chromium does not make more than 500 connections for one page.
     }
     if (connection === undefined)
-      return failure('overloaded', 'The browser’s connection limit has been reached.');
+      return failure(
+        'overloaded',
+        'The browser’s limit of WebRTC connections has been reached. Reload the page.',
+      );
     return this.#open(connection, remote, true);
   }
 
@@ -195,7 +198,10 @@ class PeerjsTransport implements Transport {
       return failure('overloaded', 'Too many connections are being opened.');
     const connection = this.#createPeerSignaled(remote);
     if (connection === undefined)
-      return failure('overloaded', 'The browser’s connection limit has been reached.');
+      return failure(
+        'overloaded',
+        'The browser’s limit of WebRTC connections has been reached. Reload the page.',
+      );
     const opened = this.#open(connection, remote, true);
     const offer = await connection.offer();
     const answer = offer.ok ? await carry(offer.value) : offer;
@@ -213,7 +219,10 @@ class PeerjsTransport implements Transport {
       return failure('overloaded', 'Too many connections are being opened.');
     const connection = this.#createPeerSignaled(remote);
     if (connection === undefined)
-      return failure('overloaded', 'The browser’s connection limit has been reached.');
+      return failure(
+        'overloaded',
+        'The browser’s limit of WebRTC connections has been reached. Reload the page.',
+      );
     void this.#acceptInbound(connection, remote);
     const answer = await connection.answer(offer);
     if (!answer.ok) connection.close();

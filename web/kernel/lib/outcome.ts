@@ -52,3 +52,9 @@ export function unwrap<T>(outcome: Outcome<T>): T {
   if (outcome.ok) return outcome.value;
   throw new FaultError(outcome.fault.code, outcome.fault.message);
 }
+
+/** For `catch`: an expected fault becomes undefined, a bug is rethrown. */
+export function ignoreFault(error: unknown): undefined {
+  if (error instanceof FaultError) return undefined;
+  throw error;
+}

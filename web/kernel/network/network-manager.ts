@@ -395,7 +395,7 @@ export class NetworkManager implements RemoteSender {
       admits: (identity) =>
         security.may(identity, 'join')
           ? undefined
-          : 'This identity is not allowed to join this network.',
+          : 'This identity is blocked in this network. Ask the operator of the site.',
     });
     this.#handshakes--;
     if (!proven.ok) {

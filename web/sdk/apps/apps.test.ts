@@ -74,7 +74,7 @@ test('a pass that names an invited key without its signature is refused', async 
     donors[0]!.bus.ask(appsContract, 'calls', 'create', request, { buffers: [Uint8Array.of(0)] }),
   );
   expect(answer).toMatchObject({
-    fault: { message: 'The pass was issued to a different identity.' },
+    fault: { message: 'The proof of the app credential was made for a different identity.' },
   });
 });
 

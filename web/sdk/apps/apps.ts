@@ -235,7 +235,10 @@ function passSigner(
 
 function signerOf(host: KernelHost, seed: Uint8Array<ArrayBuffer>): Promise<Signer> {
   if (host.signerOf === undefined)
-    throw new LullError('refused', 'Credentials cannot be used here.');
+    throw new LullError(
+      'refused',
+      'This host cannot sign with an app credential. Call the app from a page or from Node.',
+    );
   return host.signerOf(seed);
 }
 

@@ -66,6 +66,7 @@ async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
     await bus.ask(ledgerContract, 'jobs', 'insert', signed),
     'The job was refused',
   ).body;
-  if (inserted.job !== job) throw new LullError('not-found', 'The member sent a different job.');
+  if (inserted.job !== job)
+    throw new LullError('not-found', 'A peer answered the lookup with a different job. Try again.');
   return peer;
 }

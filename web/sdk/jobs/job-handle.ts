@@ -532,7 +532,11 @@ export class JobHandle implements Job {
   }
 
   #id(): JobId {
-    if (this.id === '') throw new LullError('not-found', 'The job has not been submitted yet.');
+    if (this.id === '')
+      throw new LullError(
+        'not-found',
+        'The job has not been submitted yet. Await job.ready first.',
+      );
     return this.id;
   }
 

@@ -114,7 +114,7 @@ it('exports the names that programs import, with their comments', () => {
     ReduceOptions ResourceState Result RunOptions Running Runtime SharedData Span Standing TableCell TableOptions Task
     UpgradeOptions Upgraded Usage UsageOptions UsageRow WrapOptions Wrapped connect`.split(/\s+/);
   expect(/^export \{[^}]*/m.exec(types)?.[0].match(/\w+/g)).toEqual(expect.arrayContaining(names));
-  expect(types).toContain('/** How long the site may take to answer.');
+  expect(types).toContain('/** How long to wait for the site to respond.');
   expect(types).not.toMatch(/; *\/\*\*/);
 });
 

@@ -259,7 +259,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await up;
       return (await calls.call('exportIdentity', [])) as string;
     },
-    close: () => end(new LullError('aborted', 'The connection was closed.')),
+    close: () =>
+      end(new LullError('aborted', 'The connection was closed by close(). Call connect() again.')),
   };
   return { net, up, end };
 }

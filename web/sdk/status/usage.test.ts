@@ -257,7 +257,7 @@ test("after a cancel all peers have the submitter's statement, and only the subm
     fault: { message: expect.stringContaining('not signed') },
   });
   expect(await send(other, buffers[0]!)).toMatchObject({
-    fault: { message: expect.stringContaining('does not belong to this job') },
+    fault: { message: expect.stringContaining('names another job') },
   });
   expect(await usage(ann, { of })).toEqual(taken);
 });

@@ -79,7 +79,10 @@ class CallBatcher {
 
   /** Resolves once the job is closed. Pending calls still get their results. */
   close(): Promise<void> {
-    this.#endError ??= new LullError('aborted', 'The function was closed.');
+    this.#endError ??= new LullError(
+      'aborted',
+      'This wrapped function was closed. Call wrap() for a new one.',
+    );
     return (this.#closing ??= (async () => {
       if (this.#sending) await new Promise<void>((resolve) => (this.#idle = resolve));
       await this.#current?.job.close();

@@ -42,7 +42,7 @@ it('round-trips edge cases of numbers and strings', () => {
 
 it('round-trips files once they have been read', async () => {
   const file = new File(['ant\n'], 'insects.txt', { type: 'text/plain', lastModified: 12 });
-  expect(() => encodeValue([file])).toThrow('a file that has not been read');
+  expect(() => encodeValue([file])).toThrow('a File or Blob (pass its bytes instead)');
   const [photo, rest] = decodeValue(
     await encodeWithFiles([file, new Map([['b', new Blob(['bee'])]])], 100),
   ) as [File, Map<string, Blob>];

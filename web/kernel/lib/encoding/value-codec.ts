@@ -249,7 +249,7 @@ const list = (value: unknown): unknown[] => {
  */
 export function encodeValue(value: unknown): Uint8Array<ArrayBuffer> {
   const bytes = encoded(value);
-  if (unread.length > 0) throw new TypeError('a file that has not been read');
+  if (unread.length > 0) throw new TypeError('a File or Blob (pass its bytes instead)');
   return bytes;
 }
 

@@ -5,7 +5,7 @@ import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { slowTransferMsMax, stateBytesMax } from '../../limits.ts';
 import { parse } from '../../lib/encoding/fast-validate.ts';
 import { hash53 } from '../../lib/distributed/rendezvous-hashing.ts';
-import { forEachConcurrently } from '../../lib/async/concurrency.ts';
+import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { decodeWire } from '../../lib/encoding/wire-codec.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';

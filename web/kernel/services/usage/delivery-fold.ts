@@ -2,7 +2,7 @@
 // behind it.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
-import { singleFlight } from '../../lib/async/concurrency.ts';
+import { singleFlight } from '../../lib/async/single-flight.ts';
 import type { Clock } from '../../platform.ts';
 import type { CountedDelivery } from '../../protocol/contracts/ledger.ts';
 

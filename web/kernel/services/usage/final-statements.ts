@@ -84,7 +84,7 @@ export class FinalStatements {
   async adopt(job: JobSummary, signed: SignedStatement): Promise<void> {
     const { submitter } = job.manifest;
     if (signed.bytes.length > signedBytesMax)
-      throw new FaultError('too-large', 'The statement is too large.');
+      throw new FaultError('too-large', 'The usage statement is too large.');
     if (
       !(await this.context.platform.signer.verify(
         submitter,
@@ -92,14 +92,17 @@ export class FinalStatements {
         signed.signature,
       ))
     )
-      throw new FaultError('refused', "The statement is not signed by the job's submitter.");
+      throw new FaultError('refused', "The usage statement is not signed by the job's submitter.");
     const statement = decodeWire(signed.bytes);
     if (
       !v.is(statementSchema, statement) ||
       statement.id !== job.id ||
       statement.lines.some(({ taker }) => taker !== submitter)
     )
-      throw new FaultError('refused', 'The statement does not belong to this job.');
+      throw new FaultError(
+        'refused',
+        'The usage statement is malformed, or names another job or submitter.',
+      );
     await this.#store(job, statement, signed);
   }
 
@@ -171,7 +174,7 @@ export class FinalStatements {
         0,
       );
     if (!isParty && heldBytes() + signed.bytes.length > foreignBytesMax)
-      throw new FaultError('overloaded', 'This tab cannot store any more statements.');
+      throw new FaultError('overloaded', 'This tab cannot store any more usage statements.');
     await archive.put({ ...statement, final: true }, events, signed);
     return true;
   }

@@ -56,7 +56,11 @@ export class PrimaryRouter {
     let why = 'The keepers of this app did not respond in time.';
     let hint: PeerId | null = null;
     for (let tries = 0; ; tries++) {
-      if (!this.running) throw new FaultError('unreachable', 'This tab was rejoining the network.');
+      if (!this.running)
+        throw new FaultError(
+          'unreachable',
+          'The request was interrupted, because this tab was rejoining the network.',
+        );
       const app = registry.requireLive(id);
       const problem = registry.problemOf(app);
       if (

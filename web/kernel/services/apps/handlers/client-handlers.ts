@@ -136,7 +136,10 @@ export function createAppClientHandlers(
           pass !== undefined &&
           !(await signer.verify(pass.key, passStatement(app, calls.identity), pass.signature))
         )
-          throw new FaultError('refused', 'The pass was issued to a different identity.');
+          throw new FaultError(
+            'refused',
+            'The proof of the app credential was made for a different identity.',
+          );
         // Not a refusal, which would promise that no earlier attempt of these calls was applied.
         const why = whyNotCalled(app);
         if (why !== undefined) return { answers: null, primary: null, why };

@@ -1,6 +1,6 @@
 // Handlers that create and open bundles, and drop the loose results that a bundle replaces.
 import type { ObjectId } from '../../../lib/ids.ts';
-import { ignoreFault } from '../../../lib/async/concurrency.ts';
+import { ignoreFault } from '../../../lib/outcome.ts';
 import { bundleHeaderBytesMax } from '../../../limits.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';

@@ -1,8 +1,7 @@
 // Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for
 // other members, full copies, and reserved space.
-import { FaultError } from '../../../lib/outcome.ts';
+import { ignoreFault, FaultError } from '../../../lib/outcome.ts';
 import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
-import { ignoreFault } from '../../../lib/async/concurrency.ts';
 import { buffersPerMessageMax, dataChunkBytes, segmentBytesMax } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';

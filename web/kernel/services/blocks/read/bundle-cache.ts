@@ -1,9 +1,9 @@
 // An LRU cache of open bundles. Objects inlined in them are read through their bundle, all others
 // directly.
 import type { ObjectId } from '../../../lib/ids.ts';
-import { FaultError } from '../../../lib/outcome.ts';
+import { ignoreFault, FaultError } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { ignoreFault, singleFlight } from '../../../lib/async/concurrency.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { bundleObjectsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { BundleReader } from './bundle-reader.ts';

@@ -3,7 +3,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { singleFlight } from '../../../lib/async/concurrency.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
 import type { Cancel, Clock } from '../../../platform.ts';
 import { hintedGroupsMax } from '../../../protocol/contracts/blocks.ts';
 import {

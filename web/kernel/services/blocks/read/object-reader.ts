@@ -12,7 +12,7 @@ import {
   type BufferList,
 } from '../../../lib/bytes/buffer-list.ts';
 import { isResultType } from '../../../lib/usage/result-media-type.ts';
-import { singleFlight } from '../../../lib/async/concurrency.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { expiryGraceMs } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';

@@ -3,10 +3,10 @@
 // and refers later requests to those, so each segment travels down a binary tree.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
-import { FaultError, type Outcome } from '../../../lib/outcome.ts';
+import { ignoreFault, FaultError, type Outcome } from '../../../lib/outcome.ts';
 import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { ignoreFault, singleFlight } from '../../../lib/async/concurrency.ts';
+import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { smallBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';

@@ -3,7 +3,7 @@
 import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { Semaphore } from '../../../lib/async/semaphore.ts';
-import { forEachConcurrently } from '../../../lib/async/concurrency.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';

@@ -5,7 +5,7 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { isResultType } from '../../../lib/usage/result-media-type.ts';
-import { forEachConcurrently } from '../../../lib/async/concurrency.ts';
+import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import {
   expiryGraceMs,
   bundleObjectsMax,
@@ -214,7 +214,10 @@ export function createAdmission(
       named?.[0] ?? object,
     );
     if (isRepair && named !== undefined && bundled.has(named[0]))
-      throw new FaultError('refused', 'The result has just been bundled.');
+      throw new FaultError(
+        'refused',
+        'The result has just been moved into a bundle, and is not stored separately.',
+      );
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
     const options = {
       expires,

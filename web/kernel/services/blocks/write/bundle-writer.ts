@@ -2,7 +2,7 @@
 import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { encodeLarge } from '../../../lib/encoding/wire-codec.ts';
-import { ignoreFault } from '../../../lib/async/concurrency.ts';
+import { ignoreFault } from '../../../lib/outcome.ts';
 import { segmentBytes, smallBytesMax } from '../../../limits.ts';
 import {
   bundleTrailerBytes,

@@ -135,7 +135,10 @@ export class Auditor {
     };
     await Promise.all(Array.from({ length: concurrency }, work));
     if (verdicts.size < sample.drawn.length)
-      throw new FaultError('unreachable', 'Some of the sample is still unchecked.');
+      throw new FaultError(
+        'unreachable',
+        'The audit could not check all sampled items, and will retry.',
+      );
     const mismatches = [...verdicts.values()].filter((verdict) => verdict !== 'match');
     const suspect =
       mismatches.length === 0 || isExhaustive(sample)
