@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
 import { recordPackages } from './web/build/bundled-packages.ts';
-import { siteNotices, thirdPartyNotices } from './web/build/notices.ts';
+import { siteNotices, thirdPartyNotices } from './web/build/third-party-notices.ts';
 import { pythonClient, pythonTerminal } from './web/python/client-plugin.ts';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
 import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';

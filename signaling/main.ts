@@ -2,7 +2,7 @@
 // listening and shuts down cleanly on SIGINT and SIGTERM. Built to dist/server/main.js, next to the
 // site that it serves.
 import { fileURLToPath } from 'node:url';
-import { parseServerCommand } from './arguments.ts';
+import { parseServerCommand } from './parse-arguments.ts';
 import { runOperatorCommand } from './operator/operator-command.ts';
 import { serve } from './serve.ts';
 import type { RunningServer } from './server.ts';

@@ -2,11 +2,11 @@
 import { X509Certificate } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import { join, resolve } from 'node:path';
-import type { ServerCommand } from './arguments.ts';
-import { optionsFromEnvironment } from './environment.ts';
+import type { ServerCommand } from './parse-arguments.ts';
+import { optionsFromEnvironment } from './options-from-environment.ts';
 import { lanAddresses } from './lan/lan-address.ts';
 import { defaultCertificateFile } from './lan/lan-certificate.ts';
-import { setUpLan, formatLanInstructions } from './lan/lan.ts';
+import { setUpLan, formatLanInstructions } from './lan/lan-setup.ts';
 import { startServer, type RunningServer } from './server.ts';
 
 /**

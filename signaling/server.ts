@@ -14,21 +14,26 @@ import manifest from '../package.json' with { type: 'json' };
 import { addressKey, requestAddress, KeyedCounter } from './http/client-address.ts';
 import { ClockSamples } from './http/clock-samples.ts';
 import { GroupDirectory } from './directory/directory.ts';
-import { Introductions, introductionsPath } from './webrtc/introductions.ts';
+import { Introductions, introductionsPath } from './webrtc/peerjs-server.ts';
 import { defaultServerLimits, type ServerLimits } from './limits.ts';
 import { ServerMetrics } from './metrics.ts';
 import { openOperatorApi } from './operator/operator-api.ts';
 import { ServerCluster, type ClusterBroker } from './cluster/server-cluster.ts';
-import { PythonPackageServer, type PackageSources } from './http/python-packages.ts';
+import { PythonPackageServer, type PackageSources } from './http/python-package-server.ts';
 import { RequestHandler } from './http/request-handler.ts';
 import { loadSite, withPreviousSites } from './http/site-files.ts';
 import { redirectHttpToHttps } from './http/https-redirect.ts';
 import { SocketGate } from './http/socket-gate.ts';
-import { startStun, type StunContext, type StunOptions, type StunServer } from './webrtc/stun.ts';
+import {
+  startStun,
+  type StunContext,
+  type StunOptions,
+  type StunServer,
+} from './webrtc/stun-server.ts';
 import { TokenBuckets } from '../web/kernel/lib/async/token-bucket.ts';
 import { protocolVersion } from '../web/kernel/limits.ts';
 import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts';
-import type { Rates } from '../web/kernel/protocol/operator/rates.ts';
+import type { Rates } from '../web/kernel/protocol/operator/price-schema.ts';
 
 export const directoryPath = '/directory';
 

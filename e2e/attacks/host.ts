@@ -1,7 +1,7 @@
 // The page under attack: it runs code in the real sandbox, and the same code in a plain Worker of
 // its own origin (the control).
 import { browserClock } from '../../web/adapters/browser/browser-clock.ts';
-import { engineFiles } from '../../web/adapters/sandbox/engine-files.ts';
+import { engineFiles } from '../../web/adapters/sandbox/fetch-engine-files.ts';
 import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
 import { success } from '../../web/kernel/lib/outcome.ts';
 import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';

@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { moduleUrl } from '../../web/terminal/bundler/assets.ts';
+import { moduleUrl } from '../../web/terminal/bundler/asset-collector.ts';
 import type { Attack } from './attacks.ts';
 
 const folder = fileURLToPath(new URL('../../web/terminal/bundler/shims/', import.meta.url));

@@ -22,7 +22,7 @@ import {
 } from '../../web/kernel/protocol/signaling/tracker.ts';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
 import { peerBelongsTo, type GroupId, type PeerId } from '../../web/kernel/lib/ids.ts';
-import { GroupRegistry, type DirectoryMember, type Regrouping } from './groups.ts';
+import { GroupRegistry, type DirectoryMember, type Regrouping } from './group-registry.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import type {
   ServerCluster,

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { identityId, makePeerId } from '../../web/kernel/lib/ids.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
-import { GroupRegistry, type DirectoryMember } from './groups.ts';
+import { GroupRegistry, type DirectoryMember } from './group-registry.ts';
 import { defaultServerLimits } from '../limits.ts';
 import { unknownLocation, type NetworkLocation } from './proximity.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '../../web/kernel/protocol/signaling/tracker.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { VirtualClock } from '../../web/kernel/testing/virtual-clock.ts';
-import { GroupRegistry } from './groups.ts';
+import { GroupRegistry } from './group-registry.ts';
 import { defaultServerLimits, type ServerLimits } from '../limits.ts';
 import { join, testPeer, until, type TestSocket } from '../testing/client.ts';
 import { MemoryBroker } from '../testing/memory-broker.ts';

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
-import { packagesPath } from '../../web/kernel/lib/python/lock-file.ts';
+import { packagesPath } from '../../web/kernel/lib/python/pyodide-lock-file.ts';
 import {
   embedHeaders,
   fileHeaders,
@@ -13,7 +13,7 @@ import {
   sharedHeaders,
 } from './security-headers.ts';
 import type { OperatorApi } from '../operator/operator-api.ts';
-import type { PythonPackageServer } from './python-packages.ts';
+import type { PythonPackageServer } from './python-package-server.ts';
 import type { BuiltSite, SiteFile } from './site-files.ts';
 
 export interface RequestHandlerContext {

@@ -1,7 +1,7 @@
 // Settings that help tabs in different networks to connect: ICE_SERVERS, STUN_PORT,
 // STUN_PUBLIC_PORT, TURN_SERVERS, TURN_SECRET.
 import * as v from 'valibot';
-import type { StunOptions } from './stun.ts';
+import type { StunOptions } from './stun-server.ts';
 import type { TurnOptions } from './turn-credentials.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;

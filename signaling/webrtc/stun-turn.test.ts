@@ -3,8 +3,8 @@ import { createSocket, Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { optionsFromEnvironment } from '../environment.ts';
-import { stunResponse } from './stun.ts';
+import { optionsFromEnvironment } from '../options-from-environment.ts';
+import { stunResponse } from './stun-server.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
 
 const started: { close(): unknown }[] = [];

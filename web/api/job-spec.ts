@@ -1,6 +1,6 @@
 // Every option of a job: its type, its bounds, its description and its flag.
 import * as v from 'valibot';
-import { purposeLinkCharsMax, purposeLinkForm } from '../kernel/lib/jobs/purpose.ts';
+import { purposeLinkCharsMax, purposeLinkForm } from '../kernel/lib/jobs/validate-purpose.ts';
 import { closeMax, closeMin } from '../kernel/lib/verification/rounded-values.ts';
 import { runtimes } from '../kernel/lib/jobs/runtimes.ts';
 import * as limits from '../kernel/limits.ts';

@@ -3,7 +3,7 @@ import { StrictMode, useDeferredValue } from 'react';
 import { createRoot } from 'react-dom/client';
 import { confirmCloseDuringHandover } from './donate/handover-notice.tsx';
 import { HomePage } from './donate/home-page.tsx';
-import { DiscardNotice } from './donate/memory-saver.tsx';
+import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
 import { notifyWhenDone } from './job/actions/notify-when-done.ts';
 import { prefetchPages, lazyPage } from './shell/lazy-page.tsx';
@@ -12,7 +12,7 @@ import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/r
 import { ProblemPage } from './problem-page.tsx';
 import { InvitePrompt } from './settings/switch-network-dialog.tsx';
 import { Shell } from './shell/shell.tsx';
-import { showStateInTitle } from './shell/title.ts';
+import { showStateInTitle } from './shell/tab-title.ts';
 import { TeamInvitePrompt } from './usage/team-invite-prompt.tsx';
 
 export { renderProblem } from './problem-page.tsx';

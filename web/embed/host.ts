@@ -1,5 +1,5 @@
 // Serves the public API to one embedding page over one port, restricting what it may call
-// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs.ts). The page
+// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs-guard.ts). The page
 // cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
@@ -13,7 +13,7 @@ import { CallSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, snapshotOf } from './state-mirror.ts';
-import { OwnJobs } from './own-jobs.ts';
+import { OwnJobs } from './own-jobs-guard.ts';
 import {
   parseArgs,
   parseFrame,

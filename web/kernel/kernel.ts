@@ -1,7 +1,7 @@
 // One tab's kernel: starts what the boot document lists, in order, and stops it in reverse order.
 import { hexOf } from './lib/bytes/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
-import { networkIdOf, trackerSaltOf } from './lib/identity/network-key.ts';
+import { networkIdOf, trackerSaltOf } from './lib/identity/network-key-derivation.ts';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
@@ -9,7 +9,7 @@ import { parseBootDocument, type BootPlan } from './boot-loader.ts';
 import type { Binding } from './network/binding.ts';
 import { msgpackBinding } from './network/binding-msgpack.ts';
 import { soapBinding } from './network/binding-soap.ts';
-import { Introductions } from './network/introductions.ts';
+import { Introductions } from './network/peer-signaling.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { networkService } from './network/network-service.ts';
 import type { Cancel, Platform } from './platform.ts';

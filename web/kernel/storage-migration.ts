@@ -3,7 +3,7 @@ import { success, type Outcome } from './lib/outcome.ts';
 import type { Storage, WriteOp } from './platform.ts';
 import { mergedReports, reportsKey } from './services/abuse/report-outbox.ts';
 import { limitsKey, mergeChosenLimits } from './services/resources/chosen-limits.ts';
-import { mergeReceipts, receiptsKey } from './services/scheduler/donor/receipts.ts';
+import { mergeReceipts, receiptsKey } from './services/scheduler/donor/receipt-store.ts';
 
 /** Batch sizes: slices are large, all other entries are small. */
 const slicesPerWrite = 4;

@@ -7,7 +7,7 @@ import type { Clock } from './platform.ts';
 import { blocksContract, objectsPerBackupMax } from './protocol/contracts/blocks.ts';
 import { ledgerContract } from './protocol/contracts/ledger.ts';
 import type { Bus } from './service.ts';
-import { findStoreNodes } from './store-nodes.ts';
+import { findStoreNodes } from './find-store-nodes.ts';
 
 /**
  * Any peer can claim to be a store node, so an upload waits only as long as an honest one would

@@ -1,7 +1,7 @@
 // Starts a site inside this process, for a user who has none. It listens on loopback, and its
 // network key keeps other local users out.
 import { randomBytes } from 'node:crypto';
-import { optionsFromEnvironment } from '../../signaling/environment.ts';
+import { optionsFromEnvironment } from '../../signaling/options-from-environment.ts';
 import { startServer } from '../../signaling/server.ts';
 import { networkKeyBytes } from '../kernel/lib/identity/invite-link.ts';
 import { builtFile } from './built-files.ts';

@@ -6,7 +6,7 @@ import {
   type StoppableMetadata,
 } from '../kernel/lib/wasi/stoppable-format.ts';
 import { WasmReader, signedLeb, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
-import { InstructionReader, NotStoppable, op } from './instructions.ts';
+import { InstructionReader, NotStoppable, op } from './instruction-reader.ts';
 import {
   readElementSegment,
   readConstExpression,
@@ -16,7 +16,7 @@ import {
   type WasmModule,
 } from './read-module.ts';
 import { NanFinder, writeCanonical, type FloatType } from './canonical-nans.ts';
-import { recursiveFunctions } from './recursion.ts';
+import { recursiveFunctions } from './find-recursive-functions.ts';
 
 export interface InstrumentedProgram {
   readonly program: Uint8Array;

@@ -4,7 +4,7 @@
 //
 //   loop { slow }   becomes   block $exit { block $next { slow; br $exit } loop { fast } }
 import type { WasmWriter } from './wasm-bytes.ts';
-import { InstructionReader, op } from './instructions.ts';
+import { InstructionReader, op } from './instruction-reader.ts';
 
 const none = 0x40;
 

@@ -1,6 +1,6 @@
 // Reads the sections and index spaces of a WebAssembly module, without decoding function bodies.
 import { WasmReader } from './wasm-bytes.ts';
-import { InstructionReader, unsupportedFeatures, NotStoppable, op } from './instructions.ts';
+import { InstructionReader, unsupportedFeatures, NotStoppable, op } from './instruction-reader.ts';
 
 export const section = {
   ...{

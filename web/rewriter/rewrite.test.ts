@@ -6,7 +6,7 @@ import {
   hiddenPages,
   stoppableSection,
 } from '../kernel/lib/wasi/stoppable-format.ts';
-import { NotStoppable } from './instructions.ts';
+import { NotStoppable } from './instruction-reader.ts';
 import { rewrite } from './rewrite.ts';
 import { runWithStops } from './testing/run-with-stops.ts';
 

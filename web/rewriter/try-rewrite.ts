@@ -1,5 +1,5 @@
 // Rewrites a program, and returns a failure as a value instead of throwing.
-import { NotStoppable } from './instructions.ts';
+import { NotStoppable } from './instruction-reader.ts';
 
 export type RewriteResult =
   | { readonly ok: true; readonly program: Uint8Array<ArrayBuffer> }

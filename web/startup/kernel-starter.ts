@@ -1,10 +1,10 @@
 // Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site
 // renders its first page while this module loads.
 import { IceServers, type IceServersOptions } from '../adapters/webrtc/ice-servers.ts';
-import { createOperatorApi } from '../adapters/server/operator-api.ts';
+import { createOperatorApi } from '../adapters/server/operator-api-client.ts';
 import { directoryUrlOf, peerDirectory } from '../adapters/server/directory-client.ts';
 import { peerjsTransport, peerServerAt } from '../adapters/webrtc/peerjs-transport.ts';
-import type { RelayOnly } from '../adapters/profile/relay-only.ts';
+import type { RelayOnly } from '../adapters/profile/relay-only-setting.ts';
 import { thisPagesSite, type SiteAccess } from '../adapters/server/site-access.ts';
 import type { Site } from '../adapters/server/site-config.ts';
 import { webDigest } from '../adapters/profile/web-crypto.ts';

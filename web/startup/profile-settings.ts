@@ -14,7 +14,7 @@ import {
   inviteOptionsOf,
   type SavedNetwork,
 } from '../kernel/lib/identity/invite-link.ts';
-import { publicNetwork } from '../kernel/lib/identity/network-key.ts';
+import { publicNetwork } from '../kernel/lib/identity/network-key-derivation.ts';
 import { unwrap, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Random } from '../kernel/platform.ts';
 

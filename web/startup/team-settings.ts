@@ -11,7 +11,7 @@ import {
   teamKeyBytes,
   teamMarkOf,
   type Team,
-} from '../kernel/lib/identity/team.ts';
+} from '../kernel/lib/identity/team-link-and-mark.ts';
 import { usageContract } from '../kernel/protocol/contracts/usage.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { Random } from '../kernel/platform.ts';

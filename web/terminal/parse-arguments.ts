@@ -12,7 +12,7 @@ import { store } from './commands/store.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { version } from './version.ts';
-import { expandWildcards } from './input/wildcards.ts';
+import { expandWildcards } from './input/expand-wildcards.ts';
 
 const sections = {
   Jobs: [map, run, ...jobCommands, usage, prepare],

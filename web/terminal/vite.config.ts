@@ -2,8 +2,8 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vite';
 import manifest from '../../package.json' with { type: 'json' };
 import { recordPackages } from '../build/bundled-packages.ts';
-import { nodeTypes } from '../build/declarations.ts';
-import { thirdPartyNotices } from '../build/notices.ts';
+import { nodeTypes } from '../build/bundle-declarations.ts';
+import { thirdPartyNotices } from '../build/third-party-notices.ts';
 import { pythonTerminal } from '../python/client-plugin.ts';
 import { bundledModule } from '../sdk/remote/bundled-module.ts';
 

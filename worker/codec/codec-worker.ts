@@ -7,7 +7,7 @@ import {
   type CodingMethod,
   type CodingTask,
 } from './erasure-coder.ts';
-import { packPage } from './item-pages.ts';
+import { packPage } from './pack-item-pages.ts';
 import { countLines } from './count-lines.ts';
 
 const erasure = new ErasureCoder();

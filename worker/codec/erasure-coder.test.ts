@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { encodeScalar } from '../../web/kernel/lib/erasure/scalar.ts';
-import { sliceBytes } from '../../web/kernel/lib/erasure/slices.ts';
+import { encodeScalar } from '../../web/kernel/lib/erasure/scalar-coder.ts';
+import { sliceBytes } from '../../web/kernel/lib/erasure/split-join-slices.ts';
 import { seededRandom } from '../../web/kernel/testing/seeded-random.ts';
 import { subsets } from '../../web/kernel/testing/subsets.ts';
 import { ErasureCoder } from './erasure-coder.ts';

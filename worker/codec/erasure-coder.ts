@@ -5,9 +5,9 @@ import {
   kernelMemoryPages,
   type SimdKernel,
 } from '../../web/kernel/lib/erasure/simd-kernel.ts';
-import { fieldFor } from '../../web/kernel/lib/erasure/field.ts';
+import { fieldFor } from '../../web/kernel/lib/erasure/galois-field.ts';
 import { productFor, type Product } from '../../web/kernel/lib/erasure/matrix.ts';
-import { multiplyScalar } from '../../web/kernel/lib/erasure/scalar.ts';
+import { multiplyScalar } from '../../web/kernel/lib/erasure/scalar-coder.ts';
 
 export interface CodingTask {
   readonly k: number;

@@ -2,7 +2,7 @@
 // which transfers wait for.
 import { expose } from 'comlink';
 import { summarizeTable } from '../../web/text/table/summary.ts';
-import { packTable } from './table-pages.ts';
+import { packTable } from './pack-table-pages.ts';
 
 const tables = { summarizeTable, packTable };
 

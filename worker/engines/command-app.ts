@@ -2,9 +2,9 @@
 // standard input, and the reply is everything printed until it waits for input again. The machine
 // is paused between calls, so its state depends only on the calls.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import type { CommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
 import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app.ts';
+import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app-schemas.ts';
 import { itemRandom } from '../item/random.ts';
 import {
   contentOf,
@@ -13,7 +13,7 @@ import {
   writePipe,
   type Folder,
   type Pipe,
-} from '../machine/files.ts';
+} from '../machine/file-system.ts';
 import {
   addEntry,
   addFolder,
@@ -26,16 +26,16 @@ import {
   type Machine,
   type MachineHost,
   type Process,
-} from '../machine/machine.ts';
-import { Scheduler, type MachineProgram } from '../machine/scheduler.ts';
-import { restoreSnapshot, Snapshots } from '../machine/snapshot.ts';
+} from '../machine/machine-state.ts';
+import { Scheduler, type MachineProgram } from '../machine/thread-scheduler.ts';
+import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
 import { Meter } from '../item/usage-meter.ts';
-import { commandInputOf } from './command-item.ts';
-import { machineFor, type SharedData } from './command-machine.ts';
+import { commandInputOf } from './command-input.ts';
+import { machineFor, type SharedData } from './build-command-machine.ts';
 import { errorOf, outputMax, ProgramError } from './command-result.ts';
 import type { Program, EngineContext } from './engine.ts';
-import { StderrBuffer } from './error-text.ts';
-import { SharedFileCache } from './shared-bytes.ts';
+import { StderrBuffer } from './stderr-buffer.ts';
+import { SharedFileCache } from './shared-file-cache.ts';
 
 /** By path; null is a folder. */
 type Files = readonly (readonly [path: string, content: Uint8Array | null])[];

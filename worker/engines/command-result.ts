@@ -1,11 +1,11 @@
 // Builds an item's result or error from a finished command line.
 import { resultItemBytesMax } from '../../web/kernel/limits.ts';
 import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/files.ts';
-import { encodeRecording } from '../machine/layers.ts';
-import { filesBelow, type Machine, type Process } from '../machine/machine.ts';
-import { resolveIn } from '../machine/paths.ts';
-import type { StderrBuffer } from './error-text.ts';
+import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/file-system.ts';
+import { encodeRecording } from '../machine/syscall-layers.ts';
+import { filesBelow, type Machine, type Process } from '../machine/machine-state.ts';
+import { resolveIn } from '../machine/path-resolution.ts';
+import type { StderrBuffer } from './stderr-buffer.ts';
 
 export interface CommandResult {
   /** Bytes if the output is not valid UTF-8. */

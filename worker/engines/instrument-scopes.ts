@@ -1,5 +1,5 @@
 // Rewrites an app's module so that each scope and class instance reports its variables to a hook
-// (module-variables.ts). Line numbers stay the same.
+// (module-variable-watcher.ts). Line numbers stay the same.
 import {
   parse,
   type AnyNode,

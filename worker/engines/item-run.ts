@@ -2,15 +2,15 @@
 // page's messages and fetches shared files.
 import { ItemClock, type ClockState } from '../item/clock.ts';
 import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
-import { canonicalBytes } from '../machine/canonical.ts';
-import type { Machine, Process } from '../machine/machine.ts';
+import { canonicalBytes } from '../machine/canonical-state-bytes.ts';
+import type { Machine, Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/module-layer.ts';
-import { Scheduler, type MachineProgram, type RunEnd } from '../machine/scheduler.ts';
-import { restoreSnapshot, Snapshots } from '../machine/snapshot.ts';
+import { Scheduler, type MachineProgram, type RunEnd } from '../machine/thread-scheduler.ts';
+import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
 import { ProgramError } from './command-result.ts';
 import type { EngineSnapshot, EngineContext } from './engine.ts';
-import { StderrBuffer } from './error-text.ts';
-import type { SharedFileCache } from './shared-bytes.ts';
+import { StderrBuffer } from './stderr-buffer.ts';
+import type { SharedFileCache } from './shared-file-cache.ts';
 import type { Meter } from '../item/usage-meter.ts';
 
 /**

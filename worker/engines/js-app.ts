@@ -7,14 +7,14 @@ import {
   type AppItem,
   type ClockAndSeed,
   type Variables,
-} from '../../web/kernel/protocol/app.ts';
-import { LoadError } from '../item/errors.ts';
+} from '../../web/kernel/protocol/app-schemas.ts';
+import { LoadError } from '../item/describe-error.ts';
 import { itemRandom } from '../item/random.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
-import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
+import { decodeState, flattened, inspectState, type Inspection } from './app-state-codec.ts';
 import type { Program } from './engine.ts';
 import { hideInstrumentation } from './instrument-scopes.ts';
-import { ModuleVariables } from './module-variables.ts';
+import { ModuleVariables } from './module-variable-watcher.ts';
 
 export interface AppModule {
   readonly onCall?: (call: unknown, state: unknown, task: object) => unknown;

@@ -1,8 +1,8 @@
 // The JavaScript engine. Calls an ES module's default export for each item, or an app's `onCall`
 // for each call.
-import { LoadError } from '../item/errors.ts';
+import { LoadError } from '../item/describe-error.ts';
 import { appOf, type AppModule } from './js-app.ts';
-import { fixedSeedLine } from './js-fixed-seed.ts';
+import { fixedSeedLine } from './detect-fixed-seed.ts';
 import type { Engine, Program, EngineContext } from './engine.ts';
 
 const fixedSeedWarning = (line: string) =>

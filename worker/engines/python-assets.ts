@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { loadPyodide, version } from 'pyodide';
 import { amalgamate } from '../../web/python/amalgamate.ts';
-import { pythonOptions } from './python/options.ts';
+import { pythonOptions } from './python/pyodide-options.ts';
 
 const compressed = promisify(gzip);
 const cache = fileURLToPath(new URL('../../node_modules/.cache/lull/', import.meta.url));

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pack, unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
 import { parseJsonForPython } from '../../web/text/json/python-json.ts';
 import { roundValues } from '../../web/kernel/lib/verification/rounded-values.ts';
-import { encodeRow } from '../../web/kernel/lib/encoding/table-row.ts';
+import { encodeRow } from '../../web/kernel/lib/encoding/table-row-codec.ts';
 import {
   decodeForPython,
   decodeValue,

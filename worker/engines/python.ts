@@ -1,12 +1,12 @@
 // The Python engine, for a module with `def run(item, task):`. It runs in Pyodide, which starts
 // from a memory snapshot (python-assets.ts). One interpreter computes all items of a Worker, so
 // globals persist between items, as in any Python process.
-import { withShimmedFetch, filesUrl, removeShims } from './python/stand-ins.ts';
+import { withShimmedFetch, filesUrl, removeShims } from './python/pyodide-global-shims.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
 import { loadPyodide, type PyodideAPI } from 'pyodide';
 import type { Engine, EngineContext } from './engine.ts';
-import { redirectGlobals } from './python/environment.ts';
-import { pythonOptions } from './python/options.ts';
+import { redirectGlobals } from './python/redirect-time-and-entropy.ts';
+import { pythonOptions } from './python/pyodide-options.ts';
 import { openProgram } from './python/program.ts';
 
 removeShims();

@@ -2,34 +2,37 @@
 // processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an
 // item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { commandProblem } from '../../web/kernel/lib/wasi/command-check.ts';
-import { parseCommandLine, type CommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import { commandProblem } from '../../web/kernel/lib/wasi/command-line-check.ts';
+import {
+  parseCommandLine,
+  type CommandLine,
+} from '../../web/kernel/lib/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,
   stoppableSection,
   stoppableVersion,
 } from '../../web/kernel/lib/wasi/stoppable-format.ts';
-import type { Layer } from '../../web/kernel/lib/wasi/layer.ts';
-import { decodeItem } from '../../web/kernel/lib/encoding/table-row.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
+import { decodeItem } from '../../web/kernel/lib/encoding/table-row-codec.ts';
 import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import {
   isThreaded,
   threadsNeedStoppableMessage,
 } from '../../web/kernel/lib/wasi/program-check.ts';
-import { LoadError } from '../item/errors.ts';
-import { absolutePath } from '../machine/files.ts';
-import { formatFileUsage } from '../machine/layers.ts';
-import { filesBelow } from '../machine/machine.ts';
+import { LoadError } from '../item/describe-error.ts';
+import { absolutePath } from '../machine/file-system.ts';
+import { formatFileUsage } from '../machine/syscall-layers.ts';
+import { filesBelow } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/module-layer.ts';
-import type { MachineProgram } from '../machine/scheduler.ts';
+import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { CommandApp } from './command-app.ts';
-import { commandInputOf } from './command-item.ts';
-import { machineFor, type SharedData } from './command-machine.ts';
+import { commandInputOf } from './command-input.ts';
+import { machineFor, type SharedData } from './build-command-machine.ts';
 import { errorOf, outputMax, resultOf, type CommandResult } from './command-result.ts';
 import type { Engine, Program, EngineSnapshot, EngineContext } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
-import { loadInterceptors } from './load-interceptors.ts';
-import { SharedFileCache } from './shared-bytes.ts';
+import { loadInterceptors } from './load-layer-modules.ts';
+import { SharedFileCache } from './shared-file-cache.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 export type { CommandResult };

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { done, errors, fileTypes } from './calls.ts';
-import { rights } from './rights.ts';
+import { done, errors, fileTypes } from './syscall-types.ts';
+import { rights } from './wasi-rights.ts';
 import { buffer, result, Syscalls } from './testing/syscalls.ts';
 
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_DIRECTORY, O_EXCL, O_TRUNC, O_APPEND, O_NOFOLLOW } =

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { posixFunctions } from './wasi-posix.ts';
 import { wasiFunctionNames } from '../../web/kernel/lib/wasi/program-check.ts';
-import { done, errors, Exit, Stopped } from './calls.ts';
-import { kernel } from './kernel.ts';
+import { done, errors, Exit, Stopped } from './syscall-types.ts';
+import { kernel } from './syscall-kernel.ts';
 import {
   addEntry,
   addProcess,
@@ -14,7 +14,7 @@ import {
   newFile,
   openEntry,
   type Machine,
-} from './machine.ts';
+} from './machine-state.ts';
 import { wasiFunctions } from './wasi.ts';
 
 const outside = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };

@@ -1,7 +1,7 @@
 // Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept
 // encoded in the machine: so checkpoints include it, and a call that blocks, and is therefore made
 // again, leaves no trace.
-import type { Layer, LayerOptions } from '../../web/kernel/lib/wasi/layer.ts';
+import type { Layer, LayerOptions } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
 import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import {
   errors,
@@ -11,8 +11,8 @@ import {
   type Blocked,
   type Syscall,
   type Operation,
-} from './calls.ts';
-import type { Machine, Process } from './machine.ts';
+} from './syscall-types.ts';
+import type { Machine, Process } from './machine-state.ts';
 
 type Next = (call: Syscall) => SyscallResult<Operation>;
 

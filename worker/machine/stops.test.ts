@@ -2,19 +2,19 @@
 // never been stopped.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line.ts';
+import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,
   stoppableSection,
 } from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
-import { commandInputOf } from '../engines/command-item.ts';
-import { machineFor } from '../engines/command-machine.ts';
-import { errors } from './calls.ts';
-import { contentOf } from './files.ts';
-import type { Machine, MachineHost } from './machine.ts';
-import { Scheduler, type MachineProgram } from './scheduler.ts';
-import { restoreSnapshot, Snapshots } from './snapshot.ts';
+import { commandInputOf } from '../engines/command-input.ts';
+import { machineFor } from '../engines/build-command-machine.ts';
+import { errors } from './syscall-types.ts';
+import { contentOf } from './file-system.ts';
+import type { Machine, MachineHost } from './machine-state.ts';
+import { Scheduler, type MachineProgram } from './thread-scheduler.ts';
+import { restoreSnapshot, Snapshots } from './snapshot-codec.ts';
 import { bytesOf } from './testing/bytes-of.ts';
 import { compiled } from './testing/programs.ts';
 import { twoThreads } from './testing/two-threads.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { done, errors } from './calls.ts';
-import { rights } from './rights.ts';
+import { done, errors } from './syscall-types.ts';
+import { rights } from './wasi-rights.ts';
 import { buffer, result, Syscalls } from './testing/syscalls.ts';
 
 const open = (sys: Syscalls, path: string, { from = 3, create = false } = {}) =>

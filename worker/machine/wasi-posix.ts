@@ -9,13 +9,13 @@ import {
   type Blocked,
   type SyscallHandler,
   type NewTimes,
-} from './calls.ts';
-import { entryAt, absolutePath } from './files.ts';
-import { GuestMemory, type Pointer } from './guest.ts';
-import type { Machine, OpenFile, Process, Thread } from './machine.ts';
-import { typeOf } from './metadata.ts';
-import { escapes, pathBytesMax, resolve, type Resolved } from './paths.ts';
-import { denial, initialRights, rights, rightsOf, writeRights } from './rights.ts';
+} from './syscall-types.ts';
+import { entryAt, absolutePath } from './file-system.ts';
+import { GuestMemory, type Pointer } from './guest-memory.ts';
+import type { Machine, OpenFile, Process, Thread } from './machine-state.ts';
+import { typeOf } from './file-stat.ts';
+import { escapes, pathBytesMax, resolve, type Resolved } from './path-resolution.ts';
+import { denial, initialRights, rights, rightsOf, writeRights } from './wasi-rights.ts';
 import { clockNames, openMode, putStat, rootFd, wasiFunctions, type WasiResult } from './wasi.ts';
 
 const followSymlinks = 1;

@@ -13,11 +13,11 @@ import {
   type Blocked,
   type SyscallHandler,
   type Stat,
-} from './calls.ts';
-import { absolutePath } from './files.ts';
-import { GuestMemory, type Pointer } from './guest.ts';
-import type { Process, Thread } from './machine.ts';
-import { allRights, rights } from './rights.ts';
+} from './syscall-types.ts';
+import { absolutePath } from './file-system.ts';
+import { GuestMemory, type Pointer } from './guest-memory.ts';
+import type { Process, Thread } from './machine-state.ts';
+import { allRights, rights } from './wasi-rights.ts';
 
 /** By WASI's clock id. Threads share one CPU clock. */
 export const clockNames = ['wall', 'monotonic', 'cpu', 'cpu'] as const;

@@ -26,8 +26,8 @@ import { js } from '../engines/js.ts';
 import { ResultBatch } from './result-batch.ts';
 import { heldFiles } from './in-memory-blobs.ts';
 import { Prober } from '../timing/contention-probe.ts';
-import { describeThrown, LoadError } from '../item/errors.ts';
-import { encodeResult, inputOf } from '../item/values.ts';
+import { describeThrown, LoadError } from '../item/describe-error.ts';
+import { encodeResult, inputOf } from '../item/item-value-codec.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests } from './page-requests.ts';
 import { runCheck } from './run-check.ts';
@@ -36,7 +36,7 @@ import {
   checkpointOverheadBytes,
   encodeItemCheckpoint,
 } from './checkpoint-codec.ts';
-import { SharedFiles } from './shared-files.ts';
+import { SharedFiles } from './shared-file-reader.ts';
 import { quietConsole, TaskLog } from './task-log.ts';
 import { scrub } from './scrub-globals.ts';
 import { provideRandomUUID } from './random-uuid.ts';

@@ -54,7 +54,7 @@ scope.addEventListener('fetch', (event) => {
     );
 });
 
-// For notifications that a page could not show itself (web/dashboard/job/actions/notification.ts).
+// For notifications that a page could not show itself (web/dashboard/shell/show-notification.ts).
 scope.addEventListener('notificationclick', (event) => {
   event.notification.close();
   const { path } = event.notification.data as { readonly path: string };

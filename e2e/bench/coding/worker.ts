@@ -4,7 +4,7 @@ import { ReedSolomonErasure } from '@digitaldefiance/reed-solomon-erasure.wasm/b
 import { expose } from 'comlink';
 import { kernelFor, kernelMemoryPages } from '../../../web/kernel/lib/erasure/simd-kernel.ts';
 import { productFor } from '../../../web/kernel/lib/erasure/matrix.ts';
-import { sliceBytes } from '../../../web/kernel/lib/erasure/slices.ts';
+import { sliceBytes } from '../../../web/kernel/lib/erasure/split-join-slices.ts';
 import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
 
 /**

@@ -1,7 +1,7 @@
 // Stores the user's display name in localStorage, for all tabs and networks of the profile.
 import * as v from 'valibot';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import { sanitizeDisplayName } from '../../kernel/lib/identity/display-name.ts';
+import { sanitizeDisplayName } from '../../kernel/lib/identity/sanitize-display-name.ts';
 import type { TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 

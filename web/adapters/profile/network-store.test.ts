@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
-import { networkIdOf } from '../../kernel/lib/identity/network-key.ts';
+import { networkIdOf } from '../../kernel/lib/identity/network-key-derivation.ts';
 import { createNetworkStore, savedNetworksMax, type TextStorage } from './network-store.ts';
 import { webDigest } from './web-crypto.ts';
 

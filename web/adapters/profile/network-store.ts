@@ -8,7 +8,7 @@ import {
   type Invite,
   type SavedNetwork,
 } from '../../kernel/lib/identity/invite-link.ts';
-import { networkIdOf } from '../../kernel/lib/identity/network-key.ts';
+import { networkIdOf } from '../../kernel/lib/identity/network-key-derivation.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Digest } from '../../kernel/platform.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';

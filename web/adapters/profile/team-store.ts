@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { networkTitleCharsMax, networkTitleOf } from '../../kernel/lib/identity/invite-link.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type { Team } from '../../kernel/lib/identity/team.ts';
+import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { savedNetworksMax, type TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 

@@ -15,7 +15,7 @@ import type {
   SandboxHost,
   SandboxInstance,
 } from '../../kernel/platform.ts';
-import { engineFiles } from './engine-files.ts';
+import { engineFiles } from './fetch-engine-files.ts';
 import { layerSources } from './layer-sources.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
 import {

@@ -5,7 +5,7 @@ import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
 import * as v from 'valibot';
-import { ratesSchema, type Rates } from '../../kernel/protocol/operator/rates.ts';
+import { ratesSchema, type Rates } from '../../kernel/protocol/operator/price-schema.ts';
 
 const configSchema = v.object({
   siteVersion: v.string(),

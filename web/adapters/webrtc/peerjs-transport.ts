@@ -17,7 +17,7 @@ import type { Cancel, Clock, Link, Platform, Random, Transport } from '../../ker
 import type { Obstacle } from '../../kernel/protocol/contracts/network.ts';
 import { obstacleOf } from './ice-route.ts';
 import type { IceServers } from './ice-servers.ts';
-import { classifySignalingMessage } from './signaling-messages.ts';
+import { classifySignalingMessage } from './classify-signaling-message.ts';
 import { PeerSignaledConnection } from './peer-signaled-connection.ts';
 import { PendingLink, type RtcConnection, type RtcLink } from './rtc-link.ts';
 

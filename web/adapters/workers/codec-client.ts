@@ -1,12 +1,12 @@
 // Client for the Workers that prepare large inputs and compute the erasure code.
 import type { Codec } from '../../../worker/codec/codec-worker.ts';
 import type { CodingMethod } from '../../../worker/codec/erasure-coder.ts';
-import type { PackedPage } from '../../../worker/codec/item-pages.ts';
+import type { PackedPage } from '../../../worker/codec/pack-item-pages.ts';
 import type { Tables } from '../../../worker/codec/tables-worker.ts';
 import type { LineCount, LineScanState } from '../../kernel/lib/encoding/line-count.ts';
 import type { Clock, Coder } from '../../kernel/platform.ts';
 import { workerCalls } from './worker-calls.ts';
-import { workerCoder } from './worker-coder.ts';
+import { workerCoder } from './worker-erasure-coder.ts';
 
 export interface CodecClient {
   countLines(bytes: Uint8Array, before: LineScanState): Promise<LineCount>;

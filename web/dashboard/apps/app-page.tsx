@@ -1,11 +1,11 @@
 // The page of one app: its prompt or sample UI, its keepers, and the owner's controls.
 import { useMemo, useState, useSyncExternalStore } from 'react';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import { credentialIn } from '../../text/app-link.ts';
-import { CopyButton } from '../data/copy-button.tsx';
-import { formatExpiresIn } from '../data/health.ts';
-import { usePolled } from '../data/use-polled.ts';
-import { useWallClock } from '../data/use-wall-clock.ts';
+import { credentialIn } from '../../text/app-link-credential.ts';
+import { CopyButton } from '../components/copy-button.tsx';
+import { formatExpiresIn } from '../data/object-health-status.ts';
+import { usePolled } from '../shell/use-polled.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { otherNetworkHint } from '../settings/messages.ts';
 import { PageLinkDialog } from '../share/share-dialog.tsx';

@@ -1,7 +1,7 @@
 // A table of apps, with the status pill and owner name that other app pages share.
 import type { ReactNode } from 'react';
 import type { AppInfo } from '../../sdk/app-types.ts';
-import { useWallClock } from '../data/use-wall-clock.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';

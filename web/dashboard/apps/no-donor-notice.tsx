@@ -2,7 +2,7 @@ import { Problem } from '../components/form-fields.tsx';
 import { inUseLimits } from '../settings/in-use-limits.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { isSecondTab, joinedMembers } from '../snapshots.ts';
+import { isSecondTab, joinedMembers } from '../snapshot-store.ts';
 import { bytes, plural } from '../formatting/format.ts';
 
 /**

@@ -1,7 +1,7 @@
 // The UI of the whiteboard sample.
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../sdk/app-types.ts';
-import { usePolled } from '../data/use-polled.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Problem } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';

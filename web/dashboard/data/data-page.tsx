@@ -8,15 +8,15 @@ import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { bytes, count, plural } from '../formatting/format.ts';
-import { usePersistenceState } from './persistent-storage.ts';
+import { usePersistenceState } from './use-persistence-state.ts';
 import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
-import { dataPageHeading } from './health.ts';
+import { dataPageHeading } from './object-health-status.ts';
 import type { ObjectListing, ObjectInfo } from './object-source.ts';
 import { ObjectTable } from './object-table.tsx';
 import { DropTarget, UploadButton, UploadCard } from './upload-card.tsx';
-import { useUploads } from './uploads.ts';
-import { usePolled, type Polled } from './use-polled.ts';
-import { useWallClock } from './use-wall-clock.ts';
+import { useUploads } from './upload-queue.ts';
+import { usePolled, type Polled } from '../shell/use-polled.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
 import {
   formatPersistence,
   formatForgery,

@@ -1,7 +1,7 @@
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { percent } from '../formatting/format.ts';
-import { downloads, useDownload, type DownloadTarget } from './downloads.ts';
+import { downloads, useDownload, type DownloadTarget } from './download-store.ts';
 
 /** A download button that turns into a progress bar. */
 export function DownloadButton({

@@ -6,7 +6,7 @@ import {
   healthStatusOf,
   type SliceHealth,
   type HealthStatus,
-} from './health.ts';
+} from './object-health-status.ts';
 
 export interface StoredObjectHealth extends SliceHealth {
   readonly size: number;

@@ -5,16 +5,16 @@ import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { otherNetworkHint } from '../settings/messages.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { bytes } from '../formatting/format.ts';
-import { CopyButton } from './copy-button.tsx';
-import { useDownload } from './downloads.ts';
+import { CopyButton } from '../components/copy-button.tsx';
+import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
 import { CellLegend, SliceCells, healthStatusOfObject } from './health-cells.tsx';
-import { formatExpiresIn, riskExplanation, formatRisk } from './health.ts';
+import { formatExpiresIn, riskExplanation, formatRisk } from './object-health-status.ts';
 import type { ObjectLookup } from './object-source.ts';
 import { OpenReference } from './upload-card.tsx';
 import { pathOfObject, objectDisplayName } from './object-names.ts';
-import { usePolled } from './use-polled.ts';
-import { useWallClock } from './use-wall-clock.ts';
+import { usePolled } from '../shell/use-polled.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
 import { mediaTypeLabel } from './storage-messages.ts';
 
 /** The page of one object, which need not be stored in this browser. */

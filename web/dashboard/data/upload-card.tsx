@@ -5,9 +5,9 @@ import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
 import { bytes, percent } from '../formatting/format.ts';
-import { CopyButton } from './copy-button.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 import { pathOfObject, findObjectId, objectDisplayName } from './object-names.ts';
-import { uploads, useUploads, type Upload } from './uploads.ts';
+import { uploads, useUploads, type Upload } from './upload-queue.ts';
 
 /**
  * Uploads chosen or dropped files. Call it during the user's gesture, so that persistent storage

@@ -12,7 +12,7 @@ import { TableHead } from '../components/table-head.tsx';
 import { useCommand, useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { isSecondTab } from '../snapshots.ts';
+import { isSecondTab } from '../snapshot-store.ts';
 import { bytes, duration, formatItemRange, plural } from '../formatting/format.ts';
 import { JobFilterCard } from './moderation/job-filter-card.tsx';
 import { HandoverNotice } from './handover-notice.tsx';
@@ -20,7 +20,7 @@ import { HistoryCard } from './history/history-card.tsx';
 import { LastHourChart } from './history/last-hour-chart.tsx';
 import { JobDialog } from './moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
-import { MemorySaverHint } from './memory-saver.tsx';
+import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { startDonating } from './start-donating.ts';
 import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 

@@ -1,6 +1,6 @@
 import { useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import type { SnapshotStore } from '../snapshots.ts';
+import type { SnapshotStore } from '../snapshot-store.ts';
 import { formatHandover } from './handover-message.ts';
 
 const shownForMs = 60_000;

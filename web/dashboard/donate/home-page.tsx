@@ -2,7 +2,7 @@
 // everyone else.
 import { useSnapshot } from '../shell/deps.ts';
 import { lazyPage } from '../shell/lazy-page.tsx';
-import { isSecondTab, type DashboardSnapshot } from '../snapshots.ts';
+import { isSecondTab, type DashboardSnapshot } from '../snapshot-store.ts';
 import { WelcomePage } from './welcome-page.tsx';
 
 const DonatePage = lazyPage(() => import('./donate-page.tsx').then((module) => module.DonatePage));

@@ -1,10 +1,10 @@
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { guide } from '../guide/guide.tsx';
+import { guide } from '../guide/first-job-guide.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { joinedMembers } from '../snapshots.ts';
+import { joinedMembers } from '../snapshot-store.ts';
 import { bytes, plural, rate } from '../formatting/format.ts';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';

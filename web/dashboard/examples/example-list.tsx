@@ -1,5 +1,5 @@
 import { sdkExamples } from 'virtual:sdk-examples';
-import { CopyButton } from '../data/copy-button.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 
 /** The origin that the examples use. It is replaced by this site's. */
 const placeholderOrigin = 'https://lull.example';

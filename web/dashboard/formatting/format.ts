@@ -1,7 +1,7 @@
 // Formats numbers, durations, sizes and values for display. A space precedes each unit.
 import { bytesIn, isNumericArray } from '../../kernel/lib/bytes/buffer-views.ts';
 import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
-import { cellsOf } from '../../kernel/lib/encoding/table-row.ts';
+import { cellsOf } from '../../kernel/lib/encoding/table-row-codec.ts';
 import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
 
 export interface NumberFormats {

@@ -1,6 +1,6 @@
 import { memo, useMemo, useState } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { useWallClock } from '../data/use-wall-clock.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
 import { FilterField } from '../components/filter-field.tsx';
 import { Pager, clampPage } from '../components/pager.tsx';
 import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
@@ -10,7 +10,7 @@ import { count, duration, rate, formatTimeLeft } from '../formatting/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
 import { useSnapshot } from '../shell/deps.ts';
-import { joinedMembers } from '../snapshots.ts';
+import { joinedMembers } from '../snapshot-store.ts';
 import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
 
 const pageRows = 25;

@@ -1,8 +1,8 @@
 import { gallery } from '../../samples/gallery.ts';
-import { submissions, useSubmissions } from '../new-job/submit/submission.ts';
+import { submissions, useSubmissions } from '../new-job/submit/submission-store.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { joinedMembers } from '../snapshots.ts';
+import { joinedMembers } from '../snapshot-store.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';

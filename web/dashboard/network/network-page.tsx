@@ -6,7 +6,7 @@ import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { PeerName, Pill, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
-import { usePolled } from '../data/use-polled.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { bytes, plural, rate } from '../formatting/format.ts';
@@ -14,7 +14,11 @@ import { GroupMap, MapLegend } from './group-map.tsx';
 import { ReplicatedJobs } from './replicated-jobs.tsx';
 import { formatPeerLink, RemotePeerCard, PeerCard } from './peer-card.tsx';
 import { coresLabel, peerStatusOf } from './peer-status.ts';
-import { emptyConnectivity, formatUnreachable, type Connectivity } from './connectivity.ts';
+import {
+  emptyConnectivity,
+  formatUnreachable,
+  type Connectivity,
+} from './connectivity-messages.ts';
 import { CensusCard } from './census-card.tsx';
 import { describeNeighbourLoad, describeNeighbour, reachabilityOf } from './neighbour-messages.ts';
 

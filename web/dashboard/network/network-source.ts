@@ -12,7 +12,7 @@ import { trackerContract, type GroupStatus } from '../../kernel/protocol/contrac
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { PublicationOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Connectivity } from './connectivity.ts';
+import type { Connectivity } from './connectivity-messages.ts';
 
 export interface PeerActivity {
   /** null until the peer has responded. */

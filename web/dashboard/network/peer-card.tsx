@@ -8,7 +8,7 @@ import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, formatItemRange, plural } from '../formatting/format.ts';
 import type { PeerActivity } from './network-source.ts';
-import { routeLabels, type LinkDetails } from './connectivity.ts';
+import { routeLabels, type LinkDetails } from './connectivity-messages.ts';
 import {
   activeParts,
   describePeerStatus,

@@ -2,12 +2,12 @@ import { useCallback, useEffect, useState } from 'react';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { usePolled } from '../data/use-polled.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { displayStateOf } from '../job/status/display-state.ts';
 import { JobStateBadge, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { joinedMembers } from '../snapshots.ts';
+import { joinedMembers } from '../snapshot-store.ts';
 import { plural } from '../formatting/format.ts';
 import {
   clockLines,

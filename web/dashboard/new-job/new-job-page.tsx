@@ -3,7 +3,7 @@ import { useEffect, useRef, useState, type FormEvent } from 'react';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import type { Sample } from '../../samples/sample.ts';
-import { GuideStep, useGuided } from '../guide/guide.tsx';
+import { GuideStep, useGuided } from '../guide/first-job-guide.tsx';
 import { userMessageOf, useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
@@ -31,7 +31,7 @@ import { reduceEditorOf } from './form/runtime-forms.ts';
 import { draftOfJob, draftOfSample } from './draft/prefill.ts';
 import { PurposeField } from './form/purpose-field.tsx';
 import { sampleById, SamplePicker } from './form/sample-picker.tsx';
-import { submissions, useSubmissionOf, type SubmissionStep } from './submit/submission.ts';
+import { submissions, useSubmissionOf, type SubmissionStep } from './submit/submission-store.ts';
 import { importFiles, type PickedFile } from './files/import-files.ts';
 import { TrialBar } from './trial/trial-bar.tsx';
 

@@ -10,8 +10,8 @@ import {
   type Report,
 } from '../../kernel/protocol/operator/deny-list.ts';
 import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
-import { usePolled } from '../data/use-polled.ts';
-import { useWallClock } from '../data/use-wall-clock.ts';
+import { usePolled } from '../shell/use-polled.ts';
+import { useWallClock } from '../shell/use-wall-clock.ts';
 import { AddForm, Field, pastedId, Problem } from '../components/form-fields.tsx';
 import { Pager, clampPage } from '../components/pager.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';

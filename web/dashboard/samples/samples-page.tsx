@@ -1,7 +1,7 @@
 import { descriptorOf } from '../../api/runtimes.ts';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { gallery } from '../../samples/gallery.ts';
-import { guide } from '../guide/guide.tsx';
+import { guide } from '../guide/first-job-guide.tsx';
 import { Heading, Link } from '../shell/router.tsx';
 
 /** A gallery of complete jobs on real data, each with a visual result. */

@@ -3,7 +3,7 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import {
   displayNameCharsMax,
   sanitizeDisplayName,
-} from '../../kernel/lib/identity/display-name.ts';
+} from '../../kernel/lib/identity/sanitize-display-name.ts';
 import { useCommand, useDeps } from '../shell/deps.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */

@@ -1,7 +1,7 @@
 // Cards for viewing, exporting, importing and switching identities.
 import { useId, useRef, useState, type FormEvent } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { CopyButton } from '../data/copy-button.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 import { save } from '../downloads/save-blob.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Skeleton } from '../components/widgets.tsx';

@@ -1,7 +1,7 @@
 // Dialogs that share a link, as text to copy and as a QR code.
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
 import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
-import { CopyButton } from '../data/copy-button.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 import { networkDisplayName } from '../settings/messages.ts';
 import { useDeps } from '../shell/deps.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';

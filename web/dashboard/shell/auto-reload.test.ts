@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
-import { createSnapshotStore, type DashboardSnapshot } from '../snapshots.ts';
+import { createSnapshotStore, type DashboardSnapshot } from '../snapshot-store.ts';
 import {
   reloadOnNewerSite,
   quietMsMin,

@@ -2,7 +2,7 @@
 // unattended donor tab reloads by itself: one that stays open for weeks would otherwise never get
 // fixes, and would eventually be incompatible with its peers.
 import type { Clock, Random } from '../../kernel/platform.ts';
-import type { DashboardSnapshot, SnapshotStore } from '../snapshots.ts';
+import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 
 /** Each tab waits a random time between these, so that a group does not reload all at once. */
 export const reloadDelayMsMin = 5 * 60_000;

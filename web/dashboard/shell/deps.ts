@@ -4,7 +4,7 @@ import { useStore } from 'zustand';
 import type { pythonPackages } from '../../sdk/runtimes/python-packages.ts';
 import type { Lull } from '../../sdk/types.ts';
 import type { summarizeTable } from '../../text/table/summary.ts';
-import type { StoragePersistence } from '../data/persistent-storage.ts';
+import type { StoragePersistence } from '../data/use-persistence-state.ts';
 import type { ObjectSource } from '../data/object-source.ts';
 import type { DonorSource } from '../donate/donor-source.ts';
 import type { ResultHealthSource } from '../job/details/result-health.ts';
@@ -13,7 +13,7 @@ import type { TrialSource } from '../new-job/trial/trial-source.ts';
 import type { OpenOperator } from '../operator/operator-session.ts';
 import type { NameSource } from '../settings/display-name-field.tsx';
 import type { ProfileSource } from '../settings/profile-source.ts';
-import type { DashboardSnapshot, SnapshotStore } from '../snapshots.ts';
+import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 import type { TimelineSource } from '../timeline/source.ts';
 import type { TeamSource } from '../usage/team-source.ts';
 

@@ -6,7 +6,7 @@ import {
   type AnchorHTMLAttributes,
   type MouseEvent,
 } from 'react';
-import { setPageTitle } from './title.ts';
+import { setPageTitle } from './tab-title.ts';
 
 export type Route =
   | {

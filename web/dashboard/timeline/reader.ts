@@ -11,8 +11,15 @@ import {
 } from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { markStragglers, tasksSince } from './layout.ts';
-import { extentOf, leaseTasks, partTasks, serialMs, type Interval, type Task } from './tasks.ts';
+import { markStragglers, tasksSince } from './lane-layout.ts';
+import {
+  extentOf,
+  leaseTasks,
+  partTasks,
+  serialMs,
+  type Interval,
+  type Task,
+} from './tasks-from-events.ts';
 
 const bundlesMax = 96;
 const tasksMax = 12_000;

@@ -10,9 +10,9 @@ import {
   ticksOf,
   type Lane,
   type Load,
-} from './layout.ts';
+} from './lane-layout.ts';
 import type { Timeline } from './reader.ts';
-import { taskStates, type Interval, type TaskState } from './tasks.ts';
+import { taskStates, type Interval, type TaskState } from './tasks-from-events.ts';
 
 /** In SVG units, which stretch to the card. A lane is one unit high. */
 const width = 1_000;

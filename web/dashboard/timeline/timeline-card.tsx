@@ -1,6 +1,6 @@
 import { useCallback, useState } from 'react';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { usePolled } from '../data/use-polled.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { count, duration, formatSignificant, plural } from '../formatting/format.ts';

@@ -1,8 +1,15 @@
 import { expect, test } from 'vitest';
 import { eventId, groupId, identityId, peerId } from '../../kernel/lib/ids.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import { activeMs, busyCores, lanesOf, markStragglers, tasksSince, ticksOf } from './layout.ts';
-import { leaseTasks, partTasks, serialMs, type Task } from './tasks.ts';
+import {
+  activeMs,
+  busyCores,
+  lanesOf,
+  markStragglers,
+  tasksSince,
+  ticksOf,
+} from './lane-layout.ts';
+import { leaseTasks, partTasks, serialMs, type Task } from './tasks-from-events.ts';
 
 const bounds = { start: 0, end: 10_000 };
 const part = (donor: string, at: number, tookMs = 1_000) => ({

@@ -1,6 +1,6 @@
 import { useCallback } from 'react';
 import type { Job } from '../../sdk/types.ts';
-import { usePolled } from '../data/use-polled.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { count } from '../formatting/format.ts';
 
 const shownMax = 5;

@@ -2,7 +2,7 @@
 // only while expanded.
 import { useCallback, useMemo, useState, type ReactNode } from 'react';
 import type { Usage, UsageOptions } from '../../sdk/usage-types.ts';
-import { usePolled } from '../data/use-polled.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';

@@ -1,7 +1,7 @@
 import { useCallback, useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team.ts';
-import { usePolled } from '../data/use-polled.ts';
+import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import { usePolled } from '../shell/use-polled.ts';
 import { CreateForm } from '../components/create-form.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';

@@ -1,6 +1,6 @@
 import { useId, useState } from 'react';
 import { networkTitleOf } from '../../kernel/lib/identity/invite-link.ts';
-import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team.ts';
+import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';

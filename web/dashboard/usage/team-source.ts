@@ -1,6 +1,6 @@
 // The dashboard's interface to this browser's team and its members' contributions.
 import { useSyncExternalStore } from 'react';
-import type { Team } from '../../kernel/lib/identity/team.ts';
+import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
 import { useDeps } from '../shell/deps.ts';
 

@@ -8,7 +8,7 @@ import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { isSecondTab } from '../snapshots.ts';
+import { isSecondTab } from '../snapshot-store.ts';
 import { Plot } from '../charts/figures.tsx';
 import { bytes, count, duration, plural } from '../formatting/format.ts';
 import {
@@ -19,7 +19,7 @@ import {
   formatShareText,
   formatSince,
   type MachineContribution,
-} from './contribution.ts';
+} from './contribution-summary.ts';
 import { renderShareImage } from './share-image.ts';
 import { TeamCard } from './team-card.tsx';
 import { OverallUsageCard } from './statement-card.tsx';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../lib/encoding/value-codec.ts';
 import { queueContract } from '../protocol/contracts/queue.ts';
-import { encodeRecord } from '../services/queue/records/record-slices.ts';
+import { encodeRecord } from '../services/queue/records/record-erasure-codec.ts';
 import { testDigest } from '../testing/test-crypto.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 

@@ -6,7 +6,7 @@ import { unwrap } from '../lib/outcome.ts';
 import { probeEveryMs } from '../limits.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract } from '../protocol/contracts/scheduler.ts';
-import { declineCooldownMs } from '../services/scheduler/planning/allocation.ts';
+import { declineCooldownMs } from '../services/scheduler/planning/member-allocation.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 
 async function groupAtWork(seed: string) {

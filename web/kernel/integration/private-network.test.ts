@@ -2,7 +2,7 @@
 // machines.
 import { expect, it } from 'vitest';
 import { equalBytes } from '../lib/bytes/bytes.ts';
-import { networkIdOf } from '../lib/identity/network-key.ts';
+import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { decodeValue } from '../lib/encoding/value-codec.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';

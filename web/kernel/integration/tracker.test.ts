@@ -1,7 +1,7 @@
 // The tracker with full kernels: the service, the port and the server's core together.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { jobId, type GroupId } from '../lib/ids.ts';
-import { networkIdOf } from '../lib/identity/network-key.ts';
+import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { trackerContract, type GroupDemand } from '../protocol/contracts/tracker.ts';
 import { recoveryMs } from '../services/tracker/service.ts';

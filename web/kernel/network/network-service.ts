@@ -5,7 +5,7 @@ import { unwrap } from '../lib/outcome.ts';
 import type { Clock } from '../platform.ts';
 import { networkContract } from '../protocol/contracts/network.ts';
 import type { Service } from '../service.ts';
-import type { Introductions } from './introductions.ts';
+import type { Introductions } from './peer-signaling.ts';
 import type { NetworkManager } from './network-manager.ts';
 
 export function networkService(

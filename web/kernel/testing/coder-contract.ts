@@ -2,7 +2,7 @@
 // encoding must never change by a byte.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, hexOf } from '../lib/bytes/bytes.ts';
-import { joinSlices, sliceBytes } from '../lib/erasure/slices.ts';
+import { joinSlices, sliceBytes } from '../lib/erasure/split-join-slices.ts';
 import type { Coder } from '../platform.ts';
 import { assertEqual, assertTrue, type SuiteApi } from './contract-suite.ts';
 import { seededRandom } from './seeded-random.ts';

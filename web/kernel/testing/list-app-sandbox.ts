@@ -11,7 +11,7 @@
 import { success, unwrap } from '../lib/outcome.ts';
 import { decodeValue, encodeValue } from '../lib/encoding/value-codec.ts';
 import type { Clock, Sandbox, SandboxHost } from '../platform.ts';
-import type { AppItem } from '../protocol/app.ts';
+import type { AppItem } from '../protocol/app-schemas.ts';
 import type { SandboxEvent, SandboxJob, SandboxSpan } from '../protocol/sandbox/sandbox-types.ts';
 
 const loadMs = 200;

@@ -1,5 +1,5 @@
 // A `Coder` that runs on the calling thread, for tests and the simulator, which have no Worker.
-import { encodeScalar, recoverScalar } from '../lib/erasure/scalar.ts';
+import { encodeScalar, recoverScalar } from '../lib/erasure/scalar-coder.ts';
 import type { Coder } from '../platform.ts';
 
 export const testCoder: Coder = {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { startKernel, type Kernel } from '../kernel.ts';
 import { encodeValue } from '../lib/encoding/value-codec.ts';
-import { decodeResultBlob } from '../lib/jobs/result-blob.ts';
+import { decodeResultBlob } from '../lib/jobs/result-blob-codec.ts';
 import type { JobId } from '../lib/ids.ts';
 import { hexOf } from '../lib/bytes/bytes.ts';
 import { unwrap } from '../lib/outcome.ts';

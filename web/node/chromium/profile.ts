@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 import { ensureBrowser } from './browser.mjs';
-import { launchSandboxed } from './browser-sandbox.ts';
+import { launchSandboxed } from './launch-sandboxed.ts';
 import type { Limits, Lull } from '../../sdk/types.ts';
 
 declare global {

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, truncate, utimes, writeFile } from 'node:fs/promi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { ProgramRewriter } from '../../sdk/runtimes/stoppable-programs.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
 
 async function setUp() {

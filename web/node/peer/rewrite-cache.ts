@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ProgramRewriter } from '../../sdk/runtimes/stoppable-programs.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
 
 const cacheBytesMax = 512 * 2 ** 20;
 

@@ -3,7 +3,7 @@
 import { parentPort } from 'node:worker_threads';
 import { expose } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
-import { packTable } from '../../../worker/codec/table-pages.ts';
+import { packTable } from '../../../worker/codec/pack-table-pages.ts';
 import { tryRewrite } from '../../rewriter/try-rewrite.ts';
 
 const tasks = { packTable, tryRewrite };

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { webDigest } from '../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
-import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key.ts';
+import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../kernel/limits.ts';
 import type { Storage } from '../../kernel/platform.ts';

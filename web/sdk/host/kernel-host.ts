@@ -1,9 +1,9 @@
 // What the SDK needs from its environment, in a page, an embedded frame or Node.
 import type { Cancel, Clock, Random, Signer } from '../../kernel/platform.ts';
-import type { Rates } from '../../kernel/protocol/operator/rates.ts';
+import type { Rates } from '../../kernel/protocol/operator/price-schema.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
-import type { ProgramRewriter } from '../runtimes/stoppable-programs.ts';
+import type { ProgramRewriter } from '../runtimes/make-programs-stoppable.ts';
 
 /** Gives access to the current kernel, which may be replaced by a restart. */
 export interface KernelHost {

@@ -1,5 +1,5 @@
 // Lists and validates a job's shared files, programs and packages before any is stored.
-import { isSharedPath } from '../../kernel/lib/jobs/shared-file-path.ts';
+import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
 import { sharedFilesMax } from '../../kernel/limits.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { badInput, LullError } from '../errors.ts';

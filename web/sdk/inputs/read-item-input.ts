@@ -1,14 +1,14 @@
 // Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the
 // same way as the executor.
 import { unpack, type Packed } from '../../kernel/lib/bytes/packed-list.ts';
-import { decodeItem } from '../../kernel/lib/encoding/table-row.ts';
+import { decodeItem } from '../../kernel/lib/encoding/table-row-codec.ts';
 import { segmentBytes } from '../../kernel/limits.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { JobInput, JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { unknownInput } from '../../text/csv/paired-rows.ts';
-import { fetchObjectManifest, fetchSegment } from '../storage/objects.ts';
+import { fetchObjectManifest, fetchSegment } from '../storage/put-get-objects.ts';
 
 const shownBytesMax = 64 * 1024;
 

@@ -11,7 +11,7 @@ import {
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from './list-shared-files.ts';
-import { objectIdOf, fetchObjectManifest, putObject } from '../storage/objects.ts';
+import { objectIdOf, fetchObjectManifest, putObject } from '../storage/put-get-objects.ts';
 
 export interface StoredFiles {
   readonly files: readonly SharedFile[];

@@ -6,7 +6,7 @@ import { tableOptionsEntries } from '../../text/table/options-schema.ts';
 import type { TableOptions } from '../../text/table/options.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from './list-shared-files.ts';
-import { objectIdOf } from '../storage/objects.ts';
+import { objectIdOf } from '../storage/put-get-objects.ts';
 import type { Inputs, ObjectRef } from '../types.ts';
 
 /** Re-exported for web/embed, which may not import web/text. */

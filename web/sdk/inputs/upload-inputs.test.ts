@@ -1,7 +1,7 @@
 // Uploads each kind of input, and reads it back item by item.
 import { describe, expect, it } from 'vitest';
 import { objectId } from '../../kernel/lib/ids.ts';
-import { packTable } from '../../../worker/codec/table-pages.ts';
+import { packTable } from '../../../worker/codec/pack-table-pages.ts';
 import { countLines } from '../../../worker/codec/count-lines.ts';
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';

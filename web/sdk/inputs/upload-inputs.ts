@@ -17,7 +17,7 @@ import {
   tableColumnsMax,
 } from '../../kernel/limits.ts';
 import type { JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
-import { LineReader, NotTextError } from '../../text/lines.ts';
+import { LineReader, NotTextError } from '../../text/split-lines.ts';
 import type { TableOptions } from '../../text/table/options.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { filesAsItems } from './files-input.ts';
@@ -28,7 +28,7 @@ import {
   putSegments,
   fetchSegment,
   segmentsOf,
-} from '../storage/objects.ts';
+} from '../storage/put-get-objects.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs } from '../types.ts';

@@ -13,7 +13,7 @@ import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs } from '../types.ts';
-import { bisectOnError } from '../lib/bisect.ts';
+import { bisectOnError } from '../lib/bisect-on-error.ts';
 
 /**
  * How many races against other tabs this one may lose before it gives up. Each retry follows the

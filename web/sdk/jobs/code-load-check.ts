@@ -4,9 +4,9 @@
 import { itemAttemptsMax } from '../../kernel/limits.ts';
 import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { semanticsOf } from '../../kernel/protocol/jobs/job-semantics.ts';
+import { semanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { fetchObjectBytes } from '../storage/objects.ts';
+import { fetchObjectBytes } from '../storage/put-get-objects.ts';
 import { ownProgram } from '../inputs/store-shared-files.ts';
 
 /**

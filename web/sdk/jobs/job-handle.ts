@@ -7,8 +7,8 @@ import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { countItems, union } from '../../kernel/lib/collections/range-list.ts';
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
-import { cellsOf } from '../../kernel/lib/encoding/table-row.ts';
-import { decodeItemForPython } from '../../kernel/lib/python/item.ts';
+import { cellsOf } from '../../kernel/lib/encoding/table-row-codec.ts';
+import { decodeItemForPython } from '../../kernel/lib/python/decode-item.ts';
 import { decodeForPython, decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
 import {
@@ -18,7 +18,7 @@ import {
 } from '../../kernel/protocol/contracts/ledger.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import { failedRangesMax, type EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
-import { reduceSemanticsOf } from '../../kernel/protocol/jobs/job-semantics.ts';
+import { reduceSemanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { AppendQueue } from './append-queue.ts';
@@ -40,12 +40,12 @@ import {
 } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { CodeLoadCheck } from './code-load-check.ts';
-import { LostResults } from '../results/lost-results.ts';
-import { fetchObjectBytes } from '../storage/objects.ts';
+import { LostResults } from '../results/lost-result-detector.ts';
+import { fetchObjectBytes } from '../storage/put-get-objects.ts';
 import { moveItem } from './move-item.ts';
 import { leasedRanges, overviewOf } from '../status/overview.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
-import { isReplicated } from '../storage/replication.ts';
+import { isReplicated } from '../storage/replication-check.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from '../results/result-streams.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';
@@ -64,7 +64,7 @@ import type {
 } from '../types.ts';
 import type { Finding } from '../usage-types.ts';
 import { unreadableReason } from '../results/unreadable-reason.ts';
-import { jobFindings } from '../status/findings.ts';
+import { jobFindings } from '../status/anomaly-findings.ts';
 import { resolveLayersFor } from '../submit/resolve-layers.ts';
 import { settleUsage } from '../status/usage.ts';
 

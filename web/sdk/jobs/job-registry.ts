@@ -6,7 +6,7 @@ import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle, type JobHost } from './job-handle.ts';
-import { OutdatedDonors } from '../status/outdated-donors.ts';
+import { OutdatedDonors } from '../status/outdated-donor-detector.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
 
 const pollEveryMs = 500;

@@ -4,7 +4,7 @@ export type { JobMethod, JobMethods } from '../../api/job-methods.ts';
 export type { Runtime } from '../../api/runtimes.ts';
 export type { IdentityId, JobId, ObjectId, PeerId } from '../../kernel/lib/ids.ts';
 export type { LayerSpec } from '../../api/layer-spec.ts';
-export type { Layer } from '../../kernel/lib/wasi/layer.ts';
+export type { Layer } from '../../kernel/lib/wasi/syscall-layer-types.ts';
 export type { FaultCode } from '../../kernel/lib/outcome.ts';
 export type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
 export type { Running } from '../../kernel/protocol/contracts/executor.ts';

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { sdkTypes } from '../../build/declarations.ts';
+import { sdkTypes } from '../../build/bundle-declarations.ts';
 import { sdkScript } from './sdk-plugin.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');

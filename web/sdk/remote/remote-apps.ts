@@ -2,8 +2,8 @@
 // everything else.
 import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { appSourceOf } from '../apps/app-source.ts';
-import { pipelineCalls } from '../apps/app-stream.ts';
+import { appSourceOf } from '../apps/serialize-app-code.ts';
+import { pipelineCalls } from '../apps/pipeline-calls.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../app-types.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';

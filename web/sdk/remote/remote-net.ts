@@ -4,7 +4,7 @@ import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { unsendable } from '../../kernel/lib/encoding/unsendable-values.ts';
 import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { jobStarters, submitSpec } from '../submit/job-spec.ts';
+import { jobStarters, submitSpec } from '../submit/spec-from-arguments.ts';
 import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';

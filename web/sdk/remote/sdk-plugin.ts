@@ -2,7 +2,7 @@
 // A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their
 // names have no hash, because other sites import them.
 import type { Plugin } from 'vite';
-import { sdkTypes } from '../../build/declarations.ts';
+import { sdkTypes } from '../../build/bundle-declarations.ts';
 import { bundledModule } from './bundled-module.ts';
 import { sdkExamples } from './sdk-examples.ts';
 import { taskMembers } from './task-members.ts';

@@ -6,7 +6,7 @@ import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import type { JobId, ObjectId } from '../../kernel/lib/ids.ts';
 import { announcedIn, hashOfPacked } from '../../kernel/lib/verification/result-hash.ts';
 import { RangeMap } from '../../kernel/lib/collections/range-map.ts';
-import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
+import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/jobs/result-blob-codec.ts';
 import { roundValues } from '../../kernel/lib/verification/rounded-values.ts';
 import { decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { bufferBytesMax, slowTransferMsMax } from '../../kernel/limits.ts';
@@ -23,7 +23,7 @@ import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
-import { fetchObjectManifest } from '../storage/objects.ts';
+import { fetchObjectManifest } from '../storage/put-get-objects.ts';
 import type { Result } from '../types.ts';
 
 const spansPerQuery = 1_000;

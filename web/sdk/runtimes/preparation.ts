@@ -3,7 +3,7 @@ import { defaultRuntime, type Runtime } from '../../api/runtimes.ts';
 import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import { checkPrograms } from './program-check.ts';
 import type { PackageSources } from './python-packages.ts';
-import { withStoppablePrograms, type PreparationContext } from './stoppable-programs.ts';
+import { withStoppablePrograms, type PreparationContext } from './make-programs-stoppable.ts';
 import type { JobSpec } from '../types.ts';
 
 /** Both steps throw LullError 'bad-input' for a job that no donor could run. */

@@ -1,12 +1,15 @@
 // Resolves the packages that a Python script needs, from the submitter's wheels and the site's.
 // Missing ones are reported before anything runs, with the file to add.
-import { officialPackagesUrl, type LockedPackage } from '../../kernel/lib/python/lock-file.ts';
+import {
+  officialPackagesUrl,
+  type LockedPackage,
+} from '../../kernel/lib/python/pyodide-lock-file.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
-import { importsOf, isForValues, type OwnPythonModules } from './python-imports.ts';
+import { importsOf, isForValues, type OwnPythonModules } from './scan-python-imports.ts';
 import { SitePackages, type SiteRequest, type UnavailablePackage } from './site-packages.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
-import { checkWheelName, packageName, readWheel, WheelError, type Wheel } from './wheels.ts';
+import { checkWheelName, packageName, readWheel, WheelError, type Wheel } from './read-wheel.ts';
 
 export interface PythonPackages {
   /** For `JobSpec.packages`: the submitter's valid wheels, and those that the site adds. */

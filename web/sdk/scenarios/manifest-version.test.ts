@@ -2,7 +2,10 @@
 // older tabs.
 import { expect, test } from 'vitest';
 import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
-import { reduceSemanticsOf, semanticsOf } from '../../kernel/protocol/jobs/job-semantics.ts';
+import {
+  reduceSemanticsOf,
+  semanticsOf,
+} from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { checkSpec } from '../submit/validate-spec.ts';

@@ -14,7 +14,7 @@ import {
   type ExclusionCode,
 } from '../../kernel/protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { isOutdatedTab } from '../../kernel/outdated-tab.ts';
+import { isOutdatedTab } from '../../kernel/detect-outdated-tab.ts';
 import { valueOf } from '../errors.ts';
 import { itemHistoriesOf } from './item-history.ts';
 import type { Journey, Metrics, MemberStanding, Standing } from '../types.ts';

@@ -4,7 +4,7 @@ import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import { teamFragment, teamMarkOf } from '../../kernel/lib/identity/team.ts';
+import { teamFragment, teamMarkOf } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { leaseMs } from '../../kernel/limits.ts';
@@ -16,7 +16,7 @@ import { usageContract, type Statement } from '../../kernel/protocol/contracts/u
 import { decodeEvent } from '../../kernel/services/ledger/events/signatures.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { catchUpAllJobs } from '../jobs/catch-up-all.ts';
-import { jobFindings } from './findings.ts';
+import { jobFindings } from './anomaly-findings.ts';
 import type { UsageOptions } from '../usage-types.ts';
 import { usageOf } from './usage.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';

@@ -4,7 +4,7 @@ import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { parse } from '../../kernel/lib/encoding/fast-validate.ts';
-import { parseTeam, teamMarkOf, type Team } from '../../kernel/lib/identity/team.ts';
+import { parseTeam, teamMarkOf, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import {
   addUsed,
   resources,
@@ -12,9 +12,9 @@ import {
   type ResourceUsage,
 } from '../../kernel/lib/usage/resource-usage.ts';
 import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
-import type { Rates } from '../../kernel/protocol/operator/rates.ts';
+import type { Rates } from '../../kernel/protocol/operator/price-schema.ts';
 import { hashSchema, identityIdSchema, listOf } from '../../kernel/protocol/schemas.ts';
-import type { UsageLine } from '../../kernel/protocol/usage.ts';
+import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import type { Amounts, Usage, UsageOptions, UsageRow } from '../usage-types.ts';

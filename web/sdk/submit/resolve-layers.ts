@@ -3,14 +3,14 @@
 // set, so any release can run one that has no module.
 import * as v from 'valibot';
 import { explainLayers, layerSpecsSchema, type LayerSpec } from '../../api/layer-spec.ts';
-import { modulePathsOf, type Layer } from '../../kernel/lib/wasi/layer.ts';
+import { modulePathsOf, type Layer } from '../../kernel/lib/wasi/syscall-layer-types.ts';
 import { sharedFilesOf, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
-import { refusalOfLayers } from '../../kernel/protocol/jobs/layer-modules.ts';
+import { refusalOfLayers } from '../../kernel/protocol/jobs/validate-layer-modules.ts';
 import { layersMax, moduleBytesMax } from '../../kernel/protocol/jobs/layers.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
-import { blobOf, getObject, objectIdOf, fetchObjectManifest } from '../storage/objects.ts';
+import { blobOf, getObject, objectIdOf, fetchObjectManifest } from '../storage/put-get-objects.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
 
 export type ResolvedSpec = Omit<JobSpec, 'layers'> & { readonly layers?: readonly Layer[] };

@@ -3,7 +3,7 @@ import { defaultRuntime, descriptorOf } from '../../api/runtimes.ts';
 import { mentionsCheckpoint } from '../../kernel/lib/jobs/runtimes.ts';
 import { itemMsDefault, jobItemsMax } from '../../kernel/limits.ts';
 import type { Checking, JobManifest, SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
-import { redundancyOf } from './checking-fields.ts';
+import { redundancyOf } from './checking-manifest-fields.ts';
 import type { ResolvedSpec } from './resolve-layers.ts';
 import type { JobSpec } from '../types.ts';
 

@@ -3,7 +3,7 @@ import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
 import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
-import { checkingFields } from './checking-fields.ts';
+import { checkingFields } from './checking-manifest-fields.ts';
 import { badInput, LullError } from '../errors.ts';
 import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -14,7 +14,7 @@ import {
   fetchObjectManifest,
   putObject,
   type StoredObject,
-} from '../storage/objects.ts';
+} from '../storage/put-get-objects.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { toManifest } from './to-manifest.ts';

@@ -5,10 +5,10 @@ import { appendsPerJobMax } from '../../kernel/limits.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
-import { callsModuleSourceOf } from './function-source.ts';
+import { callsModuleSourceOf } from './serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../types.ts';
-import { bisectOnError } from '../lib/bisect.ts';
+import { bisectOnError } from '../lib/bisect-on-error.ts';
 
 /** Each call searches the job's own events, which is faster in smaller jobs. */
 const appendsMax = appendsPerJobMax / 4;

@@ -1,6 +1,6 @@
 // The services of a tab that claims to be the only keeper of an app, with the best log and a
 // certificate that it has signed itself.
-import { keeperStatement } from '../../kernel/protocol/app.ts';
+import { keeperStatement } from '../../kernel/protocol/app-schemas.ts';
 import type { appsContract, AppAnnouncement } from '../../kernel/protocol/contracts/apps.ts';
 import {
   serviceCatalogue,

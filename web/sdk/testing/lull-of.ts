@@ -1,5 +1,5 @@
 // Creates the public API on the kernel of a test peer.
-import { packTable } from '../../../worker/codec/table-pages.ts';
+import { packTable } from '../../../worker/codec/pack-table-pages.ts';
 import { initialLineScan } from '../../kernel/lib/encoding/line-count.ts';
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
 import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';

@@ -4,7 +4,7 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import type { Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
-import { putSegments } from '../storage/objects.ts';
+import { putSegments } from '../storage/put-get-objects.ts';
 import type { Job, JobSpec, Lull } from '../types.ts';
 import { lullOf } from './lull-of.ts';
 

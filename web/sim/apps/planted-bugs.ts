@@ -3,7 +3,7 @@ import type { PeerId } from '../../kernel/lib/ids.ts';
 import { success } from '../../kernel/lib/outcome.ts';
 import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import type { Clock, Storage } from '../../kernel/platform.ts';
-import { callsStatement } from '../../kernel/protocol/app.ts';
+import { callsStatement } from '../../kernel/protocol/app-schemas.ts';
 import type { RequestOf } from '../../kernel/protocol/contract.ts';
 import type { appsContract } from '../../kernel/protocol/contracts/apps.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';

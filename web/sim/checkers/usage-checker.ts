@@ -4,7 +4,7 @@ import type { JobId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
-import type { UsageLine } from '../../kernel/protocol/usage.ts';
+import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { fetchDecidedSpans, type SimJob } from '../scenario/workload.ts';
 import type { SimWorld } from '../world/world.ts';

@@ -6,7 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { missedTargets, formatScaleTable } from './report.ts';
 import { runAtScale, type ScaleResult } from './run.ts';
 import type { ScaleOptions } from './plan.ts';
-import { runInThreads, threadShards, type ShardThreadData } from './shard-threads.ts';
+import { runInThreads, threadShards, type ShardThreadData } from './partition-threads.ts';
 
 const referencePeers = 100;
 // The limits of a run of 10 000 peers: each join into a group of twenty costs about 200 messages,

@@ -15,7 +15,7 @@ import { scaleScript, submitScaleJob, type ScaleSubmission } from './workload.ts
 import { scalePlanOf, type PlannedPartition, type Departure, type ScaleOptions } from './plan.ts';
 import { ScaleChecker } from './ledger-checker.ts';
 import { ScaleWorld } from './world.ts';
-import { oneShard, type SimShards } from './shards.ts';
+import { oneShard, type SimShards } from './thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
 
 export interface ScaleResult {

@@ -18,7 +18,13 @@ import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleDirectory, type DirectoryChange } from './network/directory.ts';
 import { ScaleNetwork, type CrossShardEvent } from './network/network.ts';
 import type { ScaleOptions, ScalePlan } from './plan.ts';
-import { allGather, inOrderOfStart, oneShard, shardsOfTabs, type SimShards } from './shards.ts';
+import {
+  allGather,
+  inOrderOfStart,
+  oneShard,
+  shardsOfTabs,
+  type SimShards,
+} from './thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
 import { ProcessClock, WheelClock } from './wheel-clock.ts';
 

@@ -6,7 +6,7 @@ import { basename, dirname, extname, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { OutputChunk, Plugin } from 'rolldown';
 import { allowedGlobals } from '../../../worker/sandbox/scrub-globals.ts';
-import { AssetCollector, entryWithShims, moduleUrl } from './assets.ts';
+import { AssetCollector, entryWithShims, moduleUrl } from './asset-collector.ts';
 import { UsageError } from '../commands/definition.ts';
 import { trialLoad } from './trial-load.ts';
 import { ImportTracker } from './import-tracker.ts';

@@ -8,7 +8,7 @@ import {
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import { defaultSiteUrl } from '../../node/site.ts';
-import { credentialIn } from '../../text/app-link.ts';
+import { credentialIn } from '../../text/app-link-credential.ts';
 import {
   flagHelpOf,
   parseOptionFlags,

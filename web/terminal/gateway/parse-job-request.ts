@@ -5,7 +5,7 @@ import { jobNameCharsMax } from '../../kernel/limits.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { Inputs, JobSpec } from '../../sdk/types.ts';
 import { jsonField, jsonMembers } from '../../text/json/json-members.ts';
-import { linesIn, textIn } from '../../text/lines.ts';
+import { linesIn, textIn } from '../../text/split-lines.ts';
 import { parseJsonForPython } from '../../text/json/python-json.ts';
 import { parseTypedJson } from '../../text/json/typed-json.ts';
 

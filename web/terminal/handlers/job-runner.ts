@@ -18,7 +18,7 @@ import { LocalPythonError } from '../submission/local-python.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import type { JobProgram } from '../submission/load-program.ts';
 import { ProgressBar } from '../output/progress-bar.ts';
-import { localWheels, crossCheckSample } from '../submission/python-job.ts';
+import { localWheels, crossCheckSample } from '../submission/python-job-dependencies.ts';
 import {
   toJsonLine,
   FormattedResultStream,

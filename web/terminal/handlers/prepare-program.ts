@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
 import { isStoppable, programProblem } from '../../kernel/lib/wasi/program-check.ts';
-import { NotStoppable } from '../../rewriter/instructions.ts';
+import { NotStoppable } from '../../rewriter/instruction-reader.ts';
 import { rewriteWith, type BinaryenPasses } from '../../rewriter/pipeline.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { PrepareCommand } from '../commands/prepare.ts';

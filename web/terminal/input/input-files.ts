@@ -14,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { lookup as mediaTypeOf } from 'mrmime';
-import { NotTextError, textIn } from '../../text/lines.ts';
+import { NotTextError, textIn } from '../../text/split-lines.ts';
 import { UsageError } from '../commands/definition.ts';
 
 export class InputFiles {

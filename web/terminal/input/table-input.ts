@@ -2,7 +2,7 @@
 // names the deciding flag.
 import { separatorNames, type Separator } from '../../text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../text/table/options.ts';
-import { TableError } from '../../text/table/grid.ts';
+import { TableError } from '../../text/table/parse-grid.ts';
 import {
   readUnambiguousTable,
   type TableQuestion,

@@ -10,7 +10,7 @@ import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { downloadResults } from '../../dashboard/job/results/download.ts';
+import { downloadResults } from '../../dashboard/job/results/download-results.ts';
 import { envelope } from '../../kernel/lib/encoding/soap.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import type { NodeNet } from '../../node/connect.ts';

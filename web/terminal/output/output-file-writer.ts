@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { isSharedPath } from '../../kernel/lib/jobs/shared-file-path.ts';
+import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
 import { OutputError } from './stdout-writer.ts';
 import type { ItemOutputFile } from './formatted-result-stream.ts';
 

@@ -11,16 +11,16 @@ import {
   type Runtime,
   type SourceRuntime,
 } from '../../api/runtimes.ts';
-import { commandProblem } from '../../kernel/lib/wasi/command-check.ts';
+import { commandProblem } from '../../kernel/lib/wasi/command-line-check.ts';
 import {
   CommandLineError,
   parseCommandLine,
   withProgramNames,
-} from '../../kernel/lib/wasi/command-line.ts';
+} from '../../kernel/lib/wasi/command-line-parser.ts';
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
-import { pythonImportsOf } from './python-job.ts';
+import { pythonImportsOf } from './python-job-dependencies.ts';
 import {
   throwReadError,
   listFilesUnder,

@@ -1,7 +1,7 @@
 // Opens a file or a string as a grid of cells, detecting its format, encoding and separator.
 import type { Separator } from './separators.ts';
 import type { TableOptions } from './options.ts';
-import { parseGrid, TableError, tableText, type Grid } from './grid.ts';
+import { parseGrid, TableError, tableText, type Grid } from './parse-grid.ts';
 import { detectSeparator } from './detect/separator.ts';
 import type { TableQuestion } from './read-table.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { packTable } from '../../../worker/codec/table-pages.ts';
+import { packTable } from '../../../worker/codec/pack-table-pages.ts';
 import type { TableOptions } from './options.ts';
-import { TableError } from './grid.ts';
+import { TableError } from './parse-grid.ts';
 import type { Table } from './read-table.ts';
 import { readText } from '../testing/read-text.ts';
 

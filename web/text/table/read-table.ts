@@ -8,7 +8,7 @@ import { excerpt, limitNotes, rowExcerpt, rowList } from './note-format.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { ColumnType, TableOptions } from './options.ts';
 import { markupRows, repeatedHeaders, suspectRows } from './detect/data-rows.ts';
-import { composed, filledCount, TableError, type Cells, type Grid } from './grid.ts';
+import { composed, filledCount, TableError, type Cells, type Grid } from './parse-grid.ts';
 import { openTable, type OpenedTable } from './open-table.ts';
 import {
   parseBoolean,

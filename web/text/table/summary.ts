@@ -4,7 +4,7 @@ import { firstMiddleLast } from '../../kernel/lib/collections/first-middle-last.
 import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { TableOptions } from './options.ts';
-import { TableError } from './grid.ts';
+import { TableError } from './parse-grid.ts';
 import { openTable, openText } from './open-table.ts';
 import { readTable, type TableQuestion, type Table } from './read-table.ts';
 

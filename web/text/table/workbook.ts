@@ -2,7 +2,7 @@
 import { unzipSync } from 'fflate';
 import { cellRef, readXlsx, type CellValue, type Sheet, type Workbook } from 'hucre/xlsx';
 import { excerpt, rowList } from './note-format.ts';
-import { normalized, TableError } from './grid.ts';
+import { normalized, TableError } from './parse-grid.ts';
 import type { OpenedTable } from './open-table.ts';
 import type { TableQuestion } from './read-table.ts';
 

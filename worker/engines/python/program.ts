@@ -2,11 +2,11 @@
 import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/python/encoded-value.ts';
-import { decodeItemForPython } from '../../../web/kernel/lib/python/item.ts';
+import { decodeItemForPython } from '../../../web/kernel/lib/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
-import { Environment } from './environment.ts';
+import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { forPython } from './values.ts';
 import { Meter } from '../../item/usage-meter.ts';

@@ -9,9 +9,9 @@ import {
   openEntry,
   type ExitStatus,
   type MachineOptions,
-} from '../machine.ts';
-import { contentOf, type MemoryFile } from '../files.ts';
-import { Scheduler } from '../scheduler.ts';
+} from '../machine-state.ts';
+import { contentOf, type MemoryFile } from '../file-system.ts';
+import { Scheduler } from '../thread-scheduler.ts';
 import type { ProgramOutput } from './node-run.ts';
 
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];

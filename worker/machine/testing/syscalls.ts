@@ -1,8 +1,8 @@
 // Calls a machine's WASI functions directly, as a program would.
 import type { WasiFunction } from '../../../web/kernel/lib/wasi/program-check.ts';
 import { ItemClock } from '../../item/clock.ts';
-import { kernel } from '../kernel.ts';
-import { layered } from '../layers.ts';
+import { kernel } from '../syscall-kernel.ts';
+import { layered } from '../syscall-layers.ts';
 import {
   addProcess,
   makeMachine,
@@ -10,8 +10,8 @@ import {
   openEntry,
   type Machine,
   type MachineOptions,
-} from '../machine.ts';
-import { restoreSnapshot } from '../snapshot.ts';
+} from '../machine-state.ts';
+import { restoreSnapshot } from '../snapshot-codec.ts';
 import { posixFunctions } from '../wasi-posix.ts';
 import { bytesOf } from './bytes-of.ts';
 

@@ -9,7 +9,7 @@ import { Link } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, count, duration, plural } from '../../formatting/format.ts';
 import { JobDialog } from '../moderation/job-dialog.tsx';
-import { receiptsFile, receiptsSummary, formatVerdicts } from './receipts.ts';
+import { receiptsFile, receiptsSummary, formatVerdicts } from './receipt-format.ts';
 import { useReceipts } from './use-receipts.ts';
 
 const rowsShown = 6;

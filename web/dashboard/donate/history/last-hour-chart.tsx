@@ -1,6 +1,11 @@
 import { useSnapshot } from '../../shell/deps.ts';
 import { formatWholeSeconds } from '../../formatting/format.ts';
-import { activityBoxesOf, samplesPerHour, activityTotalsOf, activityToneOf } from './last-hour.ts';
+import {
+  activityBoxesOf,
+  samplesPerHour,
+  activityTotalsOf,
+  activityToneOf,
+} from './last-hour-samples.ts';
 
 const height = 56;
 /** The bar height for idle time: visible, but never mistaken for work. */

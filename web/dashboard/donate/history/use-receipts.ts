@@ -1,5 +1,5 @@
 import { useCallback } from 'react';
-import { usePolled, type Polled } from '../../data/use-polled.ts';
+import { usePolled, type Polled } from '../../shell/use-polled.ts';
 import { useDeps, useSnapshot } from '../../shell/deps.ts';
 import type { Receipt } from '../donor-source.ts';
 

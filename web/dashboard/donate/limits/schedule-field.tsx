@@ -1,5 +1,11 @@
 import type { Hours } from '../../../kernel/protocol/contracts/resources.ts';
-import { weekdays, defaultHours, parseTimeOfDay, formatTimeOfDay, withDay } from './schedule.ts';
+import {
+  weekdays,
+  defaultHours,
+  parseTimeOfDay,
+  formatTimeOfDay,
+  withDay,
+} from './schedule-editing.ts';
 
 /**
  * Edits the schedule: any time, or one span of hours on chosen days. Further spans set by a script

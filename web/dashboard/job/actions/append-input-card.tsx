@@ -3,7 +3,7 @@ import type { Job } from '../../../sdk/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
-import type { SubmissionStep } from '../../new-job/submit/submission.ts';
+import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural } from '../../formatting/format.ts';

@@ -7,7 +7,7 @@ import type { Job } from '../../../sdk/types.ts';
 import { useCommand, useSnapshot } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
-import { downloadResults, type DownloadKind } from '../results/download.ts';
+import { downloadResults, type DownloadKind } from '../results/download-results.ts';
 import { jobNotifications, type NotifyState } from './notify-when-done.ts';
 import { ShareJob } from './share-job.tsx';
 

@@ -1,8 +1,8 @@
 // Notifies the user when a job ends, if they opted in and the browser permits it.
 import { serviceWorkers, sessionStorageIfAllowed } from '../../../adapters/storage/site-data.ts';
-import type { SnapshotStore } from '../../snapshots.ts';
+import type { SnapshotStore } from '../../snapshot-store.ts';
 import { plural } from '../../formatting/format.ts';
-import { notify } from './notification.ts';
+import { notify } from '../../shell/show-notification.ts';
 
 const key = 'lull-tell';
 

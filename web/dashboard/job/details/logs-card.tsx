@@ -7,7 +7,7 @@ import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count } from '../../formatting/format.ts';
 import { decidedRanges } from '../results/decided-ranges.ts';
-import { downloadLogs } from '../results/download.ts';
+import { downloadLogs } from '../results/download-results.ts';
 
 interface Line {
   readonly index: number;

@@ -4,7 +4,7 @@ import { jobId, type ObjectId } from '../../../kernel/lib/ids.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import type { SliceHealth } from '../../data/health.ts';
+import type { SliceHealth } from '../../data/object-health-status.ts';
 import { count, plural } from '../../formatting/format.ts';
 
 export interface ObjectHealth extends SliceHealth {

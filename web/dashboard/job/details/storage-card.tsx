@@ -1,10 +1,15 @@
 import { useCallback } from 'react';
 import type { Job } from '../../../sdk/types.ts';
 import { SliceCells } from '../../data/health-cells.tsx';
-import { formatExpiresIn, riskExplanation, formatRisk, healthStatusOf } from '../../data/health.ts';
-import { usePolled } from '../../data/use-polled.ts';
-import { useWallClock } from '../../data/use-wall-clock.ts';
-import { usePersistenceState } from '../../data/persistent-storage.ts';
+import {
+  formatExpiresIn,
+  riskExplanation,
+  formatRisk,
+  healthStatusOf,
+} from '../../data/object-health-status.ts';
+import { usePolled } from '../../shell/use-polled.ts';
+import { useWallClock } from '../../shell/use-wall-clock.ts';
+import { usePersistenceState } from '../../data/use-persistence-state.ts';
 import { identityLossWarning } from '../../data/storage-messages.ts';
 import { useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';

@@ -3,7 +3,7 @@ import { peerStatusOfIdentity } from '../../network/peer-status.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { TableHead } from '../../components/table-head.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
-import { joinedMembers } from '../../snapshots.ts';
+import { joinedMembers } from '../../snapshot-store.ts';
 import { colourOf } from '../../charts/figures.tsx';
 import { count, duration, plural } from '../../formatting/format.ts';
 import { namedDonorsMax } from './throughput-chart.tsx';

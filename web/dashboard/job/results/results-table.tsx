@@ -8,7 +8,7 @@ import {
   type CSSProperties,
 } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { cellsOf } from '../../../kernel/lib/encoding/table-row.ts';
+import { cellsOf } from '../../../kernel/lib/encoding/table-row-codec.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
@@ -20,7 +20,7 @@ import { tookKey } from './numeric-columns.ts';
 import type { DecidedRows } from './decided-ranges.ts';
 import { ImageValue } from './image-value.tsx';
 import { RowCache, type ResultRow } from './row-cache.ts';
-import { plainShape, type TableShape } from './table-shape.ts';
+import { plainShape, type TableShape } from './infer-table-columns.ts';
 import { useVisibleRows } from './use-visible-rows.ts';
 
 /** Browsers limit an element's height to about 30 million pixels, so longer tables are paged. */

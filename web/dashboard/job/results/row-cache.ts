@@ -2,7 +2,7 @@
 // visible.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Job, Result } from '../../../sdk/types.ts';
-import { plainShape, tableShape, type TableShape } from './table-shape.ts';
+import { plainShape, tableShape, type TableShape } from './infer-table-columns.ts';
 
 export interface ResultRow {
   readonly result: Result;

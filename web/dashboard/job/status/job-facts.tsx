@@ -1,6 +1,6 @@
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../sdk/types.ts';
-import { useWallClock } from '../../data/use-wall-clock.ts';
+import { useWallClock } from '../../shell/use-wall-clock.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { duration, plural } from '../../formatting/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';

@@ -3,7 +3,7 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
-import { joinedMembers } from '../../snapshots.ts';
+import { joinedMembers } from '../../snapshot-store.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { ComputeAnywayButton, ComputeAnywayNotice } from '../actions/compute-anyway.tsx';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';

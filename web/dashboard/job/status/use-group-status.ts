@@ -1,7 +1,7 @@
 import { useMemo } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Standing } from '../../../sdk/types.ts';
-import { usePolled } from '../../data/use-polled.ts';
+import { usePolled } from '../../shell/use-polled.ts';
 import { hasNoWorkers } from './group-status-format.ts';
 
 /** Each poll queries every member, so polls are infrequent. */

@@ -1,7 +1,7 @@
 // The form field for checking results, with the estimated cost for the donors who are online.
 import { useEffect, useState } from 'react';
 import { useDeps, useSnapshot } from '../../shell/deps.ts';
-import { joinedMembers } from '../../snapshots.ts';
+import { joinedMembers } from '../../snapshot-store.ts';
 import {
   comparisonOf,
   offersIntervals,

@@ -13,8 +13,8 @@ import {
   purposeCharsMax,
   seedCharsMax,
 } from '../../../kernel/limits.ts';
-import { isPurpose } from '../../../kernel/lib/jobs/purpose.ts';
-import { commandProblem } from '../../../kernel/lib/wasi/command-check.ts';
+import { isPurpose } from '../../../kernel/lib/jobs/validate-purpose.ts';
+import { commandProblem } from '../../../kernel/lib/wasi/command-line-check.ts';
 import {
   checkingOptions,
   comparisonProblem,

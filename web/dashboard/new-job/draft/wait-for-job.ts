@@ -1,5 +1,5 @@
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { SnapshotStore } from '../../snapshots.ts';
+import type { SnapshotStore } from '../../snapshot-store.ts';
 
 /** A job that was just found may reach the snapshot slightly later. */
 const waitMs = 3_000;

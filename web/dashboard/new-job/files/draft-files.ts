@@ -1,6 +1,6 @@
 // The files attached to a draft: programs, Python packages and shared files.
 import { takesOption, type Runtime } from '../../../api/runtimes.ts';
-import { isSharedPath } from '../../../kernel/lib/jobs/shared-file-path.ts';
+import { isSharedPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
 import { programProblem } from '../../../kernel/lib/wasi/program-check.ts';
 import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
 

@@ -1,11 +1,11 @@
 // Sorts opened or dropped files into code, programs, packages, input and shared files.
 import { runtimeOfFile, type Runtime } from '../../../api/runtimes.ts';
-import { textIn } from '../../../text/lines.ts';
+import { textIn } from '../../../text/split-lines.ts';
 import { inputFromFiles } from '../input/input-from-files.ts';
 import type { Draft } from '../draft/draft.ts';
 import { draftFileOf, withFiles, type DraftFile } from './draft-files.ts';
 import { isUntouched } from '../input/input-draft.ts';
-import { codeOfNotebook } from './notebook.ts';
+import { codeOfNotebook } from './notebook-to-python.ts';
 import { hasDefaultExport, pythonProblem } from '../draft/code-validation.ts';
 
 export interface ImportedFiles {

@@ -1,6 +1,6 @@
 import { useId, useState } from 'react';
 import { takesOption, type Runtime } from '../../../api/runtimes.ts';
-import { CopyButton } from '../../data/copy-button.tsx';
+import { CopyButton } from '../../components/copy-button.tsx';
 import { findObjectId } from '../../data/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { draftFileOf, sharedPathOf, type DraftFile } from './draft-files.ts';

@@ -2,13 +2,13 @@
 import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
 import type { Inputs } from '../../../sdk/types.ts';
 import { segmentBytesMax } from '../../../kernel/limits.ts';
-import { rowOf } from '../../../kernel/lib/encoding/table-row.ts';
-import { linesOf } from '../../../text/lines.ts';
+import { rowOf } from '../../../kernel/lib/encoding/table-row-codec.ts';
+import { linesOf } from '../../../text/split-lines.ts';
 import type { TableOptions } from '../../../text/table/options.ts';
 import { jsonMembers } from '../../../text/json/json-members.ts';
 import { parseJsonForPython } from '../../../text/json/python-json.ts';
 import { findObjectId } from '../../data/object-names.ts';
-import { generatorProblem } from './generator.ts';
+import { generatorProblem } from './generator-code.ts';
 import { parseJsonField } from '../draft/parse-json-field.ts';
 import { parsedTableOf } from './parse-table.ts';
 

@@ -1,7 +1,7 @@
 // Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { cellsOf, encodeRow } from '../../../kernel/lib/encoding/table-row.ts';
+import { cellsOf, encodeRow } from '../../../kernel/lib/encoding/table-row-codec.ts';
 import {
   decodeValue,
   encodeValue,
@@ -12,11 +12,11 @@ import { objectId } from '../../../kernel/lib/ids.ts';
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { semanticsOf } from '../../../kernel/protocol/jobs/job-semantics.ts';
+import { semanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { JobSpec } from '../../../sdk/types.ts';
 import { readFileBytes, type DraftFile } from '../files/draft-files.ts';
-import { generatorModule } from '../input/generator.ts';
+import { generatorModule } from '../input/generator-code.ts';
 
 export interface TrialItemResult {
   readonly index: number;

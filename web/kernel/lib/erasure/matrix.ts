@@ -1,6 +1,6 @@
 // The code as a matrix: slice i of a segment is row i of the generator matrix times the k data
 // slices.
-import { fieldFor, slicesMax, type Field } from './field.ts';
+import { fieldFor, slicesMax, type Field } from './galois-field.ts';
 
 /** One coefficient for each of the k slices that are multiplied. */
 export type Row = readonly number[];

@@ -2,11 +2,11 @@
 // instantiates it, copies blocks of the slices into memory slots, runs it and copies the outputs
 // out, so the working set fits the CPU caches whatever the slice length. A module is 0.4 to 2.1 kB
 // and takes about a millisecond to generate.
-import { field16, type Field } from './field.ts';
+import { field16, type Field } from './galois-field.ts';
 import type { Product, Row } from './matrix.ts';
 import { laneBytes, lanesPerGroup, scheduleFor, type Schedule } from './xor-schedule.ts';
-import { groupBytes } from './slices.ts';
-import { loopModule, op, type Code } from './wasm-module.ts';
+import { groupBytes } from './split-join-slices.ts';
+import { loopModule, op, type Code } from './wasm-assembler.ts';
 
 export interface SimdKernel {
   /**

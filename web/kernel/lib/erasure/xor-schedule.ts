@@ -1,7 +1,7 @@
 // A product over GF(16) as XORs of lanes. A group of 64 bytes is four lanes of 16; bit i of lane b
 // is bit b of element i. So a factor is a 4 x 4 matrix of bits, and a whole product is a matrix
 // that says which input lanes make up each output lane.
-import type { Field } from './field.ts';
+import type { Field } from './galois-field.ts';
 import type { Row } from './matrix.ts';
 
 export const lanesPerGroup = 4;

@@ -10,10 +10,10 @@ import {
   type Allocate,
   type Converters,
   type Entry,
-} from './converter.ts';
+} from './converter-helpers.ts';
 import { dateOnly, withNanoseconds } from './exact-date.ts';
-import { numpyConverters, typedArray } from './numpy.ts';
-import { pandasConverters } from './pandas.ts';
+import { numpyConverters, typedArray } from './numpy-converters.ts';
+import { pandasConverters } from './pandas-converters.ts';
 
 const tooLargeToConvert = '(too large to convert; read this value from Python)';
 /**

@@ -12,7 +12,7 @@ import {
   positionSchema,
   revisionSchema,
   signedAppSchema,
-} from '../app.ts';
+} from '../app-schemas.ts';
 import { contract, operation } from '../contract.ts';
 import {
   bufferIndex,
@@ -25,7 +25,7 @@ import {
   positive,
   text,
 } from '../schemas.ts';
-import { usageLineSchema, usageLinesMax } from '../usage.ts';
+import { usageLineSchema, usageLinesMax } from '../usage-schemas.ts';
 
 export const appsMax = 256;
 export const whyCharsMax = 300;

@@ -22,7 +22,7 @@ import {
   text,
 } from '../schemas.ts';
 import { receiptsSchema } from '../checkpoints/donor-receipts.ts';
-import { usedSchema } from '../usage.ts';
+import { usedSchema } from '../usage-schemas.ts';
 
 export const runningSchema = v.strictObject({
   job: jobIdSchema,
@@ -80,7 +80,7 @@ export type SavedState = v.InferOutput<typeof savedStateSchema>;
 
 /**
  * How a run has ended, and its results. The values are in packed result blobs
- * (lib/jobs/result-blob.ts).
+ * (lib/jobs/result-blob-codec.ts).
  */
 export const runOutcomeSchema = v.strictObject({
   ended: v.picklist([

@@ -13,7 +13,7 @@ import {
   natural,
   rangeSchema,
 } from '../schemas.ts';
-import { usageLineSchema } from '../usage.ts';
+import { usageLineSchema } from '../usage-schemas.ts';
 import { findingsSchema } from '../jobs/votes.ts';
 import { contributorSchema, teamGiftSchema } from './ledger.ts';
 

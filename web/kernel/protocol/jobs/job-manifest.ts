@@ -1,7 +1,7 @@
 // A job as its submitter has signed it. The job's id is the SHA-256 of the encoded manifest (rule
 // 1).
 import * as v from 'valibot';
-import { purposeLinkCharsMax, purposeLinkForm } from '../../lib/jobs/purpose.ts';
+import { purposeLinkCharsMax, purposeLinkForm } from '../../lib/jobs/validate-purpose.ts';
 import {
   comparatorCharsMax,
   itemMsMax,
@@ -23,8 +23,8 @@ import {
 } from '../../limits.ts';
 import { closeMax, closeMin } from '../../lib/verification/rounded-values.ts';
 import { runtimes } from '../../lib/jobs/runtimes.ts';
-import { isSharedPath } from '../../lib/jobs/shared-file-path.ts';
-import type { Layer } from '../../lib/wasi/layer.ts';
+import { isSharedPath } from '../../lib/jobs/validate-shared-path.ts';
+import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
 import { layerSchema, layersMax } from './layers.ts';
 import {
   amount,

@@ -2,7 +2,7 @@
 // 3 take no part in sharding at all.
 import * as v from 'valibot';
 import type { JobManifest } from './job-manifest.ts';
-import { preloadedModulesOf } from './layer-modules.ts';
+import { preloadedModulesOf } from './validate-layer-modules.ts';
 
 export const tabVersionSchema = v.picklist([3, 4]);
 export type TabVersion = v.InferOutput<typeof tabVersionSchema>;

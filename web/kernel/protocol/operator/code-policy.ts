@@ -2,7 +2,7 @@
 // may accept calls. It is a separate signed list because older tabs refuse the other two if they
 // have unknown fields.
 import * as v from 'valibot';
-import { modulePathsOf, type Layer } from '../../lib/wasi/layer.ts';
+import { modulePathsOf, type Layer } from '../../lib/wasi/syscall-layer-types.ts';
 import { denyEntriesMax } from '../../limits.ts';
 import type { SharedFile } from '../jobs/job-manifest.ts';
 import { amount, hashSchema, listOf, positive, text } from '../schemas.ts';

@@ -16,7 +16,7 @@ export interface FileRange {
   readonly end: number;
 }
 
-/** Everything besides code and input that an item's result may depend on (job-semantics.ts). */
+/** Everything besides code and input that an item's result may depend on (clock-and-seed-semantics.ts). */
 export interface Semantics {
   /** 64 hex digits. Together with the item's index this is the seed of task.random(). */
   readonly seed: string;
@@ -57,7 +57,7 @@ export interface SandboxJob extends Semantics {
   readonly checkpoints?: true;
   /**
    * The code is called repeatedly and keeps its state between calls: each item is an `AppItem`
-   * (protocol/app.ts).
+   * (protocol/app-schemas.ts).
    */
   readonly app?: true;
 }

@@ -13,7 +13,7 @@ import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { findStoreNodes } from '../../store-nodes.ts';
+import { findStoreNodes } from '../../find-store-nodes.ts';
 import { CoreLeases } from './replica/core-leases.ts';
 import { ForkTracker } from './keeper/fork-tracker.ts';
 import { createAppClientHandlers } from './handlers/client-handlers.ts';
@@ -26,7 +26,7 @@ import {
   appWarningOf,
   type RegisteredApp,
 } from './registry/registered-app.ts';
-import { AppObjects } from './snapshots/app-objects.ts';
+import { AppObjects } from './snapshots/app-object-store.ts';
 import { OperatorRules } from './registry/operator-rules.ts';
 import { AppOwner } from './client/app-owner.ts';
 import { PrimaryRouter } from './client/primary-router.ts';

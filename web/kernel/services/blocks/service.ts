@@ -9,7 +9,7 @@ import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { Denied } from '../../protocol/operator/deny-list.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { createBlocksComponents, type BlocksState } from './components.ts';
+import { createBlocksComponents, type BlocksState } from './create-components.ts';
 import { createBundleHandlers } from './handlers/bundles.ts';
 import { createStoreHandlers } from './handlers/local-store.ts';
 import { createObjectHandlers } from './handlers/objects.ts';

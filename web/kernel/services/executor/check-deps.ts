@@ -3,7 +3,7 @@
 import { concatBytes, equalBytes } from '../../lib/bytes/bytes.ts';
 import { pack, slicePacked, unpack, type Packed } from '../../lib/bytes/packed-list.ts';
 import { announcedIn } from '../../lib/verification/result-hash.ts';
-import { decodeResultBlob } from '../../lib/jobs/result-blob.ts';
+import { decodeResultBlob } from '../../lib/jobs/result-blob-codec.ts';
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { itemMsDefault } from '../../limits.ts';
 import type { Check } from '../../protocol/contracts/executor.ts';

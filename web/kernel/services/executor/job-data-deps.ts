@@ -2,7 +2,7 @@
 import { FaultError } from '../../lib/outcome.ts';
 import { hasTrait } from '../../lib/jobs/runtimes.ts';
 import { isStoppable, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
-import { preloadedModulesOf } from '../../protocol/jobs/layer-modules.ts';
+import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
 import type { RunDeps } from './run.ts';
 import { createSharedFileReader } from './shared-file-reader.ts';
 import type { JobDataSource } from './job-data-source.ts';

@@ -2,7 +2,11 @@
 // split where it would grow too large to transfer.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
-import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/jobs/result-blob.ts';
+import {
+  encodeResultBlob,
+  type ItemError,
+  type ItemLog,
+} from '../../lib/jobs/result-blob-codec.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
 import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';

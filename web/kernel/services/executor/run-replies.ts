@@ -2,7 +2,7 @@
 // index.
 import type { Range } from '../../protocol/schemas.ts';
 import type { CollectedBlob } from './result-collector.ts';
-import type { LocalItemState } from './item-states.ts';
+import type { LocalItemState } from './item-resume-states.ts';
 
 export const blobBuffersOf = (blobs: readonly CollectedBlob[]) => blobs.map(({ bytes }) => bytes);
 

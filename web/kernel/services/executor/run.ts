@@ -14,9 +14,9 @@ import {
   type JobInput,
   type JobManifest,
 } from '../../protocol/jobs/job-manifest.ts';
-import { semanticsOf } from '../../protocol/jobs/job-semantics.ts';
-import { preloadedModulesOf } from '../../protocol/jobs/layer-modules.ts';
-import type { Layer } from '../../lib/wasi/layer.ts';
+import { semanticsOf } from '../../protocol/jobs/clock-and-seed-semantics.ts';
+import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
+import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
@@ -24,7 +24,7 @@ import { batchSpans, type InputSpan, type BatchSpan, type SegmentReader } from '
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
 import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
 import { RunEndError, WorkerSlot, type WorkerSlotDeps } from './worker-slot.ts';
-import { ItemStates, type RemoteItemState, type LocalItemState } from './item-states.ts';
+import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
 
 /** One result and its blob's header must fit one segment. */
 export const itemResultBytesMax = Math.min(resultItemBytesMax, segmentBytesMax - 128 * 1024);

@@ -33,7 +33,7 @@ import type { JobLog } from './storage/job-log.ts';
 import { JobRouter } from './sharding/job-router.ts';
 import { LocalShards } from './sharding/local-shards.ts';
 import { ObjectLocator } from './replication/object-locator.ts';
-import { LedgerMembers } from './sync/group-members.ts';
+import { LedgerMembers } from './sync/member-broadcaster.ts';
 import { JobPublisher } from './job-publisher.ts';
 import { SyncStatuses } from './replication/sync-statuses.ts';
 import { ReplicationManager } from './replication/replication-manager.ts';

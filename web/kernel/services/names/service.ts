@@ -5,7 +5,7 @@
 //   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
-import { sanitizeDisplayName } from '../../lib/identity/display-name.ts';
+import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
 import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';

@@ -9,7 +9,7 @@ import { QueueCluster, singles, theJob, type QueueTab } from '../../testing/queu
 import { testDigest } from '../../testing/test-crypto.ts';
 import { claimWindow } from './claims/claim-order.ts';
 import { labelMessages } from './records/appender.ts';
-import { encodeRecord } from './records/record-slices.ts';
+import { encodeRecord } from './records/record-erasure-codec.ts';
 
 const claimAll = async (cluster: QueueCluster, tabs: readonly QueueTab[]) => {
   const asked = tabs.map((tab) =>

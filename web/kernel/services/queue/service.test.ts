@@ -18,7 +18,7 @@ import { seededRandom } from '../../testing/seeded-random.ts';
 import { testDigest } from '../../testing/test-crypto.ts';
 import { rendezvousRank } from '../../lib/distributed/rendezvous-hashing.ts';
 import { claimSlotMs, claimSlotsMax } from './claims/claim-order.ts';
-import { encodeRecord } from './records/record-slices.ts';
+import { encodeRecord } from './records/record-erasure-codec.ts';
 
 /** A part that any tab may claim, its first holder, and a tab that does not rank first for it. */
 async function contended() {

@@ -1,9 +1,9 @@
-// Detects other programs that compete for the processor, and feeds yielding.ts. It uses three
+// Detects other programs that compete for the processor, and feeds aimd-worker-limit.ts. It uses three
 // signals: the probes in our workers, a scout (a briefly busy thread) when those are missing
 // because no worker runs or items are long, and the lag of the page's timers.
 import type { Cancel, Clock, Machine } from '../../platform.ts';
 import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
-import { isForeignPressure } from './constraints.ts';
+import { isForeignPressure } from './blocking-constraints.ts';
 import {
   afterContention,
   afterLag,
@@ -13,7 +13,7 @@ import {
   initialYieldingState,
   type WorkerCapacity,
   type YieldingState,
-} from './yielding.ts';
+} from './aimd-worker-limit.ts';
 
 export const tickMs = 250;
 /**

@@ -33,8 +33,8 @@ import {
   type PolicyMemory,
 } from './worker-policy.ts';
 import { ForeignLoadMonitor } from './foreign-load-monitor.ts';
-import { offerOf, sameOffer } from './offers.ts';
-import { typicalIdleSeconds, addIdlePeriod, idlePeriodsMax } from './idle-periods.ts';
+import { offerOf, sameOffer } from './build-offer.ts';
+import { typicalIdleSeconds, addIdlePeriod, idlePeriodsMax } from './idle-period-estimate.ts';
 import { TrafficMeter } from './traffic-meter.ts';
 
 const consentKey = 'resources/consent';

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { jobId } from '../../lib/ids.ts';
 import type { MachineSignals } from '../../protocol/contracts/resources.ts';
-import { clearMsMin, pressureDelayMs } from './constraints.ts';
+import { clearMsMin, pressureDelayMs } from './blocking-constraints.ts';
 import { defaultLimits } from '../../protocol/donors/default-limits.ts';
 import {
   decideWorkers,

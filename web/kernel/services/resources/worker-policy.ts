@@ -3,7 +3,7 @@
 //
 //   off ---consent---> in use --1 s quiet--> cooling --quiet time over--> idle
 //                        ^----------------------+--------- input ----------+
-//   any of these three <--> constrained (constraints.ts);   stopped: finishing, or frozen by the browser
+//   any of these three <--> constrained (blocking-constraints.ts);   stopped: finishing, or frozen by the browser
 //
 // A single input stops everything, and work restarts only after the full quiet time, so that a
 // brief pause does not start workers. Two starts are at least one quiet time apart, whatever the
@@ -26,7 +26,7 @@ import {
   type ConstraintFacts,
   type ActiveConstraint,
   type ConstraintStates,
-} from './constraints.ts';
+} from './blocking-constraints.ts';
 
 /** How long after the last input the user counts as present. */
 export const inUseMs = 1_000;

@@ -19,9 +19,9 @@ import { queueContract } from '../../protocol/contracts/queue.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
-import { Allocations } from './planning/allocation.ts';
-import { localJobStatus, groupJobStatus } from './job-status.ts';
-import { Stewardship } from './planning/stewardship.ts';
+import { Allocations } from './planning/member-allocation.ts';
+import { localJobStatus, groupJobStatus } from './job-status-report.ts';
+import { Stewardship } from './planning/steward-loop.ts';
 import { DonorLoop } from './donor/donor-loop.ts';
 
 /** The totals are republished periodically, so that the rate falls to 0 when work stops. */

@@ -10,8 +10,8 @@ import { shardsContract } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import { isShardable } from '../../protocol/jobs/job-manifest.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { ShardAgent } from './agent.ts';
-import { HomeGroup } from './home-group.ts';
+import { ShardAgent } from './work-finding-agent.ts';
+import { HomeGroup } from './home-group-server.ts';
 import { retryLater, type ShardsContext } from './shards-context.ts';
 
 export const busyTickMs = 250;

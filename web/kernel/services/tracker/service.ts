@@ -23,7 +23,7 @@ import {
 } from '../../protocol/contracts/tracker.ts';
 import type { TrackerFrame, TrackerResult } from '../../protocol/signaling/tracker.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { storeNodeKey } from '../../store-nodes.ts';
+import { storeNodeKey } from '../../find-store-nodes.ts';
 import { AnnouncedKeys } from './announced-keys.ts';
 import { TrackerClient } from './client.ts';
 

@@ -4,7 +4,7 @@ import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ledgerContract, TeamContribution } from '../../protocol/contracts/ledger.ts';
 import type { Contributions } from '../../protocol/contracts/usage.ts';
 import { checksPerReplyMax, type Findings } from '../../protocol/jobs/votes.ts';
-import { partItemCount } from './statement.ts';
+import { partItemCount } from './compute-statement.ts';
 
 const authorsMax = 10_000;
 

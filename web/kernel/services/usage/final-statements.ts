@@ -17,7 +17,7 @@ import {
   type StatementArchive,
   type SignedStatement,
 } from './statement-archive.ts';
-import { callsIn } from './statement.ts';
+import { callsIn } from './compute-statement.ts';
 
 const pullEveryMs = 10_000;
 const pullsRememberedMax = 1_000;

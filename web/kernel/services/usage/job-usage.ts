@@ -27,7 +27,7 @@ import {
   type FileUsageResult,
 } from './measurement-reader.ts';
 import { ShardUsage } from './shard-usage.ts';
-import { creditsOf, type Credit } from './statement.ts';
+import { creditsOf, type Credit } from './compute-statement.ts';
 import { mergeTallies } from './contribution-tally.ts';
 
 /** A tab that begins to watch a long job looks back this many parts. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { jobId, objectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { encodeResultBlob } from '../../lib/jobs/result-blob.ts';
+import { encodeResultBlob } from '../../lib/jobs/result-blob-codec.ts';
 import { resultType } from '../../lib/usage/result-media-type.ts';
 import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';

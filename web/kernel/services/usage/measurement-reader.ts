@@ -1,7 +1,7 @@
 // Reads the measured usage of parts from their result objects.
 import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
 import { FileUses, type FileUse } from '../../lib/usage/sandbox-metering.ts';
-import { filesInBlob, receiptsInBlob } from '../../lib/jobs/result-blob.ts';
+import { filesInBlob, receiptsInBlob } from '../../lib/jobs/result-blob-codec.ts';
 import { typeHasReceipts, usedInType } from '../../lib/usage/result-media-type.ts';
 import { addUsed, roundUsed } from '../../lib/usage/resource-usage.ts';
 import type { Platform } from '../../platform.ts';
@@ -9,11 +9,16 @@ import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { hasCheckpoints, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { decodeReceipts } from '../../protocol/checkpoints/donor-receipts.ts';
-import type { UsageLine } from '../../protocol/usage.ts';
+import type { UsageLine } from '../../protocol/usage-schemas.ts';
 import type { Bus } from '../../service.ts';
 import type { DeliveryTerm } from './delivery-fold.ts';
 import { ResultObjectCache } from './result-object-cache.ts';
-import { usageLinesOf, creditedShareOf, type Credit, type PartMeasurement } from './statement.ts';
+import {
+  usageLinesOf,
+  creditedShareOf,
+  type Credit,
+  type PartMeasurement,
+} from './compute-statement.ts';
 
 export interface UsageLinesResult {
   readonly lines: UsageLine[];

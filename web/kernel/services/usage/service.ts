@@ -18,7 +18,7 @@ import { binMs } from './anomalies/binned-history.ts';
 import { FinalStatements } from './final-statements.ts';
 import { AnomalyHistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
-import { callsIn } from './statement.ts';
+import { callsIn } from './compute-statement.ts';
 
 /** How long one request waits for measurements. The next one continues where it stopped. */
 const fetchMsMax = 8_000;

@@ -22,7 +22,7 @@ import {
   type FileUsageResult,
   type UsageLinesResult,
 } from './measurement-reader.ts';
-import { creditsOf } from './statement.ts';
+import { creditsOf } from './compute-statement.ts';
 import {
   mergeTallies,
   tallyOf,

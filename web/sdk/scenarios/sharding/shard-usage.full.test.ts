@@ -7,7 +7,7 @@ import { usageContract } from '../../../kernel/protocol/contracts/usage.ts';
 import { jobId } from '../../../kernel/lib/ids.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../testing/test-network.ts';
 // The SDK imports these on demand, which virtual time does not wait for.
-import { jobFindings } from '../../status/findings.ts';
+import { jobFindings } from '../../status/anomaly-findings.ts';
 import { usageOf } from '../../status/usage.ts';
 
 vi.setConfig({ testTimeout: 180_000 });

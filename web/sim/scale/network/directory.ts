@@ -7,7 +7,7 @@ import {
   GroupRegistry,
   type GroupJoinRequest,
   type DirectoryMember,
-} from '../../../../signaling/directory/groups.ts';
+} from '../../../../signaling/directory/group-registry.ts';
 import { Tracker } from '../../../../signaling/directory/tracker.ts';
 import type { GroupId, PeerId, StoreId } from '../../../kernel/lib/ids.ts';
 import type {

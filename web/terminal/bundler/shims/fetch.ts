@@ -1,5 +1,5 @@
 // Shims for the Worker APIs that WebAssembly loaders expect, bundled into jobs that need them
-// (assets.ts). They run as the job's own code and read only its shared files, so they give a job no
+// (asset-collector.ts). They run as the job's own code and read only its shared files, so they give a job no
 // extra access.
 
 /** Provided by worker/engines/js.ts. */

@@ -4,7 +4,7 @@ import type { ColumnPosition } from './header.ts';
 import { areAddresses, areLists } from './number-lookalikes.ts';
 import { excerpt } from '../note-format.ts';
 import type { ColumnType } from '../options.ts';
-import { TableError, type Grid } from '../grid.ts';
+import { TableError, type Grid } from '../parse-grid.ts';
 
 export interface Column extends ColumnPosition {
   readonly type: ColumnType;

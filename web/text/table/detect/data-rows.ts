@@ -4,7 +4,7 @@ import { isMissingValue, isNumeric, parseCellNumber, type DecimalSign } from '..
 import type { Separator } from '../separators.ts';
 import type { ColumnPosition } from './header.ts';
 import { rowExcerpt, rowList } from '../note-format.ts';
-import { filledCount, rowsSampled, medianFilledCount, type Cells } from '../grid.ts';
+import { filledCount, rowsSampled, medianFilledCount, type Cells } from '../parse-grid.ts';
 import type { TableQuestion } from '../read-table.ts';
 
 const isRule = (row: readonly string[]) =>

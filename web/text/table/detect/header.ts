@@ -8,7 +8,7 @@ import {
   medianFilledCount,
   type Cells,
   type Grid,
-} from '../grid.ts';
+} from '../parse-grid.ts';
 import type { TableQuestion } from '../read-table.ts';
 
 export interface ColumnPosition {

@@ -3,7 +3,7 @@ import { isNumeric } from '../parse-number.ts';
 import { separatorNames, type Separator } from '../separators.ts';
 import { hasRowNames, looksLikeHeader } from './header.ts';
 import { excerpt } from '../note-format.ts';
-import { sampleRows } from '../grid.ts';
+import { sampleRows } from '../parse-grid.ts';
 import type { TableQuestion } from '../read-table.ts';
 
 interface Detection {

@@ -13,7 +13,7 @@ import {
   type AppManifest,
   type History,
   type Revision,
-} from '../../../protocol/app.ts';
+} from '../../../protocol/app-schemas.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import { appsContract, type AppChange } from '../../../protocol/contracts/apps.ts';
 import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';

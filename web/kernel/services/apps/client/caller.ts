@@ -9,7 +9,7 @@ import {
   type AppResponse,
   type AppId,
   type Pass,
-} from '../../../protocol/app.ts';
+} from '../../../protocol/app-schemas.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { PrimaryRouter } from './primary-router.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';

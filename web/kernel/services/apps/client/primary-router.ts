@@ -2,7 +2,7 @@
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../../lib/outcome.ts';
 import type { Clock } from '../../../platform.ts';
-import type { AppId } from '../../../protocol/app.ts';
+import type { AppId } from '../../../protocol/app-schemas.ts';
 import type { Answer } from '../../../protocol/transport/message.ts';
 import { appMembersOf } from '../registry/registered-app.ts';
 import { noMajorityMessage, type AppRegistry } from '../registry/app-registry.ts';

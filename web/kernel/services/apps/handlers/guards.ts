@@ -2,7 +2,7 @@
 import { FaultError } from '../../../lib/outcome.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { Signer } from '../../../platform.ts';
-import { callsStatement, type AppId, type Calls } from '../../../protocol/app.ts';
+import { callsStatement, type AppId, type Calls } from '../../../protocol/app-schemas.ts';
 import type { Call } from '../../../service.ts';
 import { callBatchBytesMax } from '../client/caller.ts';
 import type { Keeper } from '../keeper/keeper.ts';

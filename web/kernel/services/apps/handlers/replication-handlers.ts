@@ -2,7 +2,7 @@
 // comparisons, forks and snapshots.
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
-import type { AppId } from '../../../protocol/app.ts';
+import type { AppId } from '../../../protocol/app-schemas.ts';
 import type { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { Call, Handlers } from '../../../service.ts';
 import type { Keeper, KeeperDeps } from '../keeper/keeper.ts';

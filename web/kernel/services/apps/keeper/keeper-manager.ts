@@ -3,7 +3,7 @@
 // off by a restart is retained, so that the owner can go back to it.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
-import { successorOf, type AppId } from '../../../protocol/app.ts';
+import { successorOf, type AppId } from '../../../protocol/app-schemas.ts';
 import {
   appsContract,
   appsMax,

@@ -13,7 +13,7 @@ import {
   snapshotSchema,
   type AppId,
   type AppLogCommand,
-} from '../../../protocol/app.ts';
+} from '../../../protocol/app-schemas.ts';
 import { amount, hashSchema, natural, peerIdSchema } from '../../../protocol/schemas.ts';
 import type { LogQuota } from './log-quota.ts';
 import type { PersistentState } from './raft-types.ts';

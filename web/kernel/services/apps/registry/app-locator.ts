@@ -1,6 +1,6 @@
 // Announces apps to the tracker, and finds the peers of other groups that know them.
 import type { PeerId } from '../../../lib/ids.ts';
-import type { AppId } from '../../../protocol/app.ts';
+import type { AppId } from '../../../protocol/app-schemas.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
 import {
   sampledGroupsMax,

@@ -5,7 +5,7 @@ import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import type { AppId } from '../../../protocol/app.ts';
+import type { AppId } from '../../../protocol/app-schemas.ts';
 import {
   appsContract,
   appsMax,

@@ -14,7 +14,7 @@ import {
   keeperStatement,
   type AppId,
   type Certificate,
-} from '../../../protocol/app.ts';
+} from '../../../protocol/app-schemas.ts';
 import { appsContract, appsMax } from '../../../protocol/contracts/apps.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { isCertified, isAppMember, type RegisteredApp } from './registered-app.ts';

@@ -17,7 +17,7 @@ import {
   type History,
   type Revision,
   type SignedApp,
-} from '../../../protocol/app.ts';
+} from '../../../protocol/app-schemas.ts';
 import {
   warningPrefix,
   type ReplicaSetStatus,

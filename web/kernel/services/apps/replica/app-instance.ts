@@ -18,12 +18,12 @@ import {
   type RevisionCommand,
   type Revision,
   type Variables,
-} from '../../../protocol/app.ts';
+} from '../../../protocol/app-schemas.ts';
 import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
-import type { UsageLine } from '../../../protocol/usage.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
 import type { CoreLeases } from './core-leases.ts';
 import { parseAppManifest, applyRevision, type RegisteredApp } from '../registry/registered-app.ts';
-import type { AppObjects } from '../snapshots/app-objects.ts';
+import type { AppObjects } from '../snapshots/app-object-store.ts';
 import { AppSandbox } from './app-sandbox.ts';
 
 /** The size of the deduplication table. A retry from an evicted caller would be applied twice. */

@@ -4,7 +4,11 @@ import { failure, success } from '../../../lib/outcome.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import type { Sandbox, SandboxInstance } from '../../../platform.ts';
-import { appResponseBytesMax, unsaveableStateError, type AppItem } from '../../../protocol/app.ts';
+import {
+  appResponseBytesMax,
+  unsaveableStateError,
+  type AppItem,
+} from '../../../protocol/app-schemas.ts';
 import type {
   FileRange,
   SandboxEvent,

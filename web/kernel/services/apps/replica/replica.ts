@@ -15,8 +15,8 @@ import type {
   ClockAndSeed,
   Revision,
   AppLogCommand,
-} from '../../../protocol/app.ts';
-import type { UsageLine } from '../../../protocol/usage.ts';
+} from '../../../protocol/app-schemas.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
 import { whyCallerRefused } from './access-control.ts';
 import {
   captureState,

@@ -2,7 +2,7 @@
 // the same entry. One that differs is reset to the snapshot, because callers have already seen the
 // leader's state.
 import type { PeerId } from '../../../lib/ids.ts';
-import { callMsMax, type AppId } from '../../../protocol/app.ts';
+import { callMsMax, type AppId } from '../../../protocol/app-schemas.ts';
 import { appsContract } from '../../../protocol/contracts/apps.ts';
 import type { Bus } from '../../../service.ts';
 

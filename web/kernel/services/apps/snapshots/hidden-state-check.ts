@@ -3,7 +3,7 @@
 // calls again, and must return the same responses and reach the same state. Repeated writes could
 // refill a lost variable before it is read, so the calls are also tried in reverse order.
 import type { ObjectId } from '../../../lib/ids.ts';
-import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app.ts';
+import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app-schemas.ts';
 import type { AppInstance, SavedApp } from '../replica/app-instance.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
 import type { ScratchInstances } from '../replica/scratch-instances.ts';

@@ -3,8 +3,8 @@
 // long before their holders.
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { Platform } from '../../../platform.ts';
-import type { AppManifest } from '../../../protocol/app.ts';
-import type { AppObjects } from './app-objects.ts';
+import type { AppManifest } from '../../../protocol/app-schemas.ts';
+import type { AppObjects } from './app-object-store.ts';
 
 const retryMs = 10_000;
 

@@ -11,7 +11,7 @@ import {
   type ObjectManifest,
   type Recoding,
 } from '../../../protocol/objects/object-manifest.ts';
-import type { SignedRecoding } from '../holdings/slots.ts';
+import type { SignedRecoding } from '../holdings/slot-types.ts';
 
 /** 4 096 segments with the hashes of 16 slices each are 2.4 MiB. */
 export const manifestBytesMax = 3 * 1024 * 1024;

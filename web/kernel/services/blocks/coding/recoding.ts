@@ -8,7 +8,7 @@ import type { ObjectManifest, Recoding } from '../../../protocol/objects/object-
 import { leafHash } from './leaf-hash.ts';
 import { recodingMessage } from './manifest-codec.ts';
 import { nMaxOf } from './redundancy-policy.ts';
-import type { SignedRecoding } from '../holdings/slots.ts';
+import type { SignedRecoding } from '../holdings/slot-types.ts';
 
 export const falseRecodingMessage = 'A re-coding lists slices that do not belong to the object.';
 

@@ -7,7 +7,7 @@ import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { packBundle } from '../write/bundle-writer.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
-import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createBundleHandlers(
   components: BlocksComponents,

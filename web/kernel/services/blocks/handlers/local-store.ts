@@ -6,7 +6,7 @@ import { buffersPerMessageMax, dataChunkBytes, segmentBytesMax } from '../../../
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { parseManifest, verifyRecoding } from '../coding/manifest-codec.ts';
-import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createStoreHandlers(
   components: BlocksComponents,

@@ -6,7 +6,7 @@ import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { combineGroupHealth } from '../holdings/object-health.ts';
-import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createObjectHandlers(
   components: BlocksComponents,

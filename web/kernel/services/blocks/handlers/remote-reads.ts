@@ -3,7 +3,7 @@
 import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
 import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
-import type { BlocksComponents, BlocksHandlers } from '../components.ts';
+import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createRemoteReadHandlers(
   components: BlocksComponents,

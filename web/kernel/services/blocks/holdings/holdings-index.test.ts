@@ -12,7 +12,7 @@ import {
   pageFor,
   SlotSet,
 } from './slot-set.ts';
-import type { Slot } from './slots.ts';
+import type { Slot } from './slot-types.ts';
 
 const limits = { identityMax: 1_000, allMax: 10_000, identityShare: 100, denialsMax: 4 };
 const slotBy = (number: number, k = 1, index = 0): Slot => ({

@@ -3,7 +3,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { bucketCount, SlotSet, slotOf } from './slot-set.ts';
-import type { Slot } from './slots.ts';
+import type { Slot } from './slot-types.ts';
 
 export interface HoldingsIndexLimits {
   /** The maximum number of slots of one identity's stores. */

@@ -22,7 +22,7 @@ import {
   announceAfterMs,
   announceEveryMsMax,
 } from './holdings-sync.ts';
-import type { Slot } from './slots.ts';
+import type { Slot } from './slot-types.ts';
 
 /** A test tab: its own slots, and its index of the others'. */
 interface Tab {

@@ -15,7 +15,7 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
 import type { Bus } from '../../../service.ts';
 import { HoldingsIndex, type HoldingsChange, type StoreLeader } from './holdings-index.ts';
-import { hasStore } from '../write/placement.ts';
+import { hasStore } from '../write/placement-order.ts';
 import {
   bucketCount,
   codeOf,
@@ -25,7 +25,7 @@ import {
   SlotSet,
   slotOf,
 } from './slot-set.ts';
-import type { Holding, Slot, HoldingsView } from './slots.ts';
+import type { Holding, Slot, HoldingsView } from './slot-types.ts';
 
 type Query = RequestOf<typeof blocksContract, 'holdings', 'query'>;
 type Page = ReplyOf<typeof blocksContract, 'holdings', 'query'>;

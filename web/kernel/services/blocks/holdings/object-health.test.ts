@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { identityId, makePeerId, storeId } from '../../../lib/ids.ts';
 import { objectHealthOf, distinctHoldersOf, lossEstimate } from './object-health.ts';
-import type { Holding } from './slots.ts';
+import type { Holding } from './slot-types.ts';
 
 /** Identity, k and index. */
 const holding = (

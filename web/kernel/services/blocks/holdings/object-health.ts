@@ -1,6 +1,6 @@
 // Measures an object's redundancy: how many identities hold a distinct slice, and how likely it is
 // to be unreadable.
-import type { Holding } from './slots.ts';
+import type { Holding } from './slot-types.ts';
 
 /** The assumed probability that a holder is offline. */
 export const offlineProbability = 0.3;

@@ -4,7 +4,7 @@ import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
 import { objectId, type ObjectId } from '../../../lib/ids.ts';
 import { slicesPerSegmentMax } from '../../../limits.ts';
 import { holdingBytes } from '../../../protocol/contracts/blocks.ts';
-import type { Slot } from './slots.ts';
+import type { Slot } from './slot-types.ts';
 
 export const bucketCount = 256;
 /** The length of one digest. */

@@ -13,7 +13,7 @@ import {
 } from '../../../protocol/contracts/groups.ts';
 import { trackerContract, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
-import { findStoreNodes } from '../../../store-nodes.ts';
+import { findStoreNodes } from '../../../find-store-nodes.ts';
 
 const hintsMax = 100_000;
 const cachedGroupsMax = 1_024;

@@ -4,7 +4,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
-import { sliceBytes } from '../../../lib/erasure/slices.ts';
+import { sliceBytes } from '../../../lib/erasure/split-join-slices.ts';
 import {
   prefixOf,
   joinBuffers,
@@ -31,12 +31,12 @@ import {
   type EncodedManifest,
 } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import { readOrder } from '../write/placement.ts';
+import { readOrder } from '../write/placement-order.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';
 import { nMaxOf } from '../coding/redundancy-policy.ts';
 import type { ScatteredSliceReader } from './scattered-slice-reader.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { HoldingsView } from '../holdings/slots.ts';
+import type { HoldingsView } from '../holdings/slot-types.ts';
 
 /** If a holder has not responded for this long, a hedged request goes to another. */
 export const readHedgeMs = 1_500;

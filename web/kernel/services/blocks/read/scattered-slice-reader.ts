@@ -1,6 +1,6 @@
 // The last resort of a read: an object's holders have ended up in different groups, none of which
 // has k slices. The slices are then collected from the tabs that announce the object.
-import { sliceBytes } from '../../../lib/erasure/slices.ts';
+import { sliceBytes } from '../../../lib/erasure/split-join-slices.ts';
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
 import type { Platform } from '../../../platform.ts';
@@ -14,7 +14,7 @@ import { verifyRecoding } from '../coding/manifest-codec.ts';
 import { transferMs } from '../member-view.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';
 import { kFor } from '../coding/redundancy-policy.ts';
-import type { HoldingsView } from '../holdings/slots.ts';
+import type { HoldingsView } from '../holdings/slot-types.ts';
 
 const recodingHedgeMs = 100;
 

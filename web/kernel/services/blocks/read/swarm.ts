@@ -19,9 +19,9 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from './object-locator.ts';
 import { idOfManifest, parseManifest } from '../coding/manifest-codec.ts';
 import type { MemberView } from '../member-view.ts';
-import { storesForOthers } from '../write/placement.ts';
+import { storesForOthers } from '../write/placement-order.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { HoldingsView } from '../holdings/slots.ts';
+import type { HoldingsView } from '../holdings/slot-types.ts';
 
 const fanOut = 2;
 /**

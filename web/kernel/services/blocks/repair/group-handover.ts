@@ -12,9 +12,9 @@ import type { ServiceContext } from '../../../service.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
 import type { ObjectLocator } from '../read/object-locator.ts';
 import type { MemberView } from '../member-view.ts';
-import { storesForOthers } from '../write/placement.ts';
+import { storesForOthers } from '../write/placement-order.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { HoldingsView } from '../holdings/slots.ts';
+import type { HoldingsView } from '../holdings/slot-types.ts';
 import { ByteThrottle } from './byte-throttle.ts';
 
 const checkEveryMs = 3_000;

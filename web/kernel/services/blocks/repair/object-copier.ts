@@ -15,9 +15,9 @@ import type { ObjectReader } from '../read/object-reader.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
 import type { ObjectLocator } from '../read/object-locator.ts';
 import type { MemberView } from '../member-view.ts';
-import { placementOrder } from '../write/placement.ts';
+import { placementOrder } from '../write/placement-order.ts';
 import type { LocalStore } from '../write/slice-placer.ts';
-import type { HoldingsView } from '../holdings/slots.ts';
+import type { HoldingsView } from '../holdings/slot-types.ts';
 
 const objectsAtOnce = 8;
 const referencesAtOnce = 2;

@@ -6,7 +6,7 @@ import { distinctHoldersOf } from '../holdings/object-health.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { planRepair, type RepairSubject, type RepairContext } from './repair-plan.ts';
-import type { Holding } from '../holdings/slots.ts';
+import type { Holding } from '../holdings/slot-types.ts';
 
 const member = (
   person: number,

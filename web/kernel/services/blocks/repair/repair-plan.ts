@@ -5,8 +5,8 @@ import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { objectHealthOf, distinctHoldersOf, maximumMatching } from '../holdings/object-health.ts';
-import { storesForOthers, placementOrder, type StoreMember } from '../write/placement.ts';
-import type { Holding } from '../holdings/slots.ts';
+import { storesForOthers, placementOrder, type StoreMember } from '../write/placement-order.ts';
+import type { Holding } from '../holdings/slot-types.ts';
 
 /** The properties of an object that determine its coding. */
 export interface RepairSubject {

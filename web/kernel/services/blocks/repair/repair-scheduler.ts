@@ -16,7 +16,7 @@ import type { ObjectReader } from '../read/object-reader.ts';
 import type { HoldingsSync } from '../holdings/holdings-sync.ts';
 import type { HoldingsChange } from '../holdings/holdings-index.ts';
 import type { MemberView } from '../member-view.ts';
-import { storesForOthers, hasStore } from '../write/placement.ts';
+import { storesForOthers, hasStore } from '../write/placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
 import { SurplusReleaser } from './surplus-releaser.ts';
@@ -28,7 +28,7 @@ import {
   type RepairContext,
 } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { Holding } from '../holdings/slots.ts';
+import type { Holding } from '../holdings/slot-types.ts';
 import { ByteThrottle } from './byte-throttle.ts';
 
 /** Debounce delay: a tab that joins or leaves causes several views and announcements. */

@@ -15,12 +15,12 @@ import type { Bus } from '../../../service.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import type { StoreMember } from '../write/placement.ts';
+import type { StoreMember } from '../write/placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { falseRecodingMessage, hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
 import type { SlotPlacement, RepairTask } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { SignedRecoding } from '../holdings/slots.ts';
+import type { SignedRecoding } from '../holdings/slot-types.ts';
 import type { ByteThrottle } from './byte-throttle.ts';
 
 const segmentsInFlightMax = 2;

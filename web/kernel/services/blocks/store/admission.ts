@@ -20,13 +20,13 @@ import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Call, Self } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
-import { manifestsBytesMax } from './eviction.ts';
+import { manifestsBytesMax } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { idOfManifest, parseManifest, type EncodedManifest } from '../coding/manifest-codec.ts';
 import type { LocalStore } from '../write/slice-placer.ts';
 import { IdentityShares } from './identity-shares.ts';
 import type { NamedManifest, SliceStore } from './slice-store.ts';
-import type { Recoding, SignedRecoding } from '../holdings/slots.ts';
+import type { Recoding, SignedRecoding } from '../holdings/slot-types.ts';
 
 const segmentsCopiedAtOnce = 2;
 /**

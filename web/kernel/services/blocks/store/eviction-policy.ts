@@ -1,10 +1,10 @@
 // Decides which local slots may be evicted because other stores hold enough of the object.
 import type { ObjectId, StoreId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { EvictionPolicy } from './eviction.ts';
+import type { EvictionPolicy } from './eviction-order.ts';
 import { distinctHoldersOf } from '../holdings/object-health.ts';
 import { smallCopiesFor } from '../coding/redundancy-policy.ts';
-import type { Holding, Slot } from '../holdings/slots.ts';
+import type { Holding, Slot } from '../holdings/slot-types.ts';
 
 /**
  * Another coding supersedes a slot once it has this many slices more than its k, so that even two

@@ -6,7 +6,7 @@ import type { ObjectManifest } from '../../../protocol/objects/object-manifest.t
 import { indexesOf, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { nMaxOf } from '../coding/redundancy-policy.ts';
-import type { Recoding, SignedRecoding, Slot } from '../holdings/slots.ts';
+import type { Recoding, SignedRecoding, Slot } from '../holdings/slot-types.ts';
 
 /** The size of the cache of parsed manifests. */
 const parsedBytesMax = 8 * 1024 * 1024;

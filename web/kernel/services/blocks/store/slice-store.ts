@@ -14,7 +14,7 @@ import {
   manifestsFit,
   type StoreContents,
   type EvictionPolicy,
-} from './eviction.ts';
+} from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { ObjectCatalog } from './object-catalog.ts';
@@ -28,7 +28,7 @@ import {
   sliceWrites,
   type SliceMeta,
 } from './slice-persistence.ts';
-import type { StoreSliceOptions, Recoding, SignedRecoding, Slot } from '../holdings/slots.ts';
+import type { StoreSliceOptions, Recoding, SignedRecoding, Slot } from '../holdings/slot-types.ts';
 import { dataLossMessageOf, loadStore, recodingKey } from './store-loading.ts';
 
 export const slicesMax = 200_000;

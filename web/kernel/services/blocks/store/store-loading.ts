@@ -10,7 +10,7 @@ import {
 } from '../../../protocol/objects/object-manifest.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { metaKey, metaSchema, strayKeys, type SliceMeta } from './slice-persistence.ts';
-import type { SignedRecoding } from '../holdings/slots.ts';
+import type { SignedRecoding } from '../holdings/slot-types.ts';
 
 export interface LoadedStore {
   readonly slices: ReadonlyMap<string, SliceMeta>;

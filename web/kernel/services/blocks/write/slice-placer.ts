@@ -12,9 +12,9 @@ import { copiesOf } from '../holdings/object-health.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { encodeManifest, idOfManifest } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import { storesForOthers, hasStore, placementOrder, type StoreMember } from './placement.ts';
+import { storesForOthers, hasStore, placementOrder, type StoreMember } from './placement-order.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { SignedRecoding } from '../holdings/slots.ts';
+import type { SignedRecoding } from '../holdings/slot-types.ts';
 import { StragglerTimeout } from './straggler-timeout.ts';
 
 /**

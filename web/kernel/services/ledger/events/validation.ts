@@ -17,7 +17,7 @@ import {
   type JobInput,
   type JobManifest,
 } from '../../../protocol/jobs/job-manifest.ts';
-import { refusalOfLayers } from '../../../protocol/jobs/layer-modules.ts';
+import { refusalOfLayers } from '../../../protocol/jobs/validate-layer-modules.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 
 /**

@@ -28,7 +28,7 @@ import {
 } from './decision-changes.ts';
 import { EventTable } from '../events/event-table.ts';
 import type { DonorContribution, FoldScope, UndecidedSpan } from './fold-types.ts';
-import { Interruptions } from './interruptions.ts';
+import { Interruptions } from './interruption-counter.ts';
 import { ShardLeases } from './shard-leases.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
 import {
@@ -40,9 +40,9 @@ import {
 } from './batch-fold.ts';
 import { SettingsFold, type SettingBody } from './settings-fold.ts';
 import { auditCheckOf, jobStatusOf, type JobState, type JobStatus } from './job-status.ts';
-import { Acceptances } from './acceptances.ts';
+import { Acceptances } from './acceptance-index.ts';
 import { NondeterministicItems } from '../voting/nondeterministic-items.ts';
-import { Votes, type VoteEvent, type VerdictChange } from '../voting/votes.ts';
+import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.ts';
 import { WorkMeter } from './work-meter.ts';
 
 const unchanged: DecisionChanges = { decided: [], reopened: [] };

@@ -6,7 +6,7 @@ import type { DecidedSpan, JobSummary, LongItem } from '../../../protocol/contra
 import { isAudited, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedRun } from './batch-fold.ts';
 import type { JobFold } from './job-fold.ts';
-import { formatLongItem } from './interruptions.ts';
+import { formatLongItem } from './interruption-counter.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 
 export type JobState = JobSummary['state'];

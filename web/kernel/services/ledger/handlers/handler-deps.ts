@@ -15,7 +15,7 @@ import type { JobLog } from '../storage/job-log.ts';
 import type { JobRouter } from '../sharding/job-router.ts';
 import type { LocalShards } from '../sharding/local-shards.ts';
 import type { ObjectLocator } from '../replication/object-locator.ts';
-import type { LedgerMembers } from '../sync/group-members.ts';
+import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import type { JobPublisher } from '../job-publisher.ts';
 import type { ReplicationManager } from '../replication/replication-manager.ts';
 import type { JobRoles } from '../replication/job-roles.ts';

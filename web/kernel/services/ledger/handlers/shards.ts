@@ -22,7 +22,7 @@ import { batchSignedEvents } from '../sync/clock-exchange.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import { spanRanges, undecidedIn } from '../sharding/job-router.ts';
 import type { LocalShard, LocalShards } from '../sharding/local-shards.ts';
-import type { LedgerMembers } from '../sync/group-members.ts';
+import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import { countedDeliveries, leaseChanges, readDelivery } from '../sharding/shard-history.ts';
 
 type Ledger = typeof ledgerContract;

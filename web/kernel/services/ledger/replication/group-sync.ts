@@ -6,7 +6,7 @@ import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
-import type { StoreNode } from '../../../store-nodes.ts';
+import type { StoreNode } from '../../../find-store-nodes.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';

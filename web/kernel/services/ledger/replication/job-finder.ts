@@ -7,7 +7,7 @@ import { foundJobsMax, ledgerContract } from '../../../protocol/contracts/ledger
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
-import { storeNodeKey } from '../../../store-nodes.ts';
+import { storeNodeKey } from '../../../find-store-nodes.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';

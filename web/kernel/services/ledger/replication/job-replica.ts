@@ -15,7 +15,7 @@ import { standbysMax } from '../../../protocol/jobs/shard.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
-import type { LedgerMembers } from '../sync/group-members.ts';
+import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import type { JobRoles } from './job-roles.ts';
 import type { EventWriter } from '../events/event-writer.ts';
 

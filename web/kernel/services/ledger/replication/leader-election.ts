@@ -3,11 +3,11 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { peerBelongsTo, type PeerId } from '../../../lib/ids.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { directActorsMax } from '../../../limits.ts';
-import { isOutdatedTab, predatesVersion4 } from '../../../outdated-tab.ts';
+import { isOutdatedTab, predatesVersion4 } from '../../../detect-outdated-tab.ts';
 import { tabVersionFor, type TabVersion } from '../../../protocol/jobs/tab-version.ts';
 import type { Bus } from '../../../service.ts';
 import type { JobLog } from '../storage/job-log.ts';
-import type { LedgerMembers } from '../sync/group-members.ts';
+import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 
 const probesMax = 256;
 const predates = { 3: isOutdatedTab, 4: predatesVersion4 };

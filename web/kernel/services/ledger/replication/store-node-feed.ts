@@ -4,7 +4,7 @@ import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
 import type { Bus } from '../../../service.ts';
-import { findStoreNodes, type StoreNode } from '../../../store-nodes.ts';
+import { findStoreNodes, type StoreNode } from '../../../find-store-nodes.ts';
 import type { GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
 

@@ -19,7 +19,7 @@ import {
 } from './clock-exchange.ts';
 import type { LedgerMerkleTree } from './merkle-tree.ts';
 import type { JobLog } from '../storage/job-log.ts';
-import type { LedgerMembers } from './group-members.ts';
+import type { LedgerMembers } from './member-broadcaster.ts';
 import { decodeEvent } from '../events/signatures.ts';
 
 /**

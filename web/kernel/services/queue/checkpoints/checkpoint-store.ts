@@ -23,7 +23,7 @@ import type { Range } from '../../../protocol/schemas.ts';
 import type { Call, ServiceContext } from '../../../service.ts';
 import { furthestCheckpoints, runSegmentEnds } from './retention.ts';
 import type { QueueMembers } from '../queue-members.ts';
-import { trailOf } from './trail.ts';
+import { trailOf } from './verification-trail.ts';
 
 const checkpointsMax = 8_192;
 /** A donor leaves one unfinished item in each part that it releases. */

@@ -28,7 +28,7 @@ import {
   labelAgrees,
   decodeRecord,
   type DecodedRecord,
-} from '../records/record-slices.ts';
+} from '../records/record-erasure-codec.ts';
 
 /** How long to wait for the first holder before asking the others. */
 const probeTimeoutMs = 300;

@@ -22,8 +22,8 @@ import * as v from 'valibot';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import { majorityOf } from '../records/holder-selection.ts';
-import { decideLock, freeLock, restoredLock, type LockState } from './locks.ts';
-import { labelAgrees, decodeRecord } from '../records/record-slices.ts';
+import { decideLock, freeLock, restoredLock, type LockState } from './lock-state-machine.ts';
+import { labelAgrees, decodeRecord } from '../records/record-erasure-codec.ts';
 
 /** How many leases one identity may have at one holder, which prevents hoarding. */
 export const leasesPerIdentityMax = 512;

@@ -15,7 +15,7 @@ import type { ServiceContext } from '../../../service.ts';
 import type { QueuedRecord } from './record-index.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import { chooseHolders, majorityOf, slicesNeeded } from './holder-selection.ts';
-import { encodeRecord, type EncodedRecord } from './record-slices.ts';
+import { encodeRecord, type EncodedRecord } from './record-erasure-codec.ts';
 
 /** With its framing this stays well under bodyBytesMax. */
 const messageBytesMax = 128 * 1024;

@@ -6,7 +6,7 @@ import type { EventId, IdentityId, JobId, ObjectId, RecordId } from '../../../li
 import { slicePacked, type Packed } from '../../../lib/bytes/packed-list.ts';
 import { hashOfPacked } from '../../../lib/verification/result-hash.ts';
 import { closeDefault, roundValues } from '../../../lib/verification/rounded-values.ts';
-import { decodeResultBlob } from '../../../lib/jobs/result-blob.ts';
+import { decodeResultBlob } from '../../../lib/jobs/result-blob-codec.ts';
 import { success, type Outcome } from '../../../lib/outcome.ts';
 import { expiryGraceMs, goneAfterMs, segmentBytes, segmentBytesMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';

@@ -1,5 +1,5 @@
 // Counts what this tab has contributed since it was opened, and its current rate. It counts like
-// the receipts (receipts.ts): parts with at least one committed item, committed items, and all
+// the receipts (receipt-store.ts): parts with at least one committed item, committed items, and all
 // worker time, whatever its outcome.
 export interface ContributionTotals {
   readonly parts: number;

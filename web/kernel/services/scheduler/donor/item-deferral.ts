@@ -5,9 +5,9 @@ import type { RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Bus } from '../../../service.ts';
-import { itemsTooLongHere, withoutItems } from './long-items.ts';
+import { itemsTooLongHere, withoutItems } from './long-item-filter.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
-import { undecidedSpansMax, type UndecidedItems } from './undecided-items.ts';
+import { undecidedSpansMax, type UndecidedItems } from './look-up-undecided.ts';
 
 /** A part that failed here is retried here if no other donor has taken it within this time. */
 const failedDeferralMsMax = 10_000;

@@ -7,7 +7,7 @@ import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { slicePacked } from '../../../lib/bytes/packed-list.ts';
 import { announcedIn } from '../../../lib/verification/result-hash.ts';
 import { intersect, union } from '../../../lib/collections/range-list.ts';
-import { decodeResultBlob, type ResultBlob } from '../../../lib/jobs/result-blob.ts';
+import { decodeResultBlob, type ResultBlob } from '../../../lib/jobs/result-blob-codec.ts';
 import { roundValues } from '../../../lib/verification/rounded-values.ts';
 import { bufferBytesMax, slowTransferMsMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';

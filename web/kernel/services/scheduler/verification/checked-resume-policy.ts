@@ -1,5 +1,5 @@
 // Decides which checkpoints a run of a checked job may resume from (rule 14). A state could be
-// forged, so only those of one lane (lanes.ts) qualify, or before manifest version 4 only the
+// forged, so only those of one lane (choose-lane.ts) qualify, or before manifest version 4 only the
 // donor's own. With 'intervals', until the item is disputed, any donor's qualify after one of the
 // intervals that led to them has been recomputed:
 //
@@ -16,7 +16,7 @@ import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
-import { chooseLane, type LaneFacts } from './lanes.ts';
+import { chooseLane, type LaneFacts } from './choose-lane.ts';
 import type { ResumePolicy } from '../checkpoints/checkpointer.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
 

@@ -11,11 +11,11 @@ import { Auditor } from './auditor.ts';
 import { CommitReveal } from './commit-reveal.ts';
 import { CheckRunner, type CheckRunnerHost } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
-import { usedAuthorsOf } from './lanes.ts';
+import { usedAuthorsOf } from './choose-lane.ts';
 import { CheckedResumePolicy } from './checked-resume-policy.ts';
 import { SpotChecks } from './spot-checks.ts';
 import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
-import { lookUpUndecided } from '../donor/undecided-items.ts';
+import { lookUpUndecided } from '../donor/look-up-undecided.ts';
 
 const settlePollMs = 200;
 const settleMsMax = 5_000;

@@ -2,7 +2,7 @@
 // Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import type { UsageLine } from '../../../protocol/usage.ts';
+import type { UsageLine } from '../../../protocol/usage-schemas.ts';
 import type { AnomalyDetector } from './anomaly-detector.ts';
 
 export class AppSamples {

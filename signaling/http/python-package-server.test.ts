@@ -1,0 +1,182 @@
+// The site's Python packages, with a mirror on loopback.
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { optionsFromEnvironment } from '../options-from-environment.ts';
+import type { ServerLimits } from '../limits.ts';
+import { makeSite, serverUnderTest } from '../testing/server-under-test.ts';
+
+const wheel = 'six-1.17.0-py2.py3-none-any.whl';
+const path = `/engines/packages/${wheel}`;
+const content = 'a wheel';
+const lock = {
+  info: { abi_version: '2026_0' },
+  packages: {
+    six: { file_name: wheel, sha256: createHash('sha256').update(content).digest('hex') },
+  },
+};
+
+async function folder(): Promise<string> {
+  const made = await mkdtemp(join(tmpdir(), 'lull-packages-'));
+  onTestFinished(() => rm(made, { recursive: true, force: true }));
+  return made;
+}
+
+async function mirrorThat(
+  answer: (response: ServerResponse) => void = (response) => response.end(content),
+) {
+  const asked: string[] = [];
+  const server = createServer(
+    (request, response) => (asked.push(request.url!), answer(response)),
+  ).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const stop = () => server.close().closeAllConnections();
+  onTestFinished(stop);
+  return {
+    asked,
+    stop,
+    env: {
+      PYTHON_MIRROR: `http://127.0.0.1:${(server.address() as AddressInfo).port}/full`,
+      CACHE_DIRECTORY: await folder(),
+    },
+  };
+}
+
+async function siteWith(env: Readonly<Record<string, string>>, limits: Partial<ServerLimits> = {}) {
+  const site = await makeSite({
+    'index.html': '',
+    'engines/packages/pyodide-lock.json': JSON.stringify(lock),
+  });
+  onTestFinished(() => site.remove());
+  const { packagesDirectory = null, packagesMirror = null } = optionsFromEnvironment({
+    PYTHON_MIRROR: 'off',
+    ...env,
+  });
+  const server = await serverUnderTest(limits, {
+    siteDirectory: site.directory,
+    packagesDirectory,
+    packagesMirror,
+  });
+  onTestFinished(() => server.close());
+  return { ...server, text: async () => (await server.get(path)).text() };
+}
+
+const cached = ({ CACHE_DIRECTORY }: { readonly CACHE_DIRECTORY: string }) =>
+  join(CACHE_DIRECTORY, 'python-packages');
+
+test('a package is downloaded once, and served from the cache after a restart without the mirror', async () => {
+  const mirror = await mirrorThat();
+  const site = await siteWith(mirror.env);
+  expect(await Promise.all([site.text(), site.text(), site.text()])).toEqual([
+    content,
+    content,
+    content,
+  ]);
+  expect(mirror.asked).toEqual([`/full/${wheel}`]);
+  mirror.stop();
+  expect(await (await siteWith(mirror.env)).text()).toBe(content);
+});
+
+test('only files in the lock file are requested from the mirror, and none if it is off', async () => {
+  const mirror = await mirrorThat();
+  const site = await siteWith(mirror.env);
+  for (const name of ['other.whl', `..%2f${wheel}`, '%'])
+    expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
+  expect((await (await siteWith({ PYTHON_MIRROR: 'off' })).get(path)).status).toBe(404);
+  expect(mirror.asked).toEqual([]);
+});
+
+test('logs a wheel whose version differs from the lock file', async () => {
+  const PYTHON_PACKAGES = await folder();
+  await writeFile(join(PYTHON_PACKAGES, 'six-1.0-py3-none-any.whl'), content);
+  const { reports } = await siteWith({ PYTHON_PACKAGES });
+  expect(reports).toEqual([expect.stringMatching(/six-1\.0-.* is not used.*six-1\.17/)]);
+});
+
+test('a cached file that is damaged or deleted is downloaded again', async () => {
+  const mirror = await mirrorThat();
+  await (await siteWith(mirror.env)).text();
+  const [file] = await readdir(cached(mirror.env));
+  await writeFile(join(cached(mirror.env), file!), 'damaged');
+  const site = await siteWith(mirror.env);
+  expect(await site.text()).toBe(content);
+  await rm(cached(mirror.env), { recursive: true });
+  expect(await site.text()).toBe(content);
+  expect(mirror.asked).toHaveLength(3);
+});
+
+test.each<[string, (response: ServerResponse) => void]>([
+  ["the file's SHA-256 differs from the lock file's", (response) => response.end('another')],
+  ['the mirror sent a file that is too large', (response) => response.write('x'.repeat(101))],
+  ['the mirror answered with status 404', (response) => response.writeHead(404).end()],
+  [
+    'the connection to the mirror failed',
+    (response) => response.write('a w', () => response.destroy()),
+  ],
+])('if %s, nothing is cached, and the next request retries', async (problem, fail) => {
+  const mirror = await mirrorThat((response) =>
+    mirror.asked.length === 1 ? fail(response) : response.end(content),
+  );
+  const site = await siteWith(mirror.env, { packageBytesMax: 100 });
+  const answer = await site.get(path);
+  expect([answer.status, await answer.json()]).toEqual([
+    502,
+    { problem: expect.stringContaining(problem) },
+  ]);
+  expect(site.reports).toEqual([
+    expect.stringContaining(`Could not download ${wheel} from ${mirror.env.PYTHON_MIRROR}/`),
+  ]);
+  expect(await readdir(cached(mirror.env))).toEqual([]);
+  expect(await site.text()).toBe(content);
+});
+
+test('reports a stalled mirror and an unwritable cache', async () => {
+  const { env } = await mirrorThat(() => undefined);
+  expect(await (await siteWith(env, { packageStallMs: 20 })).text()).toContain(
+    'the mirror stopped responding',
+  );
+  await writeFile(join(env.CACHE_DIRECTORY, 'file'), '');
+  expect(
+    await (await siteWith({ ...env, CACHE_DIRECTORY: join(env.CACHE_DIRECTORY, 'file') })).text(),
+  ).toContain('could not be saved');
+});
+
+test('a slow download continues while its client is told to retry', async () => {
+  let finish!: (response: ServerResponse) => void;
+  const waiting = new Promise<ServerResponse>((resolve) => (finish = resolve));
+  const mirror = await mirrorThat(finish);
+  const site = await siteWith(mirror.env, { packageWaitMs: 50 });
+  const answer = await site.get(path);
+  expect([answer.status, await answer.json()]).toEqual([503, { downloading: true }]);
+  (await waiting).end(content);
+  await expect.poll(site.text, { timeout: 30_000 }).toBe(content);
+  expect(mirror.asked).toHaveLength(1);
+});
+
+test('the operator’s packages take precedence over the mirror, and no other file in the folder is served', async () => {
+  const [mirror, PYTHON_PACKAGES] = [await mirrorThat(), await folder()];
+  await writeFile(join(PYTHON_PACKAGES, wheel), "the operator's");
+  await writeFile(join(PYTHON_PACKAGES, 'secret.txt'), 'no');
+  const site = await siteWith({ ...mirror.env, PYTHON_PACKAGES });
+  expect(await site.text()).toBe("the operator's");
+  for (const name of ['secret.txt', '..%2fsecret.txt', 'numpy.whl'])
+    expect((await site.get(`/engines/packages/${name}`)).status).toBe(404);
+  expect(mirror.asked).toEqual([]);
+});
+
+test('a folder that is missing, or is for another Pyodide, aborts startup with a message', async () => {
+  await expect(siteWith({ PYTHON_PACKAGES: '/none' })).rejects.toThrow(
+    'PYTHON_PACKAGES: there is no folder /none.',
+  );
+  const PYTHON_PACKAGES = await folder();
+  await writeFile(join(PYTHON_PACKAGES, wheel), content);
+  await writeFile(join(PYTHON_PACKAGES, 'pyodide-lock.json'), '{"info":{"abi_version":"2024_0"}}');
+  await expect(siteWith({ PYTHON_PACKAGES })).rejects.toThrow(
+    'for another Pyodide (2024_0); this site needs 2026_0.',
+  );
+});

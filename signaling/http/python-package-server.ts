@@ -1,0 +1,176 @@
+// Serves Python packages from the operator's folder, or else those in the lock file from a mirror.
+// They can be hundreds of megabytes, so files are read on demand. Only names known at startup are
+// served: no requested path ever reaches the disk.
+import { open, readdir, readFile } from 'node:fs/promises';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import {
+  lockFileName,
+  packagesPath,
+  type LockedPackage,
+  type LockFile,
+  type PackageDelay,
+} from '../../web/kernel/lib/python/pyodide-lock-file.ts';
+import type { ServerLimits } from '../limits.ts';
+import { DownloadError, PackageCache, type MirrorOptions } from './package-cache.ts';
+import { fileHeaders } from './security-headers.ts';
+import type { BuiltSite } from './site-files.ts';
+
+export interface PackageSources {
+  /** Holds wheels that the operator provides. */
+  readonly packagesDirectory?: string | null;
+  /** Where other wheels are downloaded from. If absent or null, none are. */
+  readonly packagesMirror?: MirrorOptions | null;
+  readonly report: (message: string) => void;
+}
+
+const jsonType = 'application/json; charset=utf-8';
+const packageFileName = /^[\w.+-]+\.(?:whl|zip)$/;
+
+export class PythonPackageServer {
+  private constructor(
+    /** Paths by file name. */
+    private readonly provided: ReadonlyMap<string, string>,
+    private readonly locked: ReadonlyMap<string, LockedPackage>,
+    private readonly cache: PackageCache | undefined,
+    private readonly waitMs: number,
+  ) {}
+
+  /**
+   * @throws Error with a one-line message for the user, if the folder is missing, has no package,
+   * or is for another Pyodide
+   */
+  static async open(
+    { packagesDirectory, packagesMirror, report }: PackageSources,
+    site: BuiltSite,
+    limits: ServerLimits,
+  ): Promise<PythonPackageServer> {
+    const provided = packagesDirectory
+      ? await packagesIn(packagesDirectory)
+      : new Map<string, string>();
+    const ours = parseLockFile(site.files.get(packagesPath + lockFileName)?.bytes.toString() ?? '');
+    const providedLock = provided.get(lockFileName);
+    const lock =
+      providedLock === undefined ? ours : parseLockFile(await readFile(providedLock, 'utf8'));
+    const [theirs = 'unknown', needed] = [lock, ours].map((one) => one?.info?.abi_version);
+    if (needed !== undefined && theirs !== needed)
+      throw new Error(
+        `PYTHON_PACKAGES: the packages in ${packagesDirectory} are for another Pyodide (${theirs}); this site needs ${needed}.`,
+      );
+    const locked = Object.values(lock?.packages ?? {}).filter((one) =>
+      packageFileName.test(one.file_name),
+    );
+    for (const { file_name: wanted } of locked) {
+      const other = [...provided.keys()].find(
+        (file) => file.split('-')[0] === wanted.split('-')[0] && file !== wanted,
+      );
+      if (other !== undefined && !provided.has(wanted))
+        report(`PYTHON_PACKAGES: ${other} is not used, because the lock file names ${wanted}.`);
+    }
+    const cache = packagesMirror ? new PackageCache(packagesMirror, limits, report) : undefined;
+    return new PythonPackageServer(
+      provided,
+      new Map(locked.map((one) => [one.file_name, one])),
+      cache,
+      limits.packageWaitMs,
+    );
+  }
+
+  /** False if there is no such package. */
+  handle(path: string, request: IncomingMessage, response: ServerResponse): boolean {
+    const name = decoded(path.slice(packagesPath.length));
+    const [provided, locked] = [this.provided.get(name), this.locked.get(name)];
+    let responding: Promise<void>;
+    if (provided !== undefined) responding = sendFile(provided, request, response);
+    else if (locked !== undefined && this.cache !== undefined)
+      responding = this.#fromCache(this.cache, locked, request, response);
+    else return false;
+    responding.catch(() => response.destroy());
+    return true;
+  }
+
+  close(): void {
+    this.cache?.close();
+  }
+
+  /** A long poll: a slow download must outlast the timeouts of clients and proxies. */
+  async #fromCache(
+    cache: PackageCache,
+    locked: LockedPackage,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
+    let timer: NodeJS.Timeout | undefined;
+    const waited = new Promise<undefined>(
+      (resolve) => (timer = setTimeout(() => resolve(undefined), this.waitMs)),
+    );
+    try {
+      const path = await Promise.race([cache.pathOf(locked), waited]).finally(() =>
+        clearTimeout(timer),
+      );
+      if (path === undefined) sendDelay(response, 503, { downloading: true });
+      else await sendFile(path, request, response);
+    } catch (error) {
+      if (error instanceof DownloadError)
+        return sendDelay(response, 502, { problem: error.message });
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      cache.evict(locked);
+      await this.#fromCache(cache, locked, request, response);
+    }
+  }
+}
+
+async function packagesIn(directory: string): Promise<Map<string, string>> {
+  const names = await readdir(directory).catch(() => {
+    throw new Error(`PYTHON_PACKAGES: there is no folder ${directory}.`);
+  });
+  const wanted = names.filter((name) => /\.(?:whl|zip)$/.test(name) || name === lockFileName);
+  if (!wanted.some((name) => name.endsWith('.whl')))
+    throw new Error(`PYTHON_PACKAGES: there is no .whl file in ${directory}.`);
+  return new Map(wanted.map((name) => [name, join(directory, name)]));
+}
+
+async function sendFile(
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const file = await open(path);
+  try {
+    const type = path.endsWith('.json') ? jsonType : 'application/octet-stream';
+    const { size } = await file.stat();
+    response.writeHead(200, {
+      ...fileHeaders(),
+      'Content-Type': type,
+      'Content-Length': String(size),
+      'Cache-Control': 'no-cache',
+    });
+    if (request.method === 'HEAD') response.end();
+    else await pipeline(file.createReadStream(), response);
+  } finally {
+    await file.close();
+  }
+}
+
+function sendDelay(response: ServerResponse, status: number, delay: PackageDelay): void {
+  response
+    .writeHead(status, { ...fileHeaders(), 'Content-Type': jsonType, 'Cache-Control': 'no-store' })
+    .end(JSON.stringify(delay));
+}
+
+function parseLockFile(text: string): Partial<LockFile> | undefined {
+  try {
+    return JSON.parse(text) as LockFile;
+  } catch {
+    return undefined;
+  }
+}
+
+function decoded(name: string): string {
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    return '';
+  }
+}

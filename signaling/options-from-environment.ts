@@ -1,0 +1,142 @@
+// Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX,
+// SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX, TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES,
+// PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and those in ice-settings.ts. (serve.ts
+// reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting aborts startup with a one-line
+// message.
+import { readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { officialPackagesUrl } from '../web/kernel/lib/python/pyodide-lock-file.ts';
+import { groupPeersMax } from '../web/kernel/limits.ts';
+import { parseIceServers, stunOptionsOf, turnOptionsOf } from './webrtc/ice-settings.ts';
+import { defaultServerLimits } from './limits.ts';
+import type { ClusterBroker } from './cluster/server-cluster.ts';
+import type { MirrorOptions } from './http/package-cache.ts';
+import { redisBroker } from './cluster/redis-broker.ts';
+import type { ServerOptions } from './server.ts';
+import * as v from 'valibot';
+import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/price-schema.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** @throws Error with a one-line message for the user */
+export function optionsFromEnvironment(
+  environment: Environment,
+): Omit<ServerOptions, 'siteDirectory' | 'report'> {
+  // By default only this machine can connect. Other machines need https anyway (TLS_CERT, TLS_KEY).
+  const host = environment.HOST || '127.0.0.1';
+  const trustProxy = environment.TRUST_PROXY === '1';
+  const socketsMax = integer(
+    environment,
+    'SOCKETS_MAX',
+    defaultServerLimits.socketsMax,
+    1,
+    1_000_000,
+  );
+  const socketsPerAddressMax = integer(
+    environment,
+    'SOCKETS_PER_ADDRESS_MAX',
+    defaultServerLimits.socketsPerAddressMax,
+    1,
+    1_000_000,
+  );
+  return {
+    port: integer(environment, 'PORT', 8787, 0, 65_535),
+    host,
+    tls: tls(environment),
+    iceServers: parseIceServers(environment.ICE_SERVERS),
+    stun: stunOptionsOf(environment, host, trustProxy),
+    turn: turnOptionsOf(environment),
+    trustProxy,
+    origins: (environment.ORIGINS ?? '')
+      .split(',')
+      .map((origin) => origin.trim())
+      .filter((origin) => origin !== ''),
+    operatorDirectory: environment.OPERATOR_DIRECTORY || null,
+    packagesDirectory: environment.PYTHON_PACKAGES || null,
+    packagesMirror: packagesMirror(environment),
+    broker: broker(environment),
+    region: environment.REGION ?? '',
+    rates: rates(environment),
+    limits: {
+      groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
+      socketsMax,
+      socketsPerAddressMax,
+      trackerKeysPerAddressMax:
+        (defaultServerLimits.trackerKeysPerAddressMax * socketsPerAddressMax) /
+        defaultServerLimits.socketsPerAddressMax,
+      // HTTP requests use connections too.
+      connectionsMax: 2 * socketsMax,
+      connectionsPerAddressMax: 4 * socketsPerAddressMax,
+    },
+  };
+}
+
+function integer(
+  environment: Environment,
+  name: string,
+  fallback: number,
+  min: number,
+  max: number,
+): number {
+  const text = environment[name];
+  if (text === undefined || text === '') return fallback;
+  const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
+  if (!(value >= min && value <= max))
+    throw new Error(`${name} must be an integer from ${min} to ${max}, not "${text}".`);
+  return value;
+}
+
+function packagesMirror({
+  PYTHON_MIRROR,
+  CACHE_DIRECTORY,
+  XDG_CACHE_HOME,
+  LOCALAPPDATA,
+}: Environment): MirrorOptions | null {
+  const address = PYTHON_MIRROR || officialPackagesUrl;
+  if (address === 'off') return null;
+  if (!/^https?:\/\/[^@?#]+$/.test(address) || !URL.canParse(address))
+    throw new Error(
+      'PYTHON_MIRROR must be "off", or the http(s) address of a folder of wheels, without a password or a query.',
+    );
+  const cache =
+    CACHE_DIRECTORY || join(XDG_CACHE_HOME || LOCALAPPDATA || join(homedir(), '.cache'), 'lull');
+  return { url: address.replace(/\/?$/, '/'), cacheDirectory: join(cache, 'python-packages') };
+}
+
+function broker({ REDIS_URL }: Environment): ClusterBroker | null {
+  if (!REDIS_URL) return null;
+  try {
+    return redisBroker(REDIS_URL);
+  } catch {
+    throw new Error('REDIS_URL must be an address such as redis://127.0.0.1:6379.');
+  }
+}
+
+function rates({ RATES }: Environment): Rates | undefined {
+  if (!RATES) return undefined;
+  try {
+    return v.parse(ratesSchema, JSON.parse(RATES));
+  } catch {
+    throw new Error(
+      `RATES must be JSON such as {"unit":"EUR","cpuHour":0.04}, with only these fields: ${Object.keys(ratesSchema.entries).join(', ')}.`,
+    );
+  }
+}
+
+function tls({ TLS_CERT, TLS_KEY }: Environment): ServerOptions['tls'] {
+  if (!TLS_CERT && !TLS_KEY) return null;
+  if (!TLS_CERT || !TLS_KEY)
+    throw new Error('HTTPS requires both TLS_CERT and TLS_KEY, each the path of a PEM file.');
+  return { cert: readPem('TLS_CERT', TLS_CERT), key: readPem('TLS_KEY', TLS_KEY) };
+}
+
+function readPem(name: string, path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    throw new Error(
+      `${name}: cannot read ${path} (${(error as NodeJS.ErrnoException).code ?? 'unknown'}).`,
+    );
+  }
+}

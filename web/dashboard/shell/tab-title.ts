@@ -1,0 +1,30 @@
+// The tab's title: what a donating tab is doing, then the page's name. The state comes first
+// because a narrow tab shows little else.
+import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
+
+const title = { state: '', page: '' };
+
+function update(change: Partial<typeof title>): void {
+  const { state, page } = Object.assign(title, change);
+  document.title = [state, page, 'Lull'].filter((part) => part !== '').join(' · ');
+}
+
+function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
+  if (resources?.value.donating !== true) return '';
+  const { reason, workersAllowed } = resources.value;
+  if (reason.code === 'paused') return 'Paused';
+  if (reason.code === 'frozen') return 'Asleep';
+  if (workersAllowed === 0) return 'Waiting';
+  if (running.value.length > 0) return 'Computing';
+  return runsApp ? 'Running an app' : 'Ready';
+}
+
+export const setPageTitle = (page: string): void => update({ page });
+
+/** Subscribes directly, because React may not render in a hidden tab. */
+export function showStateInTitle(snapshots: SnapshotStore): void {
+  snapshots.subscribe((snapshot) => {
+    const state = stateOf(snapshot);
+    if (state !== title.state) update({ state });
+  });
+}

@@ -1,0 +1,267 @@
+// The store that pages read, fed by the kernel's publications. It exposes no kernel objects.
+import { createStore, type StoreApi } from 'zustand/vanilla';
+import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
+import { nameOf } from '../kernel/lib/identity/generated-names.ts';
+import { appsContract } from '../kernel/protocol/contracts/apps.ts';
+import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
+import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
+import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
+import {
+  lookingForOthers,
+  membershipContract,
+  type GroupView,
+} from '../kernel/protocol/contracts/membership.ts';
+import { namesContract } from '../kernel/protocol/contracts/names.ts';
+import { networkContract, type LinkInfo } from '../kernel/protocol/contracts/network.ts';
+import { resourcesContract, type ResourceState } from '../kernel/protocol/contracts/resources.ts';
+import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
+import type { PublicationOf } from '../kernel/protocol/contract.ts';
+import type { Bus } from '../kernel/service.ts';
+import {
+  activitySample,
+  activitySampleMs,
+  withActivitySample,
+  type ActivitySample,
+} from './donate/history/last-hour-samples.ts';
+import { countBusyCores } from './charts/busy-cores.ts';
+import { appendSample, BusyCores, emptySeries, type TimeSeries } from './charts/time-series.ts';
+
+export type JoinPhase =
+  | { readonly kind: 'starting' }
+  /** No server and no other peer: everything works, but only locally. */
+  | { readonly kind: 'alone'; readonly sentence: string }
+  | { readonly kind: 'joined' }
+  /** The directory refused this tab. */
+  | { readonly kind: 'refused'; readonly sentence: string }
+  /** The kernel could not start. */
+  | { readonly kind: 'failed'; readonly sentence: string };
+
+/** A publication and its arrival time by performance.now(), to which ages in it are relative. */
+export interface Timestamped<T> {
+  readonly value: T;
+  readonly atMs: number;
+}
+
+export interface DashboardSnapshot {
+  readonly phase: JoinPhase;
+  /** The site version of this page; '' until it is known. */
+  readonly siteVersion: string;
+  /** The site version that the server last reported; '' until it has. */
+  readonly siteOffered: string;
+  /** How far this machine's clock is ahead (negative: behind); 0 unless it is being corrected. */
+  readonly clockAheadMs: number;
+  readonly self: { readonly peer: string; readonly identity: string; readonly name: string } | null;
+  readonly group: GroupView | null;
+  /** The neighbouring groups; null until they are known. */
+  readonly groups: Timestamped<GroupsView> | null;
+  readonly resources: Timestamped<ResourceState> | null;
+  readonly running: Timestamped<readonly Running[]>;
+  /** Whether this tab runs an app that is awake. */
+  readonly runsApp: boolean;
+  /** null until the ledger has responded. */
+  readonly jobs: readonly JobSummary[] | null;
+  readonly given: PublicationOf<typeof schedulerContract, 'given'>;
+  readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
+  readonly kept: PublicationOf<typeof blocksContract, 'usage'> | null;
+  readonly links: readonly LinkInfo[];
+  /**
+   * Whether the site has a TURN server, and whether this browser connects through it alone; null
+   * until it is known.
+   */
+  readonly relay: { readonly offered: boolean; readonly only: boolean } | null;
+  /** Display names by identity. */
+  readonly ownNames: Readonly<Record<string, string>>;
+  /** What the operator of the site has denied; null until it is known. */
+  readonly denied: DeniedState | null;
+  /** False if the browser stores no data, so that each page load gets a new identity. */
+  readonly identityKept: boolean;
+  readonly firstVisit: boolean;
+  /** Why no database could be opened; '' if one was. */
+  readonly storageProblem: string;
+  /**
+   * Why the open store was closed: the browser or the user cleared it, or a newer site took it
+   * over. '' while it is open.
+   */
+  readonly storageClosed: string;
+  /** Activity samples of the last hour, the newest last. */
+  readonly lastHour: readonly ActivitySample[];
+  /** Items per second of each unfinished job, over the last minutes. */
+  readonly jobRates: Readonly<Record<string, TimeSeries>>;
+}
+
+export type SnapshotStore = StoreApi<DashboardSnapshot>;
+
+const tickMs = 1_000;
+/**
+ * A running job publishes dozens of times a second, and every render uses CPU time that was donated
+ * to jobs.
+ */
+export const drawEveryMs = 250;
+const rateSamplesMax = 180;
+/** How many jobs have their rate tracked, the newest first. */
+const rateJobsMax = 64;
+
+export function createSnapshotStore(): SnapshotStore {
+  return createStore<DashboardSnapshot>(() => ({
+    phase: { kind: 'starting' },
+    siteVersion: '',
+    siteOffered: '',
+    clockAheadMs: 0,
+    self: null,
+    group: null,
+    groups: null,
+    resources: null,
+    running: { value: [], atMs: 0 },
+    runsApp: false,
+    jobs: null,
+    given: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
+    handOver: null,
+    kept: null,
+    links: [],
+    relay: null,
+    ownNames: {},
+    denied: null,
+    identityKept: true,
+    firstVisit: false,
+    storageProblem: '',
+    storageClosed: '',
+    lastHour: [],
+    jobRates: {},
+  }));
+}
+
+/**
+ * Feeds `store` from a kernel until `disconnect`. After a kernel restart, connect again with the
+ * same store, so that pages and charts retain their state.
+ */
+export function connectSnapshots(
+  bus: Bus,
+  store: SnapshotStore = createSnapshotStore(),
+): { readonly store: SnapshotStore; readonly disconnect: () => void } {
+  const set = store.setState;
+  const { soon, immediately, stop } = throttleUpdates(set);
+  const timed = <T>(value: T): Timestamped<T> => ({ value, atMs: performance.now() });
+  set({
+    self: { peer: bus.self.peer, identity: bus.self.identity, name: nameOf(bus.self.identity) },
+  });
+  const busy = new BusyCores(performance.now());
+  const cancels = [
+    bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
+    bus.watch(groupsContract, 'view', (groups) => soon({ groups: timed(groups) })),
+    // The user's own actions must show immediately.
+    bus.watch(resourcesContract, 'state', (state) => immediately({ resources: timed(state) })),
+    bus.watch(executorContract, 'running', ({ running }) => {
+      busy.update(countBusyCores(running), performance.now());
+      soon({ running: timed(running) });
+    }),
+    bus.watch(appsContract, 'apps', ({ apps }) => {
+      const runsApp = apps.some(({ here, standing }) => here && standing?.asleep === false);
+      if (runsApp !== store.getState().runsApp) immediately({ runsApp });
+    }),
+    bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
+    bus.watch(schedulerContract, 'given', (given) => soon({ given })),
+    bus.watch(schedulerContract, 'handOver', (handOver) =>
+      immediately({ handOver: timed(handOver) }),
+    ),
+    bus.watch(blocksContract, 'usage', (kept) => soon({ kept })),
+    bus.watch(namesContract, 'names', ({ names }) =>
+      soon({ ownNames: Object.fromEntries(names.map(({ identity, name }) => [identity, name])) }),
+    ),
+    bus.watch(abuseContract, 'denied', (denied) => soon({ denied })),
+    bus.watch(networkContract, 'links', ({ links }) => soon({ links })),
+  ];
+  let sampledAtMs = performance.now();
+  const timer = setInterval(() => {
+    const { lastHour, resources, jobs, jobRates } = store.getState();
+    set({ jobRates: sampleRates(jobRates, jobs ?? []) });
+    const now = performance.now();
+    if (now - sampledAtMs < activitySampleMs - tickMs / 2) return;
+    set({
+      lastHour: withActivitySample(lastHour, activitySample(busy.mean(now), resources?.value)),
+    });
+    sampledAtMs = now;
+  }, tickMs);
+  return {
+    store,
+    disconnect: () => {
+      clearInterval(timer);
+      stop();
+      for (const cancel of cancels) cancel();
+    },
+  };
+}
+
+/**
+ * Batches updates: applies one immediately after a quiet period, otherwise at most every
+ * `drawEveryMs`.
+ */
+export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void) {
+  let pending: Partial<DashboardSnapshot> = {};
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let flushedAt = -Infinity;
+  const stop = () => {
+    clearTimeout(timer);
+    timer = undefined;
+  };
+  const flush = () => {
+    stop();
+    flushedAt = performance.now();
+    const part = pending;
+    pending = {};
+    set(part);
+  };
+  return {
+    soon: (part: Partial<DashboardSnapshot>) => {
+      pending = { ...pending, ...part };
+      if (timer !== undefined) return;
+      const waitMs = flushedAt + drawEveryMs - performance.now();
+      if (waitMs <= 0) flush();
+      else timer = setTimeout(flush, waitMs);
+    },
+    immediately: (part: Partial<DashboardSnapshot>) => {
+      pending = { ...pending, ...part };
+      flush();
+    },
+    stop,
+  };
+}
+
+/** The group's members, this tab first; undefined while it is still joining. */
+export const joinedMembers = ({
+  phase,
+  group,
+}: Pick<DashboardSnapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
+  phase.kind === 'starting' ? undefined : group?.members;
+
+/**
+ * Whether another tab of this browser leads the store. A tab that has no store because the browser
+ * refuses storage does not count.
+ */
+export const isSecondTab = ({
+  group,
+  storageProblem,
+}: Pick<DashboardSnapshot, 'group' | 'storageProblem'>): boolean =>
+  group !== null && group.members[0]?.store === null && storageProblem === '';
+
+export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
+  if (members.length > 1 || signaling === 'up') return { kind: 'joined' };
+  if (signalingReason === lookingForOthers) return { kind: 'starting' };
+  if (signaling === 'refused') return { kind: 'refused', sentence: signalingReason };
+  return { kind: 'alone', sentence: signalingReason };
+}
+
+/** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */
+export function sampleRates(
+  rates: Readonly<Record<string, TimeSeries>>,
+  jobs: readonly JobSummary[],
+): Record<string, TimeSeries> {
+  const next: Record<string, TimeSeries> = {};
+  for (const { id, state, ratePerSecond } of jobs.slice(0, rateJobsMax)) {
+    const series = rates[id];
+    if (state === 'queued' || state === 'running' || state === 'paused')
+      next[id] = appendSample(series ?? emptySeries(tickMs, rateSamplesMax), ratePerSecond);
+    else if (series !== undefined) next[id] = series;
+  }
+  return next;
+}

@@ -1,0 +1,172 @@
+// Creates the components of the blocks service and wires them together.
+import type { IdentityId, ObjectId } from '../../lib/ids.ts';
+import type { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { Handlers, ServiceContext } from '../../service.ts';
+import { RemoteGroupReader } from './read/remote-group-reader.ts';
+import { createAdmission } from './store/admission.ts';
+import { TrackerAnnouncer } from './holdings/tracker-announcer.ts';
+import { BundleCache } from './read/bundle-cache.ts';
+import { ObjectCopier } from './repair/object-copier.ts';
+import { ObjectReader } from './read/object-reader.ts';
+import { GroupHandover } from './repair/group-handover.ts';
+import {
+  copiesOf,
+  objectHealthOf,
+  distinctHoldersOf,
+  lossEstimate,
+} from './holdings/object-health.ts';
+import { HoldingsSync } from './holdings/holdings-sync.ts';
+import { ObjectLocator } from './read/object-locator.ts';
+import { MemberView } from './member-view.ts';
+import { SlicePlacer } from './write/slice-placer.ts';
+import { nMaxOf } from './coding/redundancy-policy.ts';
+import { RepairScheduler } from './repair/repair-scheduler.ts';
+import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
+import { SliceStore } from './store/slice-store.ts';
+import { createEvictionPolicy } from './store/eviction-policy.ts';
+import { Swarm } from './read/swarm.ts';
+import { createUploads } from './write/upload-tracker.ts';
+
+/** Updated by the service, and read by its components and handlers. */
+export interface BlocksState {
+  donating: boolean;
+  /** False once a donor's upload allowance is used up. */
+  mayUpload: boolean;
+  /** Resolves when the store has been read from the database. */
+  loaded: Promise<void>;
+}
+
+export type BlocksComponents = ReturnType<typeof createBlocksComponents>;
+export type BlocksHandlers = Handlers<typeof blocksContract>;
+
+export function createBlocksComponents(
+  context: ServiceContext<typeof blocksContract>,
+  state: Readonly<BlocksState>,
+  onUsageChanged: () => void,
+  onOverShare: () => void,
+) {
+  const { platform, self } = context;
+  const { clock, storage } = platform;
+  // Other peers can address a store only if it is durable and this tab is its leader.
+  const ownStore = storage.durable && platform.profileRole !== 'second' ? storage.store : null;
+  const isStoreNode = platform.profileRole === 'store';
+
+  const store = new SliceStore(platform, onUsageChanged);
+  const members = new MemberView(context, clock, onUsageChanged);
+  const own = {
+    store: () => ownStore,
+    keeps: () => (state.donating || isStoreNode) && ownStore !== null,
+  };
+  const placer = new SlicePlacer(platform, context, store, members, own);
+  const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);
+  const admission = createAdmission(platform, self, store, own, onOverShare);
+  const locations = new ObjectLocator(clock, context);
+  const remoteReader = new RemoteGroupReader(platform, context, members, locations);
+  const announcer = new TrackerAnnouncer(clock, context, store, holdings);
+  const scattered = new ScatteredSliceReader(platform, context, locations, holdings);
+  const reader = new ObjectReader(
+    platform,
+    context,
+    store,
+    members,
+    holdings,
+    remoteReader,
+    scattered,
+    (id) => announcer.onPinned(id),
+  );
+  const swarm = new Swarm(
+    platform,
+    context,
+    store,
+    members,
+    holdings,
+    locations,
+    remoteReader,
+    reader,
+  );
+  const handover = new GroupHandover(
+    context,
+    store,
+    members,
+    holdings,
+    locations,
+    () => state.mayUpload,
+  );
+  const bundles = new BundleCache(platform, store, reader, locations);
+  const copier = new ObjectCopier(
+    platform,
+    context,
+    reader,
+    admission,
+    locations,
+    members,
+    holdings,
+    own,
+  );
+  const onForged = (identity: IdentityId, what: string) =>
+    members.recordForger(identity, what, clock.wall());
+  const isForeign = (id: ObjectId) =>
+    locations.neighbours().length > 0 &&
+    holdings.of(id).length === 0 &&
+    store.facts(id)?.by !== self.identity;
+  const repair = new RepairScheduler(
+    platform,
+    context,
+    store,
+    members,
+    holdings,
+    reader,
+    placer,
+    own.store,
+    onUsageChanged,
+    onForged,
+    isForeign,
+  );
+  const uploads = createUploads(platform, store, placer, holdings, repair, announcer);
+  // A store node must outlast all other holders, so their copies never replace its own.
+  if (!isStoreNode) store.evictionPolicy = createEvictionPolicy((id) => holdings.of(id), ownStore);
+
+  /** An object's health in this group, according to the announced holdings. */
+  const currentHealth = (id: ObjectId, k: number, n: number) => {
+    const held = holdings.of(id);
+    const health = objectHealthOf(held, k);
+    const others = distinctHoldersOf(
+      held.filter(
+        ({ identity, status }) =>
+          (identity !== self.identity || ownStore === null) && status === 'alive',
+      ),
+      health.k,
+    );
+    return {
+      copies: copiesOf(others, health.k),
+      k: health.k,
+      n: health.k === k ? n : nMaxOf(health.k),
+      held: health.held,
+      online: health.online,
+      lossEstimate: lossEstimate(health.held, health.k),
+    };
+  };
+
+  return {
+    platform,
+    self,
+    state,
+    own,
+    store,
+    members,
+    placer,
+    uploads,
+    holdings,
+    admission,
+    locations,
+    remoteReader,
+    announcer,
+    reader,
+    swarm,
+    handover,
+    bundles,
+    copier,
+    repair,
+    currentHealth,
+  };
+}

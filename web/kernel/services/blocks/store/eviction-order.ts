@@ -1,0 +1,91 @@
+// Chooses what a full store evicts, and in which order. Pure.
+import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import { manifestsMax } from '../../../limits.ts';
+import type { ObjectCatalog } from './object-catalog.ts';
+import type { SliceMeta } from './slice-persistence.ts';
+import type { Slot } from '../holdings/slot-types.ts';
+
+export const manifestsBytesMax = 64 * 1024 * 1024;
+/** Manifests are evicted in batches of at least this size, so that the next ones fit too. */
+const manifestsPerBatch = 256;
+
+/** Tells the store what is safe to evict, given what other stores hold. */
+export interface EvictionPolicy {
+  /** Whether the object can be read without this store. */
+  readable(object: ObjectId): boolean;
+  /** Whether the group has enough redundancy without this slot. */
+  isSurplus(slot: Slot): boolean;
+}
+
+export interface StoreContents {
+  readonly slices: ReadonlyMap<string, SliceMeta>;
+  /** The local objects that reference each slice. */
+  readonly referrers: ReadonlyMap<string, ReadonlySet<ObjectId>>;
+  readonly catalog: ObjectCatalog;
+  /** The owner of the store. */
+  readonly identity: IdentityId;
+}
+
+/**
+ * Evictable slices in order: expired ones, cached copies, then surplus slots. Slices that are
+ * needed are never included.
+ */
+export function* evictableSlices(
+  { slices, referrers, catalog, identity }: StoreContents,
+  policy: EvictionPolicy,
+  wall: number,
+): Iterable<string> {
+  for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
+  const isEvictable = (id: ObjectId) => catalog.facts(id)?.by !== identity || policy.readable(id);
+  for (const [hash, meta] of slices) {
+    if (
+      meta.expires > wall &&
+      meta.pinned &&
+      meta.orphanUntil === null &&
+      [...(referrers.get(hash) ?? [])].every(isEvictable)
+    )
+      yield hash;
+  }
+  for (const id of catalog.ids()) {
+    const segments = catalog.facts(id)!.segments;
+    for (const slot of catalog.slots(id)) {
+      const layout = policy.isSurplus(slot)
+        ? catalog.layouts(id).find(({ k }) => k === slot.k)
+        : undefined;
+      for (let segment = 0; layout !== undefined && segment < segments; segment++) {
+        const hash = layout.hash(segment, slot.index);
+        const { expires = 0, pinned = true } = slices.get(hash) ?? {};
+        if (!pinned && expires > wall && referrers.get(hash)?.size === 1) yield hash;
+      }
+    }
+  }
+}
+
+export const manifestsFit = (catalog: ObjectCatalog, bytes: number) =>
+  catalog.size < manifestsMax && catalog.bytes + bytes <= manifestsBytesMax;
+
+/**
+ * The manifests to evict so that `bytes` more fit: expired ones, then the oldest ones without a
+ * local slice.
+ */
+export function evictableManifests(
+  { referrers, catalog }: StoreContents,
+  bytes: number,
+  wall: number,
+): ObjectId[] {
+  const used = new Set<ObjectId>();
+  for (const each of referrers.values()) for (const id of each) used.add(id);
+  const rank = (id: ObjectId) => (catalog.facts(id)!.expires <= wall ? 0 : 1);
+  const candidates = catalog.ids().filter((id) => rank(id) === 0 || !used.has(id));
+  const dropped: ObjectId[] = [];
+  let size = 0;
+  for (const id of candidates.toSorted((a, b) => rank(a) - rank(b))) {
+    const enough =
+      catalog.size - dropped.length < manifestsMax &&
+      catalog.bytes - size + bytes <= manifestsBytesMax;
+    if (enough && dropped.length >= manifestsPerBatch) break;
+    dropped.push(id);
+    size += catalog.manifestBytes(id)!.length;
+  }
+  return dropped;
+}

@@ -1,0 +1,104 @@
+// Handles requests to run the user's own code outside the queue: evaluations and trials. They need
+// no consent to donate, and no worker slot.
+import type { ObjectId } from '../../lib/ids.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import { unpack } from '../../lib/bytes/packed-list.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import type { Platform } from '../../platform.ts';
+import type { executorContract } from '../../protocol/contracts/executor.ts';
+import { WithBuffers, type Handlers } from '../../service.ts';
+import { localRunsMax, evaluate, listOfPacks } from './evaluate-own-code.ts';
+import { SandboxHandle } from './sandbox-pool.ts';
+import type { SharedObject } from './shared-file-reader.ts';
+import { runTrial } from './trial-run.ts';
+
+const noBytes = new Uint8Array(0);
+
+export interface LocalRuns {
+  readonly handlers: Pick<Handlers<typeof executorContract>, 'evaluations' | 'trials'>;
+  killAll(): void;
+}
+
+export function createLocalRuns(
+  platform: Platform,
+  objectOf: (object: ObjectId) => SharedObject,
+): LocalRuns {
+  const sandboxes = new Set<SandboxHandle>();
+  return {
+    handlers: {
+      evaluations: {
+        submit: async ({ args, values, itemMs, ...program }, call) => {
+          if (sandboxes.size >= localRunsMax)
+            throw new FaultError(
+              'overloaded',
+              'This tab is already running two local tasks. Wait for one to finish.',
+            );
+          const packs = values.map((index) => {
+            const buffer = call.buffers[index];
+            if (buffer === undefined)
+              throw new FaultError('malformed', 'A buffer of values is missing.');
+            return buffer;
+          });
+          const handle = new SandboxHandle();
+          sandboxes.add(handle);
+          try {
+            const { ok, message, data } = await evaluate(
+              platform,
+              {
+                own: { program, buffers: call.buffers, objectOf },
+                args: args ?? encodeValue(undefined),
+                list: listOfPacks(packs),
+                itemMs,
+              },
+              handle,
+            );
+            return data === null
+              ? { ok, message, data }
+              : new WithBuffers({ ok, message, data: 0 }, [data]);
+          } finally {
+            sandboxes.delete(handle);
+          }
+        },
+      },
+      trials: {
+        submit: async ({ args, values, indices, itemMs, ...program }, call) => {
+          if (sandboxes.size >= localRunsMax)
+            throw new FaultError(
+              'overloaded',
+              'This tab is already running two local tasks. Wait for one to finish.',
+            );
+          const packed = unpack(call.buffers[values] ?? noBytes);
+          if (packed === undefined || packed.ends.length !== indices.length)
+            throw new FaultError(
+              'malformed',
+              'The trial items must be one packed buffer with one value per index.',
+            );
+          const handle = new SandboxHandle();
+          sandboxes.add(handle);
+          try {
+            const { items, logs, ...rest } = await runTrial(
+              platform,
+              { own: { program, buffers: call.buffers, objectOf }, args, indices, packed, itemMs },
+              handle,
+            );
+            const buffers = items.flatMap(({ data }) => (data === null ? [] : [data]));
+            let next = 0;
+            return new WithBuffers(
+              {
+                ...rest,
+                logs: [...logs],
+                items: items.map((item) => ({ ...item, data: item.data === null ? null : next++ })),
+              },
+              buffers,
+            );
+          } finally {
+            sandboxes.delete(handle);
+          }
+        },
+      },
+    },
+    killAll: () => {
+      for (const handle of sandboxes) handle.kill();
+    },
+  };
+}

@@ -1,0 +1,234 @@
+// The home group's side of sharding. Any member serves other groups, which spreads links and
+// verification; the coordinator decides.
+import type { GroupId, JobId } from '../../lib/ids.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
+import { heartbeatTimeoutMs, slowTransferMsMax } from '../../limits.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { offersMax, shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
+import { trackerContract } from '../../protocol/contracts/tracker.ts';
+import type { Delivery } from '../../protocol/jobs/shard.ts';
+import { tabVersionFor, type TabVersion } from '../../protocol/jobs/tab-version.ts';
+import type { Call, Handlers } from '../../service.ts';
+import { ShardCoordinator } from './coordinator.ts';
+import { JobDemand } from './job-demand.ts';
+import { leaderOf, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
+import { inFairOrder } from './offer-order.ts';
+import { whileResponsive } from './call-watchdog.ts';
+
+const callersMax = 64;
+const backupAttemptsMax = 3;
+const verificationsMax = 32;
+
+export class HomeGroup {
+  readonly demand: JobDemand;
+  readonly #coordinators = new Map<JobId, ShardCoordinator>();
+  /** Groups that have a link to this tab, and when each last called. */
+  readonly #callers = new Map<GroupId, number>();
+  #announced = '';
+  #verifications = 0;
+
+  constructor(private readonly host: ShardsContext) {
+    this.demand = new JobDemand(host);
+  }
+
+  readonly handlers: Handlers<typeof shardsContract> = {
+    offers: {
+      query: async () => ({ offers: await this.#offers((version) => version === 3) }),
+      lookup: async ({ versionMin }) => ({
+        offers: await this.#offers((version) => version >= versionMin),
+      }),
+    },
+    heartbeats: {
+      update: async ({ heartbeat, clock }, call) => {
+        const { context } = this.host;
+        const { id: job } = this.#requireHomeJob(heartbeat.job);
+        this.#recordCaller(heartbeat.groups[0]!, call);
+        const options = { peer: await leaderOf(this.host, job), timeoutMs: remoteTimeoutMs / 2 };
+        return {
+          grant: unwrap(
+            await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat, options),
+          ).body,
+          manifest:
+            clock === null
+              ? unwrap(await context.ask(ledgerContract, 'jobs', 'get', { job })).body
+              : null,
+          settings: unwrap(
+            await context.ask(ledgerContract, 'settings', 'query', { job, clock: clock ?? {} }),
+          ).body.events,
+        };
+      },
+      insert: async (heartbeat, call) => {
+        const job = this.#requireHomeJob(heartbeat.job, call);
+        const isOwnGroup = this.host.view.answersFor.includes(heartbeat.groups[0]!);
+        return this.#coordinatorOf(job).heartbeat(
+          heartbeat,
+          isOwnGroup ? job.sharding?.active === true : await this.demand.needsWorkers(job),
+        );
+      },
+    },
+    deliveries: {
+      create: async ({ job, delivery }) => {
+        if (hasEnded(this.#requireHomeJob(job))) return {};
+        if (this.#verifications >= verificationsMax)
+          throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
+        this.#verifications++;
+        await this.#receive(job, delivery).finally(() => this.#verifications--);
+        return {};
+      },
+      insert: async ({ job, delivery, failed, tookMs, unsteady }, call) => {
+        await this.#coordinatorOf(this.#requireHomeJob(job, call)).record(
+          delivery,
+          failed,
+          tookMs,
+          unsteady,
+        );
+        return {};
+      },
+    },
+  };
+
+  get isIdle(): boolean {
+    return this.#announced === '' && this.#coordinators.size === 0;
+  }
+
+  /**
+   * Ticks the jobs that this tab coordinates, and announces to the tracker which of them need
+   * workers.
+   * @throws FaultError
+   */
+  async tick(): Promise<void> {
+    const { context, jobs } = this.host;
+    const coordinated = new Set<JobId>();
+    const needingWorkers: JobId[] = [];
+    for (const job of jobs.values()) {
+      const isSharded = job.sharding?.active === true;
+      if (
+        job.away ||
+        hasEnded(job) ||
+        (!isSharded &&
+          (this.host.view.neighbours.length === 0 || needingWorkers.length >= offersMax))
+      )
+        continue;
+      if ((await leaderOf(this.host, job.id)) !== context.self.peer) continue;
+      coordinated.add(job.id);
+      if (isSharded) await this.#coordinatorOf(job).tick();
+      if ((await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork))
+        needingWorkers.push(job.id);
+    }
+    for (const job of this.#coordinators.keys())
+      if (!coordinated.has(job)) this.#coordinators.delete(job);
+    if (needingWorkers.join() === this.#announced) return;
+    unwrap(
+      await context.ask(trackerContract, 'demand', 'replace', {
+        jobs: needingWorkers.slice(0, offersMax),
+      }),
+    );
+    this.#announced = needingWorkers.join();
+  }
+
+  async #offers(includes: (version: TabVersion) => boolean): Promise<JobOffer[]> {
+    const offers: JobOffer[] = [];
+    for (const job of this.host.jobs.values()) {
+      const { submitter, createdAt } = job.manifest;
+      if (!includes(tabVersionFor(job.manifest))) continue;
+      if (await this.demand.needsWorkers(job))
+        offers.push({ job: job.id, submitter, priority: job.priority, createdAt });
+    }
+    return inFairOrder(offers, String(this.host.context.platform.random.fraction())).slice(
+      0,
+      offersMax,
+    );
+  }
+
+  async #receive(job: JobId, delivery: Delivery): Promise<void> {
+    const { context } = this.host;
+    const verified = unwrap(
+      await context.ask(
+        ledgerContract,
+        'bundles',
+        'lookup',
+        { job, delivery },
+        { timeoutMs: slowTransferMsMax },
+      ),
+    ).body;
+    const request = {
+      job,
+      delivery: { ...delivery, groups: await this.#backUp(delivery) },
+      ...verified,
+    };
+    unwrap(
+      await context.ask(shardsContract, 'deliveries', 'insert', request, {
+        peer: await leaderOf(this.host, job),
+        timeoutMs: remoteTimeoutMs,
+      }),
+    );
+  }
+
+  /**
+   * Returns the groups that hold the bundle: only the source if no other group accepts it.
+   * @throws FaultError
+   */
+  async #backUp({ bundle, groups }: Delivery): Promise<GroupId[]> {
+    const { context, caller, view } = this.host;
+    const [source, own] = [groups[0]!, context.self.group()];
+    const since = context.platform.clock.now() - heartbeatTimeoutMs / 3;
+    const linked = [...this.#callers].filter(([, at]) => at > since).map(([group]) => group);
+    const neighbours = view.neighbours.filter(({ up }) => up).map(({ group }) => group);
+    const candidates = [...new Set([...linked, ...neighbours, own])].filter(
+      (group) => group !== source,
+    );
+    const request = { ids: [bundle], groups: [source] };
+    for (const group of new Set([
+      ...rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax),
+      own,
+    ])) {
+      if (group === source) continue;
+      const stored = await caller.call(group, (peer) =>
+        whileResponsive(
+          context,
+          context.platform.clock,
+          peer,
+          context.ask(blocksContract, 'backups', 'create', request, {
+            peer,
+            timeoutMs: slowTransferMsMax,
+          }),
+        ),
+      );
+      if (stored.ok) return [source, group];
+      // Only this group is trusted when it reports results as damaged or missing.
+      if (group === own && (stored.fault.code === 'malformed' || stored.fault.code === 'not-found'))
+        unwrap(stored);
+    }
+    return [source];
+  }
+
+  #recordCaller(group: GroupId, { from }: Call): void {
+    this.host.caller.suggest(group, from);
+    this.#callers.delete(group);
+    this.#callers.set(group, this.host.context.platform.clock.now());
+    evictOldest(this.#callers, callersMax);
+  }
+
+  /** `fromMember` must be a call from inside this group. @throws FaultError */
+  #requireHomeJob(id: JobId, fromMember?: Call): JobSummary {
+    const job = this.host.jobs.get(id);
+    if (job === undefined || job.away)
+      throw new FaultError('conflict', "This group is not the job's home.");
+    if (
+      fromMember?.local === false &&
+      !this.host.members.some(({ peer }) => peer === fromMember.from)
+    )
+      throw new FaultError('refused', 'Only members of the home group may call its coordinator.');
+    return job;
+  }
+
+  #coordinatorOf({ id, manifest }: JobSummary): ShardCoordinator {
+    const coordinator = this.#coordinators.get(id) ?? new ShardCoordinator(this.host, id, manifest);
+    this.#coordinators.set(id, coordinator);
+    return coordinator;
+  }
+}

@@ -1,0 +1,80 @@
+// Collects a Python job's local modules and packages, and samples its results for --cross-check.
+import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { NodeNet } from '../../node/connect.ts';
+import { importsOf } from '../../sdk/runtimes/scan-python-imports.ts';
+import type { Job } from '../../sdk/types.ts';
+import { pathExists, type InputFiles } from '../input/input-files.ts';
+import { LocalPythonError, type LocalPython } from './local-python.ts';
+
+export interface PythonImports {
+  /**
+   * The modules beside the job's file that it imports, directly or not, by their paths in the job.
+   */
+  readonly files: Readonly<Record<string, File>>;
+  /** Its other imports, except the standard library. */
+  readonly libraries: readonly string[];
+}
+
+/** Files in `shared` win over those beside `file`. */
+export async function pythonImportsOf(
+  file: string,
+  code: string,
+  shared: Readonly<Record<string, File>>,
+  given: InputFiles,
+): Promise<PythonImports> {
+  const onDisk = (path: string) => join(dirname(file), path);
+  const { imports, files } = await importsOf(code, {
+    has: (path) => Object.hasOwn(shared, path) || pathExists(onDisk(path)),
+    text: async (path) => shared[path]?.text() ?? readFile(onDisk(path), 'utf8'),
+  });
+  const added = await Promise.all(
+    files.map(async (path) => [path, shared[path] ?? (await given.add(onDisk(path)))] as const),
+  );
+  return { files: Object.fromEntries(added), libraries: imports.map(({ module }) => module) };
+}
+
+/**
+ * Ignores failures of the local Python: the job may not need these wheels, and is refused with a
+ * clear message if it does.
+ */
+export async function localWheels(
+  python: LocalPython | undefined,
+  libraries: readonly string[],
+  given: readonly File[],
+  net: Pick<NodeNet, 'hasPythonPackage'>,
+): Promise<File[]> {
+  const names = given.map(({ name }) => name);
+  try {
+    return (await python?.wheels(libraries, names, (name) => net.hasPythonPackage(name))) ?? [];
+  } catch (error) {
+    if (error instanceof LocalPythonError) return [];
+    throw error;
+  }
+}
+
+/**
+ * Up to `count` successful items, evenly spaced from the last to the first: overflow is likeliest
+ * at the ends.
+ */
+export async function crossCheckSample(
+  job: Job,
+  count: number,
+): Promise<[index: number, item: unknown, value: unknown][]> {
+  const last = job.progress.items - 1;
+  const size = Math.min(count, last + 1);
+  const pending = Array.from(
+    { length: size },
+    (_, step) => last - Math.floor((last * step) / Math.max(size - 1, 1)),
+  );
+  const cases: [number, unknown, unknown][] = [];
+  for await (const result of job.encodedResults()) {
+    // The next item replaces one that failed.
+    if (result.index < pending.at(-1)! || 'error' in result) continue;
+    const [item] = await job.encodedInputs(result.index, 1);
+    cases.push([result.index, item ?? null, result.value ?? null]);
+    pending.pop();
+    if (pending.length === 0) break;
+  }
+  return cases;
+}

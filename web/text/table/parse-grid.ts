@@ -1,0 +1,158 @@
+// Decodes delimited text and parses it into a grid of uninterpreted cells.
+import Papa from 'papaparse';
+import { guessEncodings, type EncodingGuess } from './detect/encoding.ts';
+import { encodingOf, linesOf, NotTextError, textIn } from '../split-lines.ts';
+import type { Separator } from './separators.ts';
+import type { TableQuestion } from './read-table.ts';
+
+/** A table that cannot be read. The message names the location and the cause. */
+export class TableError extends Error {
+  constructor(
+    message: string,
+    /** Present if setting an option would resolve the error. */
+    readonly question?: TableQuestion,
+  ) {
+    super(message);
+  }
+}
+
+export type Cells = readonly (readonly string[])[];
+
+/** Row i + 1 of the table, as a spreadsheet counts, is at index i. */
+export interface Grid {
+  /** Trimmed, with composed accents. */
+  readonly cells: Cells;
+  readonly written: Cells;
+  /** Which cells were quoted or, in a workbook, stored as text. */
+  readonly quoted: readonly (readonly boolean[] | undefined)[];
+  /** From a workbook, which stores the type of each cell. */
+  readonly typed: boolean;
+}
+
+/** How many rows detection looks at. */
+export const rowsSampled = 500;
+
+export const filledCount = (row: readonly string[]): number =>
+  row.reduce((count, cell) => (cell === '' ? count : count + 1), 0);
+
+/** The median number of filled cells. */
+export function medianFilledCount(cells: Cells, rows: readonly number[]): number {
+  const fills = rows.slice(0, rowsSampled).map((i) => filledCount(cells[i]!));
+  return fills.toSorted((a, b) => a - b)[Math.floor(fills.length / 2)] ?? 0;
+}
+
+export interface TableText {
+  readonly text: string;
+  readonly encoding: string;
+  /**
+   * Candidate encodings, if the file does not declare one. `text` uses the first, unless an
+   * encoding was specified.
+   */
+  readonly readings: readonly EncodingGuess[];
+}
+
+/** @throws TableError */
+export function tableText(source: Uint8Array | string, encoding: string | undefined): TableText {
+  if (typeof source === 'string')
+    return { text: linesOf(source).join('\n'), encoding: 'utf-8', readings: [] };
+  try {
+    const text = textIn(source, encoding);
+    return {
+      text,
+      encoding: encoding ?? encodingOf(source),
+      readings: encoding === undefined || encoding.startsWith('utf') ? [] : guessEncodings(source),
+    };
+  } catch (error) {
+    if (error instanceof RangeError) throw new TableError(`Unknown encoding "${encoding}".`);
+    if (!(error instanceof NotTextError)) throw error;
+    const readings = encoding === undefined ? guessEncodings(source) : [];
+    if (readings.length === 0) throw new TableError(error.message);
+    return tableText(source, readings[0]!.encoding);
+  }
+}
+
+/** @param linesBefore lines of the file that precede `given` @throws TableError */
+export function parseGrid(given: string, separator: Separator, linesBefore: number): Grid {
+  const { text, data, wrong } = parsed(given, separator);
+  if (wrong !== undefined) {
+    const line = text.slice(0, wrong.index).split('\n').length + linesBefore;
+    throw new TableError(
+      `Line ${line.toLocaleString('en')} has a quoted cell with ${wrong.code === 'MissingQuotes' ? 'no closing quote' : 'text after its closing quote'}. Write a quote inside a cell twice.`,
+    );
+  }
+  return {
+    cells: data.map(normalized),
+    written: data,
+    quoted: text.includes('"') ? quotedCells(text, data, separator) : [],
+    typed: false,
+  };
+}
+
+export const sampleRows = (text: string, separator: Separator): Cells =>
+  parsed(text, separator, rowsSampled).data.map(normalized);
+
+export function normalized(row: readonly string[]): readonly string[] {
+  const cells = row.map((cell) => composed(cell.trim()));
+  // Most rows are unchanged, and need no second copy in memory.
+  return cells.every((cell, i) => cell === row[i]) ? row : cells;
+}
+
+function parsed(given: string, separator: Separator, preview = 0) {
+  const text = withoutAlignment(separator === '|' ? quoteEscapedBars(given) : given, separator);
+  const parse = (escapeChar: string) => {
+    const delimiter = separator === 'none' ? '\0' : separator;
+    const { data, errors } = Papa.parse<string[]>(text, {
+      delimiter,
+      newline: '\n',
+      preview,
+      escapeChar,
+    });
+    return { text, data, wrong: errors.find(({ type }) => type === 'Quotes') };
+  };
+  const standard = parse('"');
+  // R's write.table escapes quotes with a backslash. Between spaces, as in "5\" pipe", that is no
+  // syntax error.
+  if ((standard.wrong === undefined && separator !== ' ') || !text.includes('\\"')) return standard;
+  const escaped = parse('\\');
+  return escaped.wrong === undefined ? escaped : standard;
+}
+
+/** Markdown escapes a bar inside a cell with a backslash. Papa Parse needs such a cell quoted. */
+function quoteEscapedBars(text: string): string {
+  if (!text.includes('\\|') || !/^\|? *:?-+:? *\|[-:| ]*$/m.test(text)) return text;
+  return text.replaceAll(/(?:\\\||[^|\n])+/g, (cell) =>
+    cell.includes('\\|') ? `"${cell.trim().replaceAll('\\|', '|').replaceAll('"', '""')}"` : cell,
+  );
+}
+
+function withoutAlignment(text: string, separator: Separator): string {
+  if (separator === ' ') return text.replaceAll(/("(?:\\"|[^"])*")|^ +| +$|( ) +/gm, '$1$2');
+  if (separator === 'none' || !text.includes(`${separator} "`)) return text;
+  // Some programs write a space after each separator. A quote after that space still begins a cell.
+  return text.replaceAll(new RegExp(`("[^"]*")|([${separator}]) +(?=")`, 'g'), '$1$2');
+}
+
+/**
+ * Papa Parse does not report which cells were quoted, so this follows its cells through the text.
+ */
+function quotedCells(text: string, rows: Cells, separator: Separator): boolean[][] {
+  let at = 0;
+  return rows.map((row) =>
+    row.map((cell, column) => {
+      const isQuoted = text[at] === '"';
+      // Each quote inside the cell took two characters, and spaces may follow the closing one.
+      const length = isQuoted ? cell.length + cell.split('"').length + 1 : cell.length;
+      at = text.indexOf(column === row.length - 1 ? '\n' : separator, at + length) + 1;
+      return isQuoted;
+    }),
+  );
+}
+
+/**
+ * Normalises accents to NFC, because macOS stores them decomposed and a column name must match
+ * either way.
+ */
+export const composed = (text: string): string =>
+  !/[\u0300-\u036f]/.test(text)
+    ? text
+    : text.replaceAll(/\p{L}[\u0300-\u036f]+/gu, (letter) => letter.normalize('NFC'));

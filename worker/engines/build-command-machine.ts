@@ -1,0 +1,110 @@
+// Builds the machine that runs a command line on one item: its files, processes, pipes and
+// redirections.
+import type { CommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
+import { errors } from '../machine/syscall-types.ts';
+import { entryAt, absolutePath } from '../machine/file-system.ts';
+import { openAt } from '../machine/directory-syscalls.ts';
+import {
+  addEntry,
+  addFolder,
+  addProcess,
+  makeMachine,
+  newFile,
+  newPipe,
+  openEntry,
+  standardError,
+  type Machine,
+  type MachineOptions,
+  type OpenFile,
+} from '../machine/machine-state.ts';
+import type { CommandInput } from './command-input.ts';
+import { ProgramError, resultFolder } from './command-result.ts';
+
+/** A shared file of the job. */
+export interface SharedData {
+  readonly path: string;
+  /** Index in the job's list of shared files. */
+  readonly file: number;
+  readonly bytes: number;
+}
+
+/** The capacity of a pipe between programs that run concurrently. */
+const pipeBytes = 64 * 1024;
+
+/** @throws ProgramError if a file that the command line names cannot be opened */
+export function machineFor(
+  line: CommandLine,
+  { commands, stdin, files, from, to }: CommandInput,
+  shared: readonly SharedData[],
+  options: MachineOptions,
+): Machine {
+  const machine = makeMachine(options);
+  addFolder(machine, resultFolder);
+  for (const { path, file, bytes } of shared)
+    addEntry(machine, `/${path}`, { kind: 'shared', id: machine.nextId++, file, size: bytes });
+  for (const [name, bytes] of files) {
+    if (typeof entryAt(machine.root, `/${name}`) !== 'number')
+      throw new ProgramError(
+        'Error',
+        `The item's file "${name}" has the same name as a shared file or folder. Rename one of them.`,
+      );
+    addEntry(machine, `/${name}`, newFile(machine, bytes));
+  }
+  // Both are opened before anything runs, as a shell does.
+  const standardInput = () => openEntry(newFile(machine, stdin, true), '/dev/stdin');
+  const standardOutput = () => openEntry(machine.output, '/dev/stdout', { writes: true });
+  const redirect = (name: string, how: { readonly append: boolean } | null) => {
+    const entry = entryAt(machine.root, absolutePath(name));
+    const isStream = machine.posix && typeof entry === 'object' && entry.kind === 'device';
+    return isStream
+      ? [standardInput, standardOutput, standardError][entry.fd]!()
+      : openedAt(machine, name, how);
+  };
+  let input = from === undefined ? standardInput() : redirect(from, null);
+  const target = to === undefined ? standardOutput() : redirect(to.file, to);
+  for (const [position, command] of commands.entries()) {
+    const pipe =
+      position === commands.length - 1
+        ? undefined
+        : newPipe(machine, machine.sideBySide ? pipeBytes : Infinity);
+    const stdout = pipe === undefined ? target : openEntry(pipe, '/dev/stdout', { writes: true });
+    addProcess(machine, {
+      ...command,
+      program: line.commands[position]!.program,
+      stdin: input,
+      stdout,
+    });
+    if (pipe !== undefined) input = openEntry(pipe, '/dev/stdin');
+  }
+  return machine;
+}
+
+/** Opens the target of `<`, or with `to` that of `>` or `>>`. @throws ProgramError */
+function openedAt(
+  machine: Machine,
+  name: string,
+  to: { readonly append: boolean } | null,
+): OpenFile {
+  const [write, append] = [to !== null, to?.append === true];
+  const how = {
+    folder: false,
+    exclusive: false,
+    create: write,
+    write,
+    truncate: write && !append,
+    append,
+  };
+  const file = openAt(machine, [], { path: absolutePath(name), ...how });
+  if (typeof file === 'number')
+    throw new ProgramError(
+      'Error',
+      `"${name}" after "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`,
+    );
+  return file;
+}
+const problems: Readonly<Partial<Record<number, string>>> = {
+  [errors.noEntry]: 'does not exist, or its folder does not.',
+  [errors.notFolder]: 'has a file in place of a folder in its path.',
+  [errors.isFolder]: 'is a folder.',
+  [errors.access]: 'is a shared file, which is read-only.',
+};

@@ -1,0 +1,58 @@
+// Temporary shims for the globals that Pyodide probes on import and at start-up
+// (`WorkerGlobalScope`, `location`, `fetch`), which the sandbox has removed. They reach only the
+// files passed in here, and are removed before any untrusted code runs.
+import { withClockHook } from './redirect-time-and-entropy.ts';
+
+/** The base URL of the files. It is never requested over a network. */
+export const filesUrl = 'https://files.invalid/';
+
+const files = new Map<string, Uint8Array<ArrayBuffer>>();
+
+async function fetch(url: unknown) {
+  const bytes = files.get(String(url).slice(filesUrl.length));
+  return { ok: bytes !== undefined, bytes, arrayBuffer: async () => bytes!.buffer };
+}
+
+const shims = [
+  // Pyodide checks whether `self` is an instance of this.
+  [globalThis, 'WorkerGlobalScope', { [Symbol.hasInstance]: () => true, prototype: {} }],
+  [globalThis, 'location', new URL(filesUrl)],
+  [globalThis, 'fetch', fetch],
+  [
+    WebAssembly,
+    'instantiateStreaming',
+    async (response: ReturnType<typeof fetch>, imports: WebAssembly.Imports) =>
+      WebAssembly.instantiate((await response).bytes!, withClockHook(imports)),
+  ],
+] as const;
+
+function installShims(): () => void {
+  const before = shims.map(([owner, name]) => Object.getOwnPropertyDescriptor(owner, name));
+  for (const [owner, name, value] of shims)
+    Object.defineProperty(owner, name, { value, configurable: true, writable: true });
+  return () => {
+    for (const [at, [owner, name]] of shims.entries()) {
+      const old = before[at];
+      if (old === undefined) Reflect.deleteProperty(owner, name);
+      else Object.defineProperty(owner, name, old);
+    }
+  };
+}
+
+/** Call once Pyodide's script has been evaluated. */
+export const removeShims = installShims();
+
+/** Runs `load`, which can fetch these files under `filesUrl` and nothing else. */
+export async function withShimmedFetch<T>(
+  given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>,
+  load: () => Promise<T>,
+): Promise<T> {
+  for (const [name, bytes] of Object.entries(given)) files.set(name, bytes);
+  const uninstall = installShims();
+  try {
+    return await load();
+  } finally {
+    uninstall();
+    files.clear();
+  }
+}

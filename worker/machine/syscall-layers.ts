@@ -1,0 +1,200 @@
+// System call layers. Each sees a call before those below it, and may change or refuse it. Their
+// state is part of the machine's.
+import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { Layer } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
+import {
+  errors,
+  isErrnoOrBlocked,
+  Stopped,
+  type SyscallResult,
+  type Blocked,
+  type Syscall,
+  type SyscallHandler,
+  type Operation,
+} from './syscall-types.ts';
+import { absolutePath, isBelow } from './file-system.ts';
+import type { Machine, Process } from './machine-state.ts';
+import { moduleLayer, type Interceptors } from './module-layer.ts';
+
+export interface FileUsage {
+  opened: number;
+  read: number;
+  written: number;
+}
+/**
+ * The clock readings and random bytes of each program, in order, by its position in the command
+ * line.
+ */
+export type Recording = (bigint | Uint8Array)[][];
+
+/** The state of all of a machine's layers. */
+export interface LayerState {
+  readonly used: Map<string, FileUsage>;
+  readonly recording: Recording;
+  /** The recording being replayed, and each program's position in it. */
+  readonly replays: { readonly recording: Recording; readonly at: number[] } | undefined;
+  /**
+   * The encoded state of each layer module. Absent until one has any, so that other jobs' snapshots
+   * stay as they were.
+   */
+  moduleStates?: Map<string, Uint8Array>;
+}
+export const emptyLayerState = (replayed?: Uint8Array): LayerState => ({
+  used: new Map(),
+  recording: [],
+  replays: replayed && { recording: decodeValue(replayed) as Recording, at: [] },
+});
+export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> =>
+  encodeValue(recording);
+
+type AnyHost = (call: Syscall) => SyscallResult<Operation>;
+type Wrap<L> = (
+  layer: L,
+  next: AnyHost,
+  machine: Machine,
+  process: Process,
+  interceptors: Interceptors,
+) => AnyHost;
+
+/** Routes a process's calls through the layers that the machine has at the time of each call. */
+export function layered(
+  machine: Machine,
+  process: Process,
+  inner: SyscallHandler,
+  interceptors: Interceptors = new Map(),
+): SyscallHandler {
+  let layers: readonly Layer[] = [];
+  let outer = inner as AnyHost;
+  return (<Op extends Operation>(call: Syscall<Op>) => {
+    if (machine.layers !== layers) {
+      layers = machine.layers;
+      outer = layers.reduceRight(
+        (next, layer) =>
+          (wraps[layer.kind] as Wrap<Layer>)(layer, next, machine, process, interceptors),
+        inner as AnyHost,
+      );
+    }
+    return outer(call as Syscall);
+  }) as SyscallHandler;
+}
+
+/** The files that a call is about: by name, or open. */
+function pathsOf(call: Syscall, { open }: Process): string[] {
+  if ('path' in call) return 'to' in call ? [call.path, call.to] : [call.path];
+  const path = 'fd' in call ? open[call.fd]?.path : undefined;
+  return path === undefined ? [] : [path];
+}
+
+const writing: ReadonlySet<Operation> = new Set([
+  'write',
+  'resize',
+  'makeFolder',
+  'remove',
+  'rename',
+  'link',
+  'symlink',
+  'setTimes',
+]);
+const writes = (call: Syscall) =>
+  writing.has(call.op) || (call.op === 'open' && (call.write || call.truncate));
+/** Closing, and calls on the standard streams, are never denied. */
+const isOwn = (call: Syscall) => call.op === 'close' || ('fd' in call && call.fd < 3);
+
+const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly kind: Kind }>> } = {
+  module: moduleLayer,
+  deny: ({ path, only }, next, _, process) => {
+    const denied = absolutePath(path);
+    return (call) => {
+      const refuses =
+        (only === undefined || writes(call)) &&
+        !isOwn(call) &&
+        pathsOf(call, process).some((one) => isBelow(one, denied));
+      return refuses ? errors.access : next(call);
+    };
+  },
+  map: ({ path, to }, next) => {
+    const [from, there] = [absolutePath(path), absolutePath(to)];
+    const mapped = (one: string) =>
+      isBelow(one, from) ? absolutePath(`${there}/${one.slice(from.length)}`) : one;
+    return (call) => {
+      if (
+        !('path' in call) ||
+        !(isBelow(call.path, from) || ('to' in call && isBelow(call.to, from)))
+      )
+        return next(call);
+      return next({
+        ...call,
+        path: mapped(call.path),
+        ...('to' in call && { to: mapped(call.to) }),
+      });
+    };
+  },
+  meter: (_, next, { memory: { used } }, process) => {
+    const usedAt = (path: string) => {
+      const usage = used.get(path) ?? { opened: 0, read: 0, written: 0 };
+      used.set(path, usage);
+      return usage;
+    };
+    return (call) => {
+      const result = next(call);
+      if (isErrnoOrBlocked(result as object)) return result;
+      const [path] =
+        call.op === 'open'
+          ? [process.open[(result as Success<'open'>).fd]!.path]
+          : pathsOf(call, process);
+      if (path === undefined) return result;
+      if (call.op === 'open') usedAt(path).opened++;
+      if (call.op === 'read') usedAt(path).read += (result as Success<'read'>).data.length;
+      if (call.op === 'write') usedAt(path).written += (result as Success<'write'>).written;
+      return result;
+    };
+  },
+  record: (_, next, machine, process) => {
+    const position = machine.processes.indexOf(process);
+    return (call) => {
+      const result = next(call);
+      if (call.op === 'clock')
+        (machine.memory.recording[position] ??= []).push((result as Success<'clock'>).now);
+      if (call.op === 'random')
+        (machine.memory.recording[position] ??= []).push(
+          (result as Success<'random'>).data.slice(),
+        );
+      return result;
+    };
+  },
+  replay: (_, next, { memory: { replays }, processes }, process) => {
+    const position = processes.indexOf(process);
+    const { recording, at } = replays!;
+    return (call) => {
+      if (call.op !== 'clock' && call.op !== 'random') return next(call);
+      const recorded = recording[position]?.[(at[position] = (at[position] ?? -1) + 1)];
+      const fits =
+        call.op === 'clock'
+          ? typeof recorded === 'bigint'
+          : typeof recorded === 'object' && recorded.length === call.bytes;
+      if (recorded === undefined || !fits)
+        throw new Stopped(
+          'The program diverged from the recording: the program or its input has changed.',
+        );
+      return typeof recorded === 'bigint' ? { now: recorded } : { data: recorded };
+    };
+  },
+};
+type Success<Op extends Operation> = Exclude<SyscallResult<Op>, number | Blocked>;
+
+/** Formats file usage for the item's log, most bytes first. */
+export function formatFileUsage(used: ReadonlyMap<string, FileUsage>): string {
+  const bytes = (count: number) =>
+    `${count.toLocaleString('en')} ${count === 1 ? 'byte' : 'bytes'}`;
+  const files = [...used].toSorted(([, a], [, b]) => b.read + b.written - a.read - a.written);
+  const descriptions = files.slice(0, filesNamedMax).map(([path, { opened, read, written }]) => {
+    const done = [
+      read > 0 && `${bytes(read)} read`,
+      written > 0 && `${bytes(written)} written`,
+    ].filter((part) => part !== false);
+    return `${path}: ${done.length > 0 ? done.join(', ') : opened > 0 ? 'opened' : 'nothing'}`;
+  });
+  const more = files.length - descriptions.length;
+  return [...descriptions, ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
+}
+const filesNamedMax = 20;
