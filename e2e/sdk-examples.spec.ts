@@ -1,4 +1,4 @@
-// Every example of docs/sdk.md, run in real tabs: on a page of another origin, on the site, in a
+// The manual's examples, run in real tabs: on a page of another origin, on the site, in a
 // shell.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +21,12 @@ import {
 } from '../web/node/chromium/cross-origin-server.ts';
 import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
-const examples = examplesOf(new URL('../docs/sdk.md', import.meta.url));
+const examples = ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
+  examplesOf(new URL(`../docs/${page}.md`, import.meta.url)).map((example) => ({
+    ...example,
+    page,
+  })),
+);
 /** Commands, and files for them. */
 const guide = examplesOf(new URL('../docs/guide.md', import.meta.url));
 const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.url));
@@ -62,7 +67,8 @@ const here = (text: string) => text.replaceAll(named, cluster.server.url);
 /** What was printed, with the site by its name in the text. */
 const told = (lines: readonly string[]) =>
   lines.map((line) => line.replaceAll(cluster.server.url, named));
-const where = ({ line }: MarkdownExample) => `docs/sdk.md, line ${line}`;
+const where = ({ page, line }: MarkdownExample & { page: string }) =>
+  `docs/${page}.md, line ${line}`;
 
 /**
  * From here on `printed` has what the page writes to its console, texts as they are and other

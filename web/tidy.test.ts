@@ -1,4 +1,4 @@
-// What docs/architecture.md and docs/contributing.md promise about the code, checked by reading it.
+// Checks the source against the conventions in docs/architecture.md and docs/contributing.md.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -55,7 +55,7 @@ const code = everything.filter((file) =>
   /^(web|worker|signaling|e2e)\/.*\.(ts|tsx|mjs)$/.test(file),
 );
 const isTest = (file: string) => /\.(test|spec)\.tsx?$|\/testing\//.test(file);
-/** Comments say words that code may not. */
+/** Comments may mention what the code must not use. */
 const withoutComments = (text: string) =>
   text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/(^|\s)\/\/.*$/gm, '$1');
 
@@ -80,65 +80,65 @@ function importsOf(file: string): Import[] {
 }
 
 /**
- * The rooms, each with those it may import from beside itself. `types` are rooms of which it may
+ * The layers, each with those it may import from beside itself. `types` are layers of which it may
  * import types only.
  */
-const rooms: readonly {
-  readonly room: string;
+const layers: readonly {
+  readonly layer: string;
   readonly files: RegExp;
   readonly uses: readonly string[];
   readonly types?: readonly string[];
 }[] = [
-  { room: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
-  { room: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
+  { layer: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
+  { layer: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
   {
-    room: 'platform',
+    layer: 'platform',
     files:
-      /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-node-backups)\.ts$/,
+      /^web\/kernel\/(platform|service|group-caller|detect-outdated-tab|find-store-nodes|store-node-backups)\.ts$/,
     uses: ['lib', 'protocol'],
   },
-  { room: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
+  { layer: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
   {
-    room: 'managers',
+    layer: 'managers',
     files:
       /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
     uses: ['lib', 'protocol', 'platform'],
   },
   {
-    room: 'kernel',
+    layer: 'kernel',
     files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration)\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
   },
-  { room: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
+  { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
-    room: 'adapters',
+    layer: 'adapters',
     files: /^web\/adapters\//,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
   },
   {
-    room: 'sim',
+    layer: 'sim',
     files: /^web\/sim\//,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'],
   },
-  { room: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
-  { room: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
-  { room: 'text', files: /^web\/text\//, uses: ['lib'] },
-  { room: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
-  { room: 'python', files: /^web\/python\//, uses: [] },
-  { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
+  { layer: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
+  { layer: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
+  { layer: 'text', files: /^web\/text\//, uses: ['lib'] },
+  { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
+  { layer: 'python', files: /^web\/python\//, uses: [] },
+  { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
   {
-    room: 'sdk',
+    layer: 'sdk',
     files: /^web\/sdk\//,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'],
   },
-  { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
+  { layer: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
   {
-    room: 'starter',
+    layer: 'starter',
     files: /^web\/startup\/kernel-starter\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'],
   },
   {
-    room: 'node',
+    layer: 'node',
     files: /^web\/node\//,
     uses: [
       'lib',
@@ -155,7 +155,7 @@ const rooms: readonly {
     ],
   },
   {
-    room: 'terminal',
+    layer: 'terminal',
     files: /^web\/terminal\//,
     uses: [
       'lib',
@@ -171,15 +171,15 @@ const rooms: readonly {
       'python',
     ],
   },
-  { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
+  { layer: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   {
-    room: 'dashboard',
+    layer: 'dashboard',
     files: /^web\/dashboard\//,
     uses: ['lib', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
     types: ['sdk'],
   },
   {
-    room: 'main',
+    layer: 'main',
     files: /^web\/(startup\/)?[a-z-]+\.tsx?$/,
     uses: [
       'lib',
@@ -194,14 +194,14 @@ const rooms: readonly {
       'starter',
     ],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
-  { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
+  { layer: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
+  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
-const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));
+const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
 
-test('every file of the site, the worker and the server is in a room', () => {
+test('every file of the site, the worker and the server is in a layer', () => {
   expect(
-    code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && roomOf(file) === undefined),
+    code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && layerOf(file) === undefined),
   ).toEqual([]);
 });
 
@@ -211,16 +211,16 @@ test('imports point one way', () => {
     .flatMap(importsOf)
     .filter(({ from, to, typeOnly }) => {
       if (!/^(web|worker|signaling|e2e)\//.test(to) || /\.(css|svg)$/.test(to)) return false;
-      const here = roomOf(from);
-      const there = roomOf(to);
+      const here = layerOf(from);
+      const there = layerOf(to);
       // The simulator is made of the ports in memory that the tests use, and plants the bugs its
       // checkers must catch.
-      if (here?.room === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
+      if (here?.layer === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
       if (isTest(to) || there === undefined || here === undefined) return true;
       return (
         here !== there &&
-        !here.uses.includes(there.room) &&
-        !(typeOnly && here.types?.includes(there.room) === true)
+        !here.uses.includes(there.layer) &&
+        !(typeOnly && here.types?.includes(there.layer) === true)
       );
     });
   expect(wrong).toEqual([]);
@@ -279,7 +279,7 @@ test('the architecture page draws the dependencies of the services, without thos
   ).toEqual(edges.toSorted());
 });
 
-test('the kernel imports only packages that do nothing by themselves', () => {
+test('the kernel imports only packages without side effects', () => {
   const pure = new Set([
     'valibot',
     '@msgpack/msgpack',
@@ -297,7 +297,7 @@ test('the kernel imports only packages that do nothing by themselves', () => {
 function packagesImportedBy(...entries: string[]): string[] {
   const reached = new Set(entries);
   const packages = new Set<string>();
-  // A set that grows is gone through to its end.
+  // The set grows while it is iterated.
   for (const file of reached)
     for (const { to, typeOnly } of importsOf(file)) {
       if (typeOnly || /^(node|virtual):|\.json$|\?raw$/.test(to)) continue;
@@ -307,7 +307,7 @@ function packagesImportedBy(...entries: string[]): string[] {
   return [...packages];
 }
 
-test("the server's imports are installed with it, and nothing is installed that neither it nor the command line imports", () => {
+test('the dependencies are those that the server or the command line imports', () => {
   const manifest = JSON.parse(read('package.json')) as Record<
     'dependencies' | 'optionalDependencies',
     Record<string, string>
@@ -342,7 +342,7 @@ test('the kernel has no ambient time, randomness, timer, crypto or page', () => 
   expect(wrong).toEqual([]);
 });
 
-test('what a browser may forbid to a site is asked for in one place, which expects that', () => {
+test('only site-data.ts uses storage APIs that a browser may block', () => {
   const forbidden =
     /\b(?:localStorage|sessionStorage|indexedDB|caches)\b(?!:)|\bnew BroadcastChannel\b|\bnavigator\.(?:locks|serviceWorker)\b/;
   const wrong = code
@@ -354,7 +354,7 @@ test('what a browser may forbid to a site is asked for in one place, which expec
   expect(wrong).toEqual([]);
 });
 
-test('no test is switched off, and none is run alone', () => {
+test('no test is skipped or focused', () => {
   const switchedOff =
     /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
   const wrong = code.filter(isTest).flatMap((file) =>
@@ -366,7 +366,7 @@ test('no test is switched off, and none is run alone', () => {
   expect(wrong).toEqual([]);
 });
 
-test('no animation of a page runs for ever: whoever has it open pays for each frame', () => {
+test('no animation runs forever, because each frame costs the donor CPU time', () => {
   const shown = filesUnder('web').filter(
     (file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'),
   );
@@ -378,7 +378,7 @@ test('no animation of a page runs for ever: whoever has it open pays for each fr
   );
 });
 
-test('nothing names a place of one machine', () => {
+test('no file contains a machine-specific path', () => {
   const places = new RegExp(
     ['work', 'root', 'home/[a-z]', 'Users/[a-z]']
       .map((place) => `(?<![\\w.}/])/${place}/`)
@@ -392,9 +392,9 @@ test('nothing names a place of one machine', () => {
   expect(texts.filter((file) => places.test(read(file)))).toEqual([]);
 });
 
-// The tripwire. Tabs of the last release check what they are sent by the schemas they had. Where a
-// schema changes, make sure that they never meet what is new (a job of version 2 is one way) or
-// raise `wireVersion`; then record the new hash, and say in the commit why they do not notice.
+// Older tabs validate messages with their own schemas. If a schema changes, make sure that they
+// never receive the new form, or raise `wireVersion`. Then record the new hash, and explain in the
+// commit why they are not affected.
 const recorded = {
   version: 1,
   hashes: {
@@ -420,7 +420,7 @@ const recorded = {
   },
 };
 
-test('what is on the wire has not changed without its version', () => {
+test('the wire schemas match their recorded hashes', () => {
   const parts: Record<string, unknown> = {
     hello: { ...schemasOf(hello) },
     frame: {

@@ -4,13 +4,17 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** The site shows the examples of docs/sdk.md. */
+/** The site shows the examples of these pages of the manual. */
 const singleFiles = [
   'package.json',
   'package-lock.json',
   'tsconfig.json',
   'vite.config.ts',
   'docs/sdk.md',
+  'docs/python-jobs.md',
+  'docs/programs.md',
+  'docs/cli.md',
+  'docs/http.md',
   'web/python/pyproject.toml',
 ];
 const sourceFolders = ['web', 'worker', 'signaling'];

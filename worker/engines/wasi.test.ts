@@ -225,7 +225,7 @@ test('a pipeline fails with its first failed program, but not for unread or larg
     /^Exit code 1: nj, program 2 of 2: nj: this is no FASTA/,
   );
   expect(await fails(`${much(65)} | nj`)).toMatch(
-    /^Stopped: python, program 1 of 2: The data in the pipe[^]* more than 64 MiB/,
+    /^Stopped: python, program 1 of 2: The data in the pipe[^]* exceed 64 MiB/,
   );
   // Data that has been read frees its quota.
   const count = command('print(sum(map(len, sys.stdin)))');

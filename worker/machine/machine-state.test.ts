@@ -83,9 +83,9 @@ test('shared files are read-only, and exceeding a limit stops the program with a
     'The program printed more than 1 MiB',
   );
   expect(run('f = open("/tmp/x", "w")\nwhile True: f.write("more" * 1000)').reason).toContain(
-    'more than 1 MiB',
+    'exceed 1 MiB',
   );
-  expect(run('open("/tmp/x", "w").truncate(10 ** 12)').reason).toContain('more than 1 MiB');
+  expect(run('open("/tmp/x", "w").truncate(10 ** 12)').reason).toContain('exceed 1 MiB');
   // Freed quota can be used again.
   expect(
     run(

@@ -108,7 +108,7 @@ test.each<[string, (sys: Syscalls, name: string) => number]>([
   expect(sys.machine.room.held).toBe(held);
   expect(() => {
     for (let i = 0; i < 5_000; i++) create(sys, String(i));
-  }).toThrow('more than 1 MiB');
+  }).toThrow('exceed 1 MiB');
 });
 
 test('open descriptors are limited', () => {

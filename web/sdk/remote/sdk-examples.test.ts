@@ -12,7 +12,7 @@ test('titles examples by their heading, and skips test-only blocks', () => {
   ]);
 });
 
-test('the examples in docs/sdk.md all use the placeholder site that the page replaces', () => {
+test('the examples in the manual all use the placeholder site that the page replaces', () => {
   const examples = sdkExamples();
   expect(examples.length).toBeGreaterThan(10);
   const modules = examples.filter(({ language }) => language !== 'sh');

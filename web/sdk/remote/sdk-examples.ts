@@ -1,11 +1,13 @@
 /// <reference types="node" />
-// Extracts the examples of docs/sdk.md for the site's examples page, so that it shows the same code
+// Extracts the examples of the manual for the site's examples page, so that it shows the same code
 // that the tests run.
 import { readFileSync } from 'node:fs';
 import type { SdkExample } from 'virtual:sdk-examples';
 
 export const sdkExamples = (): SdkExample[] =>
-  examplesIn(readFileSync(new URL('../../../docs/sdk.md', import.meta.url), 'utf8'));
+  ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
+    examplesIn(readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8')),
+  );
 
 /**
  * Titles each example by its heading, numbered from the second on. Skips blocks meant only for
