@@ -1,25 +1,36 @@
-// Apps as people meet them: hosted, called and managed on the pages.
+// Hosting, calling and managing apps through the dashboard.
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
-import { accessibilityOf } from './harness/accessibility.ts';
-import { writeWhileKilling } from './harness/app-kills.ts';
+import { createAccessibilityChecker } from './harness/accessibility.ts';
+import { writeWhileKilling } from './harness/app-load.ts';
 import { hostSample, pressHost, typeCall } from './harness/app-pages.ts';
 import { expect, openCluster, test } from './harness/cluster.ts';
-import { writeCode } from './harness/code-field.ts';
-import { sized } from './harness/size.ts';
+import { writeCode } from './harness/code-editor.ts';
+import { sized } from './harness/soak-size.ts';
 import { donate } from './harness/profile.ts';
 
 test.use({ browsers: 'shared' });
 
-test('two people share the SQL sample and the whiteboard, and the donor sees what it keeps', async ({ cluster }) => {
+test('two users share the SQL sample and the whiteboard, and the donor sees which apps it keeps', async ({
+  cluster,
+}) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
-  await expect(await typeCall(owner, "create table notes (text); insert into notes values ('<b>tea</b>')")).toHaveText('1 row changed.');
-  await other.getByRole('region', { name: 'Apps kept here' }).getByRole('link', { name: 'SQL database' }).click();
-  await expect((await typeCall(other, 'select * from notes')).getByRole('cell')).toHaveText('<b>tea</b>');
-  await expect(await typeCall(other, 'select * from absent')).toContainText('no such table: absent');
+  await expect(
+    await typeCall(owner, "create table notes (text); insert into notes values ('<b>tea</b>')"),
+  ).toHaveText('1 row changed.');
+  await other
+    .getByRole('region', { name: 'Apps running here' })
+    .getByRole('link', { name: 'SQL database' })
+    .click();
+  await expect((await typeCall(other, 'select * from notes')).getByRole('cell')).toHaveText(
+    '<b>tea</b>',
+  );
+  await expect(await typeCall(other, 'select * from absent')).toContainText(
+    'no such table: absent',
+  );
   await owner.getByRole('button', { name: 'End', exact: true }).click();
-  await owner.getByRole('button', { name: 'End it' }).click();
+  await owner.getByRole('button', { name: 'End app' }).click();
   await expect(other.getByRole('heading', { level: 1 })).toHaveText('“SQL database” has ended');
 
   await hostSample(owner, 'Whiteboard');
@@ -29,10 +40,12 @@ test('two people share the SQL sample and the whiteboard, and the donor sees wha
   await expect(other.getByRole('img', { name: 'A board with 1 stroke' })).toBeVisible();
 });
 
-test('somebody alone hosts their own code, upgrades it, invites a guest and revokes them', async ({ cluster }) => {
+test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({
+  cluster,
+}) => {
   test.setTimeout(240_000);
   const { page } = await cluster.join('/apps/new');
-  const owners = await accessibilityOf(page);
+  const owners = await createAccessibilityChecker(page);
   await owners.look('own code');
   await page.getByRole('button', { name: 'Donate while I use this machine' }).click();
   await page.waitForFunction(() => globalThis.lull.metrics().resources.donating);
@@ -53,8 +66,8 @@ test('somebody alone hosts their own code, upgrades it, invites a guest and revo
   await page.getByText('open to anybody').click();
   await page.getByLabel('Only people I invite').check();
   await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByText('Who may call it').click();
-  await page.getByLabel('Whom to invite').fill('Guest');
+  await page.getByText('Allowed callers').click();
+  await page.getByLabel('Invitee').fill('Guest');
   await page.getByRole('button', { name: 'Invite' }).click();
   const link = await page.getByText('#credential=').innerText();
   await page.keyboard.press('Escape');
@@ -69,11 +82,11 @@ test('somebody alone hosts their own code, upgrades it, invites a guest and revo
 
   await page.getByRole('link', { name: 'Donate' }).click();
   await owners.look('kept apps');
-  await page.getByRole('button', { name: 'Never keep Poll' }).click();
+  await page.getByRole('button', { name: 'Never run Poll' }).click();
   await expect(page.getByRole('button', { name: 'Allow again: Poll' })).toBeVisible();
   await page.close();
-  await expect(guest.getByText('not answering')).toBeVisible({ timeout: 30_000 });
-  const guests = await accessibilityOf(guest);
+  await expect(guest.getByText('unhealthy')).toBeVisible({ timeout: 30_000 });
+  const guests = await createAccessibilityChecker(guest);
   await guests.look('no answer');
   expect([...owners.wrong, ...guests.wrong]).toEqual([]);
 });
@@ -83,16 +96,18 @@ test('a compiled program is hosted from its file, and answers lines', async ({ c
   const { page } = (await cluster.donorsAndSubmitter(1)).submitter;
   await page.getByRole('link', { name: 'Apps' }).click();
   await page.getByRole('button', { name: 'A compiled program' }).click();
-  await page
-    .getByLabel('Programs')
-    .setInputFiles({ name: 'notes.wasm', mimeType: 'application/wasm', buffer: Buffer.from(await notesProgram()) });
+  await page.getByLabel('Programs').setInputFiles({
+    name: 'notes.wasm',
+    mimeType: 'application/wasm',
+    buffer: Buffer.from(await notesProgram()),
+  });
   await page.getByLabel('Name').fill('Notes');
   await pressHost(page);
   for (const count of ['1', '2']) await expect(await typeCall(page, '42')).toHaveText(count);
 });
 
 test(
-  'the SQL sample, with three people writing, loses nothing when its primary is killed repeatedly',
+  'the SQL sample loses no write of three users when its primary is killed repeatedly',
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(15 * 60_000);
@@ -113,10 +128,13 @@ test(
 test('the link to an app works for a visitor in the neighbouring group', async () => {
   const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');
   try {
-    const id = await hostSample((await cluster.donorsAndSubmitter(1)).submitter.page, 'SQL database');
+    const id = await hostSample(
+      (await cluster.donorsAndSubmitter(1)).submitter.page,
+      'SQL database',
+    );
     const { page } = await cluster.join(`/apps/${id}`);
     await expect((await typeCall(page, 'select 6 * 7')).getByRole('cell')).toHaveText('42');
-    await expect(page.getByRole('region', { name: 'Who keeps it' })).toContainText('in another group');
+    await expect(page.getByRole('region', { name: 'Keepers' })).toContainText('in another group');
   } finally {
     await close();
   }

@@ -1,11 +1,11 @@
-// The escapes of attacks.spec.ts in Firefox as it is: another engine, another sandbox.
+// The sandbox escapes of attacks.spec.ts, in stock Firefox.
 import { expect, test } from '@playwright/test';
 import type { Page } from 'puppeteer-core';
 import { attacks } from './attacks/attacks.ts';
 import { attempt, type RangePage } from './attacks/attempt.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { keepSecrets } from './attacks/witness.ts';
-import { attackSite, type AttackSite } from './harness/attack-site.ts';
+import { startAttackSite, type AttackSite } from './harness/attack-site.ts';
 import { startFirefox, type Firefox } from './harness/firefox.ts';
 
 let site: AttackSite;
@@ -13,7 +13,7 @@ let firefox: Firefox;
 
 test.beforeAll(async () => {
   test.setTimeout(180_000);
-  site = await attackSite();
+  site = await startAttackSite();
   firefox = await startFirefox();
 });
 test.afterAll(async () => {
@@ -21,7 +21,9 @@ test.afterAll(async () => {
   await site?.close();
 });
 
-const rangePage = (page: Page): RangePage => ({ evaluate: (run, argument) => page.evaluate(run as never, argument as never) as never });
+const rangePage = (page: Page): RangePage => ({
+  evaluate: (run, argument) => page.evaluate(run as never, argument as never) as never,
+});
 
 async function openRange(): Promise<Page> {
   const page = await firefox.browser.newPage();
@@ -61,6 +63,6 @@ test('in Firefox no escape that works in a plain Worker works in a job', async (
   ).toBe(true);
 });
 
-test('a Firefox that brings something new into the scope of Workers is noticed', async () => {
+test('unknown Worker globals in Firefox are detected', async () => {
   await expectKnownGlobals(rangePage(await openRange()));
 });

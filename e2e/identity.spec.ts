@@ -1,9 +1,23 @@
-// Who one is and which network one is in: the submitter goes away and comes back elsewhere; two networks on one site never meet.
+// Identities and networks: a submitter returns in another browser, and two networks on one site
+// stay isolated.
 import type { Page } from 'playwright';
-import { busyCode, committed, expect, mayClose, submitRange, test, type Peer } from './harness/cluster.ts';
-import { followInvite } from '../web/node/chromium/invite.ts';
-import { donate, seesMembers, type Profile } from './harness/profile.ts';
-import { contentsOf, heldPerSegment, manifestIn, sliceHashesOf } from './harness/slices.ts';
+import {
+  busyCode,
+  waitForCommitted,
+  expect,
+  waitUntilClosable,
+  submitRange,
+  test,
+  type Peer,
+} from './harness/cluster.ts';
+import { followInvite } from '../web/node/chromium/follow-invite.ts';
+import { donate, waitForMembers, type Profile } from './harness/profile.ts';
+import {
+  readStoreContents,
+  heldPerSegment,
+  manifestIn,
+  sliceHashesOf,
+} from './harness/stored-slices.ts';
 
 /** The secret as a person copies it from the page. */
 async function phraseOn(page: Page): Promise<string> {
@@ -27,12 +41,16 @@ async function becomeOn(page: Page, phrase: string, name: string): Promise<void>
 
 /** Copies of each segment of `object` in the stores of `peers`, the fewest. */
 async function fewestCopies(object: string, peers: readonly Peer[]): Promise<number> {
-  const contents = await Promise.all(peers.map(({ page }) => contentsOf(page)));
-  const manifest = contents.map((one) => manifestIn(one, object)).find((found) => found !== undefined);
-  return manifest === undefined ? 0 : Math.min(...heldPerSegment(sliceHashesOf(manifest), contents));
+  const contents = await Promise.all(peers.map(({ page }) => readStoreContents(page)));
+  const manifest = contents
+    .map((one) => manifestIn(one, object))
+    .find((found) => found !== undefined);
+  return manifest === undefined
+    ? 0
+    : Math.min(...heldPerSegment(sliceHashesOf(manifest), contents));
 }
 
-test('the submitter and who had the data leave; from another browser that becomes the submitter all results are collected in order', async ({
+test('after the submitter and the uploader leave, another browser imports the identity and collects all results in order', async ({
   cluster,
 }) => {
   test.setTimeout(120_000);
@@ -42,51 +60,83 @@ test('the submitter and who had the data leave; from another browser that become
     while (performance.now() < end);
     return [Number(line.split(' ')[0]), line.length];
   }`;
-  const [a, b, c, d] = (await Promise.all(['/settings', '/', '/', '/'].map((path) => cluster.join(path)))) as [Peer, Peer, Peer, Peer];
-  await Promise.all([a, b, c, d].map(({ page }) => seesMembers(page, 4)));
+  const [a, b, c, d] = (await Promise.all(
+    ['/settings', '/', '/', '/'].map((path) => cluster.join(path)),
+  )) as [Peer, Peer, Peer, Peer];
+  await Promise.all([a, b, c, d].map(({ page }) => waitForMembers(page, 4)));
   const name = await a.page.evaluate(() => globalThis.lull.self.name);
   const phrase = await phraseOn(a.page);
 
   // Nobody donates yet, so nobody but the one who puts it keeps it.
-  const data = await b.page.evaluate((text) => globalThis.lull.put(text, { name: 'lines.txt' }), lines.join('\n'));
+  const data = await b.page.evaluate(
+    (text) => globalThis.lull.put(text, { name: 'lines.txt' }),
+    lines.join('\n'),
+  );
   expect(await fewestCopies(data.object, [b])).toBe(1);
   expect(await fewestCopies(data.object, [a, c, d])).toBe(0);
 
   await Promise.all([c, d].map(({ page }) => donate(page)));
   const job = await a.page.evaluate(
-    async (spec) => (await globalThis.lull.submit({ name: 'Left behind', code: spec.code, inputs: { lines: spec.data } })).id,
+    async (spec) =>
+      (
+        await globalThis.lull.submit({
+          name: 'Left behind',
+          code: spec.code,
+          inputs: { lines: spec.data },
+        })
+      ).id,
     { code, data },
   );
-  await mayClose(a.page, job);
+  await waitUntilClosable(a.page, job);
   await a.profile.kill();
   const at = performance.now();
   await expect.poll(() => fewestCopies(data.object, [c, d]), { timeout: 60_000 }).toBe(2);
   await b.profile.kill();
-  console.log(`the data was spread ${((performance.now() - at) / 1000).toFixed(1)} s after the submitter had gone`);
-  const decided = await c.page.evaluate(async (id) => (await globalThis.lull.find(id)).progress.committed, job);
+  console.log(
+    `the data was spread ${((performance.now() - at) / 1000).toFixed(1)} s after the submitter had gone`,
+  );
+  const decided = await c.page.evaluate(
+    async (id) => (await globalThis.lull.find(id)).progress.committed,
+    job,
+  );
   expect(decided).toBeLessThan(lines.length);
 
   const elsewhere = await cluster.join('/settings');
   await becomeOn(elsewhere.page, phrase, name);
   await elsewhere.page.getByRole('link', { name: 'Jobs' }).click();
-  await elsewhere.page.getByRole('region', { name: 'Your jobs' }).getByRole('link', { name: 'Left behind' }).click();
-  await expect(elsewhere.page.getByRole('heading', { level: 1, name: 'Left behind' })).toBeVisible();
+  await elsewhere.page
+    .getByRole('region', { name: 'Your jobs' })
+    .getByRole('link', { name: 'Left behind' })
+    .click();
+  await expect(
+    elsewhere.page.getByRole('heading', { level: 1, name: 'Left behind' }),
+  ).toBeVisible();
   // Streamed while it runs, in order.
   const collected = await elsewhere.page.evaluate(async (id) => {
     const found = await globalThis.lull.find(id);
     const before = found.progress.committed;
     const results = [];
     for await (const result of found) results.push(result);
-    return { before, state: await found.done, results, mine: globalThis.lull.jobs().map((each) => each.id) };
+    return {
+      before,
+      state: await found.done,
+      results,
+      mine: globalThis.lull.jobs().map((each) => each.id),
+    };
   }, job);
-  console.log(`${decided} of ${lines.length} items were decided when both were gone, ${collected.before} when their submitter was back`);
+  console.log(
+    `${decided} of ${lines.length} items were decided when both were gone, ${collected.before} when their submitter was back`,
+  );
   expect(collected.state).toBe('done');
   expect(collected.mine).toEqual([job]);
   expect(collected.results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
     lines.map((line, i) => [i, line.length]),
   );
-  // Which of the two depends on how many were here when each was kept, and on whether repair has been by.
-  await expect(elsewhere.page.getByRole('region', { name: 'How the results are kept' })).toContainText(/all can be read|all are well kept/);
+  // Which of the two depends on how many were here when each was kept, and on whether repair has
+  // been by.
+  await expect(elsewhere.page.getByRole('region', { name: 'Result storage' })).toContainText(
+    /all can be read|all are fully replicated/,
+  );
 
   // Taken once, taken for good: also when all the others leave.
   await Promise.all([c, d].map(({ profile }) => profile.kill()));
@@ -110,23 +160,26 @@ async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
   await page.getByRole('button', { name: 'Close' }).click();
   return page.evaluate(() => navigator.clipboard.readText());
 }
-const peersOn = (page: Page) => page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
+const peersOn = (page: Page) =>
+  page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
 const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
 
-test('a private network is joined by its link and meets nobody else; one goes back to the public one as one left it', async ({
+test('a private network is joined by link and isolated; returning to the public one restores its state', async ({
   cluster,
 }) => {
   test.setTimeout(120_000);
-  const [founder, outside, another] = (await Promise.all(['/settings', '/', '/'].map((path) => cluster.join(path)))) as [Peer, Peer, Peer];
+  const [founder, outside, another] = (await Promise.all(
+    ['/settings', '/', '/'].map((path) => cluster.join(path)),
+  )) as [Peer, Peer, Peer];
   await donate(founder.page);
-  await Promise.all([founder, outside, another].map(({ page }) => seesMembers(page, 3)));
+  await Promise.all([founder, outside, another].map(({ page }) => waitForMembers(page, 3)));
   const second = await founder.profile.tab(`${cluster.server.url}/jobs`);
 
-  await founder.page.getByLabel('Make a private network').fill('Class 10b');
-  await founder.page.getByRole('button', { name: 'Make it' }).click();
+  await founder.page.getByLabel('Create a private network').fill('Class 10b');
+  await founder.page.getByRole('button', { name: 'Create', exact: true }).click();
   const question = founder.page.getByRole('dialog');
-  await expect(question).toContainText('It donates to the public network now, and that stops.');
-  await question.getByRole('button', { name: 'Make and go there' }).click();
+  await expect(question).toContainText('This browser stops donating to the public network.');
+  await question.getByRole('button', { name: 'Create and switch' }).click();
   await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in Class 10b');
   await founder.page.evaluate(() => globalThis.lull.ready);
   // The profile's other tab has followed.
@@ -140,20 +193,22 @@ test('a private network is joined by its link and meets nobody else; one goes ba
   const profile = await cluster.profile();
   const asked = await profile.context.newPage();
   await asked.goto(link);
-  await expect(asked.getByRole('dialog', { name: 'You are invited to a private network' })).toBeVisible();
+  await expect(
+    asked.getByRole('dialog', { name: 'You are invited to a private network' }),
+  ).toBeVisible();
   expect(asked.url()).toBe(`${cluster.server.url}/`);
-  await expect(asked.getByLabel('What you call it')).toHaveValue('Class 10b');
+  await expect(asked.getByLabel('Network name')).toHaveValue('Class 10b');
   await asked.keyboard.press('Escape');
   await asked.evaluate(() => globalThis.lull.ready);
   await expect(asked.getByText('private:')).toBeHidden();
   await asked.close();
   const page = await followInvite(profile, link);
-  await seesMembers(founder.page, 2);
-  await seesMembers(page, 2);
+  await waitForMembers(founder.page, 2);
+  await waitForMembers(page, 2);
   await donate(page);
 
   const job = await submitRange(founder.page, 'Ours', busyCode(5), 100);
-  await committed(page, job, 100);
+  await waitForCommitted(page, job, 100);
   const inside = [await selfOn(founder.page), await selfOn(page)].toSorted();
   const publicOnes = [await selfOn(outside.page), await selfOn(another.page)].toSorted();
   for (const each of [founder.page, page]) expect((await peersOn(each)).toSorted()).toEqual(inside);
@@ -162,9 +217,12 @@ test('a private network is joined by its link and meets nobody else; one goes ba
     expect(await each.evaluate((id) => globalThis.lull.job(id) ?? null, job)).toBeNull();
   }
   await outside.page.goto(`${cluster.server.url}/jobs/${job}`);
-  await expect(outside.page.getByRole('heading', { level: 1, name: 'This job is not to be found' })).toBeVisible();
+  await expect(
+    outside.page.getByRole('heading', { level: 1, name: 'Job not found' }),
+  ).toBeVisible();
 
-  // One link leads to the network and the job, and asks for machines in use. Whoever is there already is at the job at once.
+  // One link leads to the network and the job, and asks for machines in use. Whoever is there
+  // already is at the job at once.
   await page.goto(`${cluster.server.url}/jobs/${job}`);
   await page.locator('summary', { hasText: 'More' }).click();
   await page.getByRole('button', { name: 'Share this job' }).click();
@@ -178,9 +236,11 @@ test('a private network is joined by its link and meets nobody else; one goes ba
   // Back: donating as before, and nothing of the class is here.
   await founder.page.getByRole('button', { name: 'Leave for the public network' }).click();
   await founder.page.getByRole('dialog').getByRole('button', { name: 'Leave' }).click();
-  await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in the public network');
+  await expect(founder.page.getByRole('heading', { level: 1 })).toContainText(
+    'in the public network',
+  );
   await founder.page.evaluate(() => globalThis.lull.ready);
-  await seesMembers(founder.page, 3);
+  await waitForMembers(founder.page, 3);
   expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBe(true);
   expect(await founder.page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
   expect(await peersOn(page)).not.toContain(await selfOn(founder.page));
@@ -189,23 +249,28 @@ test('a private network is joined by its link and meets nobody else; one goes ba
   await outside.page.goto(toJob);
   const join = outside.page.getByRole('dialog').getByRole('button', { name: 'Join' });
   await join.click();
-  await expect(outside.page.getByRole('alert')).toHaveText('Say yes or no to what you are asked first.');
+  await expect(outside.page.getByRole('alert')).toHaveText('Choose Yes or No first.');
   await outside.page.getByRole('radio', { name: 'Yes.' }).check();
   await join.click();
   await expect(outside.page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
   await expect
-    .poll(() => outside.page.evaluate(() => globalThis.lull.ready.then(() => globalThis.lull.metrics().resources)))
+    .poll(() =>
+      outside.page.evaluate(() =>
+        globalThis.lull.ready.then(() => globalThis.lull.metrics().resources),
+      ),
+    )
     .toMatchObject({ donating: true, limits: { coresInUse: 1, onBattery: true } });
 });
 
-test('an identity is saved as a file and brought in from it; what is no such file, or no phrase, is refused in words', async ({
+test('an identity is exported to a file and imported; an invalid file or phrase is rejected', async ({
   cluster,
 }) => {
-  const [from, to] = (await Promise.all(['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })))) as [
-    Peer,
-    Peer,
-  ];
-  const [name, own] = await Promise.all([from, to].map(({ page }) => page.evaluate(() => globalThis.lull.self.name)));
+  const [from, to] = (await Promise.all(
+    ['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })),
+  )) as [Peer, Peer];
+  const [name, own] = await Promise.all(
+    [from, to].map(({ page }) => page.evaluate(() => globalThis.lull.self.name)),
+  );
   const download = from.page.waitForEvent('download');
   await from.page.getByRole('button', { name: 'Save as a file' }).click();
   const file = await download;
@@ -215,10 +280,16 @@ test('an identity is saved as a file and brought in from it; what is no such fil
   await page.getByLabel('Phrase', { exact: true }).fill('zebra abandonn');
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect(page.getByRole('alert')).toHaveText('Word 2, “abandonn”, is not in the list. Is it “abandon”?');
-  const choose = page.getByLabel('File of an identity');
-  await choose.setInputFiles({ name: 'picture.png', mimeType: 'image/png', buffer: Buffer.from('PNG') });
-  await expect(page.getByRole('alert')).toHaveText('This is no file that Lull saved an identity in.');
+  await expect(page.getByRole('alert')).toHaveText(
+    'Word 2, “abandonn”, is not in the list. Is it “abandon”?',
+  );
+  const choose = page.getByLabel('Identity file');
+  await choose.setInputFiles({
+    name: 'picture.png',
+    mimeType: 'image/png',
+    buffer: Buffer.from('PNG'),
+  });
+  await expect(page.getByRole('alert')).toHaveText('This is not a Lull identity file.');
   await choose.setInputFiles(await file.path());
   const question = page.getByRole('dialog', { name: `Become ${name}?` });
   await expect(question).toContainText(`The key of ${own} stays in this browser`);

@@ -1,8 +1,10 @@
-// The New job page as one writes a job: the editor knows the task, and a few lines make the input.
+// The New job page: the editor's completions, input generators and drafts.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test('the editor completes the task, says what it has not and how it is called; a generator makes the items; a clone keeps its limits', async ({
+test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({
   cluster,
 }) => {
   const { page } = await cluster.join('/jobs/new');
@@ -28,27 +30,34 @@ test('the editor completes the task, says what it has not and how it is called; 
   await page.keyboard.type('export default ({ a, b }, it) => it.index + a * b;');
   await expect(wrong).toHaveCount(0);
 
-  await page.getByLabel('Kind of input').selectOption('A generator');
+  await page.getByLabel('Input type').selectOption('Generator');
   const input = page.getByLabel('Input', { exact: true });
-  await input.fill('for (let a = 1; a <= args.most; a++) for (let b = 1; b <= a; b++) yield { a, b };');
-  await page.getByText('Arguments and a last step').click();
-  await expect(page.getByLabel('Arguments', { exact: true })).toHaveAttribute('contenteditable', 'true');
+  await input.fill(
+    'for (let a = 1; a <= args.most; a++) for (let b = 1; b <= a; b++) yield { a, b };',
+  );
+  await page.getByText('Arguments and reduce step').click();
+  await expect(page.getByLabel('Arguments', { exact: true })).toHaveAttribute(
+    'contenteditable',
+    'true',
+  );
   await page.getByLabel('Arguments', { exact: true }).click();
   await page.keyboard.type('{"most": 40');
   await page.getByRole('button', { name: 'Try on three items here' }).click();
-  await expect(page.getByLabel('Try it here')).toContainText('#819');
-  await page.getByText('Limits, priority and keeping').click();
+  await expect(page.getByLabel('Trial run')).toContainText('#819');
+  await page.getByText('Limits, priority, retention').click();
   const limits = [
-    page.getByLabel('Time for one item'),
+    page.getByLabel('Item timeout'),
     page.getByLabel('Memory'),
     page.getByLabel('Priority'),
-    page.getByLabel('Kept for'),
+    page.getByLabel('Retention'),
     page.getByLabel('Seed'),
   ];
   for (const [at, value] of ['0', '512', '5', '30', '42'].entries()) await limits[at]!.fill(value);
   await page.getByRole('button', { name: 'Submit job' }).click();
   await expect(limits[0]!).toBeFocused();
-  await expect(page.getByText('The time for one item is a number of minutes above 0')).toBeVisible();
+  await expect(
+    page.getByText('The item timeout must be a positive number of minutes'),
+  ).toBeVisible();
   await limits[0]!.fill('2');
   await page.getByRole('button', { name: 'Submit job' }).click();
   await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
@@ -61,24 +70,31 @@ test('the editor completes the task, says what it has not and how it is called; 
   await page.getByText('More', { exact: true }).click();
   await page.getByRole('button', { name: 'Clone and edit' }).click();
   await expect(page.getByText('Cloned from Pairs: change what you like.')).toBeVisible();
-  for (const [at, value] of ['2', '512', '5', '30', '42'].entries()) await expect(limits[at]!).toHaveValue(value);
+  for (const [at, value] of ['2', '512', '5', '30', '42'].entries())
+    await expect(limits[at]!).toHaveValue(value);
 });
 
-test('a form outlives its tab, and is handed over once however one comes and goes meanwhile', async ({ cluster }) => {
+test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
   const { page, profile } = await cluster.join('/jobs/new');
   await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
   await page.getByLabel('Input', { exact: true }).fill('a\nb');
-  await page.waitForFunction(() => localStorage.getItem('lull-draft-left')?.includes('Written yesterday'));
+  await page.waitForFunction(() =>
+    localStorage.getItem('lull-draft-left')?.includes('Written yesterday'),
+  );
   await page.close();
 
   const again = await profile.tab(`${cluster.server.url}/jobs/new`);
-  await expect(again.getByText('You wrote a job in another tab, “Written yesterday”')).toBeVisible();
-  await again.getByRole('button', { name: 'Bring it back' }).click();
+  await expect(
+    again.getByText('You wrote a job in another tab, “Written yesterday”'),
+  ).toBeVisible();
+  await again.getByRole('button', { name: 'Restore it' }).click();
   await expect(again.getByLabel('Input', { exact: true })).toHaveValue('a\nb');
-  await again.getByLabel('Kind of input').selectOption('A file');
-  await again
-    .getByLabel('Input file')
-    .setInputFiles({ name: 'large.txt', mimeType: 'text/plain', buffer: Buffer.alloc(30_000_000, 'a line\n') });
+  await again.getByLabel('Input type').selectOption('File');
+  await again.getByLabel('Input file').setInputFiles({
+    name: 'large.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.alloc(30_000_000, 'a line\n'),
+  });
 
   const submit = again.getByRole('button', { name: 'Submit job' });
   await submit.click();
@@ -87,9 +103,32 @@ test('a form outlives its tab, and is handed over once however one comes and goe
   await again.goBack();
   await expect(submit).toBeDisabled();
   await again.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
-  expect(await again.evaluate(() => globalThis.lull.jobs().map(({ name }) => name))).toEqual(['Written yesterday']);
+  expect(await again.evaluate(() => globalThis.lull.jobs().map(({ name }) => name))).toEqual([
+    'Written yesterday',
+  ]);
 
   const later = await profile.tab(`${cluster.server.url}/jobs/new`);
   await expect(later.getByLabel('Name', { exact: true })).toHaveValue('');
   await expect(later.getByText('You wrote a job in another tab')).toHaveCount(0);
+});
+
+test('a dropped folder adds its files with their paths', async ({ cluster }, { outputDir }) => {
+  const folder = join(outputDir, 'inputs');
+  await mkdir(join(folder, 'deep'), { recursive: true });
+  await writeFile(join(folder, 'deep', 'rates.bin'), 'abc');
+  const { page } = await cluster.join('/jobs/new');
+  const card = page.locator('.code-card');
+  await card.scrollIntoViewIfNeeded();
+  const { x, y } = (await card.boundingBox())!;
+  // Only a drag from outside of the page carries folders.
+  const session = await page.context().newCDPSession(page);
+  const data = { items: [], files: [folder], dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+    await session.send('Input.dispatchDragEvent', {
+      type,
+      x: x + 30,
+      y: Math.max(y, 100) + 30,
+      data,
+    });
+  await expect(page.locator('.file-list')).toContainText('deep/rates.bin');
 });

@@ -1,31 +1,38 @@
-// A browser that lets sites keep nothing: the tab gives, computes and says what it cannot do.
-import { busyCode, committed, expect, submitRange, test } from './harness/cluster.ts';
-import { donate, seesMembers } from './harness/profile.ts';
+// A browser that blocks site storage: the tab still donates and computes, and explains its limits.
+import { busyCode, waitForCommitted, expect, submitRange, test } from './harness/cluster.ts';
+import { donate, waitForMembers } from './harness/profile.ts';
 
-test('where the person lets sites keep nothing, a tab gives, computes and says that it will be somebody else next time', async ({
+test('with storage blocked, a tab donates, computes and warns that its identity is temporary', async ({
   cluster,
 }) => {
   const profile = await cluster.profile({ forbidsSiteData: true });
   const page = await profile.tab(cluster.server.url);
-  await expect(page.getByText('This browser keeps no data for this site, so you are somebody new each time')).toBeVisible();
+  await expect(
+    page.getByText('This browser keeps no data for this site, so you get a new identity each time'),
+  ).toBeVisible();
   await page.getByRole('button', { name: 'Start donating' }).click();
   await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
   await donate(page);
-  expect(await page.evaluate(() => globalThis.lull.map((n: number) => n * 2, [1, 2, 3]).values())).toEqual([2, 4, 6]);
+  expect(
+    await page.evaluate(() => globalThis.lull.map((n: number) => n * 2, [1, 2, 3]).values()),
+  ).toEqual([2, 4, 6]);
   await page.getByRole('link', { name: 'Jobs', exact: true }).click();
   await page.getByRole('button', { name: 'New job' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Typed');
   await expect(page.getByLabel('Name', { exact: true })).toHaveValue('Typed');
 });
 
-test('a tab whose data the browser clears while it gives goes on giving', async ({ cluster }) => {
+test('a tab keeps donating when the browser clears its data', async ({ cluster }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const { page } = donors[0]!;
   const devtools = await page.context().newCDPSession(page);
-  await devtools.send('Storage.clearDataForOrigin', { origin: cluster.server.url, storageTypes: 'all' });
-  await expect(page.getByRole('alert')).toContainText('The browser has closed the data of this site');
-  await seesMembers(submitter.page, 2);
+  await devtools.send('Storage.clearDataForOrigin', {
+    origin: cluster.server.url,
+    storageTypes: 'all',
+  });
+  await expect(page.getByRole('alert')).toContainText('The browser closed this site’s database');
+  await waitForMembers(submitter.page, 2);
   const job = await submitRange(submitter.page, 'After the clearing', busyCode(1), 20);
-  await committed(submitter.page, job, 20);
+  await waitForCommitted(submitter.page, job, 20);
   await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
 });

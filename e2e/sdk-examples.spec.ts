@@ -1,4 +1,5 @@
-// Every example of docs/sdk.md, run in real tabs: on a page of another origin, on the site, in a shell.
+// The manual's examples, run in real tabs: on a page of another origin, on the site, in a
+// shell.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -8,12 +9,24 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { expect, openCluster, test, type Cluster } from './harness/cluster.ts';
-import { examplesOf, printed, type Example } from './harness/examples.ts';
+import {
+  examplesOf,
+  documentedOutputOf,
+  type MarkdownExample,
+} from './harness/markdown-examples.ts';
 import { installOnDebian } from '../web/node/chromium/browser.mjs';
-import { otherSite, type OtherSite } from '../web/node/chromium/other-site.ts';
-import { donate, seesMembers, storageForEmbedded, type Profile } from './harness/profile.ts';
+import {
+  startCrossOriginServer,
+  type CrossOriginServer,
+} from '../web/node/chromium/cross-origin-server.ts';
+import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
-const examples = examplesOf(new URL('../docs/sdk.md', import.meta.url));
+const examples = ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
+  examplesOf(new URL(`../docs/${page}.md`, import.meta.url)).map((example) => ({
+    ...example,
+    page,
+  })),
+);
 /** Commands, and files for them. */
 const guide = examplesOf(new URL('../docs/guide.md', import.meta.url));
 const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.url));
@@ -23,17 +36,23 @@ const named = 'https://lull.example';
 let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 let profile: Profile;
-let site: OtherSite;
-/** A page of another origin, where one module after the other is run, as cells of a notebook are. */
+let site: CrossOriginServer;
+/**
+ * A page of another origin, where one module after the other is run, as cells of a notebook are.
+ */
 let elsewhere: Page;
 
 test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
-  const [visitor, ...donors] = await Promise.all([cluster.profile({ extraArgs: storageForEmbedded }), cluster.join(), cluster.join()]);
+  const [visitor, ...donors] = await Promise.all([
+    cluster.profile({ extraArgs: embeddedStorageArgs }),
+    cluster.join(),
+    cluster.join(),
+  ]);
   profile = visitor;
   await Promise.all(donors.map(({ page }) => donate(page)));
-  await Promise.all(donors.map(({ page }) => seesMembers(page, 2)));
-  site = await otherSite();
+  await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
+  site = await startCrossOriginServer();
   elsewhere = await profile.context.newPage();
   await elsewhere.goto(`${site.origin}/`);
   await listen(elsewhere);
@@ -46,23 +65,31 @@ test.afterAll(async () => {
 
 const here = (text: string) => text.replaceAll(named, cluster.server.url);
 /** What was printed, with the site by its name in the text. */
-const told = (lines: readonly string[]) => lines.map((line) => line.replaceAll(cluster.server.url, named));
-const where = ({ line }: Example) => `docs/sdk.md, line ${line}`;
+const told = (lines: readonly string[]) =>
+  lines.map((line) => line.replaceAll(cluster.server.url, named));
+const where = ({ page, line }: MarkdownExample & { page: string }) =>
+  `docs/${page}.md, line ${line}`;
 
-/** From here on `printed` has what the page writes to its console, texts as they are and other values as JSON. */
+/**
+ * From here on `printed` has what the page writes to its console, texts as they are and other
+ * values as JSON.
+ */
 async function listen(page: Page): Promise<void> {
   await page.evaluate(() => {
     const lines: string[] = [];
     Object.assign(globalThis, { printed: lines });
     console.log = (...parts: unknown[]) =>
-      void lines.push(parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '));
+      void lines.push(
+        parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '),
+      );
   });
 }
-const linesOf = (page: Page) => page.evaluate(() => (globalThis as unknown as { printed: string[] }).printed.splice(0));
+const linesOf = (page: Page) =>
+  page.evaluate(() => (globalThis as unknown as { printed: string[] }).printed.splice(0));
 
-test('a page with nothing but its example', async () => {
+test('the standalone page example runs', async () => {
   const [first] = examples.filter(({ language }) => language === 'html');
-  const alone = await otherSite({ '/': here(first!.code) });
+  const alone = await startCrossOriginServer({ '/': here(first!.code) });
   try {
     const page = await profile.context.newPage();
     await page.goto(`${alone.origin}/`);
@@ -83,41 +110,53 @@ for (const example of examples.filter(({ language, info }) => language === 'js' 
       );
     }, here(example.code));
     expect(failure).toBe('');
-    expect(told(await linesOf(elsewhere))).toEqual(printed(example.code));
+    expect(told(await linesOf(elsewhere))).toEqual(documentedOutputOf(example.code));
     // It shows what it does.
-    expect(printed(example.code).length).toBeGreaterThan(0);
+    expect(documentedOutputOf(example.code).length).toBeGreaterThan(0);
   });
 }
 
-test("the console of the site's own pages", async () => {
+test("the examples for the site's console run", async () => {
   const page = await profile.context.newPage();
   await page.goto(cluster.server.url);
   await listen(page);
-  for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'site')) {
+  for (const example of examples.filter(
+    ({ language, info }) => language === 'js' && info === 'site',
+  )) {
     await page.evaluate(`(async () => { ${example.code} })()`);
-    expect(await linesOf(page), where(example)).toEqual(printed(example.code));
+    expect(await linesOf(page), where(example)).toEqual(documentedOutputOf(example.code));
   }
 });
 
-test('in Node', async () => {
+test('the Node examples run', async () => {
   // Inside the repository, 'lull' resolves to the package itself.
   const file = test.info().outputPath('example.mjs');
-  const env = { ...process.env, LULL_URL: cluster.server.url, LULL_IDENTITY: test.info().outputPath('identity'), FORCE_COLOR: '0' };
-  for (const example of examples.filter(({ language, info }) => language === 'js' && info === 'node')) {
+  const env = {
+    ...process.env,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: test.info().outputPath('identity'),
+    FORCE_COLOR: '0',
+  };
+  for (const example of examples.filter(
+    ({ language, info }) => language === 'js' && info === 'node',
+  )) {
     await writeFile(file, example.code);
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
-    expect(stdout.trimEnd().split('\n'), where(example)).toEqual(printed(example.code));
+    expect(stdout.trimEnd().split('\n'), where(example)).toEqual(documentedOutputOf(example.code));
   }
 });
 
-test('the commands', async () => {
+test('the shell examples run', async () => {
   test.setTimeout(360_000);
   const folder = await mkdtemp(join(tmpdir(), 'lull-examples-'));
   let end: () => void = () => undefined;
   let ended: Promise<unknown> | undefined;
   try {
     // As npx finds it where the repository is.
-    await writeFile(join(folder, 'npx'), `#!/bin/sh\nshift\nexec "${process.execPath}" "${program}" "$@"\n`);
+    await writeFile(
+      join(folder, 'npx'),
+      `#!/bin/sh\nshift\nexec "${process.execPath}" "${program}" "$@"\n`,
+    );
     await chmod(join(folder, 'npx'), 0o755);
     if (spawnSync('Rscript', ['--version']).error !== undefined) installOnDebian('r-base-core');
     const env = {
@@ -129,12 +168,17 @@ test('the commands', async () => {
       LULL_IDENTITY: join(folder, 'identity'),
     };
     const all = [...examples, ...guide];
-    for (const { info, code } of all) if (info.startsWith('file=')) await writeFile(join(folder, info.slice('file='.length)), code);
-    const gateway = spawn(process.execPath, [program, 'gateway'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+    for (const { info, code } of all)
+      if (info.startsWith('file=')) await writeFile(join(folder, info.slice('file='.length)), code);
+    const gateway = spawn(process.execPath, [program, 'gateway'], {
+      env,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     ended = once(gateway, 'exit');
     end = () => gateway.kill();
     expect(String(await once(gateway.stdout, 'data'))).toContain('The gateway is at');
-    // One at a time, as a reader runs them: two download the same file, and together they starve the donors of a small machine.
+    // One at a time, as a reader runs them: two download the same file, and together they starve
+    // the donors of a small machine.
     for (const { code, output = '' } of all.filter(({ language }) => language === 'sh')) {
       const { stdout } = await promisify(execFile)('sh', ['-ec', here(code)], { cwd: folder, env });
       expect(stdout, code).toBe(output);
@@ -147,6 +191,8 @@ test('the commands', async () => {
 });
 
 test('every example is of a kind that is run here, or compiled by web/sdk/remote/declarations.test.ts', () => {
-  const kinds = new Set(examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()));
+  const kinds = new Set(
+    examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()),
+  );
   expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js node', 'js file', 'sh', 'ts']));
 });

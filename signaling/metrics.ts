@@ -31,22 +31,25 @@ export type RefusalReason =
 const counters = {
   lull_frames_total: 'WebSocket frames, by endpoint and direction.',
   lull_bytes_total: 'Bytes of WebSocket frames, by endpoint and direction.',
-  lull_joins_total: 'Joins welcomed into a group.',
+  lull_joins_total: 'Accepted joins.',
   lull_merges_total: 'Groups that were merged into another.',
   lull_splits_total: 'Groups that were split.',
   lull_tracker_requests_total: 'Requests to the tracker, by type.',
-  lull_refusals_total: 'What was refused or cut, by reason.',
-  lull_reports_total: 'Reports of donors that were written down.',
-  lull_broker_losses_total: 'How often the broker between the servers of this site was lost.',
-  lull_stun_answers_total: 'Tabs told their own address.',
+  lull_refusals_total: 'Refused requests and terminated sockets, by reason.',
+  lull_reports_total: 'Donor reports saved.',
+  lull_broker_losses_total: 'Lost connections to the broker.',
+  lull_stun_answers_total: 'STUN responses sent.',
   lull_http_requests_total: 'HTTP requests, by status.',
 } as const;
 export type CounterName = keyof typeof counters;
 
-export class Metrics {
+export class ServerMetrics {
   readonly #counts = new Map<CounterName, Map<string, number>>();
 
-  /** Label values come from the program, never from outside, so there can only be a limited number of them. */
+  /**
+   * Label values come from the program, never from outside, so there can only be a limited number
+   * of them.
+   */
   count(name: CounterName, labels: Labels = {}, by = 1): void {
     let series = this.#counts.get(name);
     if (series === undefined) this.#counts.set(name, (series = new Map()));
@@ -58,17 +61,23 @@ export class Metrics {
     this.count('lull_refusals_total', { reason });
   }
 
-  /** Zero if it never happened. */
+  /** Zero if the counter was never incremented. */
   counted(name: CounterName, labels: Labels = {}): number {
     return this.#counts.get(name)?.get(labelText(labels)) ?? 0;
   }
 
-  /** @param gauges the current values as [name, help, labels, value]; entries with the same name must be next to each other */
-  text(gauges: readonly (readonly [name: string, help: string, labels: Labels, value: number])[]): string {
+  /**
+   * @param gauges the current values as [name, help, labels, value]; entries with the same name
+   * must be next to each other
+   */
+  text(
+    gauges: readonly (readonly [name: string, help: string, labels: Labels, value: number])[],
+  ): string {
     const lines: string[] = [];
     for (const [name, help] of Object.entries(counters)) {
       lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} counter`);
-      for (const [labels, value] of this.#counts.get(name as CounterName) ?? []) lines.push(`${name}${labels} ${value}`);
+      for (const [labels, value] of this.#counts.get(name as CounterName) ?? [])
+        lines.push(`${name}${labels} ${value}`);
     }
     let last = '';
     for (const [name, help, labels, value] of gauges) {

@@ -1,4 +1,4 @@
-// The server as a program of its own: how it starts, refuses to start, and ends.
+// Tests the server as a process: startup, startup errors and shutdown.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -10,7 +10,14 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { startServer } from './server.ts';
-import { Client, join, meet, testPeer, until, within } from './testing/client.ts';
+import {
+  TestSocket,
+  join,
+  connectToPeerServer,
+  testPeer,
+  until,
+  within,
+} from './testing/client.ts';
 import { makeSite } from './testing/server-under-test.ts';
 
 const main = fileURLToPath(new URL('./main.ts', import.meta.url));
@@ -52,7 +59,7 @@ describe('the process', () => {
       expect(line).toMatch(/^Lull is at http:\/\/localhost:\d+\n$/);
       const port = Number(/:(\d+)\n/.exec(line)?.[1]);
       const member = await join(`ws://127.0.0.1:${port}`, testPeer());
-      const peer = await meet(`ws://127.0.0.1:${port}`, testPeer());
+      const peer = await connectToPeerServer(`ws://127.0.0.1:${port}`, testPeer());
       const before = Date.now();
       child.kill(signal);
       expect(await within(ended, 5_000, 'the end')).toBe(0);
@@ -65,18 +72,22 @@ describe('the process', () => {
   );
 
   test('serves a SITE_DIRECTORY that is a relative path', async () => {
-    const [url] = /http\S+/.exec(await launch({ SITE_DIRECTORY: relative('.', site.directory) }).up())!;
+    const [url] = /http\S+/.exec(
+      await launch({ SITE_DIRECTORY: relative('.', site.directory) }).up(),
+    )!;
     expect(await (await fetch(`${url}/sdk.d.ts`)).text()).toContain('connect');
   });
 
   test('starts with the settings of the systemd unit in docs/operating.md', async () => {
     const manual = await readFile(new URL('../docs/operating.md', import.meta.url), 'utf8');
     const settings = /^Environment=(.*)$/m.exec(manual)![1]!.replace('%i', '0').split(' ');
-    const env = Object.fromEntries(settings.map((setting) => setting.split('=') as [string, string]));
+    const env = Object.fromEntries(
+      settings.map((setting) => setting.split('=') as [string, string]),
+    );
     expect(await launch({ ...env, STUN_PORT: 'off' }).up()).toContain('Lull is at');
   });
 
-  test('says in one line what keeps it from starting', async () => {
+  test('prints a one-line error when it cannot start', async () => {
     const blocker = createServer().listen(0, '127.0.0.1');
     await once(blocker, 'listening');
     const { port } = blocker.address() as { port: number };
@@ -85,8 +96,11 @@ describe('the process', () => {
         { PORT: String(port) },
         `Port ${port} is in use. Stop the other program, or choose another port: npx lull start --port ${port + 1}\n`,
       ],
-      [{ ICE_SERVERS: 'nonsense' }, 'ICE_SERVERS is not JSON. An example: ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'\n'],
-      [{ HOST: '192.0.2.1' }, 'HOST=192.0.2.1 is no address of this machine.\n'],
+      [
+        { ICE_SERVERS: 'nonsense' },
+        'ICE_SERVERS is not valid JSON. Example: ICE_SERVERS=\'[{"urls":"stun:stun.example.org:3478"}]\'\n',
+      ],
+      [{ HOST: '192.0.2.1' }, 'HOST=192.0.2.1 is not an address of this machine.\n'],
       [{ TLS_CERT: main, TLS_KEY: main }, 'TLS_CERT and TLS_KEY cannot be used'],
     ];
     for (const [env, sentence] of cases) {
@@ -119,16 +133,21 @@ describe('a stopped server', () => {
       report: () => undefined,
     });
     const url = `ws://127.0.0.1:${server.port}`;
-    const clients: Client[] = [(await join(url, testPeer())).client, await meet(url, testPeer()), await Client.open(`${url}/directory`)];
+    const clients: TestSocket[] = [
+      (await join(url, testPeer())).client,
+      await connectToPeerServer(url, testPeer()),
+      await TestSocket.open(`${url}/directory`),
+    ];
     await Promise.all([server.close(), server.close(), ...clients.map(({ closed }) => closed)]);
-    await expect(Client.open(`${url}/directory`)).rejects.toThrow('ECONNREFUSED');
-    // Our own clients' sockets take a moment to go; PeerServer's timers, left alone, would be there for ever.
+    await expect(TestSocket.open(`${url}/directory`)).rejects.toThrow('ECONNREFUSED');
+    // Our own clients' sockets take a moment to close; PeerServer's timers would otherwise run for
+    // ever.
     await until(() => kinds().length <= before.length, 'nothing is open');
   });
 });
 
 describe('over https', () => {
-  test('serves the page and both sockets, and says so in its first line', async () => {
+  test('serves the page and both sockets, and prints an https address', async () => {
     const folder = await mkdtemp(joinPath(tmpdir(), 'lull-tls-'));
     const [key, cert] = [joinPath(folder, 'key.pem'), joinPath(folder, 'cert.pem')];
     execFileSync(
@@ -163,7 +182,9 @@ describe('over https', () => {
       }).on('error', reject);
     });
     expect(page).toBe(200);
-    const socket = new WebSocket(`wss://127.0.0.1:${port}/directory`, { rejectUnauthorized: false });
+    const socket = new WebSocket(`wss://127.0.0.1:${port}/directory`, {
+      rejectUnauthorized: false,
+    });
     const [challenge] = await within(once(socket, 'message'), 5_000, 'the challenge');
     expect(JSON.parse(String(challenge))).toMatchObject({ type: 'challenge' });
     socket.terminate();

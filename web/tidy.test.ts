@@ -1,10 +1,10 @@
-// What docs/architecture.md and docs/contributing.md promise about the code, checked by reading it.
+// Checks the source against the conventions in docs/architecture.md and docs/contributing.md.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { wireVersion } from './kernel/limits.ts';
-import * as directoryProtocol from './kernel/protocol/directory.ts';
+import * as directoryProtocol from './kernel/protocol/signaling/directory.ts';
 import { abuseContract } from './kernel/protocol/contracts/abuse.ts';
 import { blocksContract } from './kernel/protocol/contracts/blocks.ts';
 import { executorContract } from './kernel/protocol/contracts/executor.ts';
@@ -21,19 +21,26 @@ import { schedulerContract } from './kernel/protocol/contracts/scheduler.ts';
 import { trackerContract } from './kernel/protocol/contracts/tracker.ts';
 import { usageContract } from './kernel/protocol/contracts/usage.ts';
 import type { Contract } from './kernel/protocol/contract.ts';
-import * as denyList from './kernel/protocol/deny-list.ts';
-import * as event from './kernel/protocol/event.ts';
-import * as frame from './kernel/protocol/frame.ts';
-import * as hello from './kernel/protocol/hello.ts';
-import * as manifest from './kernel/protocol/job-manifest.ts';
-import * as object from './kernel/protocol/object.ts';
-import * as record from './kernel/protocol/record.ts';
-import { serviceCatalogue, serviceNeeds } from './kernel/service-catalogue.ts';
-import * as trackerProtocol from './kernel/protocol/tracker.ts';
+import * as denyList from './kernel/protocol/operator/deny-list.ts';
+import * as event from './kernel/protocol/jobs/ledger-event.ts';
+import * as frame from './kernel/protocol/transport/frame.ts';
+import * as hello from './kernel/protocol/transport/hello.ts';
+import * as manifest from './kernel/protocol/jobs/job-manifest.ts';
+import * as object from './kernel/protocol/objects/object-manifest.ts';
+import * as record from './kernel/protocol/jobs/queue-record.ts';
+import { serviceCatalogue, serviceDependencies } from './kernel/service-catalogue.ts';
+import * as trackerProtocol from './kernel/protocol/signaling/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '..');
 
-const skipped = new Set(['node_modules', 'dist', '.git', 'test-results', 'playwright-report', 'demo-output']);
+const skipped = new Set([
+  'node_modules',
+  'dist',
+  '.git',
+  'test-results',
+  'playwright-report',
+  'demo-output',
+]);
 function filesUnder(folder: string): string[] {
   return readdirSync(path.join(root, folder)).flatMap((name) => {
     if (skipped.has(name)) return [];
@@ -44,10 +51,13 @@ function filesUnder(folder: string): string[] {
 const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
 
 const everything = filesUnder('.');
-const code = everything.filter((file) => /^(web|worker|signaling|e2e)\/.*\.(ts|tsx|mjs)$/.test(file));
+const code = everything.filter((file) =>
+  /^(web|worker|signaling|e2e)\/.*\.(ts|tsx|mjs)$/.test(file),
+);
 const isTest = (file: string) => /\.(test|spec)\.tsx?$|\/testing\//.test(file);
-/** Comments say words that code may not. */
-const withoutComments = (text: string) => text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/(^|\s)\/\/.*$/gm, '$1');
+/** Comments may mention what the code must not use. */
+const withoutComments = (text: string) =>
+  text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/(^|\s)\/\/.*$/gm, '$1');
 
 interface Import {
   readonly from: string;
@@ -58,7 +68,9 @@ interface Import {
 
 function importsOf(file: string): Import[] {
   const text = withoutComments(read(file));
-  const statements = text.matchAll(/^\s*(?:import|export)\s+(type\s)?(?:[^;'"]*?\sfrom\s+)?'([^']+)'/gm);
+  const statements = text.matchAll(
+    /^\s*(?:import|export)\s+(type\s)?(?:[^;'"]*?\sfrom\s+)?'([^']+)'/gm,
+  );
   const dynamic = text.matchAll(/(\btypeof )?\bimport\('([^']+)'\)/g);
   return [...statements, ...dynamic].map(([, type, target = '']) => ({
     from: file,
@@ -67,76 +79,130 @@ function importsOf(file: string): Import[] {
   }));
 }
 
-/** The rooms, each with those it may import from beside itself. `types` are rooms of which it may import types only. */
-const rooms: readonly {
-  readonly room: string;
+/**
+ * The layers, each with those it may import from beside itself. `types` are layers of which it may
+ * import types only.
+ */
+const layers: readonly {
+  readonly layer: string;
   readonly files: RegExp;
   readonly uses: readonly string[];
   readonly types?: readonly string[];
 }[] = [
-  { room: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
-  { room: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
+  { layer: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
+  { layer: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
   {
-    room: 'platform',
-    files: /^web\/kernel\/(platform|service|group-caller|outdated-tab|store-nodes|store-copies)\.ts$/,
+    layer: 'platform',
+    files:
+      /^web\/kernel\/(platform|service|group-caller|detect-outdated-tab|find-store-nodes|store-node-backups)\.ts$/,
     uses: ['lib', 'protocol'],
   },
-  { room: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
+  { layer: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
   {
-    room: 'managers',
-    files: /^web\/kernel\/(dispatcher|uri-manager|security-manager|loader|network\/.*)(\.ts)?$/,
+    layer: 'managers',
+    files:
+      /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
     uses: ['lib', 'protocol', 'platform'],
   },
   {
-    room: 'kernel',
-    files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|carry-over)\.ts$/,
+    layer: 'kernel',
+    files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration)\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
   },
-  { room: 'site data', files: /^web\/adapters\/site-data\.ts$/, uses: [] },
+  { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
-    room: 'adapters',
+    layer: 'adapters',
     files: /^web\/adapters\//,
     uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
   },
-  { room: 'sim', files: /^web\/sim\//, uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'] },
-  { room: 'build', files: /^web\/build\//, uses: [] },
-  { room: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
-  { room: 'text', files: /^web\/text\//, uses: ['lib'] },
-  { room: 'seeding', files: /^worker\/(item-random|seeded-globals)\.ts$/, uses: [] },
-  { room: 'python', files: /^web\/python\//, uses: [] },
-  { room: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
-  { room: 'sdk', files: /^web\/sdk\//, uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'] },
-  { room: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
-  { room: 'starter', files: /^web\/kernel-starter\.ts$/, uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'] },
   {
-    room: 'node',
+    layer: 'sim',
+    files: /^web\/sim\//,
+    uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'],
+  },
+  { layer: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
+  { layer: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
+  { layer: 'text', files: /^web\/text\//, uses: ['lib'] },
+  { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
+  { layer: 'python', files: /^web\/python\//, uses: [] },
+  { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
+  {
+    layer: 'sdk',
+    files: /^web\/sdk\//,
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'],
+  },
+  { layer: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
+  {
+    layer: 'starter',
+    files: /^web\/startup\/kernel-starter\.ts$/,
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters'],
+  },
+  {
+    layer: 'node',
     files: /^web\/node\//,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'starter', 'sdk', 'embed', 'worker', 'rewriter', 'signaling'],
+    uses: [
+      'lib',
+      'protocol',
+      'platform',
+      'kernel',
+      'adapters',
+      'starter',
+      'sdk',
+      'embed',
+      'worker',
+      'rewriter',
+      'signaling',
+    ],
   },
   {
-    room: 'terminal',
+    layer: 'terminal',
     files: /^web\/terminal\//,
-    uses: ['lib', 'api', 'sdk', 'node', 'dashboard', 'text', 'worker', 'rewriter', 'signaling', 'build', 'python'],
+    uses: [
+      'lib',
+      'api',
+      'sdk',
+      'node',
+      'dashboard',
+      'text',
+      'worker',
+      'rewriter',
+      'signaling',
+      'build',
+      'python',
+    ],
   },
-  { room: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
+  { layer: 'samples', files: /^web\/samples\//, uses: [], types: ['sdk'] },
   {
-    room: 'dashboard',
+    layer: 'dashboard',
     files: /^web\/dashboard\//,
     uses: ['lib', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
     types: ['sdk'],
   },
   {
-    room: 'main',
-    files: /^web\/[a-z-]+\.tsx?$/,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'adapters', 'site data', 'dashboard', 'sdk', 'embed', 'starter'],
+    layer: 'main',
+    files: /^web\/(startup\/)?[a-z-]+\.tsx?$/,
+    uses: [
+      'lib',
+      'protocol',
+      'platform',
+      'kernel',
+      'adapters',
+      'site data',
+      'dashboard',
+      'sdk',
+      'embed',
+      'starter',
+    ],
   },
-  { room: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding', 'build'] },
-  { room: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
+  { layer: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
+  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
 ];
-const roomOf = (file: string) => rooms.find(({ files }) => files.test(file));
+const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
 
-test('every file of the site, the worker and the server is in a room', () => {
-  expect(code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && roomOf(file) === undefined)).toEqual([]);
+test('every file of the site, the worker and the server is in a layer', () => {
+  expect(
+    code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && layerOf(file) === undefined),
+  ).toEqual([]);
 });
 
 test('imports point one way', () => {
@@ -145,12 +211,17 @@ test('imports point one way', () => {
     .flatMap(importsOf)
     .filter(({ from, to, typeOnly }) => {
       if (!/^(web|worker|signaling|e2e)\//.test(to) || /\.(css|svg)$/.test(to)) return false;
-      const here = roomOf(from);
-      const there = roomOf(to);
-      // The simulator is made of the ports in memory that the tests use, and plants the bugs its checkers must catch.
-      if (here?.room === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
+      const here = layerOf(from);
+      const there = layerOf(to);
+      // The simulator is made of the ports in memory that the tests use, and plants the bugs its
+      // checkers must catch.
+      if (here?.layer === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
       if (isTest(to) || there === undefined || here === undefined) return true;
-      return here !== there && !here.uses.includes(there.room) && !(typeOnly && here.types?.includes(there.room) === true);
+      return (
+        here !== there &&
+        !here.uses.includes(there.layer) &&
+        !(typeOnly && here.types?.includes(there.layer) === true)
+      );
     });
   expect(wrong).toEqual([]);
 });
@@ -166,26 +237,40 @@ test("no service imports another service's folder", () => {
 
 test('each service declares exactly the services that it uses', () => {
   const usedBy = (service: string) => {
-    const files = new Set(code.filter((file) => file.startsWith(`web/kernel/services/${service}/`) && !isTest(file)));
+    const files = new Set(
+      code.filter((file) => file.startsWith(`web/kernel/services/${service}/`) && !isTest(file)),
+    );
     // Shared helpers call services on its behalf. The set grows while it is iterated.
     for (const file of files)
-      for (const { to, typeOnly } of importsOf(file)) if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
-    const names = [...files].flatMap((file) => [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!));
-    return [...new Set(names)].filter((name) => name !== service && serviceCatalogue.has(name)).toSorted();
+      for (const { to, typeOnly } of importsOf(file))
+        if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
+    const names = [...files].flatMap((file) =>
+      [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!),
+    );
+    return [...new Set(names)]
+      .filter((name) => name !== service && serviceCatalogue.has(name))
+      .toSorted();
   };
-  expect(Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)]))).toEqual(serviceNeeds);
+  expect(
+    Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)])),
+  ).toEqual(serviceDependencies);
 });
 
 test('services have no cycle: each needs only those declared before it', () => {
-  const order = Object.keys(serviceNeeds);
-  const backward = order.flatMap((service, i) => serviceNeeds[service]!.filter((need) => order.indexOf(need) >= i));
+  const order = Object.keys(serviceDependencies);
+  const backward = order.flatMap((service, i) =>
+    serviceDependencies[service]!.filter((need) => order.indexOf(need) >= i),
+  );
   expect(backward).toEqual([]);
 });
 
 test('the architecture page draws the dependencies of the services, without those that follow from others', () => {
-  const reaches = (from: string, to: string): boolean => serviceNeeds[from]!.some((need) => need === to || reaches(need, to));
-  const edges = Object.entries(serviceNeeds).flatMap(([service, needs]) =>
-    needs.filter((need) => !needs.some((other) => reaches(other, need))).map((need) => `${service} --> ${need}`),
+  const reaches = (from: string, to: string): boolean =>
+    serviceDependencies[from]!.some((need) => need === to || reaches(need, to));
+  const edges = Object.entries(serviceDependencies).flatMap(([service, needs]) =>
+    needs
+      .filter((need) => !needs.some((other) => reaches(other, need)))
+      .map((need) => `${service} --> ${need}`),
   );
   expect(
     read('docs/architecture.md')
@@ -194,8 +279,14 @@ test('the architecture page draws the dependencies of the services, without thos
   ).toEqual(edges.toSorted());
 });
 
-test('the kernel imports only packages that do nothing by themselves', () => {
-  const pure = new Set(['valibot', '@msgpack/msgpack', 'saxes', '@noble/hashes/sha2.js']);
+test('the kernel imports only packages without side effects', () => {
+  const pure = new Set([
+    'valibot',
+    '@msgpack/msgpack',
+    'saxes',
+    '@noble/hashes/sha2.js',
+    '@noble/hashes/hmac.js',
+  ]);
   const wrong = code
     .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
     .flatMap(importsOf)
@@ -206,7 +297,7 @@ test('the kernel imports only packages that do nothing by themselves', () => {
 function packagesImportedBy(...entries: string[]): string[] {
   const reached = new Set(entries);
   const packages = new Set<string>();
-  // A set that grows is gone through to its end.
+  // The set grows while it is iterated.
   for (const file of reached)
     for (const { to, typeOnly } of importsOf(file)) {
       if (typeOnly || /^(node|virtual):|\.json$|\?raw$/.test(to)) continue;
@@ -216,18 +307,27 @@ function packagesImportedBy(...entries: string[]): string[] {
   return [...packages];
 }
 
-test("the server's imports are installed with it, and nothing is installed that neither it nor the command line imports", () => {
-  const manifest = JSON.parse(read('package.json')) as Record<'dependencies' | 'optionalDependencies', Record<string, string>>;
+test('the dependencies are those that the server or the command line imports', () => {
+  const manifest = JSON.parse(read('package.json')) as Record<
+    'dependencies' | 'optionalDependencies',
+    Record<string, string>
+  >;
   const installed = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
   expect(installed).toEqual(expect.arrayContaining(packagesImportedBy('signaling/main.ts')));
   // The command line's build bundles the others.
-  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(expect.arrayContaining(installed));
+  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(
+    expect.arrayContaining(installed),
+  );
 });
 
 test('the kernel has no ambient time, randomness, timer, crypto or page', () => {
-  // The rest (fetch, window, crypto.subtle ...) does not compile there: its tsconfig has the language and nothing of a host.
-  const { lib, types } = (JSON.parse(read('web/kernel/tsconfig.json')) as { compilerOptions: { lib: string[]; types: string[] } })
-    .compilerOptions;
+  // The rest (fetch, window, crypto.subtle ...) does not compile there: its tsconfig has the
+  // language and nothing of a host.
+  const { lib, types } = (
+    JSON.parse(read('web/kernel/tsconfig.json')) as {
+      compilerOptions: { lib: string[]; types: string[] };
+    }
+  ).compilerOptions;
   expect({ lib, types }).toEqual({ lib: ['ES2023'], types: [] });
   const ambient =
     /\b(Date\.now|new Date\b|Date\(|Math\.random|globalThis|setTimeout|setInterval|queueMicrotask|performance\.now|crypto\.subtle)/;
@@ -242,17 +342,21 @@ test('the kernel has no ambient time, randomness, timer, crypto or page', () => 
   expect(wrong).toEqual([]);
 });
 
-test('what a browser may forbid to a site is asked for in one place, which expects that', () => {
+test('only site-data.ts uses storage APIs that a browser may block', () => {
   const forbidden =
     /\b(?:localStorage|sessionStorage|indexedDB|caches)\b(?!:)|\bnew BroadcastChannel\b|\bnavigator\.(?:locks|serviceWorker)\b/;
   const wrong = code
-    .filter((file) => file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/site-data.ts')
+    .filter(
+      (file) =>
+        file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/storage/site-data.ts',
+    )
     .filter((file) => forbidden.test(withoutComments(read(file))));
   expect(wrong).toEqual([]);
 });
 
-test('no test is switched off, and none is run alone', () => {
-  const switchedOff = /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
+test('no test is skipped or focused', () => {
+  const switchedOff =
+    /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
   const wrong = code.filter(isTest).flatMap((file) =>
     read(file)
       .split('\n')
@@ -262,23 +366,35 @@ test('no test is switched off, and none is run alone', () => {
   expect(wrong).toEqual([]);
 });
 
-test('no animation of a page runs for ever: whoever has it open pays for each frame', () => {
-  const shown = filesUnder('web').filter((file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'));
+test('no animation runs forever, because each frame costs the donor CPU time', () => {
+  const shown = filesUnder('web').filter(
+    (file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'),
+  );
   expect(shown.some((file) => file.endsWith('.css'))).toBe(true);
-  const endless = /animation[^;]*\binfinite\b|iteration-count: *infinite|repeatCount|iterations: *Infinity/;
-  expect(shown.filter((file) => endless.test(readFileSync(path.join(root, file), 'utf8')))).toEqual([]);
+  const endless =
+    /animation[^;]*\binfinite\b|iteration-count: *infinite|repeatCount|iterations: *Infinity/;
+  expect(shown.filter((file) => endless.test(readFileSync(path.join(root, file), 'utf8')))).toEqual(
+    [],
+  );
 });
 
-test('nothing names a place of one machine', () => {
-  const places = new RegExp(['work', 'root', 'home/[a-z]', 'Users/[a-z]'].map((place) => `(?<![\\w.}/])/${place}/`).join('|'));
+test('no file contains a machine-specific path', () => {
+  const places = new RegExp(
+    ['work', 'root', 'home/[a-z]', 'Users/[a-z]']
+      .map((place) => `(?<![\\w.}/])/${place}/`)
+      .join('|'),
+  );
   const texts = everything.filter(
-    (file) => /\.(ts|tsx|mjs|js|json|md|xml|html|css|yml|yaml|sh|txt)$/.test(file) || file.startsWith('.ci/'),
+    (file) =>
+      /\.(ts|tsx|mjs|js|json|md|xml|html|css|yml|yaml|sh|txt)$/.test(file) ||
+      file.startsWith('.ci/'),
   );
   expect(texts.filter((file) => places.test(read(file)))).toEqual([]);
 });
 
-// The tripwire. Tabs of the last release check what they are sent by the schemas they had. Where a schema changes, make sure that they never
-// meet what is new (a job of version 2 is one way) or raise `wireVersion`; then record the new hash, and say in the commit why they do not notice.
+// Older tabs validate messages with their own schemas. If a schema changes, make sure that they
+// never receive the new form, or raise `wireVersion`. Then record the new hash, and explain in the
+// commit why they are not affected.
 const recorded = {
   version: 1,
   hashes: {
@@ -304,15 +420,31 @@ const recorded = {
   },
 };
 
-test('what is on the wire has not changed without its version', () => {
+test('the wire schemas match their recorded hashes', () => {
   const parts: Record<string, unknown> = {
     hello: { ...schemasOf(hello) },
-    frame: { ...schemasOf(frame), chunkHeaderBytes: frame.chunkHeaderBytes, pieces: [frame.pieceMore, frame.pieceLast] },
-    signed: { ...schemasOf(denyList), ...schemasOf(event), ...schemasOf(manifest), ...schemasOf(object), ...schemasOf(record) },
+    frame: {
+      ...schemasOf(frame),
+      chunkHeaderBytes: frame.chunkHeaderBytes,
+      pieces: [frame.fragmentMore, frame.fragmentLast],
+    },
+    signed: {
+      ...schemasOf(denyList),
+      ...schemasOf(event),
+      ...schemasOf(manifest),
+      ...schemasOf(object),
+      ...schemasOf(record),
+    },
     directory: schemasOf(directoryProtocol),
     tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },
   };
-  for (const contract of [blocksContract, ledgerContract, membershipContract, networkContract, queueContract])
+  for (const contract of [
+    blocksContract,
+    ledgerContract,
+    membershipContract,
+    networkContract,
+    queueContract,
+  ])
     parts[contract.name] = remoteOf(contract);
   for (const contract of [
     abuseContract,
@@ -352,7 +484,9 @@ const remoteOf = ({ name, resources, publishes }: Contract) => ({
   resources: Object.fromEntries(
     Object.entries(resources).map(([resource, operations]) => [
       resource,
-      Object.fromEntries(Object.entries(operations).filter(([, operation]) => operation?.access === 'member')),
+      Object.fromEntries(
+        Object.entries(operations).filter(([, operation]) => operation?.access === 'member'),
+      ),
     ]),
   ),
 });
@@ -363,6 +497,10 @@ function shape(part: unknown): unknown {
   if (Array.isArray(part)) return part.map(shape);
   if (typeof part === 'function' || typeof part === 'undefined') return null;
   if (typeof part !== 'object' || part === null) return part;
-  const keys = Object.keys(part).filter((key) => !key.startsWith('~') && typeof (part as Record<string, unknown>)[key] !== 'function');
-  return Object.fromEntries(keys.toSorted().map((key) => [key, shape((part as Record<string, unknown>)[key])]));
+  const keys = Object.keys(part).filter(
+    (key) => !key.startsWith('~') && typeof (part as Record<string, unknown>)[key] !== 'function',
+  );
+  return Object.fromEntries(
+    keys.toSorted().map((key) => [key, shape((part as Record<string, unknown>)[key])]),
+  );
 }

@@ -1,4 +1,5 @@
-// The work of two rows of dask.ts without Lull, in the same browser: the arithmetic in plain Pyodide, and the results over a raw data channel.
+// The work of two rows of dask.ts without Lull, in the same browser: the arithmetic in plain
+// Pyodide, and the results over a raw data channel.
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
@@ -6,7 +7,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import express from 'express';
 import type { Page } from 'playwright';
-import { Profile, seesMembers } from '../harness/profile.ts';
+import { Profile, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import { connect, pumped, watchConnections } from './raw-channel.ts';
 
@@ -59,8 +60,11 @@ export async function rawChannelSeconds(): Promise<number> {
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
   try {
     await Promise.all(profiles.map(watchConnections));
-    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
-    await Promise.all([from, to].map((page) => seesMembers(page, 2)));
+    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
+      Page,
+      Page,
+    ];
+    await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
     await connect(from, to, bytes);
     // The first transfer opens the congestion window, and outlasts the browsers' start.
     await pumped(to, bytes);

@@ -1,26 +1,28 @@
-// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `-- efficiency noop calls return killed coding transfer million foreign frames idle faults sockets` picks some.
+// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `--
+// efficiency noop calls return killed coding transfer million foreign frames idle faults sockets`
+// picks some.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { cpus } from 'node:os';
 import type { Page } from 'playwright';
-import { donate, Profile, seesMembers } from '../harness/profile.ts';
+import { donate, Profile, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
-import { calls } from './calls.ts';
+import { calls } from './call-latency.ts';
 import { coding } from './coding.ts';
 import { dask } from './dask.ts';
-import { foreign } from './foreign.ts';
-import { frames } from './frames.ts';
-import { idle } from './idle.ts';
-import { million } from './million.ts';
-import { pages } from './pages.ts';
+import { foreign } from './competing-load.ts';
+import { frames } from './frame-latency.ts';
+import { idle } from './idle-cost.ts';
+import { million } from './million-items.ts';
+import { pages } from './page-load.ts';
 import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
-import { blackout, stoppable } from './stoppable.ts';
-import { terminal } from './terminal.ts';
+import { blackout, stoppable } from './program-checkpoints.ts';
+import { terminal } from './cli-overhead.ts';
 import { transfer } from './transfer.ts';
-import { faults } from './faults.ts';
+import { faults } from './anomaly-detection.ts';
 
 const figures = [
   'efficiency',
@@ -46,7 +48,9 @@ const figures = [
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
 if (unknown.length > 0) {
-  console.error(`There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling.`);
+  console.error(
+    `There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling.`,
+  );
   process.exit(2);
 }
 const pairs = 10;
@@ -67,7 +71,9 @@ const measure = async (name: (typeof figures)[number], run: () => Promise<void>)
     await Promise.allSettled(profiles.splice(0).map((profile) => profile.close()));
   }
 };
-console.log(`${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`);
+console.log(
+  `${cpus().length} cores (${cpus()[0]?.model ?? 'unknown'}), Node ${process.version}, headless Chromium, 1 worker a donor`,
+);
 try {
   await measure('efficiency', efficiency);
   await measure('noop', noop);
@@ -101,8 +107,9 @@ try {
 process.exit();
 
 /**
- * Work of a fixed number of steps, so that a slower place shows; the same text runs bare and in a job. Of 32-bit numbers with a sign: with others the
- * engine compiles it again and again, and runs it four times slower for seconds at a time, wherever it runs.
+ * Work of a fixed number of steps, so that a slower place shows; the same text runs bare and in a
+ * job. Of 32-bit numbers with a sign: with others the engine compiles it again and again, and runs
+ * it four times slower for seconds at a time, wherever it runs.
  */
 function stepsCode(steps: number): string {
   return `export default (item) => { let x = item + 1; for (let i = 0; i < ${steps}; i++) x = (Math.imul(x, 1664525) + 1013904223) | 0; return x; };`;
@@ -112,7 +119,7 @@ async function efficiency(): Promise<void> {
   const donor = await open();
   const submitter = await open();
   await donate(donor.page);
-  await seesMembers(submitter.page, 2);
+  await waitForMembers(submitter.page, 2);
   const bare = await bareBrowser();
   const stepsPerMs = await bare.calibrate();
   for (const [ms, target] of [
@@ -121,9 +128,11 @@ async function efficiency(): Promise<void> {
     [1, 0.92],
   ] as const) {
     const code = stepsCode(Math.round(stepsPerMs * ms));
-    // Jobs of one and of six seconds give a line: its slope is the steady rate, its intercept the fixed cost.
+    // Jobs of one and of six seconds give a line: its slope is the steady rate, its intercept the
+    // fixed cost.
     const [few, many] = [1_000 / ms, 6_000 / ms];
-    const secondsOf = async (items: number) => items / (await lullRate(submitter.page, code, items));
+    const secondsOf = async (items: number) =>
+      items / (await lullRate(submitter.page, code, items));
     const ratios: number[] = [];
     const fixedMs: number[] = [];
     await secondsOf(few);
@@ -147,7 +156,11 @@ async function efficiency(): Promise<void> {
 async function lullRate(page: Page, code: string, items: number): Promise<number> {
   return page.evaluate(
     async ({ code: text, items: count }) => {
-      const job = await globalThis.lull.submit({ name: 'bench', code: text, inputs: { range: [0, count] } });
+      const job = await globalThis.lull.submit({
+        name: 'bench',
+        code: text,
+        inputs: { range: [0, count] },
+      });
       const began = performance.now();
       if ((await job.done) !== 'done') throw new Error(job.reason);
       return (1000 * count) / (performance.now() - began);
@@ -158,7 +171,9 @@ async function lullRate(page: Page, code: string, items: number): Promise<number
 
 /** A page of its own browser that runs the same module in a bare Worker. */
 async function bareBrowser() {
-  const site = createServer((_, response) => response.setHeader('content-type', 'text/html').end('<!doctype html><title>bare</title>'));
+  const site = createServer((_, response) =>
+    response.setHeader('content-type', 'text/html').end('<!doctype html><title>bare</title>'),
+  );
   await new Promise<void>((resolve) => site.listen(0, 'localhost', resolve));
   const profile = await Profile.open();
   profiles.push(profile);
@@ -171,7 +186,9 @@ async function bareBrowser() {
           const source = `${text.replace('export default', 'const run =')}
             onmessage = ({ data }) => { const out = []; for (let i = 0; i < data; i++) out.push(run(i)); postMessage(out); };
             postMessage('ready');`;
-          const worker = new Worker(URL.createObjectURL(new Blob([source], { type: 'text/javascript' })));
+          const worker = new Worker(
+            URL.createObjectURL(new Blob([source], { type: 'text/javascript' })),
+          );
           let began = 0;
           worker.addEventListener('error', (event) => reject(new Error(event.message)));
           worker.addEventListener('message', ({ data }) => {
@@ -205,15 +222,21 @@ async function noop(): Promise<void> {
   const { page } = await open();
   await donate(page);
   const rates: number[] = [];
-  for (let run = 0; run < pairs; run++) rates.push(await lullRate(page, 'export default (item) => item;', 500_000));
-  report('no-op items a second, one tab that submits and donates (500 000 items, end to end)', bootstrapMedian(rates), 50_000, '');
+  for (let run = 0; run < pairs; run++)
+    rates.push(await lullRate(page, 'export default (item) => item;', 500_000));
+  report(
+    'no-op items a second, one tab that submits and donates (500 000 items, end to end)',
+    bootstrapMedian(rates),
+    50_000,
+    '',
+  );
 }
 
 async function calling(): Promise<void> {
   const donor = await open();
   const caller = await open();
   await donate(donor.page);
-  await seesMembers(caller.page, 2);
+  await waitForMembers(caller.page, 2);
   await calls(caller.page);
 }
 
@@ -221,10 +244,12 @@ async function returning(): Promise<void> {
   const donor = await open();
   const submitter = await open();
   await donate(donor.page);
-  await seesMembers(submitter.page, 2);
+  await waitForMembers(submitter.page, 2);
   const job = await submitter.page.evaluate(async () => {
-    const code = 'export default (item) => { const end = performance.now() + 5; while (performance.now() < end); return item; };';
-    return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 1_000_000] } })).id;
+    const code =
+      'export default (item) => { const end = performance.now() + 5; while (performance.now() < end); return item; };';
+    return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 1_000_000] } }))
+      .id;
   });
   const tookMs: number[] = [];
   for (let run = 0; run < pairs; run++) {
@@ -235,13 +260,20 @@ async function returning(): Promise<void> {
     tookMs.push(
       await donor.page.evaluate(async () => {
         await globalThis.lull.ready;
-        while (globalThis.lull.metrics().given.parts === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+        while (globalThis.lull.metrics().given.parts === 0)
+          await new Promise((resolve) => setTimeout(resolve, 5));
         return performance.now();
       }),
     );
   }
   await submitter.page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
-  report('a returning donor: navigation to first committed part, ms', bootstrapMedian(tookMs), 700, '', 'at most');
+  report(
+    'a returning donor: navigation to first committed part, ms',
+    bootstrapMedian(tookMs),
+    700,
+    '',
+    'at most',
+  );
 }
 
 async function killed(): Promise<void> {
@@ -252,13 +284,17 @@ async function killed(): Promise<void> {
   for (let run = 0; run < 5; run++) {
     const victim = await open();
     await donate(victim.page);
-    await seesMembers(submitter.page, 3);
+    await waitForMembers(submitter.page, 3);
     const identity = await victim.page.evaluate(() => globalThis.lull.self.identity);
     const job = await submitter.page.evaluate(async () => {
-      const code = 'export default (item) => { const end = performance.now() + 20; while (performance.now() < end); return item; };';
-      return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 100_000] } })).id;
+      const code =
+        'export default (item) => { const end = performance.now() + 20; while (performance.now() < end); return item; };';
+      return (await globalThis.lull.submit({ name: 'long', code, inputs: { range: [0, 100_000] } }))
+        .id;
     });
-    await victim.page.waitForFunction(() => globalThis.lull.metrics().given.parts > 2, undefined, { timeout: 60_000 });
+    await victim.page.waitForFunction(() => globalThis.lull.metrics().given.parts > 2, undefined, {
+      timeout: 60_000,
+    });
     const held = await submitter.page.evaluate(
       async ([id, by]) =>
         (await globalThis.lull.job(id)!.overview()).spans
@@ -273,10 +309,16 @@ async function killed(): Promise<void> {
       async ([id, by, ranges]) => {
         for (;;) {
           const { spans } = await globalThis.lull.job(id)!.overview();
-          const elsewhere = spans.filter((span) => span.state !== 'waiting' && !(span.state === 'claimed' && span.by === by));
+          const elsewhere = spans.filter(
+            (span) => span.state !== 'waiting' && !(span.state === 'claimed' && span.by === by),
+          );
           // Spans lie apart, and the items of one part may be in several.
           const left = ranges.map(([first, end]) =>
-            elsewhere.reduce((items, { range }) => items - Math.max(0, Math.min(end, range[1]) - Math.max(first, range[0])), end - first),
+            elsewhere.reduce(
+              (items, { range }) =>
+                items - Math.max(0, Math.min(end, range[1]) - Math.max(first, range[0])),
+              end - first,
+            ),
           );
           if (left.every((items) => items === 0)) return;
           await new Promise((resolve) => setTimeout(resolve, 10));

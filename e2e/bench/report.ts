@@ -1,4 +1,4 @@
-// One line a figure: met or not, the median and its interval.
+// Prints one line per figure: whether it meets its target, its median and its confidence interval.
 import type { Interval } from './statistics.ts';
 
 /** Met when the near end of the interval is at or past the target. */
@@ -15,6 +15,8 @@ export function report(
   );
 }
 
-export const intervalText = ({ low, middle, high }: Interval): string => `${shown(middle)} [${shown(low)}, ${shown(high)}]`;
+export const intervalText = ({ low, middle, high }: Interval): string =>
+  `${shown(middle)} [${shown(low)}, ${shown(high)}]`;
 
-const shown = (value: number) => (value < 10 ? value.toFixed(3) : Math.round(value).toLocaleString('en'));
+const shown = (value: number) =>
+  value < 10 ? value.toFixed(3) : Math.round(value).toLocaleString('en');

@@ -1,16 +1,17 @@
-// 64 MiB from one tab to another: lull.get of an object that only the other tab has, as a ratio to a raw RTCDataChannel between the same two
-// tabs, in alternating pairs. Both are measured where the bytes arrive, from asking for them until all are there. The raw channel, too, sends
-// 64 MiB that lie in memory and not the same few again and again, and who receives them keeps them until all have come. Neither pays for what
-// was before it: garbage is collected, and a second's quiet lets the put's writes reach the disk. Both are channels of the same connection: of two
-// connections between the same tabs one may go over IPv4 and the other over IPv6, by chance, and those differ more than what is measured here.
+// Measures `lull.get` of 64 MiB from another tab against a raw RTCDataChannel, in alternating
+// pairs, from the request to the last byte at the receiver. For fairness the raw channel also sends
+// 64 MiB of distinct memory, which the receiver retains. Before each run, garbage is collected and
+// a second's pause lets writes reach the disk. Both use the same connection, because two
+// connections may differ (IPv4 or IPv6) by more than the effect measured.
 //
-// Why Lull is slower on two cores: the raw channel alone keeps them busy. Lull also verifies and stores the bytes, which wakes the browser's network threads
-// more often, so that each time they pass on fewer packets. Longer chunks, a deeper channel, or making no Blob do not change this.
+// Lull is slower on two cores because the raw channel alone saturates them. Lull also verifies and
+// stores the bytes, which wakes the browser's network threads more often, for fewer packets each
+// time. Larger chunks, a deeper channel or skipping the Blob do not help.
 import type { Page } from 'playwright';
 import type { ObjectRef } from '../../web/sdk/types.ts';
-import { Profile, donate, seesMembers } from '../harness/profile.ts';
+import { Profile, donate, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
-import { computed } from './computed.ts';
+import { browserCpuSeconds } from './browser-cpu-time.ts';
 import { connect, pumped, watchConnections } from './raw-channel.ts';
 import { intervalText, report } from './report.ts';
 import { bootstrapMedian, median } from './statistics.ts';
@@ -24,11 +25,14 @@ export async function transfer(): Promise<void> {
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
   try {
     await Promise.all(profiles.map(watchConnections));
-    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [Page, Page];
+    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
+      Page,
+      Page,
+    ];
     // Who has it donates, so that it keeps what it puts; who gets it does not.
     await donate(from);
     await from.evaluate(() => globalThis.lull.donate(true, { storageMiB: 4_096 }));
-    await Promise.all([from, to].map((page) => seesMembers(page, 2)));
+    await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
     await connect(from, to, transferBytes);
     const measure = async (run: () => Promise<number>): Promise<Run> => {
       await settled([from, to]);
@@ -51,7 +55,10 @@ export async function transfer(): Promise<void> {
       runs.push({ lull: second, raw: first ?? (await raw()) });
     }
     const of = (read: (run: Run) => number) =>
-      [median(runs.map((pair) => read(pair.lull))), median(runs.map((pair) => read(pair.raw)))] as const;
+      [
+        median(runs.map((pair) => read(pair.lull))),
+        median(runs.map((pair) => read(pair.raw))),
+      ] as const;
     const [rates, cpus] = [of(({ rate }) => rate), of(({ cpu }) => cpu)];
     report(
       'transfer of 64 MiB between two tabs, to a raw data channel',
@@ -59,7 +66,9 @@ export async function transfer(): Promise<void> {
       0.9,
       `median ${rates[0].toFixed(1)} MiB/s, raw ${rates[1].toFixed(1)} MiB/s; ${cpus[0].toFixed(2)} CPU s of both browsers, raw ${cpus[1].toFixed(2)}`,
     );
-    console.log(`         CPU seconds, raw to Lull: ${intervalText(bootstrapMedian(runs.map((pair) => pair.raw.cpu / pair.lull.cpu)))}`);
+    console.log(
+      `         CPU seconds, raw to Lull: ${intervalText(bootstrapMedian(runs.map((pair) => pair.raw.cpu / pair.lull.cpu)))}`,
+    );
   } finally {
     await Promise.allSettled(profiles.map((profile) => profile.close()));
     await server.stop();
@@ -80,14 +89,18 @@ async function settled(pages: readonly Page[]): Promise<void> {
 }
 
 const cpuSeconds = async (pages: readonly Page[]): Promise<number> =>
-  (await Promise.all(pages.map((page) => computed(page.context())))).reduce((sum, each) => sum + each, 0);
+  (await Promise.all(pages.map((page) => browserCpuSeconds(page.context())))).reduce(
+    (sum, each) => sum + each,
+    0,
+  );
 
 /** An object that nobody else ever had. */
 const putOne = (from: Page): Promise<ObjectRef> =>
   from.evaluate(async (bytes) => {
     const parts: Uint8Array<ArrayBuffer>[] = [];
     const partBytes = 64 * 1024;
-    for (let at = 0; at < bytes; at += partBytes) parts.push(crypto.getRandomValues(new Uint8Array(partBytes)));
+    for (let at = 0; at < bytes; at += partBytes)
+      parts.push(crypto.getRandomValues(new Uint8Array(partBytes)));
     return globalThis.lull.put(new Blob(parts));
   }, transferBytes);
 

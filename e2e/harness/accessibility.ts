@@ -1,4 +1,4 @@
-// Checks what a page shows with axe, light and dark, and that it fits a phone.
+// Checks a page with axe in light and dark mode, and that it fits a phone.
 import axe from 'axe-core';
 import type { Page } from 'playwright';
 
@@ -9,7 +9,9 @@ declare global {
 }
 
 /** Each `look` adds what it finds to `wrong`. */
-export async function accessibilityOf(page: Page): Promise<{ look: (where: string) => Promise<void>; wrong: string[] }> {
+export async function createAccessibilityChecker(
+  page: Page,
+): Promise<{ look: (where: string) => Promise<void>; wrong: string[] }> {
   await page.evaluate(axe.source);
   const wrong: string[] = [];
   const look = async (where: string) => {
@@ -26,7 +28,7 @@ export async function accessibilityOf(page: Page): Promise<{ look: (where: strin
   return { look, wrong };
 }
 
-/** By night only what may differ from day: colours. The sandboxes' frames show nothing. */
+/** In dark mode only the colour rules run. Sandbox frames are invisible, so they are excluded. */
 async function violations(page: Page, where: string, all: boolean): Promise<string[]> {
   const found = await page.evaluate(
     async (options) =>
@@ -34,12 +36,16 @@ async function violations(page: Page, where: string, all: boolean): Promise<stri
         id,
         at: nodes.map(({ target }) => target.join(' ')),
       })),
-    { iframes: false, resultTypes: ['violations' as const], ...(all ? {} : { runOnly: ['color-contrast', 'link-in-text-block'] }) },
+    {
+      iframes: false,
+      resultTypes: ['violations' as const],
+      ...(all ? {} : { runOnly: ['color-contrast', 'link-in-text-block'] }),
+    },
   );
   return found.map(({ id, at }) => `${where}: ${id}: ${at.slice(0, 3).join(' ; ')}`);
 }
 
-/** Only where SCREENSHOTS names a folder. */
+/** Does nothing unless SCREENSHOTS names a folder. */
 async function saveScreenshots(page: Page, where: string): Promise<void> {
   const folder = process.env['SCREENSHOTS'];
   if (folder === undefined) return;
@@ -47,6 +53,9 @@ async function saveScreenshots(page: Page, where: string): Promise<void> {
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.setViewportSize({ width, height: 860 });
       await page.emulateMedia({ colorScheme });
-      await page.screenshot({ path: `${folder}/${where.replaceAll(/\W+/g, '_')}-${width}-${colorScheme}.png`, fullPage: true });
+      await page.screenshot({
+        path: `${folder}/${where.replaceAll(/\W+/g, '_')}-${width}-${colorScheme}.png`,
+        fullPage: true,
+      });
     }
 }

@@ -1,18 +1,29 @@
-// One of the four: a browser of its own with a donating tab, that is used, hidden, closed and killed like any other.
+// One donor of the chaos test: a tab in its own browser that is used, hidden, closed and killed.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CDPSession, Page } from 'puppeteer-core';
 import type { Random } from '../../web/kernel/platform.ts';
-import { hideableTab, type HideableTab } from '../harness/hideable.ts';
+import { openHideableTab, type HideableTab } from '../harness/hideable-tab.ts';
 
 /** Bombs stay small enough for the machine that tests. */
 const extraArgs = ['--js-flags=--max-old-space-size=256'];
 const pages = ['Donate', 'Jobs', 'Network', 'Data', 'Thanks', 'Settings'];
 /** None of them presses what has the focus. */
-const keys = ['Tab', 'ArrowDown', 'ArrowUp', 'PageDown', 'Home', 'End', 'Escape', 'a', 'z', '5'] as const;
+const keys = [
+  'Tab',
+  'ArrowDown',
+  'ArrowUp',
+  'PageDown',
+  'Home',
+  'End',
+  'Escape',
+  'a',
+  'z',
+  '5',
+] as const;
 
-export interface HeapReading {
+export interface HeapMeasurement {
   readonly heapMiB: number;
   readonly nodes: number;
 }
@@ -47,13 +58,15 @@ export class MischiefTab {
   }
 
   async reopen(): Promise<void> {
-    this.open = await hideableTab(this.url, {
+    this.open = await openHideableTab(this.url, {
       folder: this.folder,
       extraArgs,
       onPage: (page) => {
         page.on('error', (error) => this.complaints.push(`${this.name} crashed: ${error.message}`));
         page.on('pageerror', (error) =>
-          this.complaints.push(`${this.name}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`),
+          this.complaints.push(
+            `${this.name}: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
+          ),
         );
       },
     });
@@ -64,7 +77,9 @@ export class MischiefTab {
 
   /** Several donors of one machine are foreign load to each other, so they ignore it. */
   async donate(): Promise<void> {
-    await this.page.evaluate(() => globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'ignore' }));
+    await this.page.evaluate(() =>
+      globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'ignore' }),
+    );
   }
 
   async kill(): Promise<void> {
@@ -96,7 +111,9 @@ export class MischiefTab {
     this.hidden = true;
   }
 
-  /** Some keys, movements and clicks, wherever they fall; only never on what would take a job back. */
+  /**
+   * Some keys, movements and clicks, wherever they fall; only never on what would take a job back.
+   */
   async touch(random: Random): Promise<void> {
     await this.show();
     const { page } = this;
@@ -105,7 +122,10 @@ export class MischiefTab {
     await page.keyboard.press(keys[Math.floor(random.fraction() * keys.length)]!);
     await page.mouse.wheel({ deltaY: (random.fraction() - 0.5) * 1_000 });
     const harmless = await page.evaluate(
-      (left, top) => document.elementFromPoint(left, top)?.closest('a, button, input, select, textarea, label, summary, [role]') === null,
+      (left, top) =>
+        document
+          .elementFromPoint(left, top)
+          ?.closest('a, button, input, select, textarea, label, summary, [role]') === null,
       x,
       y,
     );
@@ -121,7 +141,9 @@ export class MischiefTab {
   async startOrStop(): Promise<void> {
     await this.show();
     await this.press('nav ::-p-text(Donate)');
-    await this.press('::-p-aria([name="Stop donating"][role="button"]), ::-p-aria([name="Start donating"][role="button"])');
+    await this.press(
+      '::-p-aria([name="Stop donating"][role="button"]), ::-p-aria([name="Start donating"][role="button"])',
+    );
   }
 
   private async press(selector: string): Promise<void> {
@@ -131,7 +153,7 @@ export class MischiefTab {
   }
 
   /** What is live in the page's own heap: garbage is collected first. */
-  async heap(): Promise<HeapReading> {
+  async heap(): Promise<HeapMeasurement> {
     const devtools = this.devtools!;
     for (let i = 0; i < 2; i++) await devtools.send('HeapProfiler.collectGarbage');
     const { usedSize } = await devtools.send('Runtime.getHeapUsage');

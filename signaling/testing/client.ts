@@ -1,10 +1,22 @@
-// Peers with real keys, and sockets whose frames a test waits for in order.
+// Test clients: peers with real keys, and WebSockets whose frames a test can await in order.
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { WebSocket, type ClientOptions } from 'ws';
-import { hexOf } from '../../web/kernel/lib/bytes.ts';
-import { makePeerId, storeId, type GroupId, type IdentityId, type PeerId, type StoreId } from '../../web/kernel/lib/ids.ts';
-import { introductionProofBytes, introductionToken, joinProofBytes, type DirectoryFrame } from '../../web/kernel/protocol/directory.ts';
-import { trackerQueryString } from '../../web/kernel/protocol/tracker.ts';
+import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+import {
+  makePeerId,
+  storeId,
+  type GroupId,
+  type IdentityId,
+  type PeerId,
+  type StoreId,
+} from '../../web/kernel/lib/ids.ts';
+import {
+  introductionProofBytes,
+  introductionToken,
+  joinProofBytes,
+  type DirectoryFrame,
+} from '../../web/kernel/protocol/signaling/directory.ts';
+import { trackerQueryString } from '../../web/kernel/protocol/signaling/tracker.ts';
 
 const waitMsMax = 4_000;
 
@@ -20,7 +32,9 @@ export interface TestPeer {
 
 export function testPeer(): TestPeer {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-  const identity = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString('hex') as IdentityId;
+  const identity = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url').toString(
+    'hex',
+  ) as IdentityId;
   const store = storeId(randomBytes(16).toString('hex'));
   const load = (): TestPeer => ({
     identity,
@@ -32,12 +46,13 @@ export function testPeer(): TestPeer {
   return load();
 }
 
-export const tokenOf = (peer: TestPeer) => introductionToken(peer.identity, peer.sign(introductionProofBytes(peer.peer)));
+export const tokenOf = (peer: TestPeer) =>
+  introductionToken(peer.identity, peer.sign(introductionProofBytes(peer.peer)));
 
-export class Client {
+export class TestSocket {
   readonly #frames: unknown[] = [];
   readonly #waiting: (() => void)[] = [];
-  /** Resolves with the close code: 1006 where the connection was cut. */
+  /** Resolves with the close code: 1006 if the connection was terminated. */
   readonly closed: Promise<number>;
   readonly socket: WebSocket;
   isClosed = false;
@@ -59,8 +74,8 @@ export class Client {
   }
 
   /** @throws Error naming the HTTP status when the server refuses the upgrade */
-  static open(url: string, options: ClientOptions = {}): Promise<Client> {
-    const client = new Client(url, options);
+  static open(url: string, options: ClientOptions = {}): Promise<TestSocket> {
+    const client = new TestSocket(url, options);
     return new Promise((resolve, reject) => {
       client.socket.on('open', () => resolve(client));
       client.socket.on('unexpected-response', (_request, response) => {
@@ -71,9 +86,17 @@ export class Client {
     });
   }
 
-  /** The next frame of that type; earlier ones of other types are dropped. Fails when the socket closes first, or in 4 s. */
-  async next<T extends DirectoryFrame['type']>(type: T): Promise<Extract<DirectoryFrame, { type: T }>> {
-    return (await this.nextWhere((frame) => frame.type === type, type)) as Extract<DirectoryFrame, { type: T }>;
+  /**
+   * The next frame of that type; earlier frames of other types are dropped. Fails if the socket
+   * closes first, or after 4 s.
+   */
+  async next<T extends DirectoryFrame['type']>(
+    type: T,
+  ): Promise<Extract<DirectoryFrame, { type: T }>> {
+    return (await this.nextWhere((frame) => frame.type === type, type)) as Extract<
+      DirectoryFrame,
+      { type: T }
+    >;
   }
 
   async nextWhere(is: (frame: { type?: string }) => boolean, what: string): Promise<unknown> {
@@ -84,60 +107,94 @@ export class Client {
         if (is(frame)) return frame;
       }
       if (this.isClosed) throw new Error(`the socket closed before ${what}`);
-      await within(new Promise<void>((resolve) => this.#waiting.push(resolve)), Math.max(1, deadline - Date.now()), what);
+      await within(
+        new Promise<void>((resolve) => this.#waiting.push(resolve)),
+        Math.max(1, deadline - Date.now()),
+        what,
+      );
     }
   }
 
-  /** What arrived and was not asked for. */
+  /** Frames received but not yet consumed. */
   unread(): readonly unknown[] {
     return this.#frames;
   }
 
   send(value: unknown): void {
-    this.socket.send(typeof value === 'string' || Buffer.isBuffer(value) ? value : JSON.stringify(value));
+    this.socket.send(
+      typeof value === 'string' || Buffer.isBuffer(value) ? value : JSON.stringify(value),
+    );
   }
 
   close(): void {
     this.socket.close();
   }
 
-  /** As when the process dies. */
-  vanish(): void {
+  /** Drops the connection, as when the process dies. */
+  terminate(): void {
     this.socket.terminate();
   }
 }
 
-export interface JoinChanges {
+export interface JoinOverrides {
   readonly network?: string;
   readonly lastGroup?: GroupId | null;
   readonly store?: StoreId | null;
-  /** Says who really signs. */
+  /** The actual signer, for forging a join. */
   readonly signedBy?: TestPeer;
   readonly tracker?: boolean;
   readonly more?: object;
 }
 
-/** Connects, answers the challenge and leaves the answer to the test. */
-export async function introduce(wsUrl: string, peer: TestPeer, changes: JoinChanges = {}): Promise<Client> {
-  const client = await Client.open(`${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`);
+/** Connects and responds to the challenge, leaving the server's reply to the test. */
+export async function sendJoin(
+  wsUrl: string,
+  peer: TestPeer,
+  changes: JoinOverrides = {},
+): Promise<TestSocket> {
+  const client = await TestSocket.open(
+    `${wsUrl}/directory${changes.tracker ? trackerQueryString : ''}`,
+  );
   const { nonce } = await client.next('challenge');
-  const { network = 'public', lastGroup = null, store = peer.store, signedBy = peer, more = {} } = changes;
+  const {
+    network = 'public',
+    lastGroup = null,
+    store = peer.store,
+    signedBy = peer,
+    more = {},
+  } = changes;
   const signature = signedBy.sign(joinProofBytes(nonce, { network, peer: peer.peer, store }));
-  client.send({ type: 'join', v: 1, network, peer: peer.peer, identity: peer.identity, store, lastGroup, signature, ...more });
+  client.send({
+    type: 'join',
+    v: 1,
+    network,
+    peer: peer.peer,
+    identity: peer.identity,
+    store,
+    lastGroup,
+    signature,
+    ...more,
+  });
   return client;
 }
 
-export async function join(wsUrl: string, peer: TestPeer, changes: JoinChanges = {}) {
-  const client = await introduce(wsUrl, peer, changes);
+export async function join(wsUrl: string, peer: TestPeer, changes: JoinOverrides = {}) {
+  const client = await sendJoin(wsUrl, peer, changes);
   const { group, members, absorbed, neighbours } = await client.next('welcome');
   return { client, peer, group, members, absorbed, neighbours };
 }
 
-export async function meet(wsUrl: string, peer: TestPeer, token = tokenOf(peer)): Promise<Client> {
-  return Client.open(`${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`);
+export async function connectToPeerServer(
+  wsUrl: string,
+  peer: TestPeer,
+  token = tokenOf(peer),
+): Promise<TestSocket> {
+  return TestSocket.open(
+    `${wsUrl}/peerjs/peerjs?key=peerjs&id=${peer.peer}&token=${token}&version=1.5.5`,
+  );
 }
 
-/** @throws Error after `ms`, naming what did not happen */
+/** @throws Error naming `what` after `ms` */
 export async function within<T>(work: Promise<T>, ms: number, what: string): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_resolve, reject) => {
@@ -146,8 +203,11 @@ export async function within<T>(work: Promise<T>, ms: number, what: string): Pro
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
 }
 
-/** Looks again and again until it is so. */
-export async function until(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
+/** Polls until `condition` holds. */
+export async function until(
+  condition: () => boolean | Promise<boolean>,
+  what: string,
+): Promise<void> {
   const deadline = Date.now() + waitMsMax;
   while (!(await condition())) {
     if (Date.now() > deadline) throw new Error(`${what} did not come true within ${waitMsMax} ms`);

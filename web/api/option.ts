@@ -1,4 +1,5 @@
-// What an option is. Validation, the OpenAPI description and the command line's flags all follow from tables of these.
+// Option descriptors and their validation. The OpenAPI description and the command-line flags are
+// also derived from tables of these.
 import * as v from 'valibot';
 
 export interface Flag {
@@ -6,21 +7,21 @@ export interface Flag {
   readonly usage: string;
   /** Turns the flag's text into the option's value. Default: the text as written. */
   readonly parse?: (text: string) => unknown;
-  /** Replace the option's description and domain, where the flag's unit differs. */
+  /** `help` and `expected` override the option's own texts when the flag has another unit. */
   readonly help?: string;
   readonly expected?: string;
 }
 
 /** The values that an option takes. */
-export interface Domain {
+export interface OptionDomain {
   readonly schema: v.GenericSchema;
   /** Completes "must be ...". */
   readonly expected: string;
-  /** A sentence that says where in a compound value the fault is. */
+  /** Returns a message that locates the error within a compound value. */
   readonly explain?: (value: unknown) => string | undefined;
 }
 
-export interface Option extends Domain {
+export interface Option extends OptionDomain {
   readonly description: string;
   readonly required?: true;
   readonly flag?: Flag;
@@ -37,57 +38,74 @@ export type Options = Readonly<Record<string, Option | OptionGroup>>;
 /** Has exactly the properties of `T`, so that the compiler keeps a table and its type in step. */
 export type OptionsOf<T> = { readonly [Name in keyof T]-?: Option | OptionGroup };
 
-const formatted = (bound: number) => bound.toLocaleString('en');
+const formatBound = (bound: number) => bound.toLocaleString('en');
 
-export const integer = (min: number, max: number): Domain => ({
+export const integer = (min: number, max: number): OptionDomain => ({
   schema: v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)),
-  expected: `an integer from ${formatted(min)} to ${formatted(max)}`,
+  expected: `an integer from ${formatBound(min)} to ${formatBound(max)}`,
 });
 
-export const text = (charsMax: number): Domain => ({
+export const text = (charsMax: number): OptionDomain => ({
   schema: v.pipe(v.string(), v.minLength(1), v.maxLength(charsMax)),
-  expected: `a string of 1 to ${formatted(charsMax)} characters`,
+  expected: `a string of 1 to ${formatBound(charsMax)} characters`,
 });
 
-export const oneOf = (choices: readonly string[]): Domain => ({
+export const oneOf = (choices: readonly string[]): OptionDomain => ({
   schema: v.picklist(choices),
   expected: `one of ${choices.join(', ')}`,
 });
 
-export const boolean: Domain = { schema: v.boolean(), expected: 'a boolean' };
-export const anything: Domain = { schema: v.unknown(), expected: 'a value' };
+export const boolean: OptionDomain = { schema: v.boolean(), expected: 'a boolean' };
+export const anything: OptionDomain = { schema: v.unknown(), expected: 'a value' };
 
 /** From any realm, because a frame has classes of its own. */
-export const date: Domain = {
+export const date: OptionDomain = {
   schema: v.custom((given) => Object.prototype.toString.call(given) === '[object Date]'),
   expected: 'a Date',
 };
 
-/** Text that is no number is left as it is, for options that also take words. */
-export const parseNumber = (given: string): number | string => (given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given));
+/** Leaves non-numeric text unchanged, for options that also take keywords. */
+export const parseNumber = (given: string): number | string =>
+  given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given);
 
 /** A flag in seconds for an option in milliseconds. */
 export const secondsFlag = (name: string, msMax: number, help: string): Flag => ({
   usage: `--${name} <n>`,
   parse: (given) => Math.round(1_000 * Number(given)),
-  expected: `a number of seconds above 0 and up to ${formatted(msMax / 1_000)}`,
+  expected: `a number of seconds above 0 and up to ${formatBound(msMax / 1_000)}`,
   help,
 });
 
-export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> => typeof given === 'object' && given !== null;
+export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> =>
+  typeof given === 'object' && given !== null;
 
-/** Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as `"priority"` or `--priority`. */
-export function valueProblem(label: string, { schema, expected, explain }: Domain, value: unknown): string | undefined {
+/**
+ * Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as
+ * `"priority"` or `--priority`.
+ */
+export function valueProblem(
+  label: string,
+  { schema, expected, explain }: OptionDomain,
+  value: unknown,
+): string | undefined {
   if (v.safeParse(schema, value).success) return undefined;
-  const shown = typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : typeof value === 'number' ? String(value) : undefined;
+  const shown =
+    typeof value === 'string'
+      ? JSON.stringify(value.slice(0, 40))
+      : typeof value === 'number'
+        ? String(value)
+        : undefined;
   const problem = `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
   const detail = explain?.(value);
   return detail === undefined ? problem : `${problem} ${detail}`;
 }
 
-/** The first thing that is wrong with the options in `given`; undefined if nothing is. An undefined option counts as absent. */
+/** Returns the first error in `given`, or undefined. An undefined option counts as absent. */
 export function optionsProblem(options: Options, given: object, prefix = ''): string | undefined {
-  const [unknown] = Object.entries(given).find(([name, value]) => value !== undefined && !Object.hasOwn(options, name)) ?? [];
+  const [unknown] =
+    Object.entries(given).find(
+      ([name, value]) => value !== undefined && !Object.hasOwn(options, name),
+    ) ?? [];
   if (unknown !== undefined) return `Unknown option "${prefix}${unknown.slice(0, 40)}".`;
   for (const [name, option] of Object.entries(options)) {
     const problem = optionProblem(prefix + name, option, Reflect.get(given, name));
@@ -96,8 +114,15 @@ export function optionsProblem(options: Options, given: object, prefix = ''): st
   return undefined;
 }
 
-function optionProblem(path: string, option: Option | OptionGroup, value: unknown): string | undefined {
-  if (!('fields' in option)) return value === undefined && !option.required ? undefined : valueProblem(`"${path}"`, option, value);
+function optionProblem(
+  path: string,
+  option: Option | OptionGroup,
+  value: unknown,
+): string | undefined {
+  if (!('fields' in option))
+    return value === undefined && !option.required
+      ? undefined
+      : valueProblem(`"${path}"`, option, value);
   if (value === undefined) return undefined;
   if (isObject(value)) return optionsProblem(option.fields, value, `${path}.`);
   return `"${path}" must be an object with any of ${Object.keys(option.fields).join(', ')}.`;

@@ -1,25 +1,35 @@
-// Serves the public API to one embedding page, through one port: what it may ask (requests.ts), how often (allowance.ts), and of which
-// jobs (own-jobs.ts). It never gives, changes no limits and sees no job that is not its own identity's.
+// Serves the public API to one embedding page over one port, restricting what it may call
+// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs-guard.ts). The page
+// cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
-import { forgetOldest } from '../kernel/lib/forget-oldest.ts';
-import { TokenBucket } from '../kernel/lib/token-bucket.ts';
+import { evictOldest } from '../kernel/lib/collections/evict-oldest.ts';
+import { TokenBucket } from '../kernel/lib/async/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import { netMethods, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
-import { Turns } from '../sdk/turns.ts';
+import { CallSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
-import { allowances, type Allowances } from './allowance.ts';
-import { Mirror, snapshotOf } from './mirror.ts';
-import { OwnJobs } from './own-jobs.ts';
-import { parseArgs, parseFrame, type ArgsOf, type Frame, type WireInputs } from './requests.ts';
+import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
+import { StateMirror, snapshotOf } from './state-mirror.ts';
+import { OwnJobs } from './own-jobs-guard.ts';
+import {
+  parseArgs,
+  parseFrame,
+  type ArgsOf,
+  type EmbedFrame,
+  type WireInputs,
+} from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
 
-/** What is used of a MessagePort. */
+/** Subset of MessagePort. */
 export interface HostPort {
   postMessage(message: ToPage): void;
-  addEventListener(type: 'message' | 'messageerror' | 'close', listener: (event: { readonly data?: unknown }) => void): void;
+  addEventListener(
+    type: 'message' | 'messageerror' | 'close',
+    listener: (event: { readonly data?: unknown }) => void,
+  ): void;
   start(): void;
   close(): void;
 }
@@ -28,129 +38,154 @@ export interface EmbedHostOptions {
   readonly lull: Lull;
   readonly port: HostPort;
   readonly clock: Clock;
-  /** Calls whenever jobs or members may have changed. */
+  /** Calls `listener` whenever jobs or members may have changed. */
   readonly watch: (listener: () => void) => Cancel;
   readonly exportIdentity: () => Promise<string>;
   /** The identity outlives the page. */
   readonly kept: boolean;
-  readonly allowances?: Partial<Allowances>;
-  /** The client is a program of this machine's user, so it may read any job whose id it has, as the site's own pages may. */
+  readonly allowances?: Partial<EmbedLimits>;
+  /**
+   * The client is a program of this machine's user, so it may read any job whose id it has, as the
+   * site's own pages may.
+   */
   readonly readsAnyJob?: boolean;
 }
 
-/** Changes are told together, so often at most. */
-const tellEveryMs = 50;
-const costly = new Set<string>(['start', 'find', 'usage', 'put', 'get', 'host', 'findApps', 'findJobs']);
+/** Changes are batched and sent at most this often. */
+const pushEveryMs = 50;
+const costly = new Set<string>([
+  'start',
+  'find',
+  'usage',
+  'put',
+  'get',
+  'host',
+  'findApps',
+  'findJobs',
+]);
 const appHandlesMax = 256;
 
-type Call = Extract<Frame, { t: 'call' }>;
+type Call = Extract<EmbedFrame, { t: 'call' }>;
 
 export class EmbedHost {
   readonly #lull: Lull;
   readonly #port: HostPort;
   readonly #clock: Clock;
-  readonly #limits: Allowances;
+  readonly #limits: EmbedLimits;
   readonly #jobs: OwnJobs;
-  readonly #mirror: Mirror;
+  readonly #mirror: StateMirror;
   readonly #messages: TokenBucket;
   readonly #callRate: TokenBucket;
   readonly #costlyRate: TokenBucket;
-  /** Calls under way: that of a started job until it is handed over. */
+  /** Pending calls. A `start` call is pending until its job is submitted. */
   readonly #calls = new Map<number, AbortController>();
   readonly #streams = new Map<number, ResultStream>();
   #streamsEnding = 0;
   readonly #watched = new Map<string, Cancel>();
   readonly #lists = new Map<number, { readonly values: unknown[]; whole: boolean }>();
   #listValues = 0;
-  /** Kept, because a handle signs its credential once. */
+  /** Cached, because a handle signs its credential once. */
   readonly #apps = new Map<string, App>();
   #admitted: Promise<unknown> = Promise.resolve();
-  readonly #puts: Turns;
-  #telling: Cancel | undefined;
+  readonly #puts: CallSemaphore;
+  #cancelPush: Cancel | undefined;
   #unwatch: Cancel = () => undefined;
   #up = false;
-  #over = false;
+  #stopped = false;
 
   constructor(private readonly options: EmbedHostOptions) {
     this.#lull = options.lull;
     this.#port = options.port;
     this.#clock = options.clock;
-    this.#limits = { ...allowances, ...options.allowances };
+    this.#limits = { ...defaultEmbedLimits, ...options.allowances };
     this.#jobs = new OwnJobs(options.lull, options.readsAnyJob === true);
-    this.#mirror = new Mirror(options.lull);
+    this.#mirror = new StateMirror(options.lull);
     const nowMs = () => options.clock.now();
     this.#messages = new TokenBucket(this.#limits.messages, nowMs);
     this.#callRate = new TokenBucket(this.#limits.calls, nowMs);
     this.#costlyRate = new TokenBucket(this.#limits.costly, nowMs);
-    this.#puts = new Turns(this.#limits.putsAtOnceMax);
-    options.port.addEventListener('message', ({ data }) => this.#hear(data));
-    options.port.addEventListener('messageerror', () => this.#hear(undefined));
+    this.#puts = new CallSemaphore(this.#limits.putsAtOnceMax);
+    options.port.addEventListener('message', ({ data }) => this.#onMessage(data));
+    options.port.addEventListener('messageerror', () => this.#onMessage(undefined));
     options.port.addEventListener('close', () => this.stop());
     options.port.start();
     options.lull.ready.then(
-      () => this.#isUp(),
+      () => this.#onReady(),
       (error: unknown) => this.refuse(faultOf(error)),
     );
   }
 
-  /** Nothing can be served: the page is told why. */
+  /** Sends the page a fatal error and disconnects. */
   refuse(fault: WireFault): void {
     this.#send({ t: 'refused', fault });
     this.stop();
   }
 
-  /** May be called twice. */
+  /** Idempotent. */
   stop(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#stopped) return;
+    this.#stopped = true;
     this.#unwatch();
-    this.#telling?.();
+    this.#cancelPush?.();
     for (const unwatch of this.#watched.values()) unwatch();
-    for (const stream of this.#streams.values()) void stream.shut();
+    for (const stream of this.#streams.values()) void stream.close();
     this.#streams.clear();
     this.#lists.clear();
     this.#port.close();
   }
 
-  async #turn(rate: TokenBucket): Promise<void> {
-    const waitMs = rate.book();
+  async #throttle(rate: TokenBucket): Promise<void> {
+    const waitMs = rate.reserve();
     if (waitMs > 0) await new Promise<void>((resolve) => void this.#clock.after(waitMs, resolve));
   }
 
-  #isUp(): void {
-    if (this.#over) return;
+  #onReady(): void {
+    if (this.#stopped) return;
     this.#up = true;
     const watches = [
       this.options.watch(() => this.#changed()),
       this.#lull.onApps((apps) => {
-        this.#mirror.appsAre(apps);
+        this.#mirror.setApps(apps);
         this.#changed();
       }),
     ];
     this.#unwatch = () => watches.forEach((cancel) => cancel());
     const methods = [...Object.keys(jobMethods), ...netMethods, 'encoded-completed'];
-    this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#mirror.changes(this.#jobs.all()) ?? {} });
+    this.#send({
+      t: 'up',
+      kept: this.options.kept,
+      methods,
+      state: this.#mirror.changes(this.#jobs.all()) ?? {},
+    });
   }
 
-  #hear(data: unknown): void {
-    if (this.#over) return;
-    if (!this.#messages.take()) return this.refuse({ code: 'overloaded', message: 'This page sends more messages than may be.' });
+  #onMessage(data: unknown): void {
+    if (this.#stopped) return;
+    if (!this.#messages.take())
+      return this.refuse({
+        code: 'overloaded',
+        message: 'The embedding page exceeded the message rate limit.',
+      });
     const frame = parseFrame(data);
-    if (frame === undefined) return this.refuse({ code: 'malformed', message: 'This page sent what is no message of Lull.' });
+    if (frame === undefined)
+      return this.refuse({
+        code: 'malformed',
+        message: 'Invalid message from the embedding page.',
+      });
     switch (frame.t) {
       case 'call':
         return void this.#call(frame);
       case 'abort':
         return this.#calls.get(frame.id)?.abort();
       case 'open':
-        return this.#answering(frame.id, () => this.#open(frame));
+        return this.#reportingFaults(frame.id, () => this.#open(frame));
       case 'pull':
         return void this.#pull(frame.id, frame.max);
       case 'shut':
-        return this.#shut(frame.id);
+        return this.#closeStream(frame.id);
       case 'watch':
-        // Whoever asks to look at what is not there sees nothing.
-        return this.#answering(null, () => this.#watch(frame.job, frame.on));
+        // Watching an unknown job fails silently.
+        return this.#reportingFaults(null, () => this.#watch(frame.job, frame.on));
       case 'ping':
         return this.#send({ t: 'pong', n: frame.n });
     }
@@ -159,26 +194,31 @@ export class EmbedHost {
   async #call(call: Call): Promise<void> {
     const { id, method } = call;
     try {
-      if (!this.#up) throw new LullError('overloaded', 'The connection is not up yet: await ready first.');
-      if (this.#calls.has(id)) throw new LullError('conflict', 'A call of that number is under way.');
-      if (this.#calls.size >= this.#limits.callsAtOnceMax) throw tooMany(`${this.#limits.callsAtOnceMax} calls at once`);
+      if (!this.#up)
+        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
+      if (this.#calls.has(id))
+        throw new LullError('conflict', 'A call with this id is already in progress.');
+      if (this.#calls.size >= this.#limits.callsAtOnceMax)
+        throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
     } catch (error) {
       return this.#send({ t: 'fault', id, fault: faultOf(error) });
     }
     this.#calls.set(id, new AbortController());
     let leave: (() => void) | undefined;
     try {
-      // An app must get its calls in order, also where one had to wait and the next did not.
-      const turn = this.#turn(this.#callRate);
+      // An app must receive its calls in order, even if one was delayed and the next was not.
+      const turn = this.#throttle(this.#callRate);
       await (this.#admitted = this.#admitted.then(() => turn));
-      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method)) await this.#turn(this.#costlyRate);
-      if (method === 'put') leave = await this.#puts.enter();
-      const value = await this.#do(call);
-      // So that what the page reads after its call is not older than the answer.
-      this.#tell();
+      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method))
+        await this.#throttle(this.#costlyRate);
+      if (method === 'put') leave = await this.#puts.acquire();
+      const value = await this.#dispatch(call);
+      // Send the state first, so that what the page reads after its call is not older than the
+      // response.
+      this.#pushState();
       this.#send({ t: 'answer', id, value });
     } catch (error) {
-      this.#tell();
+      this.#pushState();
       this.#send({ t: 'fault', id, fault: faultOf(error) });
     } finally {
       this.#calls.delete(id);
@@ -186,9 +226,9 @@ export class EmbedHost {
     }
   }
 
-  async #do(call: Call): Promise<unknown> {
+  async #dispatch(call: Call): Promise<unknown> {
     const { id, method, args } = call;
-    if (isJobMethod(method)) return this.#ofJob(method, call);
+    if (isJobMethod(method)) return this.#callJob(method, call);
     const signal = this.#calls.get(id)!.signal;
     const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
     const onStatus = (sentence: string) => this.#send({ t: 'status', id, sentence });
@@ -196,14 +236,15 @@ export class EmbedHost {
       case 'findApps':
         return this.#lull.findApps();
       case 'findJobs':
-        // The jobs themselves travel as state, ahead of the answer.
+        // The jobs themselves are sent as state, ahead of the response.
         return void (await this.#lull.findJobs());
       case 'host': {
         const [code, options] = argsOf(method, args);
-        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus })).id;
+        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus }))
+          .id;
       }
       case 'app':
-        return this.#ofApp(argsOf(method, args), onStatus);
+        return this.#callApp(argsOf(method, args), onStatus);
       case 'start': {
         const [number, spec] = argsOf(method, args);
         return this.#start(number, spec, signal);
@@ -232,7 +273,8 @@ export class EmbedHost {
       case 'usage': {
         const { identity } = this.#lull.self;
         const [{ taker = identity, ...options }] = argsOf(method, args);
-        if (taker !== identity) throw new LullError('refused', 'What other identities have used cannot be read from here.');
+        if (taker !== identity)
+          throw new LullError('refused', 'This client cannot read the usage of other identities.');
         return this.#lull.usage({ ...options, taker: identity });
       }
       case 'exportIdentity':
@@ -241,31 +283,43 @@ export class EmbedHost {
     }
   }
 
-  async #ofApp([{ id, credential }, method, args]: ArgsOf<'app'>, onStatus: (sentence: string) => void): Promise<unknown> {
+  async #callApp(
+    [{ id, credential }, method, args]: ArgsOf<'app'>,
+    onStatus: (sentence: string) => void,
+  ): Promise<unknown> {
     const key = `${id} ${credential}`;
     const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
-    forgetOldest(this.#apps.set(key, app), appHandlesMax);
-    if (appMethods[method].costly) await this.#turn(this.#costlyRate);
+    evictOldest(this.#apps.set(key, app), appHandlesMax);
+    if (appMethods[method].costly) await this.#throttle(this.#costlyRate);
     if (method === 'configure') argsOf('app.configure', args);
     if (method !== 'upgrade') return Reflect.apply(app[method], app, args) as unknown;
     const [code, options] = argsOf('app.upgrade', args);
     return app.upgrade(code as AppSource, { ...(options as HostOptions), onStatus });
   }
 
-  async #ofJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
-    if (key === null) throw new LullError('malformed', `The call of ${method} names no job.`);
+  async #callJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
+    if (key === null)
+      throw new LullError('malformed', `The call to ${method} does not specify a job.`);
     const job = this.#jobs.of(key);
     if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
     if (jobMethods[method].paged) argsOf('page', args);
     return Reflect.apply(job[method], job, args) as unknown;
   }
 
-  /** Answers when the tab may be closed. */
-  async #start(key: number, spec: ReturnType<typeof argsOf<'start'>>[1], signal: AbortSignal): Promise<void> {
-    if (this.#jobs.has(key)) throw new LullError('conflict', 'A job of that number was started before.');
+  /** Resolves when the tab may be closed. */
+  async #start(
+    key: number,
+    spec: ReturnType<typeof argsOf<'start'>>[1],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#jobs.has(key))
+      throw new LullError('conflict', 'A job with this key has already been started.');
     const { code, inputs, ...options } = spec;
     // The SDK validates the options.
-    const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), { ...(options as Partial<JobSpec>), signal });
+    const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), {
+      ...(options as Partial<JobSpec>),
+      signal,
+    });
     this.#jobs.started(key, job);
     const unsubscribe = job.subscribe(() => this.#changed());
     try {
@@ -281,14 +335,18 @@ export class EmbedHost {
   #takeValues(number: number, values: readonly unknown[], last: boolean): void {
     let list = this.#lists.get(number);
     if (list === undefined) {
-      if (this.#lists.size >= this.#limits.listsAtOnceMax) throw tooMany(`${this.#limits.listsAtOnceMax} lists at once`);
+      if (this.#lists.size >= this.#limits.listsAtOnceMax)
+        throw tooMany(`input lists in transit (the limit is ${this.#limits.listsAtOnceMax})`);
       this.#lists.set(number, (list = { values: [], whole: false }));
     }
-    if (list.whole) throw new LullError('conflict', 'That list was whole already.');
+    if (list.whole) throw new LullError('conflict', 'The input list is already complete.');
     if (this.#listValues + values.length > this.#limits.listValuesMax) {
       this.#listValues -= list.values.length;
       this.#lists.delete(number);
-      throw new LullError('too-large', `At most ${this.#limits.listValuesMax.toLocaleString('en')} items may be on their way.`);
+      throw new LullError(
+        'too-large',
+        `At most ${this.#limits.listValuesMax.toLocaleString('en')} items can be in transit at a time.`,
+      );
     }
     this.#listValues += values.length;
     for (const value of values) list.values.push(value);
@@ -299,49 +357,55 @@ export class EmbedHost {
   #inputsOf(inputs: WireInputs): Inputs {
     if (!('list' in inputs)) return inputs as Inputs;
     const list = this.#lists.get(inputs.list);
-    if (list === undefined || !list.whole) throw new LullError('bad-input', 'That list was not sent, or was used before.');
+    if (list === undefined || !list.whole)
+      throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
     this.#lists.delete(inputs.list);
     this.#listValues -= list.values.length;
     return { items: list.values };
   }
 
-  #open({ id, job: key, order }: Extract<Frame, { t: 'open' }>): void {
-    if (this.#streams.has(id)) throw new LullError('conflict', 'A reading of that number is open.');
+  #open({ id, job: key, order }: Extract<EmbedFrame, { t: 'open' }>): void {
+    if (this.#streams.has(id))
+      throw new LullError('conflict', 'A result stream with this id is already open.');
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
-      throw tooMany(`${this.#limits.streamsAtOnceMax} readings at once`);
+      throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
     const job = this.#jobs.of(key);
     const results =
-      order === 'input' ? job : order === 'completed' ? job.asCompleted() : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
+      order === 'input'
+        ? job
+        : order === 'completed'
+          ? job.asCompleted()
+          : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }
 
   async #pull(id: number, max: number): Promise<void> {
     const stream = this.#streams.get(id);
-    // Its opening was refused, and that was told.
+    // Opening the stream failed, and that was already reported.
     if (stream === undefined) return;
     if (stream.pulling || !this.#callRate.take()) {
-      this.#shut(id);
-      return this.#send({ t: 'fault', id, fault: faultOf(tooMany('that many readings in so short a time')) });
+      this.#closeStream(id);
+      return this.#send({ t: 'fault', id, fault: faultOf(tooMany('requests for results')) });
     }
     try {
       const { results, over } = await stream.pull(max);
-      this.#tell();
+      this.#pushState();
       this.#send({ t: 'results', id, results, over });
       if (over) this.#streams.delete(id);
     } catch (error) {
       this.#streams.delete(id);
-      // Whoever is told that it is over looks at how it stands.
-      this.#tell();
+      // The page reads the job's state when it receives the fault.
+      this.#pushState();
       this.#send({ t: 'fault', id, fault: faultOf(error) });
     }
   }
 
-  #shut(id: number): void {
+  #closeStream(id: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
     this.#streams.delete(id);
     this.#streamsEnding++;
-    void stream.shut().finally(() => this.#streamsEnding--);
+    void stream.close().finally(() => this.#streamsEnding--);
   }
 
   #watch(key: number | string, on: boolean): void {
@@ -359,10 +423,11 @@ export class EmbedHost {
     );
   }
 
-  /** What throws is told to whoever waits under that number. */
-  #answering(id: number | null, work: () => void): void {
+  /** Runs `work`, and reports an exception as the fault of request `id`. */
+  #reportingFaults(id: number | null, work: () => void): void {
     try {
-      if (!this.#up) throw new LullError('overloaded', 'The connection is not up yet: await ready first.');
+      if (!this.#up)
+        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
       work();
     } catch (error) {
       if (id !== null) this.#send({ t: 'fault', id, fault: faultOf(error) });
@@ -370,28 +435,32 @@ export class EmbedHost {
   }
 
   #changed(): void {
-    this.#telling ??= this.#clock.after(tellEveryMs, () => {
-      this.#telling = undefined;
-      this.#tell();
+    this.#cancelPush ??= this.#clock.after(pushEveryMs, () => {
+      this.#cancelPush = undefined;
+      this.#pushState();
     });
   }
 
-  #tell(): void {
-    if (this.#over || !this.#up) return;
+  #pushState(): void {
+    if (this.#stopped || !this.#up) return;
     const state = this.#mirror.changes(this.#jobs.all());
     if (state !== undefined) this.#send({ t: 'state', state });
   }
 
   #send(message: ToPage): void {
-    if (!this.#over) this.#port.postMessage(message);
+    if (!this.#stopped) this.#port.postMessage(message);
   }
 }
 
 const isJobMethod = (method: string): method is JobMethod => Object.hasOwn(jobMethods, method);
 
-const tooMany = (what: string) => new LullError('overloaded', `An embedding page may not have ${what}: try again in a moment.`);
+const tooMany = (what: string) =>
+  new LullError('overloaded', `Too many ${what}. Try again in a moment.`);
 
-function argsOf<Method extends Parameters<typeof parseArgs>[0]>(method: Method, args: readonly unknown[]) {
+function argsOf<Method extends Parameters<typeof parseArgs>[0]>(
+  method: Method,
+  args: readonly unknown[],
+) {
   const parsed = parseArgs(method, args);
   if (!parsed.ok) throw new LullError('bad-input', parsed.message);
   return parsed.args;
@@ -399,9 +468,12 @@ function argsOf<Method extends Parameters<typeof parseArgs>[0]>(method: Method, 
 
 function faultOf(error: unknown): WireFault {
   if (error instanceof LullError) return { code: error.code, message: error.message };
-  // A bug of ours: the page is told that there is one, not our insides.
+  // An internal error: send its message, but no stack or other details.
   return {
     code: 'internal',
-    message: `Something went wrong in the site: ${error instanceof Error ? error.message : 'unknown'}`.slice(0, 300),
+    message: `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`.slice(
+      0,
+      300,
+    ),
   };
 }

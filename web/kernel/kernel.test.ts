@@ -35,7 +35,14 @@ function setUp() {
     coder: testCoder,
     signer: testSigner('ada'),
     storage: memoryStorage(random),
-    transport: { start: unused, dial: unused, introduces: () => false, dialThrough: unused, answer: unused, stop: unused },
+    transport: {
+      start: unused,
+      dial: unused,
+      introduces: () => false,
+      dialThrough: unused,
+      answer: unused,
+      stop: unused,
+    },
     directory: { start: unused, stop: unused },
     sandbox: { open: unused, warm: () => undefined },
     machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
@@ -46,7 +53,15 @@ function setUp() {
 
 const greetings = contract({
   name: 'greeter',
-  resources: { greetings: { get: operation('member', v.strictObject({ name: v.string() }), v.strictObject({ text: v.string() })) } },
+  resources: {
+    greetings: {
+      get: operation(
+        'member',
+        v.strictObject({ name: v.string() }),
+        v.strictObject({ text: v.string() }),
+      ),
+    },
+  },
   publishes: { said: v.strictObject({ text: v.string() }) },
 });
 const greeter: ServiceFactory<typeof greetings> = (context) => ({
@@ -62,7 +77,11 @@ const greeter: ServiceFactory<typeof greetings> = (context) => ({
   start: () => undefined,
   stop: () => undefined,
 });
-const quiet = contract({ name: 'quiet', resources: { nothing: { get: operation('local', empty, empty) } }, publishes: {} });
+const quiet = contract({
+  name: 'quiet',
+  resources: { nothing: { get: operation('local', empty, empty) } },
+  publishes: {},
+});
 
 test('a boot document without a binding gives a local tab whose services work', async () => {
   const { clock, platform } = setUp();
@@ -85,7 +104,7 @@ test('a boot document without a binding gives a local tab whose services work', 
   });
 });
 
-test('services start in the order of their needs and stop in the reverse; stopping twice is once', async () => {
+test('services start in dependency order and stop in reverse; stop is idempotent', async () => {
   const { clock, platform } = setUp();
   const order: string[] = [];
   const recorder =
@@ -99,7 +118,9 @@ test('services start in the order of their needs and stop in the reverse; stoppi
   const catalogue = new Map(['first', 'second', 'third'].map((name) => [name, recorder(name)]));
   const kernel = await clock.finish(
     startKernel(platform, {
-      bootDocument: localOnly('<service name="third" needs="second first"/><service name="second" needs="first"/><service name="first"/>'),
+      bootDocument: localOnly(
+        '<service name="third" needs="second first"/><service name="second" needs="first"/><service name="first"/>',
+      ),
       network: 'public',
       catalogue,
     }),
@@ -109,7 +130,7 @@ test('services start in the order of their needs and stop in the reverse; stoppi
   expect(order).toEqual(['+first', '+second', '+third', '-third', '-second', '-first']);
 });
 
-test('a service that fails to start, or hangs, takes the others down and says so', async () => {
+test('a service that fails or hangs at start stops the others and yields a fault', async () => {
   const { clock, platform, reports } = setUp();
   const order: string[] = [];
   const make =
@@ -130,7 +151,10 @@ test('a service that fails to start, or hangs, takes the others down and says so
       ]),
     });
   const thrown = await clock.finish(boot(() => Promise.reject(new Error('no luck'))));
-  expect(thrown).toMatchObject({ ok: false, fault: { code: 'internal', message: 'The service "bad" did not start: no luck' } });
+  expect(thrown).toMatchObject({
+    ok: false,
+    fault: { code: 'internal', message: 'The service "bad" did not start: no luck' },
+  });
   expect(order).toEqual(['-bad', '-good']);
   expect(reports).toContain('bug: The service "bad" did not start');
   const hung = await clock.finish(boot(() => new Promise(() => undefined)));
@@ -139,32 +163,55 @@ test('a service that fails to start, or hangs, takes the others down and says so
 
 test('a broken boot document is refused with its line and nothing is started', async () => {
   const { platform } = setUp();
-  const outcome = await startKernel(platform, { bootDocument: '<lull version="1">\n<security-manager>\n</lull>', network: 'public' });
-  expect(outcome).toMatchObject({ ok: false, fault: { code: 'malformed', message: expect.stringContaining('line 3') } });
+  const outcome = await startKernel(platform, {
+    bootDocument: '<lull version="1">\n<security-manager>\n</lull>',
+    network: 'public',
+  });
+  expect(outcome).toMatchObject({
+    ok: false,
+    fault: { code: 'malformed', message: expect.stringContaining('line 3') },
+  });
 });
 
 const siteDocument = readFileSync(new URL('../../public/boot.xml', import.meta.url), 'utf8');
 
-test('the document of the site without its binding boots every service of the site in a tab alone', async () => {
+test('the boot document of the site, without its binding, starts every service in a local tab', async () => {
   const { clock, platform, reports } = setUp();
-  const kernel = await clock.finish(startKernel(platform, { bootDocument: siteDocument.replace(/<binding[^>]*>/, ''), network: 'public' }));
+  const kernel = await clock.finish(
+    startKernel(platform, {
+      bootDocument: siteDocument.replace(/<binding[^>]*>/, ''),
+      network: 'public',
+    }),
+  );
   if (!kernel.ok) throw new Error(kernel.fault.message);
   expect(kernel.value.local).toBe(true);
   expect(kernel.value.services.toSorted()).toEqual([...serviceCatalogue.keys()].toSorted());
   await clock.advance(5_000);
   const view = await kernel.value.bus.ask(membershipContract, 'members', 'query', {});
-  expect(view).toMatchObject({ ok: true, value: { body: { signaling: 'none', members: [{ peer: kernel.value.self.peer }] } } });
+  expect(view).toMatchObject({
+    ok: true,
+    value: { body: { signaling: 'none', members: [{ peer: kernel.value.self.peer }] } },
+  });
   await clock.finish(kernel.value.stop());
-  expect(reports).toEqual(['info: No protocol binding is listed: the network manager was unloaded and this tab runs alone.']);
+  expect(reports).toEqual([
+    'info: No protocol binding is listed: the network manager was unloaded and this tab runs alone.',
+  ]);
 });
 
-test('two tabs of the site meet through the directory, and one that leaves is gone from the other at once', async () => {
+test('two tabs meet through the directory, and a departure is seen immediately', async () => {
   const clock = new VirtualClock();
   const net = new MemoryNetwork(clock, seededRandom('net'));
   const meeting = new MemoryDirectory(clock, seededRandom('directory'));
   const boot = async (name: string) => {
-    const made = testPlatform({ name, clock, transport: net.transport(), directory: meeting.directory() });
-    const kernel = await clock.finish(startKernel(made.platform, { bootDocument: siteDocument, network: 'public' }));
+    const made = testPlatform({
+      name,
+      clock,
+      transport: net.transport(),
+      directory: meeting.directory(),
+    });
+    const kernel = await clock.finish(
+      startKernel(made.platform, { bootDocument: siteDocument, network: 'public' }),
+    );
     if (!kernel.ok) throw new Error(kernel.fault.message);
     return { ...kernel.value, reports: made.reports };
   };
@@ -178,12 +225,16 @@ test('two tabs of the site meet through the directory, and one that leaves is go
   expect(await members()).toEqual([ada.self.peer, bob.self.peer]);
   expect(ada.self.group()).toBe(bob.self.group());
   await clock.finish(bob.stop());
-  await clock.until(async () => (await members()).length === 1, 1_000, 'that the one who left is gone');
+  await clock.until(
+    async () => (await members()).length === 1,
+    1_000,
+    'that the one who left is gone',
+  );
   await clock.finish(ada.stop());
   expect([...ada.reports, ...bob.reports].filter(({ level }) => level === 'bug')).toEqual([]);
 });
 
-test('a browser whose driver does not start still gives a tab that works, and says what is missing', async () => {
+test('a tab whose network driver fails still works, and reports the cause', async () => {
   const { clock, platform } = setUp();
   const transport = {
     start: () => Promise.resolve(failure('refused', 'This browser cannot connect tabs.')),
@@ -194,7 +245,12 @@ test('a browser whose driver does not start still gives a tab that works, and sa
     stop: () => undefined,
   };
   const directory = { start: () => undefined, stop: () => undefined };
-  const kernel = await clock.finish(startKernel({ ...platform, transport, directory }, { bootDocument: siteDocument, network: 'public' }));
+  const kernel = await clock.finish(
+    startKernel(
+      { ...platform, transport, directory },
+      { bootDocument: siteDocument, network: 'public' },
+    ),
+  );
   if (!kernel.ok) throw new Error(kernel.fault.message);
   await clock.advance(10);
   expect(kernel.value.networkNotice()).toBe('This browser cannot connect tabs.');

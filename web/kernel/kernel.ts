@@ -1,22 +1,28 @@
-// One tab's kernel: brings up what the boot document lists, in its order, and takes it down in the reverse.
-import { hexOf } from './lib/bytes.ts';
+// One tab's kernel: starts what the boot document lists, in order, and stops it in reverse order.
+import { hexOf } from './lib/bytes/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
-import { networkIdOf, trackerSaltOf } from './lib/network-key.ts';
+import { networkIdOf, trackerSaltOf } from './lib/identity/network-key-derivation.ts';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
-import { parseBootDocument, type BootPlan } from './loader.ts';
+import { parseBootDocument, type BootPlan } from './boot-loader.ts';
 import type { Binding } from './network/binding.ts';
 import { msgpackBinding } from './network/binding-msgpack.ts';
 import { soapBinding } from './network/binding-soap.ts';
-import { Introductions } from './network/introductions.ts';
+import { Introductions } from './network/peer-signaling.ts';
 import { NetworkManager } from './network/network-manager.ts';
 import { networkService } from './network/network-service.ts';
 import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
-import { retired, serviceCatalogue, startedFirst, unlisted, type ServiceCatalogue } from './service-catalogue.ts';
+import {
+  retiredServices,
+  serviceCatalogue,
+  servicesStartedFirst,
+  unlistedServices,
+  type ServiceCatalogue,
+} from './service-catalogue.ts';
 import type { Bus, Self, Service } from './service.ts';
 
 export interface KernelOptions {
@@ -24,44 +30,58 @@ export interface KernelOptions {
   readonly bootDocument: string;
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
-  /** Of a private network, whose name is `networkIdOf` it: what is let in has it too. */
+  /**
+   * The key of a private network, whose name is `networkIdOf(key)`. Only peers with the key are
+   * admitted.
+   */
   readonly networkKey?: Uint8Array | undefined;
   readonly catalogue?: ServiceCatalogue;
-  /** What a boot document may list; those of tabs where absent. */
+  /** The bindings that a boot document may list. Defaults to msgpack and SOAP. */
   readonly bindings?: readonly Binding[];
 }
 
 export interface Kernel {
   readonly bus: Bus;
   readonly self: Self;
-  /** The local services that run, in the order they were started. */
+  /** The running services, in start order. */
   readonly services: readonly string[];
-  /** True where no binding was listed: the tab runs alone. */
+  /** True if no binding is listed, so the tab runs alone. */
   readonly local: boolean;
-  /** Why this tab reaches nobody though a binding is listed (no WebRTC, say), for a person; null where all is well. */
+  /**
+   * A message for the user if the network driver failed to start (no WebRTC, for example);
+   * otherwise null.
+   */
   networkNotice(): string | null;
-  /** Stops all that runs, the last started first. May be called twice. */
+  /** Stops everything in reverse start order. Idempotent. */
   stop(): Promise<void>;
 }
 
-/** The driver is the platform's transport, whatever it is made of there. */
+/** 'webrtc' stands for the platform's transport, however that is implemented. */
 const drivers = ['webrtc'];
-const bindingsOfTabs: readonly Binding[] = [msgpackBinding, soapBinding];
+const defaultBindings: readonly Binding[] = [msgpackBinding, soapBinding];
 
-/** Faults: 'malformed' and 'too-large' for the boot document; the first fault of a service that did not start. Nothing runs then. */
-export async function startKernel(platform: Platform, options: KernelOptions): Promise<Outcome<Kernel>> {
+/**
+ * Faults: 'malformed' or 'too-large' for the boot document, or the fault of the first service that
+ * fails to start. After a fault nothing is running.
+ */
+export async function startKernel(
+  platform: Platform,
+  options: KernelOptions,
+): Promise<Outcome<Kernel>> {
   const catalogue = options.catalogue ?? serviceCatalogue;
-  const bindings = options.bindings ?? bindingsOfTabs;
+  const bindings = options.bindings ?? defaultBindings;
   const plan = parseBootDocument(options.bootDocument, {
     drivers,
     bindings: bindings.map(({ name }) => name),
-    services: [...catalogue.keys(), ...retired],
+    services: [...catalogue.keys(), ...retiredServices],
   });
   if (!plan.ok) return plan;
   const { network, networkKey } = options;
-  // Under a private network's name a tab without its key would let anybody in.
-  const due = networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
-  if (due === undefined ? isHex64(network) : due !== network) return failure('refused', 'The key is not that of the network.');
+  // A tab that used a private network's name without its key would admit anyone.
+  const expectedNetwork =
+    networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
+  if (expectedNetwork === undefined ? isHex64(network) : expectedNetwork !== network)
+    return failure('refused', 'The network key does not match the network.');
   const trackerSalt = networkKey && (await trackerSaltOf(platform.digest.sha256, networkKey));
   return new Boot(platform, network, networkKey, trackerSalt, catalogue, bindings).run(plan.value);
 }
@@ -84,22 +104,38 @@ class Boot {
     // Until the directory places it, a tab is a group of its own.
     this.#group = groupId(hexOf(platform.random.bytes(16)));
     const { identity } = platform.signer;
-    this.#self = { identity, network, trackerSalt, peer: makePeerId(identity, platform.random.bytes(8)), group: () => this.#group };
+    this.#self = {
+      identity,
+      network,
+      trackerSalt,
+      peer: makePeerId(identity, platform.random.bytes(8)),
+      group: () => this.#group,
+    };
   }
 
   async run(plan: BootPlan): Promise<Outcome<Kernel>> {
     const security = new SecurityManager(this.#self.identity);
     const local = plan.bindings.length === 0;
-    const dispatcher = new Dispatcher(local ? alone(this.platform) : this.platform, security, this.#self);
+    const dispatcher = new Dispatcher(
+      local ? offlinePlatform(this.platform) : this.platform,
+      security,
+      this.#self,
+    );
     const network = await this.#startNetwork(plan, dispatcher, security);
     if (!network.ok) {
       await this.#stop();
       return network;
     }
     const started: string[] = [];
-    const more = unlisted.filter((name) => this.catalogue.has(name) && !plan.services.includes(name));
-    const first = startedFirst.filter((name) => this.catalogue.has(name));
-    for (const name of new Set([...first, ...plan.services.filter((listed) => !retired.includes(listed)), ...more])) {
+    const more = unlistedServices.filter(
+      (name) => this.catalogue.has(name) && !plan.services.includes(name),
+    );
+    const first = servicesStartedFirst.filter((name) => this.catalogue.has(name));
+    for (const name of new Set([
+      ...first,
+      ...plan.services.filter((listed) => !retiredServices.includes(listed)),
+      ...more,
+    ])) {
       const outcome = await this.#startService(name, dispatcher);
       if (!outcome.ok) {
         await this.#stop();
@@ -108,7 +144,7 @@ class Boot {
       started.push(name);
     }
     const bus = dispatcher.bus('kernel');
-    this.#stops.push({ what: 'deny list', stop: shutOutDenied(bus, security) });
+    this.#stops.push({ what: 'deny list', stop: enforceDenyList(bus, security) });
     return success({
       bus,
       self: this.#self,
@@ -119,15 +155,22 @@ class Boot {
     });
   }
 
-  /** Loads the network manager; where no binding is listed it is unloaded again, and the tab runs alone. */
-  async #startNetwork(plan: BootPlan, dispatcher: Dispatcher, security: SecurityManager): Promise<Outcome<void>> {
+  /**
+   * Loads the network manager. If no binding is listed, it is unloaded again and the tab runs
+   * alone.
+   */
+  async #startNetwork(
+    plan: BootPlan,
+    dispatcher: Dispatcher,
+    security: SecurityManager,
+  ): Promise<Outcome<void>> {
     const context = dispatcher.context(networkContract);
     const manager = new NetworkManager({
       platform: this.platform,
       self: this.#self,
       security,
       networkKey: this.networkKey,
-      // Those that are not listed are spoken too, where the other side prefers them.
+      // Unlisted bindings are supported too, in case the remote peer prefers them.
       bindings: [
         ...plan.bindings.map((name) => this.bindings.find((binding) => binding.name === name)!),
         ...this.bindings.filter(({ name }) => !plan.bindings.includes(name)),
@@ -140,7 +183,10 @@ class Boot {
     const introductions = new Introductions(context, this.platform.transport, manager);
     if (plan.bindings.length === 0) {
       await manager.stop();
-      this.platform.report('info', 'No protocol binding is listed: the network manager was unloaded and this tab runs alone.');
+      this.platform.report(
+        'info',
+        'No protocol binding is listed: the network manager was unloaded and this tab runs alone.',
+      );
       return success(undefined);
     }
     dispatcher.connect(manager);
@@ -156,7 +202,7 @@ class Boot {
         registered.value.remove();
       },
     });
-    // Not waited for: a meeting point that is away is no reason to keep the person from a tab that works alone.
+    // Not awaited: the tab must be usable alone while the signaling server is down.
     manager.start().then(
       (up) => {
         if (up.ok) return;
@@ -174,8 +220,8 @@ class Boot {
       const factory = this.catalogue.get(name)!;
       service = factory(dispatcher.contextOf(name));
     } catch (error) {
-      this.platform.report('bug', `${name} could not be made`, error);
-      return failure('internal', `The service "${name}" could not be made.`);
+      this.platform.report('bug', `${name} could not be created`, error);
+      return failure('internal', `The service "${name}" could not be created.`);
     }
     const registered = dispatcher.register(service);
     if (!registered.ok) return registered;
@@ -186,13 +232,17 @@ class Boot {
         registered.value.remove();
       },
     });
-    return this.#within(serviceStartMsMax, `The service "${name}" did not start`, async () => service.start());
+    return this.#withTimeout(serviceStartMsMax, `The service "${name}" did not start`, async () =>
+      service.start(),
+    );
   }
 
-  /** Runs `work`; a throw is a bug of ours and is reported, a wait past `ms` is answered 'too-late'. */
-  #within(ms: number, what: string, work: () => Promise<void>): Promise<Outcome<void>> {
+  /** Runs `work`. An exception is reported as a bug; exceeding `ms` yields 'too-late'. */
+  #withTimeout(ms: number, what: string, work: () => Promise<void>): Promise<Outcome<void>> {
     return new Promise((resolve) => {
-      const cancel = this.platform.clock.after(ms, () => resolve(failure('too-late', `${what} within ${ms / 1_000} s.`)));
+      const cancel = this.platform.clock.after(ms, () =>
+        resolve(failure('too-late', `${what} within ${ms / 1_000} s.`)),
+      );
       work().then(
         () => {
           cancel();
@@ -201,7 +251,12 @@ class Boot {
         (error: unknown) => {
           cancel();
           this.platform.report('bug', what, error);
-          resolve(failure('internal', `${what}: ${error instanceof Error ? error.message : String(error)}`));
+          resolve(
+            failure(
+              'internal',
+              `${what}: ${error instanceof Error ? error.message : String(error)}`,
+            ),
+          );
         },
       );
     });
@@ -210,7 +265,11 @@ class Boot {
   #stop(): Promise<void> {
     this.#stopping ??= (async () => {
       for (const { what, stop } of this.#stops.toReversed()) {
-        const outcome = await this.#within(serviceStopMsMax, `"${what}" did not stop`, async () => stop());
+        const outcome = await this.#withTimeout(
+          serviceStopMsMax,
+          `"${what}" did not stop`,
+          async () => stop(),
+        );
         if (!outcome.ok) this.platform.report('warning', outcome.fault.message);
       }
     })();
@@ -218,21 +277,24 @@ class Boot {
   }
 }
 
-/** Whom the operator of the site has denied takes no part here: no link to them stays, and none comes. */
-function shutOutDenied(bus: Bus, security: SecurityManager): Cancel {
+/** Closes and refuses links to identities on the operator's deny list. */
+function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
   return bus.watch(abuseContract, 'denied', ({ entries }) => {
-    security.shutOut(entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])));
+    security.setDenied(
+      entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])),
+    );
     void bus.ask(networkContract, 'links', 'query', {}).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])
-        if (!security.may(identity, 'join')) void bus.ask(networkContract, 'links', 'delete', { peer });
+        if (!security.may(identity, 'join'))
+          void bus.ask(networkContract, 'links', 'delete', { peer });
     });
   });
 }
 
 const noBinding = failure('unreachable', 'This tab runs alone: no network binding is loaded.');
 
-/** The platform of a tab that runs alone: nothing of it reaches the network. */
-function alone(platform: Platform): Platform {
+/** The platform of a tab that runs alone: transport and directory are stubs. */
+function offlinePlatform(platform: Platform): Platform {
   return {
     ...platform,
     transport: {

@@ -1,14 +1,14 @@
-// What a service is, and what it is given. Services reach each other only through `ask` and `watch`.
+// The interface of a service and of its context. Services reach each other only through the bus.
 import type { GroupId, IdentityId, PeerId } from './lib/ids.ts';
 import type { Outcome } from './lib/outcome.ts';
 import type { Cancel, Platform } from './platform.ts';
 import type { Contract, PublicationOf, ReplyOf, RequestOf } from './protocol/contract.ts';
-import type { Answer, Verb } from './protocol/message.ts';
+import type { Answer, Verb } from './protocol/transport/message.ts';
 
 export interface Call {
   readonly from: PeerId;
   readonly identity: IdentityId;
-  /** True where the caller is in this tab. */
+  /** True if the caller is in this tab. */
   readonly local: boolean;
   /** What follows the resource in the URI. */
   readonly path: readonly string[];
@@ -16,7 +16,10 @@ export interface Call {
   readonly trace: string;
 }
 
-/** A handler answers with the body of the reply, or with a body and buffers. It refuses by throwing a FaultError. */
+/**
+ * A reply with buffers. A handler returns this or a plain body, and refuses by throwing a
+ * FaultError.
+ */
 export class WithBuffers<T> {
   constructor(
     readonly body: T,
@@ -35,7 +38,10 @@ export type Handlers<C extends Contract> = {
 };
 
 export interface AskOptions {
-  /** Whom to ask. Absent or 'self': this tab. 'group': any member that offers the service, this tab first. */
+  /**
+   * The target. Absent or 'self': this tab. 'group': any member that offers the service, this tab
+   * first.
+   */
   readonly peer?: PeerId | 'self' | 'group';
   readonly buffers?: readonly Uint8Array[];
   /** Default `callTimeoutMs`. */
@@ -49,7 +55,10 @@ export interface Self {
   readonly identity: IdentityId;
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
-  /** In a private network, a secret derived from its key. It keeps the server from recognising the keys that it tracks. */
+  /**
+   * In a private network, a secret derived from its key. It keeps the server from recognising the
+   * keys that it tracks.
+   */
   readonly trackerSalt?: Uint8Array | undefined;
   /** Changes when the directory places the tab; a lone tab is a group of its own. */
   group(): GroupId;
@@ -58,7 +67,11 @@ export interface Self {
 export interface Bus {
   readonly self: Self;
   /** Never rejects. */
-  ask<C extends Contract, R extends keyof C['resources'] & string, V extends keyof C['resources'][R] & Verb>(
+  ask<
+    C extends Contract,
+    R extends keyof C['resources'] & string,
+    V extends keyof C['resources'][R] & Verb,
+  >(
     contract: C,
     resource: R,
     verb: V,
@@ -66,17 +79,24 @@ export interface Bus {
     options?: AskOptions,
   ): Promise<Outcome<Answer<ReplyOf<C, R, V>>>>;
   /**
-   * Sends something that needs no answer. Nobody learns whether it arrived, and no link is opened for it. Use it for hints, and for news that is
-   * also found in another way.
+   * Sends a one-way message. Delivery is not confirmed, and no link is opened for it. Use it for
+   * hints, and for updates that also spread in another way.
    */
-  tell<C extends Contract, R extends keyof C['resources'] & string, V extends keyof C['resources'][R] & Verb>(
+  tell<
+    C extends Contract,
+    R extends keyof C['resources'] & string,
+    V extends keyof C['resources'][R] & Verb,
+  >(
     contract: C,
     resource: R,
     verb: V,
     request: RequestOf<C, R, V>,
     peer: PeerId,
   ): void;
-  /** Subscribes until cancelled; the first call carries the latest publication. Listeners are called asynchronously. */
+  /**
+   * Subscribes until cancelled; the first call carries the latest publication. Listeners are called
+   * asynchronously.
+   */
   watch<C extends Contract, P extends keyof C['publishes'] & string>(
     contract: C,
     publication: P,
@@ -90,7 +110,10 @@ export interface ServiceContext<C extends Contract> extends Bus {
   publish<P extends keyof C['publishes'] & string>(publication: P, body: PublicationOf<C, P>): void;
 }
 
-/** A service of the kernel, reached by its URI. `start` and `stop` may be called twice; after `stop` none of its timers runs. */
+/**
+ * A service of the kernel, reached by its URI. `start` and `stop` may be called twice; after `stop`
+ * none of its timers runs.
+ */
 export interface Service<C extends Contract = Contract> {
   readonly contract: C;
   readonly handlers: Handlers<C>;
@@ -98,5 +121,5 @@ export interface Service<C extends Contract = Contract> {
   stop(): Promise<void> | void;
 }
 
-/** Makes the service. It must do nothing before `start`. */
+/** Creates the service, which must do nothing before `start`. */
 export type ServiceFactory<C extends Contract> = (context: ServiceContext<C>) => Service<C>;

@@ -1,9 +1,10 @@
-// The rewriter with Binaryen's JavaScript build. Run it in a Worker of its own: after an error Binaryen may not be usable any more.
+// Runs the rewriter with Binaryen's JavaScript build. Use a dedicated Worker, because Binaryen may
+// be unusable after an error.
 import binaryen from 'binaryen';
-import { rewriteWith, type Passes } from './stages.ts';
+import { rewriteWith, type BinaryenPasses } from './pipeline.ts';
 
 const { Features } = binaryen;
-/** Not all there are: with some of them Binaryen writes what browsers do not read yet. */
+/** A subset: with some features Binaryen emits code that browsers do not support yet. */
 const features =
   Features.Atomics |
   Features.MutableGlobals |
@@ -17,17 +18,24 @@ const features =
   Features.CallIndirectOverlong |
   Features.ExtendedConst;
 
-const inJavaScript: Passes = {
+const inJavaScript: BinaryenPasses = {
   asyncify: (program) => passed(program, features, (module) => module.runPasses(['asyncify'])),
-  optimize: (program) => passed(program, features | Features.TailCall, (module) => module.optimize()),
+  optimize: (program) =>
+    passed(program, features | Features.TailCall, (module) => module.optimize()),
 };
 
-export const rewrite = (program: Uint8Array, told?: (share: number) => void): Uint8Array<ArrayBuffer> =>
-  rewriteWith(inJavaScript, program, told);
+export const rewrite = (
+  program: Uint8Array,
+  onProgress?: (share: number) => void,
+): Uint8Array<ArrayBuffer> => rewriteWith(inJavaScript, program, onProgress);
 
-function passed(bytes: Uint8Array, known: number, passes: (module: binaryen.Module) => void): Uint8Array {
+function passed(
+  bytes: Uint8Array,
+  enabledFeatures: number,
+  passes: (module: binaryen.Module) => void,
+): Uint8Array {
   const module = binaryen.readBinary(bytes);
-  module.setFeatures(known);
+  module.setFeatures(enabledFeatures);
   binaryen.setOptimizeLevel(2);
   binaryen.setShrinkLevel(0);
   binaryen.addPassToSkip('inlining-optimizing');

@@ -1,20 +1,21 @@
-// The simulator as one plain file, as deep below the root as its sources are: what is read by a path beside the program is found from there too.
-// Compiled once, and a quarter faster than through the loader of development.
+// Bundles the simulator into one file, which runs a quarter faster than through the development
+// loader. The bundle is as deep below the repository root as this file, so relative paths resolve
+// from both.
 import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
 const folder = fileURLToPath(new URL('../../node_modules/.sim', import.meta.url));
-let made = 0;
+let bundleCount = 0;
 
-export interface Bundle {
+export interface SimulatorBundle {
   readonly path: string;
   drop(): Promise<void>;
 }
 
-/** Of web/sim/main.ts. */
-export async function bundled(): Promise<Bundle> {
+/** Bundles web/sim/main.ts. */
+export async function bundleSimulator(): Promise<SimulatorBundle> {
   const { build } = await import('vite');
-  const name = `sim-${process.pid}-${made++}.mjs`;
+  const name = `sim-${process.pid}-${bundleCount++}.mjs`;
   await build({
     configFile: false,
     logLevel: 'error',
@@ -25,7 +26,10 @@ export async function bundled(): Promise<Bundle> {
       emptyOutDir: false,
       copyPublicDir: false,
       target: 'node20',
-      rolldownOptions: { external: ['vite'], output: { entryFileNames: name, codeSplitting: false } },
+      rolldownOptions: {
+        external: ['vite'],
+        output: { entryFileNames: name, codeSplitting: false },
+      },
     },
     ssr: { noExternal: /^(?!vite$)/ },
   });

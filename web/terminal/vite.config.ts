@@ -2,14 +2,14 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vite';
 import manifest from '../../package.json' with { type: 'json' };
 import { recordPackages } from '../build/bundled-packages.ts';
-import { nodeTypes } from '../build/declarations.ts';
-import { thirdPartyNotices } from '../build/notices.ts';
+import { nodeTypes } from '../build/bundle-declarations.ts';
+import { thirdPartyNotices } from '../build/third-party-notices.ts';
 import { pythonTerminal } from '../python/client-plugin.ts';
 import { bundledModule } from '../sdk/remote/bundled-module.ts';
 
 const inNode = (path: string) => fileURLToPath(new URL(`../node/${path}`, import.meta.url));
 
-/** The script of the fallback's hidden page, as a text for Node to serve. */
+/** The script of the browser fallback's hidden page, as a string for Node to serve. */
 const bridgeScript = (): Plugin => ({
   name: 'lull:bridge-script',
   resolveId: (id) => (id === 'virtual:bridge-script' ? `\0${id}` : undefined),
@@ -27,9 +27,12 @@ const entryTypes = (): Plugin => ({
 });
 
 // valibot is bundled, so that importing the entry loads no other package.
-const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter((name) => name !== 'valibot');
+const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter(
+  (name) => name !== 'valibot',
+);
 
-// The command line and the package's entry for Node. Dependencies stay outside; development dependencies are bundled.
+// Builds the command line and the package's Node entry point. Dependencies stay external;
+// development dependencies are bundled.
 export default defineConfig({
   root: fileURLToPath(new URL('../..', import.meta.url)),
   publicDir: false,

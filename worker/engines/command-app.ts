@@ -1,68 +1,79 @@
-// A command line as an app. It runs as on a terminal: a call is typed into the first program, and the answer is all that is printed until it
-// waits for input again. Between calls the machine stands still, so its state follows from the calls alone.
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import type { CommandLine } from '../../web/kernel/lib/command-line.ts';
-import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import type { AppItem, Moment } from '../../web/kernel/protocol/app.ts';
-import { itemRandom } from '../item-random.ts';
-import { contentOf, entryAt, writeAt, writePipe, type Folder, type Pipe } from '../machine/files.ts';
+// Runs a command line as an app, as on a terminal: a call is written to the first program's
+// standard input, and the reply is everything printed until it waits for input again. The machine
+// is paused between calls, so its state depends only on the calls.
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { CommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
+import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app-schemas.ts';
+import { itemRandom } from '../item/random.ts';
+import {
+  contentOf,
+  entryAt,
+  writeAt,
+  writePipe,
+  type Folder,
+  type Pipe,
+} from '../machine/file-system.ts';
 import {
   addEntry,
   addFolder,
-  goOn,
+  resumeThread,
   newFile,
   newPipe,
-  opened,
+  openEntry,
   pipeKey,
   wake,
   type Machine,
-  type Outside,
+  type MachineHost,
   type Process,
-} from '../machine/machine.ts';
-import { Scheduler, type Program as MachineProgram } from '../machine/scheduler.ts';
-import { restored, Snapshots } from '../machine/snapshot.ts';
-import { Meter } from '../meter.ts';
-import { givenTo } from './command-item.ts';
-import { machineFor, type SharedData } from './command-machine.ts';
+} from '../machine/machine-state.ts';
+import { Scheduler, type MachineProgram } from '../machine/thread-scheduler.ts';
+import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
+import { Meter } from '../item/usage-meter.ts';
+import { commandInputOf } from './command-input.ts';
+import { machineFor, type SharedData } from './build-command-machine.ts';
 import { errorOf, outputMax, ProgramError } from './command-result.ts';
-import type { Program, Surroundings } from './engine.ts';
-import { ErrorText } from './error-text.ts';
-import { SharedBytes } from './shared-bytes.ts';
+import type { Program, EngineContext } from './engine.ts';
+import { StderrBuffer } from './stderr-buffer.ts';
+import { SharedFileCache } from './shared-file-cache.ts';
 
 /** By path; null is a folder. */
 type Files = readonly (readonly [path: string, content: Uint8Array | null])[];
 
-/** The pipe that calls are typed into has a name, so that it is part of every snapshot. */
+/** The input pipe is a named pipe, so that it is part of every snapshot. */
 const inputPath = '/dev/calls';
 const millisecond = 1_000_000n;
-/** If nothing is printed, threads that sleep get so much of the machine's time to answer. */
+/** If nothing has been printed, sleeping threads get this much machine time to reply. */
 const quietNs = 1_000n * millisecond;
-/** How long a program may compute after the end of its input, to write its files before an upgrade. */
+/**
+ * How long a program may compute after the end of its input, to write its files before an upgrade.
+ */
 const retirePollsMax = 50_000_000;
 const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
 export class CommandApp implements Program {
   readonly meter = new Meter({ files: true, memory: true, system: true });
-  readonly #bytes: SharedBytes;
-  readonly #outside: Outside;
+  readonly #bytes: SharedFileCache;
+  readonly #host: MachineHost;
   #scheduler: Scheduler | undefined;
-  /** Milliseconds, without those that the machine has slept. */
+  /** Milliseconds, excluding the time that the machine has slept. */
   #clock = 0;
   #random: () => number = () => 0;
 
   constructor(
-    private readonly around: Pick<Surroundings, 'read' | 'shared' | 'memoryMiB'>,
+    private readonly context: Pick<EngineContext, 'read' | 'shared' | 'memoryMiB'>,
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
   ) {
-    this.#bytes = new SharedBytes(around.read, around.shared);
-    this.#outside = {
+    this.#bytes = new SharedFileCache(context.read, context.shared);
+    this.#host = {
       terminal: true,
       meter: this.meter,
       now: () => this.#clock++,
       random: () => this.#random(),
-      told: (_, said) => writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
+      told: (_, said) =>
+        writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
       shared: (file, from, end) => this.#bytes.get(file, from, end),
     };
   }
@@ -74,7 +85,12 @@ export class CommandApp implements Program {
       case 'call':
         return this.#call(decodeValue(item.call));
       case 'save':
-        return this.#scheduler && concatBytes(new Snapshots().take(this.#machine, this.#scheduler.memories(), this.#clock).parts);
+        return (
+          this.#scheduler &&
+          concatBytes(
+            new Snapshots().take(this.#machine, this.#scheduler.memories(), this.#clock).parts,
+          )
+        );
       case 'variables':
         return 'custom';
       case 'restore':
@@ -88,21 +104,28 @@ export class CommandApp implements Program {
 
   memoryBytes(): number {
     const scheduler = this.#scheduler;
-    return scheduler?.machine.processes.reduce((sum, process) => sum + scheduler.memoryBytes(process), scheduler.machine.room.held) ?? 0;
+    return (
+      scheduler?.machine.processes.reduce(
+        (sum, process) => sum + scheduler.memoryBytes(process),
+        scheduler.machine.room.held,
+      ) ?? 0
+    );
   }
 
   get #machine(): Machine {
     return this.#scheduler!.machine;
   }
 
-  /** Undefined unless the programs run and can be typed to. */
+  /** Undefined unless the programs are running and accept input. */
   get #input(): Pipe | undefined {
     if (this.#scheduler === undefined || this.#machine.processes.some(hasFailed)) return undefined;
     const input = entryAt(this.#machine.root, inputPath);
-    return typeof input === 'object' && input.kind === 'pipe' && input.readers > 0 ? input : undefined;
+    return typeof input === 'object' && input.kind === 'pipe' && input.readers > 0
+      ? input
+      : undefined;
   }
 
-  #enter({ at, chance }: Moment, place: number): void {
+  #enter({ at, chance }: ClockAndSeed, place: number): void {
     this.#random = itemRandom(chance, place);
     this.#clock = Math.max(this.#clock, Math.floor(at) - this.#sleptMs());
   }
@@ -112,14 +135,17 @@ export class CommandApp implements Program {
   }
 
   async #call(text: unknown): Promise<string> {
-    if (typeof text !== 'string') throw new ProgramError('TypeError', 'A compiled app is called with a line of text.');
-    // A program that has ended begins again, with its files.
+    if (typeof text !== 'string')
+      throw new ProgramError('TypeError', 'A call to a compiled app must be a line of text.');
+    // A program that has exited restarts, with its files.
     if (this.#input === undefined) await this.#boot(this.#files());
     const [machine, input] = [this.#machine, this.#input];
     if (input !== undefined) {
       const now = BigInt(this.#clock) * millisecond + machine.slept;
-      for (const thread of machine.threads.values()) if (thread.until !== undefined && thread.until <= now) goOn(machine, thread, 'late');
-      // A greeting at its start is no answer.
+      for (const thread of machine.threads.values())
+        if (thread.until !== undefined && thread.until <= now)
+          resumeThread(machine, thread, 'late');
+      // A start-up banner is not part of the reply.
       machine.output.size = 0;
       writePipe(machine.room, input, encoder.encode(text.endsWith('\n') ? text : `${text}\n`));
       wake(machine, pipeKey(input));
@@ -129,39 +155,47 @@ export class CommandApp implements Program {
   }
 
   async #boot(files: Files): Promise<void> {
-    const options = { outputMax, filesMax: this.around.memoryMiB * 2 ** 20, sideBySide: true };
-    const machine = machineFor(this.line, await givenTo(this.line, ''), this.shared, options);
+    const options = { outputMax, filesMax: this.context.memoryMiB * 2 ** 20, sideBySide: true };
+    const machine = machineFor(
+      this.line,
+      await commandInputOf(this.line, ''),
+      this.shared,
+      options,
+    );
     for (const [path, content] of files) {
-      // What the new version brings goes first.
+      // The new version's own files take precedence.
       if (typeof entryAt(machine.root, path) === 'object') continue;
       if (content === null) addFolder(machine, path);
       else addEntry(machine, path, newFile(machine, content.slice()));
     }
     const input = { ...newPipe(machine, Infinity), writers: 1 };
     addEntry(machine, inputPath, input);
-    machine.processes[0]!.open[0] = opened(input, '/dev/stdin');
+    machine.processes[0]!.open[0] = openEntry(input, '/dev/stdin');
     this.meter.processes += machine.processes.length;
     this.#clock += this.#sleptMs();
-    this.#scheduler = new Scheduler(machine, this.programs, this.#outside);
+    this.#scheduler = new Scheduler(machine, this.programs, this.#host);
     await this.#untilIdle(input);
   }
 
   #restore(snapshot: Uint8Array | undefined): void {
     if (!snapshot) return;
-    const { machine, memories, beside } = restored([snapshot]);
-    const room = { ...machine.room, max: this.around.memoryMiB * 2 ** 20 };
+    const { machine, memories, beside } = restoreSnapshot([snapshot]);
+    const room = { ...machine.room, max: this.context.memoryMiB * 2 ** 20 };
     this.#clock = beside as number;
-    this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#outside, memories);
+    this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#host, memories);
   }
 
-  /** Ends the input, as Ctrl-D does. Whatever the programs make of that, their files are what is left. */
+  /**
+   * Closes the input, as Ctrl-D does, and returns the files that remain, however the programs
+   * react.
+   */
   async #retire(): Promise<Files> {
     const input = this.#input;
     if (input !== undefined) {
       input.writers = 0;
       wake(this.#machine, pipeKey(input));
       const polls = this.#machine.polls + retirePollsMax;
-      while (this.#scheduler!.run({ polls }) === 'outside') await this.#bytes.bring();
+      while (this.#scheduler!.run({ polls }) === 'outside') await this.#bytes.fetchMissing();
     }
     return this.#files();
   }
@@ -170,19 +204,22 @@ export class CommandApp implements Program {
     return this.#scheduler === undefined ? [] : filesIn(this.#machine.root, '');
   }
 
-  /** @throws ProgramError where a program fails */
+  /** @throws ProgramError if a program fails */
   async #untilIdle(input: Pipe): Promise<void> {
     const machine = this.#machine;
     const quietAt = machine.slept + quietNs;
-    const waitsForInput = () => machine.waiting.some((id) => machine.threads.get(id)!.waitsFor === pipeKey(input));
-    const mayPassTime = (aheadNs: bigint) => !waitsForInput() || (machine.output.size === 0 && machine.slept + aheadNs <= quietAt);
-    while (this.#scheduler!.run({ mayPassTime }) === 'outside') await this.#bytes.bring();
+    const waitsForInput = () =>
+      machine.waiting.some((id) => machine.threads.get(id)!.waitsFor === pipeKey(input));
+    const mayPassTime = (aheadNs: bigint) =>
+      !waitsForInput() || (machine.output.size === 0 && machine.slept + aheadNs <= quietAt);
+    while (this.#scheduler!.run({ mayPassTime }) === 'outside') await this.#bytes.fetchMissing();
     const failed = machine.processes.find(hasFailed);
-    if (failed !== undefined) throw errorOf(machine, failed, new ErrorText(() => undefined), this.around.memoryMiB);
+    if (failed !== undefined)
+      throw errorOf(machine, failed, new StderrBuffer(() => undefined), this.context.memoryMiB);
     if (machine.threads.size === 0 || waitsForInput()) return;
-    // So that the next call begins anew.
+    // Makes the next call restart the programs.
     input.readers = 0;
-    throw new ProgramError('Stopped', 'The programs wait for each other, and none of them can go on.');
+    throw new ProgramError('Stopped', 'Deadlock: the programs wait for each other.');
   }
 }
 

@@ -1,6 +1,6 @@
-// Repeating the interval between two saved states of a pipeline, as whoever checks a donor does.
+// Replays the interval between two saved states of a pipeline, as a checker does.
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import engine from './wasi.ts';
@@ -32,7 +32,8 @@ test('every saved state follows from the one before it, and none with a flipped 
   });
   await program.run('', { index: 0 });
   expect(states.length).toBeGreaterThan(8);
-  const reaches = (from: Uint8Array[], to: Uint8Array[], item = '') => program.reaches!(item, { index: 0 }, from, to);
+  const reaches = (from: Uint8Array[], to: Uint8Array[], item = '') =>
+    program.reaches!(item, { index: 0 }, from, to);
   for (const [place, state] of states.slice(1).entries()) {
     expect(await reaches(states[place]!, state)).toBe(true);
     const flipped = state.map((piece) => piece.slice());

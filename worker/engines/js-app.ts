@@ -1,63 +1,96 @@
-// An app in JavaScript: a module with `onCall(call, state, task)`, whose state is there again at the next call.
-import { decodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { unsaveableStateError, variableNameCharsMax, type AppItem, type Moment, type Variables } from '../../web/kernel/protocol/app.ts';
-import { LoadError } from '../item-errors.ts';
-import { itemRandom } from '../item-random.ts';
-import { seedGlobals } from '../seeded-globals.ts';
-import { decodeState, flattened, inspectState, type Inspection } from './app-state.ts';
+// Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between
+// calls.
+import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import {
+  unsaveableStateError,
+  variableNameCharsMax,
+  type AppItem,
+  type ClockAndSeed,
+  type Variables,
+} from '../../web/kernel/protocol/app-schemas.ts';
+import { LoadError } from '../item/describe-error.ts';
+import { itemRandom } from '../item/random.ts';
+import { seedGlobals } from '../item/seeded-globals.ts';
+import { decodeState, flattened, inspectState, type Inspection } from './app-state-codec.ts';
 import type { Program } from './engine.ts';
-import { ModuleVariables } from './module-variables.ts';
+import { hideInstrumentation } from './instrument-scopes.ts';
+import { ModuleVariables } from './module-variable-watcher.ts';
 
 export interface AppModule {
   readonly onCall?: (call: unknown, state: unknown, task: object) => unknown;
-  /** For state that is no plain data. */
+  /** For state that is not plain data. */
   readonly save?: (state: unknown) => unknown;
   readonly restore?: (saved: unknown, task: object) => unknown;
 }
 
-/** A state with more values is inspected only when it is saved, because that would slow down every call. */
+/**
+ * A state with more values is inspected only when it is saved, because that would slow down every
+ * call.
+ */
 const inspectedValuesMax = 20_000;
 
 type TaskOfItem = Readonly<Record<'args' | 'read' | 'text' | 'log', unknown>>;
 
 /** `origin`: the clock and the random numbers outside of any call. */
-export async function appOf(load: () => Promise<AppModule>, origin: Moment): Promise<Program> {
+export async function appOf(
+  load: () => Promise<AppModule>,
+  origin: ClockAndSeed,
+): Promise<Program> {
   let current = sourcesOf(origin, 0);
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
+  hideInstrumentation();
   const recorded = new ModuleVariables();
   const { onCall, save, restore } = await recorded.record(load);
   if (typeof onCall !== 'function')
-    throw new LoadError('The code has no function onCall: it must have `export function onCall(call, state) { ... }`.');
+    throw new LoadError(
+      'The code has no function onCall: it must have `export function onCall(call, state) { ... }`.',
+    );
   let state: unknown = {};
   const inspect = (revives = false) => inspectState(state, revives || restore !== undefined);
-  /** Of the state as it is now, if known. One that is too large to inspect again stands until the next save. */
+  /**
+   * The latest inspection, if still valid. For a state too large to inspect again, it is reused
+   * until the next save.
+   */
   let inspection: Inspection | undefined;
 
-  // An app with `save` says itself what a snapshot needs.
+  // An app with `save` decides what its snapshot contains.
   const watched = save === undefined ? recorded : undefined;
-  watched?.reset();
+  await watched?.reset();
   const variables = (): Variables => {
     const name = watched?.changed();
-    return name === undefined ? { kind: watched ? 'unchanged' : 'custom' } : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
+    return name === undefined
+      ? { kind: watched ? 'unchanged' : 'custom' }
+      : { kind: 'changed', name: name.slice(0, variableNameCharsMax) };
   };
 
-  /** Only the call that spoils the state is refused, so that an app whose state is spoilt already can mend it. */
+  /**
+   * Refuses only the call that makes the state unsaveable, so that a call can still repair a state
+   * that already is.
+   */
   const guarded = async (isNew: boolean, call: () => unknown) => {
     const before = isNew && save === undefined ? (inspection ??= inspect()) : undefined;
     if (before !== undefined && before.count > inspectedValuesMax) return call();
     inspection = undefined;
-    const answer = (async () => call())();
-    if (before === undefined || before.problem !== undefined) return answer;
-    await answer.catch(() => undefined);
+    const reply = (async () => call())();
+    if (before === undefined || before.problem !== undefined) return reply;
+    await reply.catch(() => undefined);
     inspection = inspect();
-    if (inspection.problem === undefined) return answer;
-    throw Object.assign(new Error(`The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`), {
-      name: unsaveableStateError,
-    });
+    if (inspection.problem === undefined) return reply;
+    throw Object.assign(
+      new Error(
+        `The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`,
+      ),
+      {
+        name: unsaveableStateError,
+      },
+    );
   };
 
-  /** `revives`: at an upgrade, classes and whatever else cannot be saved are for the next version to restore. */
+  /**
+   * `revives`: at an upgrade, classes and whatever else cannot be saved are for the next version to
+   * restore.
+   */
   const snapshot = (revives: boolean) => {
     if (save !== undefined) return save(state);
     inspection = inspect(revives);
@@ -73,7 +106,9 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
       const task = { args, read, text, log, ...sources };
       current = sourcesOf('at' in item ? item : origin, 'place' in item ? item.place : 0);
       if (item.kind === 'call')
-        return guarded(item.isNew === true, () => onCall(decodeValue(item.call), state, { ...task, caller: item.caller }));
+        return guarded(item.isNew === true, () =>
+          onCall(decodeValue(item.call), state, { ...task, caller: item.caller }),
+        );
       if (item.kind === 'save' || item.kind === 'retire') return snapshot(item.kind === 'retire');
       if (item.kind === 'variables') return variables();
       if (item.state === null) return undefined;
@@ -82,30 +117,32 @@ export async function appOf(load: () => Promise<AppModule>, origin: Moment): Pro
       if (restore === undefined) return void (state = saved);
       const restoring = () => restore(saved, task);
       state = (await (watched ? watched.record(restoring) : restoring())) ?? {};
-      watched?.reset();
+      await watched?.reset();
       return undefined;
     },
   };
 }
 
-const advice = (problem: string) => `The state contains ${problem}. Keep plain data there, or export save and restore.`;
+const advice = (problem: string) =>
+  `The state contains ${problem}. Keep plain data there, or export save and restore.`;
 
 interface Sources {
   readonly now: () => number;
   readonly random: () => number;
 }
 
-function sourcesOf({ at, chance }: Moment, place: number): Sources {
+function sourcesOf({ at, chance }: ClockAndSeed, place: number): Sources {
   let ticks = 0;
   return { now: () => at + ticks++, random: itemRandom(chance, place) };
 }
 
-/** Libraries know nothing of `task`, and must still come to the same state on every member. */
+/** Libraries do not use `task`, but must still reach the same state on every replica. */
 function replaceGlobals({ now, random }: Sources): void {
   seedGlobals(globalThis, random);
   Date.now = () => Math.floor(now());
   globalThis.Date = new Proxy(Date, {
-    construct: (date, given, target) => Reflect.construct(date, given.length === 0 ? [now()] : given, target) as Date,
+    construct: (date, given, target) =>
+      Reflect.construct(date, given.length === 0 ? [now()] : given, target) as Date,
     apply: (date) => new date(now()).toString(),
   });
 }

@@ -1,15 +1,19 @@
-// Where going on from a saved state is hard, a program either goes on or is refused with the reason.
+// Edge cases of resuming from a saved state: a program either resumes or is refused with the
+// reason.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import { stoppableVersion } from '../../web/kernel/lib/stoppable.ts';
-import { encodeValue } from '../../web/kernel/lib/value-codec.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { stoppableVersion } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
-import { cappedModule, pagesOf } from '../wasm-cap.ts';
+import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';
 import type { Program } from './engine.ts';
 import engine from './wasi.ts';
 
-/** Takes all memory that it gets, then calls itself 1 500 times for each byte of its input line, and works at the bottom. */
+/**
+ * Takes all memory that it gets, then calls itself 1 500 times for each byte of its input line, and
+ * works at the bottom.
+ */
 let stoppable: Uint8Array;
 beforeAll(async () => {
   const down = `function down(depth: i32): i32 {
@@ -25,7 +29,11 @@ beforeAll(async () => {
 
 const task = { index: 0 };
 
-function opened({ program = stoppable, memoryMiB = 8, pause = async (): Promise<void> => undefined } = {}): Promise<Program> {
+function opened({
+  program = stoppable,
+  memoryMiB = 8,
+  pause = async (): Promise<void> => undefined,
+} = {}): Promise<Program> {
   const bytes = cappedModule(program, pagesOf(memoryMiB));
   let now = 0;
   return engine.open({
@@ -34,12 +42,12 @@ function opened({ program = stoppable, memoryMiB = 8, pause = async (): Promise<
     read: async () => Uint8Array.from(bytes),
     asset: () => Promise.reject(new Error('It has none.')),
     log: () => undefined,
-    // Every turn is too long, so the machine pauses after each.
+    // Every time slice overruns, so the machine pauses after each.
     elapsed: () => (now += 1_000),
   });
 }
 
-/** The state after the first turn, which ends at the bottom of the recursion. */
+/** The state after the first time slice, which ends at the bottom of the recursion. */
 async function savedState(): Promise<Uint8Array[]> {
   const program = await opened({ pause: () => new Promise(() => paused()) });
   let paused: () => void;
@@ -50,27 +58,37 @@ async function savedState(): Promise<Uint8Array[]> {
   return [concatBytes([...(await program.save!(true))!.parts])];
 }
 
-test('it goes on 3 000 calls deep, and memory.grow fails as it did before', async () => {
-  expect(await (await opened()).run('', task, await savedState())).toMatchObject({ stdout: '3000 -1' });
+test('resumes 3 000 calls deep, and memory.grow fails as it did before', async () => {
+  expect(await (await opened()).run('', task, await savedState())).toMatchObject({
+    stdout: '3000 -1',
+  });
 });
 
-test('recursion that is too deep for the browser is named', async () => {
-  await expect((await opened()).run('x'.repeat(1_000), task)).rejects.toThrow('itself too deeply');
+test('reports recursion that is too deep for the browser', async () => {
+  await expect((await opened()).run('x'.repeat(1_000), task)).rejects.toThrow('too deeply');
 });
 
-test('a state for which there is no memory is refused, and the item can start over', async () => {
+test('a state that does not fit in memory is refused, and the item can restart', async () => {
   const small = await opened({ memoryMiB: 4 });
-  await expect(small.run('x', task, await savedState())).rejects.toThrow('The saved state needs 7 MiB');
+  await expect(small.run('x', task, await savedState())).rejects.toThrow(
+    'The saved state needs 7 MiB',
+  );
   expect(await small.run('x', task)).toMatchObject({ stdout: '3000 -1' });
 });
 
 test('a state of another version is refused', async () => {
   const head = encodeValue({ version: 0 });
   const piece = concatBytes([Uint8Array.of(head.length, 0, 0, 0), head]);
-  await expect((await opened()).run('x', task, [piece])).rejects.toThrow('The state is from another version of Lull.');
+  await expect((await opened()).run('x', task, [piece])).rejects.toThrow(
+    'The state is from another version of Lull.',
+  );
 });
 
-test('a program of another rewriter is refused', async () => {
-  const text = Buffer.from(stoppable).toString('latin1').replace(`"version":${stoppableVersion}`, '"version":0');
-  await expect(opened({ program: Buffer.from(text, 'latin1') })).rejects.toThrow('made stoppable by another version');
+test('a program from another rewriter version is refused', async () => {
+  const text = Buffer.from(stoppable)
+    .toString('latin1')
+    .replace(`"version":${stoppableVersion}`, '"version":0');
+  await expect(opened({ program: Buffer.from(text, 'latin1') })).rejects.toThrow(
+    'made stoppable by another version',
+  );
 });

@@ -1,11 +1,20 @@
-// Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept encoded in the machine: so checkpoints
-// include it, and a call that blocks, and is therefore made again, leaves no trace.
-import type { Layer, LayerOptions } from '../../web/kernel/lib/layer.ts';
-import { decodeValue, encodeValue } from '../../web/kernel/lib/value-codec.ts';
-import { errors, Exit, Stopped, type Answer, type Blocked, type Call, type Operation } from './calls.ts';
-import type { Machine, Process } from './machine.ts';
+// Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept
+// encoded in the machine: so checkpoints include it, and a call that blocks, and is therefore made
+// again, leaves no trace.
+import type { Layer, LayerOptions } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
+import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import {
+  errors,
+  Exit,
+  Stopped,
+  type SyscallResult,
+  type Blocked,
+  type Syscall,
+  type Operation,
+} from './syscall-types.ts';
+import type { Machine, Process } from './machine-state.ts';
 
-type Next = (call: Call) => Answer<Operation>;
+type Next = (call: Syscall) => SyscallResult<Operation>;
 
 export interface LayerContext {
   readonly options: LayerOptions;
@@ -15,7 +24,7 @@ export interface LayerContext {
   readonly state: Record<string, unknown>;
   readonly errors: typeof errors;
 }
-export type Interceptor = (call: Call, next: Next, layer: LayerContext) => unknown;
+export type Interceptor = (call: Syscall, next: Next, layer: LayerContext) => unknown;
 export type Interceptors = ReadonlyMap<string, Interceptor>;
 
 /** It is decoded and encoded in every call that uses it. */
@@ -24,7 +33,8 @@ const errnoMax = errors.notCapable;
 /** Unwinds the module from a call that has to wait. */
 const blocking = new Error('The call has to wait, and will be made again.');
 
-export const messageOf = (thrown: unknown): string => (thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown));
+export const messageOf = (thrown: unknown): string =>
+  thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : String(thrown);
 
 export function moduleLayer(
   { path: name, options = {} }: Extract<Layer, { kind: 'module' }>,
@@ -39,12 +49,13 @@ export function moduleLayer(
 
   return (call) => {
     let state: LayerContext['state'] | undefined;
-    let passed: { readonly answer: Answer<Operation> } | undefined;
+    let passed: { readonly answer: SyscallResult<Operation> } | undefined;
     let blocked: Blocked | undefined;
     let misuse: Stopped | undefined;
     const pass: Next = (changed) => {
       // A second call could block after the first had its effect, which the retry would repeat.
-      if (passed !== undefined || changed?.op !== call.op) throw (misuse = fail('may call next() once, and with a call of the same op.'));
+      if (passed !== undefined || changed?.op !== call.op)
+        throw (misuse = fail('may call next() once, and with a call of the same op.'));
       passed = { answer: next(changed) };
       if (typeof passed.answer === 'number' || !('waitsFor' in passed.answer)) return passed.answer;
       blocked = passed.answer;
@@ -56,7 +67,8 @@ export function moduleLayer(
       path: 'path' in call ? call.path : 'fd' in call ? open[call.fd]?.path : undefined,
       get state() {
         const saved = memory.moduleStates?.get(name);
-        return (state ??= saved === undefined ? {} : (decodeValue(saved.slice()) as LayerContext['state']));
+        return (state ??=
+          saved === undefined ? {} : (decodeValue(saved.slice()) as LayerContext['state']));
       },
     };
 
@@ -71,9 +83,12 @@ export function moduleLayer(
     if (answer instanceof Promise) throw fail('must not be async.');
     if (blocked !== undefined) return blocked;
     if (!fits(call, answer, passed?.answer))
-      throw fail(`gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`);
-    if (state !== undefined) (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
-    return answer as Answer<Operation>;
+      throw fail(
+        `gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`,
+      );
+    if (state !== undefined)
+      (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
+    return answer as SyscallResult<Operation>;
   };
 }
 
@@ -84,22 +99,45 @@ function encodeState(state: object, fail: (problem: string) => Stopped): Uint8Ar
   } catch (thrown) {
     throw fail(`has a state that cannot be saved: ${messageOf(thrown)}`);
   }
-  if (bytes.length > stateBytesMax) throw fail(`has a state of more than ${stateBytesMax / 1024} KiB.`);
+  if (bytes.length > stateBytesMax)
+    throw fail(`has a state of more than ${stateBytesMax / 1024} KiB.`);
   return bytes;
 }
 
-/** Whether the program can be given this answer without overrunning its buffers, or waiting for something that never comes. */
-function fits(call: Call, answer: unknown, below: Answer<Operation> | undefined): boolean {
+/**
+ * Whether the program can receive this result without overrunning its buffers or blocking forever.
+ */
+function fits(
+  call: Syscall,
+  answer: unknown,
+  below: SyscallResult<Operation> | undefined,
+): boolean {
   if (typeof answer === 'number')
-    return Number.isInteger(answer) && answer <= errnoMax && (answer > 0 || answer === below || (answer === 0 && !hasResult(call)));
-  if (typeof answer !== 'object' || answer === null || 'waitsFor' in answer || !hasResult(call)) return false;
+    return (
+      Number.isInteger(answer) &&
+      answer <= errnoMax &&
+      (answer > 0 || answer === below || (answer === 0 && !hasResult(call)))
+    );
+  if (typeof answer !== 'object' || answer === null || 'waitsFor' in answer || !hasResult(call))
+    return false;
   const { data, written, now } = answer as Readonly<Record<string, unknown>>;
   if (call.op === 'read') return data instanceof Uint8Array && data.length <= call.most;
   if (call.op === 'random') return data instanceof Uint8Array && data.length === call.bytes;
-  if (call.op === 'write') return typeof written === 'number' && Number.isInteger(written) && written >= 0 && written <= call.data.length;
+  if (call.op === 'write')
+    return (
+      typeof written === 'number' &&
+      Number.isInteger(written) &&
+      written >= 0 &&
+      written <= call.data.length
+    );
   if (call.op === 'clock') return typeof now === 'bigint';
   // Descriptors, threads and the like can only come from the machine.
-  return typeof below === 'object' && Object.entries(below).every(([field, value]) => typeof Reflect.get(answer, field) === typeof value);
+  return (
+    typeof below === 'object' &&
+    Object.entries(below).every(
+      ([field, value]) => typeof Reflect.get(answer, field) === typeof value,
+    )
+  );
 }
 
 const withoutResult: ReadonlySet<Operation> = new Set([
@@ -116,4 +154,4 @@ const withoutResult: ReadonlySet<Operation> = new Set([
   'sleep',
   'yield',
 ] as const);
-const hasResult = ({ op }: Call): boolean => !withoutResult.has(op);
+const hasResult = ({ op }: Syscall): boolean => !withoutResult.has(op);

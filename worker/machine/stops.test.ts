@@ -1,16 +1,20 @@
-// Programs that are stopped anywhere, stored, and go on in a machine that has never run them, end as if nothing had been.
+// Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had
+// never been stopped.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes.ts';
-import { parseCommandLine } from '../../web/kernel/lib/command-line.ts';
-import { factsIn, stoppableSection } from '../../web/kernel/lib/stoppable.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
+import {
+  readStoppableMetadata,
+  stoppableSection,
+} from '../../web/kernel/lib/wasi/stoppable-format.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
-import { givenTo } from '../engines/command-item.ts';
-import { machineFor } from '../engines/command-machine.ts';
-import { errors } from './calls.ts';
-import { contentOf } from './files.ts';
-import type { Machine, Outside } from './machine.ts';
-import { Scheduler, type Program } from './scheduler.ts';
-import { restored, Snapshots } from './snapshot.ts';
+import { commandInputOf } from '../engines/command-input.ts';
+import { machineFor } from '../engines/build-command-machine.ts';
+import { errors } from './syscall-types.ts';
+import { contentOf } from './file-system.ts';
+import type { Machine, MachineHost } from './machine-state.ts';
+import { Scheduler, type MachineProgram } from './thread-scheduler.ts';
+import { restoreSnapshot, Snapshots } from './snapshot-codec.ts';
 import { bytesOf } from './testing/bytes-of.ts';
 import { compiled } from './testing/programs.ts';
 import { twoThreads } from './testing/two-threads.ts';
@@ -30,10 +34,13 @@ const reading = `
     return text;
   }`;
 
-const programs = new Map<string, Program>();
+const programs = new Map<string, MachineProgram>();
 const add = (name: string, bytes: Uint8Array<ArrayBuffer>) => {
   const module = new WebAssembly.Module(rewrite(bytes));
-  programs.set(name, { module, facts: factsIn(WebAssembly.Module.customSections(module, stoppableSection)) });
+  programs.set(name, {
+    module,
+    facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)),
+  });
 };
 beforeAll(async () => {
   add('threads', twoThreads());
@@ -43,7 +50,13 @@ beforeAll(async () => {
       `let n: u32 = 7; for (let i = 0; i < 12_000; i++) { n = n * 1664525 + 1013904223; write(1, (n >> 8).toString() + '\\n'); }`,
     ),
   );
-  add('sorted', await compiled(`const lines = readAll().split('\\n'); lines.sort(); write(1, lines.join('\\n'));`, reading));
+  add(
+    'sorted',
+    await compiled(
+      `const lines = readAll().split('\\n'); lines.sort(); write(1, lines.join('\\n'));`,
+      reading,
+    ),
+  );
   add(
     'digest',
     await compiled(
@@ -55,9 +68,18 @@ beforeAll(async () => {
 
 const made = async (text: string): Promise<Machine> => {
   const line = parseCommandLine(text);
-  return machineFor(line, await givenTo(line, '01'.repeat(200)), [], { outputMax: 2 ** 20, filesMax: 2 ** 22, sideBySide: true });
+  return machineFor(line, await commandInputOf(line, '01'.repeat(200)), [], {
+    outputMax: 2 ** 20,
+    filesMax: 2 ** 22,
+    sideBySide: true,
+  });
 };
-const outside: Outside = { now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
+const outside: MachineHost = {
+  now: () => 0,
+  random: () => 0.5,
+  told: () => undefined,
+  shared: () => undefined,
+};
 const endOf = (scheduler: Scheduler) => {
   const { machine } = scheduler;
   return {
@@ -70,7 +92,7 @@ const endOf = (scheduler: Scheduler) => {
 test.each([
   ['numbers | sorted | digest', /^\d{6} \d+$/],
   ['threads', /^(?:[AB][a-z]0[AB][a-z]1){200}$/],
-])('%s: stopped ten times, each time in the middle of something', async (line, output) => {
+])('%s: survives ten stops in mid-execution', async (line, output) => {
   const whole = new Scheduler(await made(line), programs, outside);
   expect(whole.run()).toBe('done');
   const expected = endOf(whole);
@@ -80,12 +102,14 @@ test.each([
   let snapshots = new Snapshots();
   let pieces: Uint8Array[] = [];
   for (let stop = 1; stop <= 10; stop++) {
-    expect(scheduler.run({ polls: Math.floor((expected.polls * (stop - 0.37)) / 10) })).toBe('paused');
+    expect(scheduler.run({ polls: Math.floor((expected.polls * (stop - 0.37)) / 10) })).toBe(
+      'paused',
+    );
     const piece = snapshots.take(scheduler.machine, scheduler.memories(), null);
     pieces = [...(piece.follows ? pieces : []), concatBytes(piece.parts as Uint8Array[])];
-    // Every other time only what has changed is stored, and the machine goes on here.
+    // Every other time, only an increment is saved and the same machine continues.
     if (stop % 2 === 1) continue;
-    const { machine, memories, base } = restored(pieces);
+    const { machine, memories, base } = restoreSnapshot(pieces);
     scheduler = new Scheduler(machine, programs, outside, memories);
     snapshots = new Snapshots(base);
   }
@@ -93,13 +117,18 @@ test.each([
   expect(endOf(scheduler)).toEqual(expected);
 });
 
-test('whoever prints for a program that has stopped reading ends quietly; who waits for nobody is told so', async () => {
-  add('first', await compiled(`store<usize>(piece, piece); store<u32>(piece + 4, 1); fd_read(0, piece, 1, piece + 8); write(1, 'one');`));
+test('writing to a pipe without readers exits quietly, and a deadlock is reported', async () => {
+  add(
+    'first',
+    await compiled(
+      `store<usize>(piece, piece); store<u32>(piece + 4, 1); fd_read(0, piece, 1, piece + 8); write(1, 'one');`,
+    ),
+  );
   const scheduler = new Scheduler(await made('numbers | first'), programs, outside);
   expect([scheduler.run(), endOf(scheduler).output]).toEqual(['done', 'one']);
 });
 
-test('a layer that comes or goes counts from the next call on', async () => {
+test('adding or removing a layer takes effect at the next call', async () => {
   add(
     'watcher',
     await compiled(

@@ -1,12 +1,23 @@
-// WASI preview 1: the functions that a compiled program imports. They turn pointers into calls of the machine's kernel, and answers into bytes of the program's memory.
-// Apps and jobs before manifest version 3 use them as they are; wasi-posix.ts builds on them for newer jobs.
-import type { WasiFunction } from '../../web/kernel/lib/wasm-program.ts';
-import type { ClockName } from '../item-clock.ts';
-import { done, errors, Exit, fileTypes, isOver, Stopped, type Blocked, type Host, type Stat } from './calls.ts';
-import { fromRoot } from './files.ts';
-import { Guest, type Pointer } from './guest.ts';
-import type { Process, Thread } from './machine.ts';
-import { allRights, rights } from './rights.ts';
+// WASI preview 1: the functions that a compiled program imports. They translate pointers into
+// system calls, and write results to the program's memory. Apps and jobs before manifest version 3
+// use them as they are; wasi-posix.ts builds on them for newer jobs.
+import type { WasiFunction } from '../../web/kernel/lib/wasi/program-check.ts';
+import type { ClockName } from '../item/clock.ts';
+import {
+  done,
+  errors,
+  Exit,
+  fileTypes,
+  isErrnoOrBlocked,
+  Stopped,
+  type Blocked,
+  type SyscallHandler,
+  type Stat,
+} from './syscall-types.ts';
+import { absolutePath } from './file-system.ts';
+import { GuestMemory, type Pointer } from './guest-memory.ts';
+import type { Process, Thread } from './machine-state.ts';
+import { allRights, rights } from './wasi-rights.ts';
 
 /** By WASI's clock id. Threads share one CPU clock. */
 export const clockNames = ['wall', 'monotonic', 'cpu', 'cpu'] as const;
@@ -26,14 +37,22 @@ export const rootFd = 3;
 
 const encoder = new TextEncoder();
 
-/** One of `errors`, or `done`. Where the call cannot go on yet it is made again, with the same arguments. */
-export type End = number | Blocked;
+/** One of `errors`, `done` or `Blocked`. A blocked call is repeated with the same arguments. */
+export type WasiResult = number | Blocked;
 
-export function putStat(guest: Guest, at: Pointer, answer: Stat | End): End {
-  if (isOver(answer)) return answer;
-  const { id, type, links, size, times } = answer;
+export function putStat(guest: GuestMemory, at: Pointer, result: Stat | WasiResult): WasiResult {
+  if (isErrnoOrBlocked(result)) return result;
+  const { id, type, links, size, times } = result;
   guest.bytes(at, statBytes).fill(0);
-  for (const [i, field] of [id, fileTypes[type], links, size, times.accessed, times.modified, times.changed].entries())
+  for (const [i, field] of [
+    id,
+    fileTypes[type],
+    links,
+    size,
+    times.accessed,
+    times.modified,
+    times.changed,
+  ].entries())
     guest.putU64(at + 8 + 8 * i, BigInt(field));
   return done;
 }
@@ -47,16 +66,20 @@ export const openMode = (how: number, requested: bigint, flags: number) => ({
   write: (requested & BigInt(rights.write)) > 0n,
 });
 
-/** For one thread. @param memory what the program exports as `memory`, once it is there */
+/**
+ * For one thread.
+ * @param memory returns the program's exported `memory`, once it is instantiated
+ */
 export function wasiFunctions(
   { args, environment, open }: Process,
   thread: Pick<Thread, 'written'>,
-  host: Host,
+  host: SyscallHandler,
   memory: () => WebAssembly.Memory,
 ) {
-  const guest = new Guest(memory);
+  const guest = new GuestMemory(memory);
 
-  const pathIn = (folder: number, at: Pointer, length: number) => fromRoot(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
+  const pathIn = (folder: number, at: Pointer, length: number) =>
+    absolutePath(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
 
   const sizesOf = (texts: readonly string[], count: Pointer, size: Pointer): number => {
     guest.putU32(count, texts.length);
@@ -76,17 +99,26 @@ export function wasiFunctions(
     return done;
   };
 
-  /** A list of pieces of memory: pointer and length of each. */
-  const read = (fd: number, list: Pointer, count: number, at: number | null, readBytes: Pointer): End => {
+  /** `list` points to `count` I/O vectors, each a pointer and a length. */
+  const read = (
+    fd: number,
+    list: Pointer,
+    count: number,
+    at: number | null,
+    readBytes: Pointer,
+  ): WasiResult => {
     let most = 0;
     for (let i = 0; i < count; i++) most += guest.u32(list + 8 * i + 4);
     const entry = open[fd]?.entry;
     const device = entry?.kind === 'source' ? entry.device : undefined;
     if (device !== undefined) most = Math.min(most, deviceReadMax);
     // The layers record and replay /dev/urandom like any other randomness.
-    const answer = device === 'random' ? host({ op: 'random', bytes: most }) : host({ op: 'read', fd, most, at });
-    if (isOver(answer)) return answer;
-    const { data } = answer;
+    const result =
+      device === 'random'
+        ? host({ op: 'random', bytes: most })
+        : host({ op: 'read', fd, most, at });
+    if (isErrnoOrBlocked(result)) return result;
+    const { data } = result;
     for (let i = 0, from = 0; from < data.length; i++) {
       const end = from + guest.u32(list + 8 * i + 4);
       guest.put(guest.u32(list + 8 * i), data.subarray(from, end));
@@ -95,19 +127,34 @@ export function wasiFunctions(
     guest.putU32(readBytes, data.length);
     return done;
   };
-  /** Programs expect that everything is written, so one that has to wait in between goes on where it was. */
-  const write = (fd: number, list: Pointer, count: number, at: number | null, written: Pointer): End => {
+  /** Programs expect complete writes, so one that blocks midway resumes at `thread.written`. */
+  const write = (
+    fd: number,
+    list: Pointer,
+    count: number,
+    at: number | null,
+    written: Pointer,
+  ): WasiResult => {
     let sum = 0;
     for (let i = 0; i < count; i++) {
       const length = guest.u32(list + 8 * i + 4);
-      for (let from = Math.max(0, thread.written - sum); from < length; from = thread.written - sum) {
+      for (
+        let from = Math.max(0, thread.written - sum);
+        from < length;
+        from = thread.written - sum
+      ) {
         const data = guest.bytes(guest.u32(list + 8 * i) + from, length - from);
-        const answer = host({ op: 'write', fd, data, at: at === null ? null : at + thread.written });
-        if (isOver(answer)) {
-          if (typeof answer === 'number') thread.written = 0;
-          return answer;
+        const result = host({
+          op: 'write',
+          fd,
+          data,
+          at: at === null ? null : at + thread.written,
+        });
+        if (isErrnoOrBlocked(result)) {
+          if (typeof result === 'number') thread.written = 0;
+          return result;
         }
-        thread.written += answer.written;
+        thread.written += result.written;
       }
       sum += length;
     }
@@ -116,32 +163,53 @@ export function wasiFunctions(
     return done;
   };
 
-  const seek = (fd: number, by: number, from: 'start' | 'here' | 'end' | undefined, position: Pointer): End => {
+  const seek = (
+    fd: number,
+    by: number,
+    from: 'start' | 'here' | 'end' | undefined,
+    position: Pointer,
+  ): WasiResult => {
     if (from === undefined) return errors.invalid;
-    const answer = host({ op: 'seek', fd, by, from });
-    if (isOver(answer)) return answer;
-    guest.putU64(position, BigInt(answer.position));
+    const result = host({ op: 'seek', fd, by, from });
+    if (isErrnoOrBlocked(result)) return result;
+    guest.putU64(position, BigInt(result.position));
     return done;
   };
   const now = (name?: ClockName) => (host({ op: 'clock', name }) as { readonly now: bigint }).now;
   const deadline = (clock: number, time: bigint) =>
-    (host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as { readonly until: bigint }).until;
+    (
+      host({ op: 'deadline', name: clockNames[clock] ?? 'wall', time }) as {
+        readonly until: bigint;
+      }
+    ).until;
 
-  /** All that can be waited for is a time: files are always ready. */
-  const poll = (subscriptions: Pointer, events: Pointer, count: number, happened: Pointer): End => {
-    const asked = Array.from({ length: count }, (_, i) => {
+  /** Only clocks can block: files are always ready. */
+  const poll = (
+    subscriptions: Pointer,
+    events: Pointer,
+    count: number,
+    happened: Pointer,
+  ): WasiResult => {
+    const subscribed = Array.from({ length: count }, (_, i) => {
       const at = (subscriptions + subscriptionBytes * i) >>> 0;
       const type = guest.view.getUint8(at + 8);
       if (type !== 0) return { at, type, until: 0n };
       const time = guest.view.getBigUint64(at + 24, true);
-      return { at, type, until: (guest.view.getUint16(at + 40, true) & 1) === 1 ? deadline(guest.u32(at + 16), time) : now() + time };
+      return {
+        at,
+        type,
+        until:
+          (guest.view.getUint16(at + 40, true) & 1) === 1
+            ? deadline(guest.u32(at + 16), time)
+            : now() + time,
+      };
     });
-    let first = asked[0]?.until;
+    let first = subscribed[0]?.until;
     if (first === undefined) return errors.invalid;
-    for (const { until } of asked) if (until < first) first = until;
+    for (const { until } of subscribed) if (until < first) first = until;
     const slept = first > 0n ? host({ op: 'sleep', until: first }) : done;
     if (typeof slept === 'object') return slept;
-    const ready = asked.filter(({ until }) => until <= first || until <= 0n);
+    const ready = subscribed.filter(({ until }) => until <= first || until <= 0n);
     for (const [place, { at, type }] of ready.entries()) {
       const event = events + eventBytes * place;
       guest.bytes(event, eventBytes).fill(0);
@@ -154,7 +222,7 @@ export function wasiFunctions(
   };
 
   const noNetwork = (): never => {
-    throw new Stopped('The program uses the network, and there is none where it runs.');
+    throw new Stopped('The program uses the network, but jobs have no network access.');
   };
 
   return {
@@ -162,28 +230,38 @@ export function wasiFunctions(
     args_sizes_get: (count: number, size: number) => sizesOf(args, count, size),
     environ_get: (list: number, at: number) => putTexts(environment, list, at),
     environ_sizes_get: (count: number, size: number) => sizesOf(environment, count, size),
-    clock_res_get: (_clock: number, resolution: number) => (guest.putU64(resolution, millisecond), done),
-    clock_time_get: (clock: number, _precision: number, time: number) => (guest.putU64(time, now(clockNames[clock])), done),
+    clock_res_get: (_clock: number, resolution: number) => (
+      guest.putU64(resolution, millisecond),
+      done
+    ),
+    clock_time_get: (clock: number, _precision: number, time: number) => (
+      guest.putU64(time, now(clockNames[clock])),
+      done
+    ),
     fd_advise: () => done,
-    fd_allocate: (fd: number, from: bigint, length: bigint) => host({ op: 'resize', fd, size: Number(from + length), atLeast: true }),
+    fd_allocate: (fd: number, from: bigint, length: bigint) =>
+      host({ op: 'resize', fd, size: Number(from + length), atLeast: true }),
     fd_close: (fd: number) => host({ op: 'close', fd }),
     fd_datasync: () => done,
     fd_fdstat_get(fd: number, at: number) {
-      const answer = host({ op: 'describe', fd });
-      if (isOver(answer)) return answer;
+      const result = host({ op: 'describe', fd });
+      if (isErrnoOrBlocked(result)) return result;
       guest.bytes(at, 24).fill(0);
-      guest.view.setUint8(at >>> 0, fileTypes[answer.terminal ? 'characterDevice' : answer.type]);
-      guest.view.setUint16((at + 2) >>> 0, answer.append ? appending : 0, true);
-      guest.putU64(at + 8, BigInt(answer.terminal ? terminalRights : allRights));
+      guest.view.setUint8(at >>> 0, fileTypes[result.terminal ? 'characterDevice' : result.type]);
+      guest.view.setUint16((at + 2) >>> 0, result.append ? appending : 0, true);
+      guest.putU64(at + 8, BigInt(result.terminal ? terminalRights : allRights));
       guest.putU64(at + 16, BigInt(allRights));
       return done;
     },
-    fd_fdstat_set_flags: (fd: number, flags: number) => host({ op: 'append', fd, on: (flags & appending) === appending }),
+    fd_fdstat_set_flags: (fd: number, flags: number) =>
+      host({ op: 'append', fd, on: (flags & appending) === appending }),
     fd_fdstat_set_rights: () => done,
     fd_filestat_get: (fd: number, at: number) => putStat(guest, at, host({ op: 'describe', fd })),
-    fd_filestat_set_size: (fd: number, size: bigint) => host({ op: 'resize', fd, size: Number(size), atLeast: false }),
+    fd_filestat_set_size: (fd: number, size: bigint) =>
+      host({ op: 'resize', fd, size: Number(size), atLeast: false }),
     fd_filestat_set_times: () => done,
-    fd_pread: (fd: number, list: number, count: number, at: bigint, readBytes: number) => read(fd, list, count, Number(at), readBytes),
+    fd_pread: (fd: number, list: number, count: number, at: bigint, readBytes: number) =>
+      read(fd, list, count, Number(at), readBytes),
     fd_prestat_get(fd: number, at: number) {
       if (fd !== rootFd) return errors.badFile;
       guest.putU32(at, 0);
@@ -191,15 +269,17 @@ export function wasiFunctions(
       return done;
     },
     fd_prestat_dir_name: (_fd: number, at: number) => (guest.put(at, encoder.encode('/')), done),
-    fd_pwrite: (fd: number, list: number, count: number, at: bigint, written: number) => write(fd, list, count, Number(at), written),
-    fd_read: (fd: number, list: number, count: number, readBytes: number) => read(fd, list, count, null, readBytes),
+    fd_pwrite: (fd: number, list: number, count: number, at: bigint, written: number) =>
+      write(fd, list, count, Number(at), written),
+    fd_read: (fd: number, list: number, count: number, readBytes: number) =>
+      read(fd, list, count, null, readBytes),
     fd_readdir(fd: number, at: number, length: number, cookie: bigint, used: number) {
       const from = Number(cookie);
-      const answer = host({ op: 'list', fd, from, most: Math.ceil((length >>> 0) / entryBytes) });
-      if (isOver(answer)) return answer;
+      const result = host({ op: 'list', fd, from, most: Math.ceil((length >>> 0) / entryBytes) });
+      if (isErrnoOrBlocked(result)) return result;
       const buffer = guest.bytes(at, length);
       let end = 0;
-      for (const { name, id, type, next } of answer.entries) {
+      for (const { name, id, type, next } of result.entries) {
         if (end >= buffer.length) break;
         const text = encoder.encode(name);
         const entry = new Uint8Array(entryBytes + text.length);
@@ -212,7 +292,7 @@ export function wasiFunctions(
         buffer.set(entry.subarray(0, buffer.length - end), end);
         end += entry.length;
       }
-      // A full buffer says that there is more.
+      // A full buffer signals that there are more entries.
       guest.putU32(used, Math.min(end, buffer.length));
       return done;
     },
@@ -221,10 +301,17 @@ export function wasiFunctions(
       seek(fd, Number(by), (['start', 'here', 'end'] as const)[from], position),
     fd_sync: () => done,
     fd_tell: (fd: number, position: number) => seek(fd, 0, 'here', position),
-    fd_write: (fd: number, list: number, count: number, written: number) => write(fd, list, count, null, written),
-    path_create_directory: (folder: number, at: number, length: number) => host({ op: 'makeFolder', path: pathIn(folder, at, length) }),
-    path_filestat_get: (folder: number, _follow: number, at: number, length: number, stat: number) =>
-      putStat(guest, stat, host({ op: 'stat', path: pathIn(folder, at, length) })),
+    fd_write: (fd: number, list: number, count: number, written: number) =>
+      write(fd, list, count, null, written),
+    path_create_directory: (folder: number, at: number, length: number) =>
+      host({ op: 'makeFolder', path: pathIn(folder, at, length) }),
+    path_filestat_get: (
+      folder: number,
+      _follow: number,
+      at: number,
+      length: number,
+      stat: number,
+    ) => putStat(guest, stat, host({ op: 'stat', path: pathIn(folder, at, length) })),
     path_filestat_set_times: () => done,
     path_link: () => errors.notSupported,
     path_open(
@@ -238,17 +325,32 @@ export function wasiFunctions(
       flags: number,
       fd: number,
     ) {
-      const answer = host({ op: 'open', path: pathIn(folder, at, length), ...openMode(how, requested, flags) });
-      if (isOver(answer)) return answer;
-      guest.putU32(fd, answer.fd);
+      const result = host({
+        op: 'open',
+        path: pathIn(folder, at, length),
+        ...openMode(how, requested, flags),
+      });
+      if (isErrnoOrBlocked(result)) return result;
+      guest.putU32(fd, result.fd);
       return done;
     },
-    // There are no links, and this is what reading something else as one gives.
+    // There are no links here, and this is the error for reading anything else as one.
     path_readlink: () => errors.invalid,
     path_remove_directory: (folder: number, at: number, length: number) =>
       host({ op: 'remove', path: pathIn(folder, at, length), folder: true }),
-    path_rename: (folder: number, at: number, length: number, toFolder: number, toAt: number, toLength: number) =>
-      host({ op: 'rename', path: pathIn(folder, at, length), to: pathIn(toFolder, toAt, toLength) }),
+    path_rename: (
+      folder: number,
+      at: number,
+      length: number,
+      toFolder: number,
+      toAt: number,
+      toLength: number,
+    ) =>
+      host({
+        op: 'rename',
+        path: pathIn(folder, at, length),
+        to: pathIn(toFolder, toAt, toLength),
+      }),
     path_symlink: () => errors.notSupported,
     path_unlink_file: (folder: number, at: number, length: number) =>
       host({ op: 'remove', path: pathIn(folder, at, length), folder: false }),
@@ -257,13 +359,13 @@ export function wasiFunctions(
       throw new Exit(code);
     },
     proc_raise(signal: number) {
-      throw new Stopped(`The program ended itself with signal ${signal}.`);
+      throw new Stopped(`The program raised signal ${signal}.`);
     },
     random_get(at: number, length: number) {
       const place = guest.bytes(at, length);
-      const answer = host({ op: 'random', bytes: place.length });
-      if (isOver(answer)) return answer;
-      place.set(answer.data);
+      const result = host({ op: 'random', bytes: place.length });
+      if (isErrnoOrBlocked(result)) return result;
+      place.set(result.data);
       return done;
     },
     sched_yield: () => host({ op: 'yield' }),
@@ -271,5 +373,5 @@ export function wasiFunctions(
     sock_recv: noNetwork,
     sock_send: noNetwork,
     sock_shutdown: noNetwork,
-  } satisfies Record<WasiFunction, (...given: never[]) => End>;
+  } satisfies Record<WasiFunction, (...given: never[]) => WasiResult>;
 }

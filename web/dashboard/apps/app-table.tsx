@@ -1,31 +1,52 @@
+// A table of apps, with the status pill and owner name that other app pages share.
 import type { ReactNode } from 'react';
 import type { AppInfo } from '../../sdk/app-types.ts';
-import { useWall } from '../data/use-wall.ts';
-import { PeerName, Pill } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { useWallClock } from '../shell/use-wall-clock.ts';
+import { PeerName, Pill } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { when } from '../view/when.ts';
+import { formatDateTime } from '../formatting/date-time.ts';
 
-export function AppState({ info: { ended, problem, asleep } }: { info: AppInfo }) {
+export function AppStatusPill({ info: { ended, problem, warning, asleep } }: { info: AppInfo }) {
   if (ended) return <Pill tone="mute">ended</Pill>;
-  if (problem !== '') return <Pill tone="dusk">not answering</Pill>;
+  // Not every problem stops calls: an app whose state cannot be saved still responds.
+  if (problem !== '') return <Pill tone="dusk">unhealthy</Pill>;
+  if (warning !== '') return <Pill tone="dusk">{asleep ? 'asleep' : 'running'}, warning</Pill>;
   return asleep ? <Pill tone="mute">asleep</Pill> : <Pill tone="tide">running</Pill>;
 }
 
-export function Owner({ info: { owner } }: { info: AppInfo }) {
+export function AppOwnerName({ info: { owner } }: { info: AppInfo }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const operator = useSnapshot((snapshot) => snapshot.denied?.operator);
-  return owner === own ? 'you' : owner === operator ? 'the operator' : <PeerName identity={owner} />;
+  return owner === own ? (
+    'you'
+  ) : owner === operator ? (
+    'the operator'
+  ) : (
+    <PeerName identity={owner} />
+  );
 }
 
-/** The newest first. `action` ends each row. */
-export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: (info: AppInfo) => ReactNode }) {
-  const now = useWall();
+/** Lists the newest app first. `action` renders the last cell of each row. */
+export function AppTable({
+  apps,
+  action,
+}: {
+  apps: readonly AppInfo[];
+  action?: (info: AppInfo) => ReactNode;
+}) {
+  const now = useWallClock();
   return (
     <table className="apps">
       <TableHead
-        columns={['App', 'State', ['Hosted by', 'wide'], ['Copies', 'wide'], action ? { unseen: 'Actions' } : ['Started', 'wide']]}
+        columns={[
+          'App',
+          'State',
+          ['Hosted by', 'wide'],
+          ['Copies', 'wide'],
+          action ? { unseen: 'Actions' } : ['Started', 'wide'],
+        ]}
       />
       <tbody>
         {apps
@@ -38,10 +59,10 @@ export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: 
                 </Link>
               </td>
               <td>
-                <AppState info={info} />
+                <AppStatusPill info={info} />
               </td>
               <td className="mute wide">
-                <Owner info={info} />
+                <AppOwnerName info={info} />
               </td>
               <td className="mute wide">
                 {info.members.length} of {info.replicas}
@@ -49,7 +70,9 @@ export function AppTable({ apps, action }: { apps: readonly AppInfo[]; action?: 
               {action ? (
                 <td className="num">{action(info)}</td>
               ) : (
-                <td className="mute wide">{when(info.createdAt, Math.max(now, info.createdAt))}</td>
+                <td className="mute wide">
+                  {formatDateTime(info.createdAt, Math.max(now, info.createdAt))}
+                </td>
               )}
             </tr>
           ))}

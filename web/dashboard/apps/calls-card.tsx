@@ -1,28 +1,28 @@
-// A prompt for an app, with what was asked from this page and what came back.
+// A prompt for calling an app, with a log of this page's calls and their responses.
 import { useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
-import { sentenceOf } from '../shell/deps.ts';
-import { count } from '../view/format.ts';
+import { userMessageOf } from '../shell/deps.ts';
+import { count } from '../formatting/format.ts';
 
 const shownMax = 50;
 
 interface Exchange {
   readonly number: number;
   readonly line: string;
-  /** Undefined while the answer is on its way. */
+  /** Undefined while the call is pending. */
   readonly outcome?: { readonly shown: ReactNode; readonly tookMs: number };
 }
 
-export interface Suggestion {
+export interface CallSuggestion {
   readonly label: string;
   readonly line: string;
 }
 
 interface Props {
   readonly label: string;
-  /** Stands there before the first call. */
+  /** Shown before the first call. */
   readonly help: ReactNode;
-  readonly suggestions?: readonly Suggestion[];
-  /** Resolves with the answer as it is shown. */
+  readonly suggestions?: readonly CallSuggestion[];
+  /** Resolves with the rendered response. */
   readonly send: (line: string) => Promise<ReactNode>;
 }
 
@@ -40,9 +40,11 @@ export function CallsCard({ label, help, suggestions = [], send }: Props) {
     const asked = { number: (exchanges.at(-1)?.number ?? 0) + 1, line };
     setExchanges((before) => [...before, asked].slice(-shownMax));
     setLine('');
-    const began = performance.now();
-    const shown = await send(line).catch((error: unknown) => <p className="wrong">{sentenceOf(error)}</p>);
-    const outcome = { shown, tookMs: performance.now() - began };
+    const startedAt = performance.now();
+    const shown = await send(line).catch((error: unknown) => (
+      <p className="wrong">{userMessageOf(error)}</p>
+    ));
+    const outcome = { shown, tookMs: performance.now() - startedAt };
     setExchanges((before) => before.map((each) => (each === asked ? { ...asked, outcome } : each)));
   };
 
@@ -63,12 +65,14 @@ export function CallsCard({ label, help, suggestions = [], send }: Props) {
   return (
     <section className="card stack" aria-label="Calls">
       {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls, so the keyboard must reach it */}
-      <div ref={log} className="calls" role="log" aria-label="Answers" tabIndex={0}>
+      <div ref={log} className="calls" role="log" aria-label="Responses" tabIndex={0}>
         {exchanges.length === 0 ? <p className="calls-help mute">{help}</p> : null}
         {exchanges.map(({ number, line: asked, outcome }) => (
           <div key={number} className="exchange">
             <code>{asked}</code>
-            <span className="mute">{outcome === undefined ? 'waiting' : `${count(Math.round(outcome.tookMs))} ms`}</span>
+            <span className="mute">
+              {outcome === undefined ? 'waiting' : `${count(Math.round(outcome.tookMs))} ms`}
+            </span>
             <div>{outcome?.shown}</div>
           </div>
         ))}

@@ -1,12 +1,12 @@
-// What an app runs: JavaScript, or a command line with its programs.
-import { CodeField } from '../new-job/code-field.tsx';
-import { ChooseFiles } from '../new-job/file-list.tsx';
-import { Field } from '../pieces/form-pieces.tsx';
-import { bytes } from '../view/format.ts';
+// Form fields for an app's code: JavaScript, or a command line with its programs.
+import { CodeField } from '../new-job/editor/code-field.tsx';
+import { ChooseFiles } from '../new-job/files/file-list.tsx';
+import { Field } from '../components/form-fields.tsx';
+import { bytes } from '../formatting/format.ts';
 
 type Files = Readonly<Record<string, File>>;
 
-export interface Program {
+export interface AppProgram {
   readonly code: string;
   readonly programs?: Files | undefined;
   readonly shared?: Files | undefined;
@@ -20,8 +20,8 @@ export function ProgramFields({
 }: {
   compiled: boolean;
   upgrading?: boolean;
-  program: Program;
-  onChange: (program: Program) => void;
+  program: AppProgram;
+  onChange: (program: AppProgram) => void;
 }) {
   const { code } = program;
   return (
@@ -30,10 +30,16 @@ export function ProgramFields({
         <>
           <FilesField
             label="Programs"
-            words={upgrading ? 'Replace its programs' : 'Choose a .wasm file'}
+            words={upgrading ? 'Replace programs' : 'Choose a .wasm file'}
             ending=".wasm"
             files={program.programs}
-            onChange={(programs) => onChange({ ...program, programs, code: code || (Object.keys(programs ?? {})[0] ?? '') })}
+            onChange={(programs) =>
+              onChange({
+                ...program,
+                programs,
+                code: code || (Object.keys(programs ?? {})[0] ?? ''),
+              })
+            }
           />
           <Field
             label="Command line"
@@ -44,7 +50,7 @@ export function ProgramFields({
             placeholder="sqlite3 shared.db"
             value={code}
             onChange={({ target }) => onChange({ ...program, code: target.value })}
-            hint="Each call is a line of its standard input. What it prints until it reads again is the answer."
+            hint="Each call is a line of its standard input. The response is what the program prints before it reads again."
           />
         </>
       ) : (
@@ -60,7 +66,7 @@ export function ProgramFields({
       )}
       <FilesField
         label="Files"
-        words={upgrading ? 'Replace the files that it reads' : 'Add files that it reads'}
+        words={upgrading ? 'Replace shared files' : 'Add shared files'}
         files={program.shared}
         onChange={(shared) => onChange({ ...program, shared })}
       />
@@ -68,7 +74,7 @@ export function ProgramFields({
   );
 }
 
-/** `ending`: that of the files to choose from; it is no part of their names. */
+/** `ending` is the extension of the files to offer; it is stripped from their names. */
 function FilesField({
   label,
   words,
@@ -83,7 +89,8 @@ function FilesField({
   onChange: (files: Files | undefined) => void;
 }) {
   const entries = Object.entries(files);
-  const change = (to: (readonly [string, File])[]) => onChange(to.length === 0 ? undefined : Object.fromEntries(to));
+  const change = (to: (readonly [string, File])[]) =>
+    onChange(to.length === 0 ? undefined : Object.fromEntries(to));
   return (
     <>
       {entries.length === 0 ? null : (
@@ -110,7 +117,12 @@ function FilesField({
           label={label}
           words={words}
           accept={ending}
-          onFiles={(chosen) => change([...entries, ...chosen.map(({ path, file }) => [path.replace(ending, ''), file] as const)])}
+          onFiles={(chosen) =>
+            change([
+              ...entries,
+              ...chosen.map(({ path, file }) => [path.replace(ending, ''), file] as const),
+            ])
+          }
         />
       </div>
     </>

@@ -1,15 +1,22 @@
-// What an owner sets when hosting an app, and may change later.
-import { appMembersMax, callMsMax } from '../../kernel/protocol/app.ts';
+// Form fields for the settings that an owner chooses when hosting an app, and may change later.
+import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
 import type { AppInfo } from '../../sdk/app-types.ts';
-import { plain } from '../../text/plain.ts';
-import { jsonOf } from '../new-job/json-of.ts';
-import { Field, type Entered } from '../pieces/form-pieces.tsx';
+import { plainJsonReplacer } from '../../text/json/plain-json.ts';
+import { parseJsonField } from '../new-job/draft/parse-json-field.ts';
+import { Field, type FormValues } from '../components/form-fields.tsx';
 
 type Settings = Pick<AppInfo, 'name' | 'replicas' | 'callMs' | 'access' | 'args'>;
 
-const argsText = (args: unknown) => (args === undefined || args === null ? '' : JSON.stringify(args, plain));
+const argsText = (args: unknown) =>
+  args === undefined || args === null ? '' : JSON.stringify(args, plainJsonReplacer);
 
-export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasArgs: boolean }) => (
+export const AppSettingsFields = ({
+  settings,
+  hasArgs,
+}: {
+  settings: Settings;
+  hasArgs: boolean;
+}) => (
   <div className="app-settings">
     <Field label="Name" name="name" required maxLength={200} defaultValue={settings.name} />
     <Field
@@ -23,7 +30,7 @@ export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasA
       hint="More than half must be online."
     />
     <Field
-      label="Seconds a call may take"
+      label="Call timeout (seconds)"
       name="seconds"
       type="number"
       required
@@ -42,15 +49,22 @@ export const SettingsFields = ({ settings, hasArgs }: { settings: Settings; hasA
       />
     ) : null}
     <label className="tick">
-      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only people I invite may call it
+      <input type="checkbox" name="invited" defaultChecked={settings.access === 'invited'} /> Only
+      people I invite may call this app
     </label>
   </div>
 );
 
-/** Arguments that were not edited stay as they were: JSON cannot show every value. @throws Error with a sentence */
-export function settingsOf(entered: Entered, before: Settings): Settings {
-  const args = entered('args') === argsText(before.args) ? { value: before.args } : jsonOf(entered('args'));
-  if ('sentence' in args) throw new Error(`The arguments are not JSON: ${args.sentence}`);
+/**
+ * Unedited arguments retain their value, because JSON cannot represent every value.
+ * @throws Error with a message for the user
+ */
+export function parseAppSettings(entered: FormValues, before: Settings): Settings {
+  const args =
+    entered('args') === argsText(before.args)
+      ? { value: before.args }
+      : parseJsonField(entered('args'));
+  if ('sentence' in args) throw new Error(`The arguments are not valid JSON: ${args.sentence}`);
   return {
     name: entered('name'),
     replicas: Number(entered('replicas')),

@@ -1,32 +1,38 @@
-// The page of the whiteboard sample.
+// The UI of the whiteboard sample.
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../sdk/app-types.ts';
-import { usePolled } from '../data/use-polled.ts';
-import { Confirm } from '../pieces/confirm.tsx';
-import { Problem } from '../pieces/form-pieces.tsx';
+import { usePolled } from '../shell/use-polled.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { Problem } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { plural } from '../view/format.ts';
-import { coordinatesMax, emptyBoard, pens, withAnswer, type Stroke } from './board.ts';
+import { plural } from '../formatting/format.ts';
+import {
+  coordinatesMax,
+  emptyBoard,
+  pens,
+  applyBoardResponse,
+  type Stroke,
+} from './whiteboard-state.ts';
 
-const askEveryMs = 400;
+const pollEveryMs = 400;
 
 export function Whiteboard({ app }: { app: App }) {
   const latest = useRef(emptyBoard);
   const [board, setBoard] = useState(emptyBoard);
   const [pen, setPen] = useState<Stroke['pen']>('Green');
   const [points, setPoints] = useState<number[]>([]);
-  /** Shown until the app has them. */
+  /** Strokes shown optimistically until the app confirms them. */
   const [sent, setSent] = useState<readonly Stroke[]>([]);
   const [wiping, setWiping] = useState(false);
   const { run, problem } = useCommand();
   const call = useCallback(
     async (change?: { stroke: Stroke } | { wipe: true }) => {
-      const answer = await app.call({ ...change, seen: latest.current.seen });
-      setBoard((latest.current = withAnswer(latest.current, answer)));
+      const response = await app.call({ ...change, seen: latest.current.seen });
+      setBoard((latest.current = applyBoardResponse(latest.current, response)));
     },
     [app],
   );
-  const polled = usePolled(call, askEveryMs);
+  const polled = usePolled(call, pollEveryMs);
 
   const begin = (event: PointerEvent<SVGSVGElement>) => {
     if (event.button !== 0 || !event.isPrimary) return;
@@ -39,7 +45,9 @@ export function Whiteboard({ app }: { app: App }) {
     const stroke = { pen, points: points.slice(0, coordinatesMax) };
     setPoints([]);
     setSent((before) => [...before, stroke]);
-    run(() => call({ stroke }).finally(() => setSent((before) => before.filter((each) => each !== stroke))));
+    run(() =>
+      call({ stroke }).finally(() => setSent((before) => before.filter((each) => each !== stroke))),
+    );
   };
   const extend = (event: PointerEvent<SVGSVGElement>) => {
     if (points.length === 0 || !event.isPrimary) return;
@@ -84,14 +92,14 @@ export function Whiteboard({ app }: { app: App }) {
       </svg>
       <Problem>{problem || polled.problem}</Problem>
       {wiping ? (
-        <Confirm
+        <ConfirmDialog
           title="Wipe the board?"
-          action="Wipe it"
+          action="Wipe board"
           yes={() => call({ wipe: true }).then(() => setWiping(false))}
           onNo={() => setWiping(false)}
         >
-          <p>The drawing is gone for everybody.</p>
-        </Confirm>
+          <p>The drawing is erased for everyone.</p>
+        </ConfirmDialog>
       ) : null}
     </section>
   );
@@ -102,6 +110,8 @@ const Line = memo(function Line({ stroke }: { stroke: Stroke }) {
 });
 
 function pointOf({ currentTarget, clientX, clientY }: PointerEvent<SVGSVGElement>): number[] {
-  const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(currentTarget.getScreenCTM()!.inverse());
+  const { x, y } = new DOMPoint(clientX, clientY).matrixTransform(
+    currentTarget.getScreenCTM()!.inverse(),
+  );
   return [Math.round(x), Math.round(y)];
 }

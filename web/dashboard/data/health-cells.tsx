@@ -1,19 +1,32 @@
-import { cellsOf, cellWords, riskWords, standingOf, type Health, type Standing } from './health.ts';
+// Draws an object's health as a row of cells, one per slice.
+import {
+  cellsOf,
+  sliceCellLabels,
+  formatRisk,
+  healthStatusOf,
+  type SliceHealth,
+  type HealthStatus,
+} from './object-health-status.ts';
 
-export interface Kept extends Health {
+export interface StoredObjectHealth extends SliceHealth {
   readonly size: number;
   readonly heldHereBytes?: number;
   readonly repairing?: boolean;
   readonly lossEstimate: number;
 }
 
-const wholeHere = ({ size, heldHereBytes = 0 }: Kept): boolean => heldHereBytes > 0 && heldHereBytes >= size;
+const isCompleteHere = ({ size, heldHereBytes = 0 }: StoredObjectHealth): boolean =>
+  heldHereBytes > 0 && heldHereBytes >= size;
 
-export const standingOfKept = (kept: Kept): Standing =>
-  standingOf(kept, { whole: wholeHere(kept), some: (kept.heldHereBytes ?? 0) > 0 }, kept.repairing ?? false);
+export const healthStatusOfObject = (kept: StoredObjectHealth): HealthStatus =>
+  healthStatusOf(
+    kept,
+    { whole: isCompleteHere(kept), some: (kept.heldHereBytes ?? 0) > 0 },
+    kept.repairing ?? false,
+  );
 
-/** A cell a slice, told apart by shape as well as colour. */
-export function Cells({ health }: { health: Health }) {
+/** Cells differ in shape as well as colour. */
+export function SliceCells({ health }: { health: SliceHealth }) {
   const cells = cellsOf(health);
   return (
     <span className={cells.length > 8 ? 'cells many' : 'cells'} aria-hidden="true">
@@ -24,13 +37,17 @@ export function Cells({ health }: { health: Health }) {
   );
 }
 
-/** Cells and a short word; the whole sentence on hover, focus or touch, and for screen readers. */
-export function HealthCells({ kept }: { kept: Kept }) {
-  const standing = standingOfKept(kept);
-  const { short, tone, level } = standing;
-  // What is well kept has a risk, too, and nobody need worry about it.
-  const risk = level === 'thin' || level === 'bare' ? ` Risk: ${riskWords(standing, kept.lossEstimate)}.` : '';
-  const sentence = `${standing.sentence}${risk}`;
+/**
+ * Cells and a short label. The full description appears on hover, focus or touch, and for screen
+ * readers.
+ */
+export function HealthCells({ kept }: { kept: StoredObjectHealth }) {
+  const status = healthStatusOfObject(kept);
+  const { short, tone, level } = status;
+  // A healthy object's risk is too small to be worth showing.
+  const risk =
+    level === 'thin' || level === 'bare' ? ` Risk: ${formatRisk(status, kept.lossEstimate)}.` : '';
+  const sentence = `${status.sentence}${risk}`;
   return (
     <button
       type="button"
@@ -38,7 +55,7 @@ export function HealthCells({ kept }: { kept: Kept }) {
       aria-label={`Health: ${sentence}`}
       onKeyDown={(event) => event.key === 'Escape' && event.currentTarget.blur()}
     >
-      <Cells health={kept} />
+      <SliceCells health={kept} />
       <span className={`health-short ${tone}`}>{short}</span>
       {kept.repairing === true ? <span className="health-repair">repairing</span> : null}
       <span className="tip" aria-hidden="true">
@@ -55,7 +72,7 @@ export const CellLegend = () => (
         <span className="cells" aria-hidden="true">
           <b className={cell} />
         </span>{' '}
-        {cellWords[cell]}
+        {sliceCellLabels[cell]}
       </span>
     ))}
   </p>

@@ -1,27 +1,28 @@
+// The Donate page: what this tab is doing, its running parts, its history and its limits.
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { KeptApps } from '../apps/kept-apps.tsx';
-import { ComputeAnyway, ComputedAnyway } from '../job/compute-anyway.tsx';
-import { mayInsist } from '../job/situation-words.ts';
-import { Bar, Empty, Skeleton } from '../pieces/pieces.tsx';
-import { Purpose } from '../pieces/purpose.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { LocalAppsCard } from '../apps/local-apps-card.tsx';
+import { ComputeAnywayButton, ComputeAnywayNotice } from '../job/actions/compute-anyway.tsx';
+import { canComputeAnyway } from '../job/status/waiting-reason.ts';
+import { SegmentedBar, EmptyState, Skeleton } from '../components/widgets.tsx';
+import { Purpose } from '../components/job-purpose.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { useCommand, useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { isSecondTab } from '../snapshots.ts';
-import { bytes, duration, items, plural } from '../view/format.ts';
-import { ChoiceCard } from './choice-card.tsx';
-import { HandOverNotice } from './hand-over.tsx';
-import { HistoryCard } from './history-card.tsx';
-import { LastHour } from './hour-card.tsx';
-import { JobDialog } from './job-dialog.tsx';
-import { LimitsCard } from './limits-card.tsx';
-import { MemorySaverHint } from './memory-saver.tsx';
-import { startDonating } from './start.ts';
-import { donating, secondTabHeading } from './wording.ts';
+import { isSecondTab } from '../snapshot-store.ts';
+import { bytes, duration, formatItemRange, plural } from '../formatting/format.ts';
+import { JobFilterCard } from './moderation/job-filter-card.tsx';
+import { HandoverNotice } from './handover-notice.tsx';
+import { HistoryCard } from './history/history-card.tsx';
+import { LastHourChart } from './history/last-hour-chart.tsx';
+import { JobDialog } from './moderation/job-dialog.tsx';
+import { LimitsCard } from './limits/limits-card.tsx';
+import { MemorySaverHint } from './memory-saver-notices.tsx';
+import { startDonating } from './start-donating.ts';
+import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 
 const pauseMs = 3_600_000;
 
@@ -46,40 +47,61 @@ export function DonatePage() {
       </>
     );
   }
-  const said = donating(resources.value, running, Math.max(0, now - resources.atMs), waitingFor);
+  const status = donationStatusOf(
+    resources.value,
+    running,
+    Math.max(0, now - resources.atMs),
+    waitingFor,
+  );
   const on = resources.value.donating;
   const paused = resources.value.reason.code === 'paused';
   const working = running.some(({ phase }) => phase === 'running');
-  // Elsewhere the way to the button has stopped what it would finish.
-  const goesOnBeside = resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
+  // Otherwise reaching for the button has already stopped the parts that it would finish.
+  const runsWhileInUse =
+    resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Donate">{secondTab && !on ? secondTabHeading : said.heading}</Heading>
+          <Heading title="Donate">{secondTab && !on ? secondTabHeading : status.heading}</Heading>
           <p className="mute">
             {secondTab && !on
-              ? 'That one speaks for this browser and keeps its data. This one can submit and watch; if the other closes, this one takes over.'
-              : said.sentence}
+              ? 'That tab donates and stores data for this browser. This one can submit and watch jobs, and takes over if the other closes.'
+              : status.sentence}
           </p>
-          {on ? <Reasons reasons={said.beside} /> : null}
+          {on ? <Reasons reasons={status.otherReasons} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
         </div>
         {on ? (
           <div className="stop">
-            <button className="btn ghost" type="button" disabled={busy} onClick={() => run(() => lull.donate(false))}>
+            <button
+              className="btn ghost"
+              type="button"
+              disabled={busy}
+              onClick={() => run(() => lull.donate(false))}
+            >
               Stop donating
             </button>
             {paused ? (
-              <button className="link sm" type="button" disabled={busy} onClick={() => run(() => donor.pause(0))}>
-                Go on now
+              <button
+                className="link sm"
+                type="button"
+                disabled={busy}
+                onClick={() => run(() => donor.pause(0))}
+              >
+                Resume now
               </button>
             ) : (
-              <button className="link sm" type="button" disabled={busy} onClick={() => run(() => donor.pause(pauseMs))}>
+              <button
+                className="link sm"
+                type="button"
+                disabled={busy}
+                onClick={() => run(() => donor.pause(pauseMs))}
+              >
                 Pause for an hour
               </button>
             )}
-            {working && goesOnBeside && !resources.value.finishing ? (
+            {working && runsWhileInUse && !resources.value.finishing ? (
               <button
                 className="link sm"
                 type="button"
@@ -93,41 +115,47 @@ export function DonatePage() {
         ) : null}
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
-      <HandOverNotice now={now} />
-      <KeptNotice />
-      {on || secondTab ? null : <Again resources={resources.value} busy={busy} onStart={start} />}
+      <HandoverNotice now={now} />
+      <StorageProblemNotice />
+      {on || secondTab ? null : (
+        <RestartCard resources={resources.value} busy={busy} onStart={start} />
+      )}
       <section className="card now-card" aria-label="Now">
         <div className="now">
-          <b className={`big ${said.tone}`}>{said.ring.text}</b>
-          <span className="mute sm">{secondTab && !on ? 'the other tab may donate' : said.ring.below}</span>
+          <b className={`big ${status.tone}`}>{status.ring.text}</b>
+          <span className="mute sm">
+            {secondTab && !on ? 'the other tab may donate' : status.ring.below}
+          </span>
         </div>
-        <LastHour cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)} />
+        <LastHourChart
+          cores={Math.min(resources.value.limits.cores, resources.value.coresOfMachine)}
+        />
       </section>
       {on ? <MemorySaverHint /> : null}
-      <KeptApps />
+      <LocalAppsCard />
       <section className="card stack" aria-label="Running now">
         <h2>Running now</h2>
         <div className="running">
           <RunningTable />
         </div>
-        <Sums secondTab={secondTab} />
+        <SessionTotals secondTab={secondTab} />
       </section>
       {secondTab ? null : (
         <>
           <HistoryCard />
           <LimitsCard resources={resources.value} />
-          <ChoiceCard resources={resources.value} />
+          <JobFilterCard resources={resources.value} />
         </>
       )}
     </>
   );
 }
 
-/** What else holds work back: the page's sentence says the first. */
+/** The secondary reasons that limit work; the page's status line gives the main one. */
 function Reasons({ reasons }: { reasons: readonly string[] }) {
   if (reasons.length === 0) return null;
   return (
-    <ul className="reasons sm mute" aria-label="What else holds it back">
+    <ul className="reasons sm mute" aria-label="Other reasons">
       {reasons.map((sentence) => (
         <li key={sentence}>{sentence}</li>
       ))}
@@ -135,43 +163,57 @@ function Reasons({ reasons }: { reasons: readonly string[] }) {
   );
 }
 
-/** Whoever waits for their own job here may have it computed although they use the machine. */
+/** Offers to compute the user's own job although they are using the machine. */
 function OwnJob({ resources }: { resources: ResourceState }) {
   const job = useSnapshot(({ jobs, self }) => {
-    const isWanted = ({ id, state, manifest }: JobSummary) =>
+    const isRelevant = ({ id, state, manifest }: JobSummary) =>
       resources.anyway === null
         ? manifest.submitter === self?.identity && (state === 'queued' || state === 'running')
         : id === resources.anyway.job;
-    return jobs?.find(isWanted);
+    return jobs?.find(isRelevant);
   });
   if (job === undefined) return null;
   const { name } = job.manifest;
-  if (resources.anyway === null && (resources.workersAllowed > 0 || !mayInsist(resources))) return null;
+  if (resources.anyway === null && (resources.workersAllowed > 0 || !canComputeAnyway(resources)))
+    return null;
   return (
     <p className="sm">
       {resources.anyway === null ? (
-        <ComputeAnyway job={job.id} label={`Compute my “${name}” anyway`} />
+        <ComputeAnywayButton job={job.id} label={`Compute my “${name}” anyway`} />
       ) : (
-        <ComputedAnyway name={`“${name}”`} />
+        <ComputeAnywayNotice name={`“${name}”`} />
       )}
     </p>
   );
 }
 
-/** A full disk, or storage that the browser refuses: the tab still computes, but it can keep nothing more for others. */
-function KeptNotice() {
-  // The shell has said already where the store was closed.
-  const problem = useSnapshot((snapshot) => (snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : ''));
+/**
+ * Reports a full disk or storage that the browser refuses: the tab still computes, but stores
+ * nothing more for others.
+ */
+function StorageProblemNotice() {
+  // The shell already reports a closed store.
+  const problem = useSnapshot((snapshot) =>
+    snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : '',
+  );
   return problem === '' ? null : <Notice tone="dusk">{problem}</Notice>;
 }
 
-/** They said yes before, and then stopped. */
-function Again({ resources: { limits }, busy, onStart }: { resources: ResourceState; busy: boolean; onStart: () => void }) {
+/** For a donor who has consented before and then stopped. */
+function RestartCard({
+  resources: { limits },
+  busy,
+  onStart,
+}: {
+  resources: ResourceState;
+  busy: boolean;
+  onStart: () => void;
+}) {
   return (
     <section className="card consent short" aria-label="Start again">
       <p>
-        You know how it goes: while nobody uses this machine, at most {plural(limits.cores, 'core')} and{' '}
-        {bytes(limits.storageMiB * 2 ** 20)}.
+        As before: while nobody uses this machine, Lull uses at most {plural(limits.cores, 'core')}{' '}
+        and {bytes(limits.storageMiB * 2 ** 20)}.
       </p>
       <button className="btn" type="button" disabled={busy} onClick={onStart}>
         Start donating
@@ -185,22 +227,34 @@ function RunningTable() {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const now = useNow(1_000, running.value.length > 0);
-  const [looked, setLooked] = useState<string | null>(null);
-  const lookedAt = jobs?.find((each) => each.id === looked);
-  const dialog = lookedAt === undefined ? null : <JobDialog key={lookedAt.id} job={lookedAt} onClose={() => setLooked(null)} />;
+  const [viewedId, setViewedId] = useState<string | null>(null);
+  const viewedJob = jobs?.find((each) => each.id === viewedId);
+  const dialog =
+    viewedJob === undefined ? null : (
+      <JobDialog key={viewedJob.id} job={viewedJob} onClose={() => setViewedId(null)} />
+    );
   if (running.value.length === 0 && dialog === null) {
     return (
-      <Empty title="No job runs in this tab.">
+      <EmptyState title="No job is running in this tab.">
         <p className="mute sm">
           Have work to do? <Link to="/jobs/new">Submit a job</Link> of your own.
         </p>
-      </Empty>
+      </EmptyState>
     );
   }
   return (
     <div className="scroll">
       <table>
-        <TableHead columns={['Job', ['From', 'wide'], ['Part', 'wide'], 'Running for', ['Done', 'wide'], { unseen: 'More' }]} />
+        <TableHead
+          columns={[
+            'Job',
+            ['From', 'wide'],
+            ['Part', 'wide'],
+            'Running for',
+            ['Done', 'wide'],
+            { unseen: 'More' },
+          ]}
+        />
         <tbody>
           {running.value.slice(0, 8).map((run, i) => {
             const job = jobs?.find((each) => each.id === run.job);
@@ -208,13 +262,23 @@ function RunningTable() {
             return (
               <tr key={run.record}>
                 <td className="job-cell" title={job?.manifest.name}>
-                  {job === undefined ? '…' : <Link to={`/jobs/${run.job}`}>{job.manifest.name}</Link>}
-                  {running.value.findIndex((each) => each.job === run.job) === i ? <Purpose manifest={job?.manifest} /> : null}
+                  {job === undefined ? (
+                    '…'
+                  ) : (
+                    <Link to={`/jobs/${run.job}`}>{job.manifest.name}</Link>
+                  )}
+                  {running.value.findIndex((each) => each.job === run.job) === i ? (
+                    <Purpose manifest={job?.manifest} />
+                  ) : null}
                 </td>
                 <td className="mute nowrap wide">
-                  {job === undefined ? '' : job.manifest.submitter === own ? 'you' : nameOf(job.manifest.submitter)}
+                  {job === undefined
+                    ? ''
+                    : job.manifest.submitter === own
+                      ? 'you'
+                      : nameOf(job.manifest.submitter)}
                 </td>
-                <td className="nowrap wide">{items(run.range)}</td>
+                <td className="nowrap wide">{formatItemRange(run.range)}</td>
                 <td>
                   {run.phase === 'running' ? (
                     duration(run.startedAgoMs + Math.max(0, now - running.atMs))
@@ -223,12 +287,16 @@ function RunningTable() {
                   )}
                 </td>
                 <td className="bar-cell wide">
-                  <Bar label={`${job?.manifest.name ?? 'job'}, ${items(run.range)}`} value={share} shares={[{ tone: 'tide', share }]} />
+                  <SegmentedBar
+                    label={`${job?.manifest.name ?? 'job'}, ${formatItemRange(run.range)}`}
+                    value={share}
+                    shares={[{ tone: 'tide', share }]}
+                  />
                 </td>
                 <td className="num">
                   {job === undefined ? null : (
-                    <button type="button" className="link sm" onClick={() => setLooked(job.id)}>
-                      Look
+                    <button type="button" className="link sm" onClick={() => setViewedId(job.id)}>
+                      View
                     </button>
                   )}
                 </td>
@@ -237,14 +305,16 @@ function RunningTable() {
           })}
         </tbody>
       </table>
-      {running.value.length > 8 ? <p className="mute sm">and {plural(running.value.length - 8, 'more part', 'more parts')}</p> : null}
+      {running.value.length > 8 ? (
+        <p className="mute sm">and {plural(running.value.length - 8, 'more part', 'more parts')}</p>
+      ) : null}
       {dialog}
     </div>
   );
 }
 
-/** Since this tab was opened. */
-function Sums({ secondTab }: { secondTab: boolean }) {
+/** Totals since this tab was opened. */
+function SessionTotals({ secondTab }: { secondTab: boolean }) {
   const given = useSnapshot((snapshot) => snapshot.given);
   const kept = useSnapshot((snapshot) => snapshot.kept);
   return (
@@ -252,20 +322,23 @@ function Sums({ secondTab }: { secondTab: boolean }) {
       <div>
         <dt>Done since this tab was opened</dt>
         <dd>
-          {plural(given.parts, 'part')} <span className="mute">with {plural(given.items, 'item')}</span>
+          {plural(given.parts, 'part')}{' '}
+          <span className="mute">with {plural(given.items, 'item')}</span>
         </dd>
       </div>
       <div>
-        <dt>Time given</dt>
+        <dt>Time donated</dt>
         <dd>
           {duration(given.cpuMs)} <span className="mute">of one core</span>
         </dd>
       </div>
       <div>
-        <dt>Data kept for others</dt>
+        <dt>Data stored for others</dt>
         <dd>
           {kept === null ? '…' : bytes(kept.usedBytes)}{' '}
-          <span className="mute">{kept === null ? '' : secondTab ? 'by the other tab' : `of ${bytes(kept.allowedBytes)}`}</span>
+          <span className="mute">
+            {kept === null ? '' : secondTab ? 'by the other tab' : `of ${bytes(kept.allowedBytes)}`}
+          </span>
         </dd>
       </div>
     </dl>

@@ -1,15 +1,15 @@
 import { sdkExamples } from 'virtual:sdk-examples';
-import { CopyButton } from '../data/copy-button.tsx';
+import { CopyButton } from '../components/copy-button.tsx';
 
-/** As the text names the site. */
-const named = 'https://lull.example';
+/** The origin that the examples use. It is replaced by this site's. */
+const placeholderOrigin = 'https://lull.example';
 
 export function ExampleList() {
   return (
     <ul className="examples">
-      {sdkExamples.map(({ title, code }, place) => {
-        const text = code.replaceAll(named, location.origin).trimEnd();
-        const id = `example-${place}`;
+      {sdkExamples.map(({ title, code }, index) => {
+        const text = code.replaceAll(placeholderOrigin, location.origin).trimEnd();
+        const id = `example-${index}`;
         return (
           <li key={id} className="card stack">
             <div className="between">

@@ -1,12 +1,12 @@
 import { gallery } from '../../samples/gallery.ts';
-import { submissions, useSubmissions } from '../new-job/submission.ts';
-import { Empty, Skeleton } from '../pieces/pieces.tsx';
+import { submissions, useSubmissions } from '../new-job/submit/submission-store.ts';
+import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { membersMet } from '../snapshots.ts';
+import { joinedMembers } from '../snapshot-store.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { hasWorkersOf, shownState } from '../job/shown-state.ts';
-import { headingOf } from './heading.ts';
+import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
+import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
 
 export function JobsPage() {
@@ -14,19 +14,25 @@ export function JobsPage() {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
-  const guests = jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
-  // Those that another browser of the same person knows come with the first members.
-  const reading = useSnapshot((snapshot) => snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0));
+  const guests =
+    jobs?.filter(({ partial, sharding }) => partial && (sharding?.here ?? 0) > 0) ?? [];
+  // Jobs submitted from the user's other browsers arrive with the first members.
+  const isLoading = useSnapshot(
+    (snapshot) =>
+      snapshot.jobs === null || (snapshot.phase.kind === 'starting' && mine.length === 0),
+  );
   const groups = useSnapshot((snapshot) => snapshot.groups?.value);
-  const members = useSnapshot(membersMet);
-  const states = mine.map((job) => shownState(job, hasWorkersOf(job, members, groups)).state);
+  const members = useSnapshot(joinedMembers);
+  const states = mine.map((job) => displayStateOf(job, hasWorkersOf(job, members, groups)).state);
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Jobs">{headingOf(reading ? null : states)}</Heading>
-          {reading || mine.length > 0 ? null : (
-            <p className="mute">A job is your code, run once for each item of your input, in other people’s idle tabs.</p>
+          <Heading title="Jobs">{jobsHeadingOf(isLoading ? null : states)}</Heading>
+          {isLoading || mine.length > 0 ? null : (
+            <p className="mute">
+              A job is your code, run once for each item of your input, in other people’s idle tabs.
+            </p>
           )}
         </div>
         <button type="button" className="btn" onClick={() => navigate('/jobs/new')}>
@@ -35,7 +41,13 @@ export function JobsPage() {
       </div>
       <Submissions />
       <section className="card" aria-label="Your jobs">
-        {reading ? <Skeleton lines={4} label="Your jobs are being read" /> : mine.length === 0 ? <NoJobs /> : <JobTable jobs={mine} />}
+        {isLoading ? (
+          <Skeleton lines={4} label="Loading jobs" />
+        ) : mine.length === 0 ? (
+          <NoJobs />
+        ) : (
+          <JobTable jobs={mine} />
+        )}
       </section>
       {others.length === 0 ? null : (
         <section className="card stack" aria-label="Other people’s jobs">
@@ -46,7 +58,9 @@ export function JobsPage() {
       {guests.length === 0 ? null : (
         <section className="card stack" aria-label="Jobs of other groups">
           <h2>Jobs of other groups</h2>
-          <p className="mute sm">This group computes a share of these jobs. Open one to see its progress.</p>
+          <p className="mute sm">
+            This group computes a share of these jobs. Open one to see its progress.
+          </p>
           <ul className="plain stack">
             {guests.map(({ id, manifest }) => (
               <li key={id}>
@@ -64,7 +78,7 @@ export function JobsPage() {
 
 function NoJobs() {
   return (
-    <Empty title="Try one of these, or write your own.">
+    <EmptyState title="Try one of these, or write your own.">
       <div className="sample-links">
         {gallery.slice(0, 3).map((sample) => (
           <Link key={sample.id} to={`/jobs/new?sample=${sample.id}`} className="sample">
@@ -74,26 +88,27 @@ function NoJobs() {
         ))}
       </div>
       <p className="sm">
-        <Link to="/samples">All samples, each with its picture</Link>; or run one <Link to="/examples">from your own code</Link>
+        <Link to="/samples">All samples, each with its picture</Link>; or run one{' '}
+        <Link to="/examples">from your own code</Link>
       </p>
-    </Empty>
+    </EmptyState>
   );
 }
 
-/** Jobs on their way to the network: they have no id and no state there yet. */
+/** Jobs that are still being submitted, and so have no id or state yet. */
 function Submissions() {
   const pending = useSubmissions();
   return pending.map(({ key, name, step }) =>
     step.kind === 'failed' ? (
       <Notice key={key} tone="coral">
-        <b>{name}</b> could not be handed over: {step.sentence}{' '}
-        <button type="button" className="link" onClick={() => submissions.forget(key)}>
-          Forget it
+        <b>{name}</b> could not be submitted: {step.sentence}{' '}
+        <button type="button" className="link" onClick={() => submissions.dismiss(key)}>
+          Dismiss
         </button>
       </Notice>
     ) : (
       <Notice key={key} tone="tide">
-        <b>{name}</b> is uploading. Keep this tab open until it is handed over.
+        <b>{name}</b> is uploading. Keep this tab open until it is submitted.
       </Notice>
     ),
   );

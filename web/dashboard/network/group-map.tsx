@@ -1,12 +1,25 @@
 import type { KeyboardEvent } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
 import { useSnapshot } from '../shell/deps.ts';
-import { plural } from '../view/format.ts';
-import { homeRadius, mapLayout, placesOf, ringsOf, type Circle, type Place } from './layout.ts';
-import { shapes, standing, standingThere, type Shape, type Standing } from './standing.ts';
-import { reachOf } from './wording.ts';
+import { plural } from '../formatting/format.ts';
+import {
+  homeRadius,
+  mapLayout,
+  homePositionsOf,
+  neighbourPositionsOf,
+  type MapCircle,
+  type MapPoint,
+} from './map-layout.ts';
+import {
+  legendEntries,
+  peerStatusOf,
+  remotePeerStatus,
+  type StatusShape,
+  type PeerStatus,
+} from './peer-status.ts';
+import { reachabilityOf } from './neighbour-messages.ts';
 
 interface MapProps {
   readonly group: GroupView;
@@ -16,16 +29,19 @@ interface MapProps {
   readonly onSelect: (peer: string) => void;
 }
 
-/** This tab's group in the middle, its neighbours around, the links of bridges as lines from tab to tab. */
+/**
+ * Draws this tab's group in the middle, its neighbours around it, and bridge links as lines between
+ * tabs.
+ */
 export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps) {
   const links = useSnapshot((snapshot) => snapshot.links);
   const { members } = group;
   const { circles, box } = mapLayout(neighbours.length);
-  const places = placesOf(members.length, homeRadius, neighbours.length > 0);
+  const positions = homePositionsOf(members.length, homeRadius, neighbours.length > 0);
   const linked = new Set<string>(links.map(({ peer }) => peer));
-  const at = new Map<string, Place>(members.map(({ peer }, i) => [peer, places[i]!]));
-  const there = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
-  for (const dots of there) for (const { peer, place } of dots) at.set(peer, place);
+  const at = new Map<string, MapPoint>(members.map(({ peer }, i) => [peer, positions[i]!]));
+  const remoteMembers = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
+  for (const dots of remoteMembers) for (const { peer, position } of dots) at.set(peer, position);
   return (
     <svg
       viewBox={`${box.x} ${box.y} ${box.width} ${box.height}`}
@@ -41,25 +57,48 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
         const { x, y, radius } = circles[i]!;
         return (
           <g key={neighbour.group}>
-            <circle className={reachOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'} cx={x} cy={y} r={radius} />
+            <circle
+              className={
+                reachabilityOf(neighbour).tone === 'coral' ? 'group-circle cut' : 'group-circle'
+              }
+              cx={x}
+              cy={y}
+              r={radius}
+            />
             <text className="group-name" x={x} y={y - radius - 8}>
               {neighbour.name}
-              {neighbour.up ? '' : ` (${reachOf(neighbour).word})`}
+              {neighbour.up ? '' : ` (${reachabilityOf(neighbour).word})`}
             </text>
           </g>
         );
       })}
       {members.map(({ peer }, i) => {
         if (i === 0) return null;
-        const place = places[i]!;
-        return <line key={peer} className={linked.has(peer) ? 'link-line' : 'link-line relayed'} x1={0} y1={0} x2={place.x} y2={place.y} />;
+        const position = positions[i]!;
+        return (
+          <line
+            key={peer}
+            className={linked.has(peer) ? 'link-line' : 'link-line relayed'}
+            x1={0}
+            y1={0}
+            x2={position.x}
+            y2={position.y}
+          />
+        );
       })}
       {neighbours.flatMap(({ group: id, bridges }) =>
         bridges.map((bridge) => {
           const [from, to] = [at.get(bridge.here), at.get(bridge.there)];
           if (from === undefined || to === undefined) return null;
           return (
-            <line key={`${id} ${bridge.here} ${bridge.there}`} className="bridge-line" x1={from.x} y1={from.y} x2={to.x} y2={to.y}>
+            <line
+              key={`${id} ${bridge.here} ${bridge.there}`}
+              className="bridge-line"
+              x1={from.x}
+              y1={from.y}
+              x2={to.x}
+              y2={to.y}
+            >
               <title>{`Link from ${nameOf(bridge.here)} to ${nameOf(bridge.there)}`}</title>
             </line>
           );
@@ -68,26 +107,32 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
       {members.map((member, i) => (
         <Node
           key={member.peer}
-          place={places[i]!}
+          position={positions[i]!}
           name={i === 0 ? 'you' : nameOf(member.identity)}
           label={`${i === 0 ? 'you, ' : ''}${nameOf(member.identity)}`}
-          look={standing(member)}
+          status={peerStatusOf(member)}
           size={i === 0 ? 17 : 12}
           text={
-            members.length <= 14 || i === 0 || member.peer === chosen ? (i === 0 ? 'below' : places[i]!.x >= -1 ? 'right' : 'left') : null
+            members.length <= 14 || i === 0 || member.peer === chosen
+              ? i === 0
+                ? 'below'
+                : positions[i]!.x >= -1
+                  ? 'right'
+                  : 'left'
+              : null
           }
           chosen={member.peer === chosen}
           onSelect={() => onSelect(member.peer)}
         />
       ))}
-      {there.flatMap((dots, i) =>
-        dots.map(({ peer, place, look }) => (
+      {remoteMembers.flatMap((dots, i) =>
+        dots.map(({ peer, position, status }) => (
           <Node
             key={peer}
-            place={place}
+            position={position}
             name={nameOf(peer)}
             label={`${nameOf(peer)} of ${neighbours[i]!.name}`}
-            look={look}
+            status={status}
             size={9}
             text={peer === chosen ? 'below' : null}
             chosen={peer === chosen}
@@ -99,28 +144,31 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
   );
 }
 
-function membersOn(neighbour: Neighbour, circle: Circle): { peer: string; place: Place; look: Standing }[] {
-  const rings = ringsOf(neighbour.members.length, circle.radius);
+function membersOn(
+  neighbour: Neighbour,
+  circle: MapCircle,
+): { peer: string; position: MapPoint; status: PeerStatus }[] {
+  const rings = neighbourPositionsOf(neighbour.members.length, circle.radius);
   return neighbour.members.map(({ peer }, i) => ({
     peer,
-    place: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
-    look: standingThere(neighbour, i),
+    position: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
+    status: remotePeerStatus(neighbour, i),
   }));
 }
 
 interface NodeProps {
-  readonly place: Place;
+  readonly position: MapPoint;
   readonly name: string;
   readonly label: string;
-  readonly look: Standing;
+  readonly status: PeerStatus;
   readonly size: number;
-  /** Where its name stands; null for none. */
+  /** Where to draw the name; null to omit it. */
   readonly text: 'below' | 'left' | 'right' | null;
   readonly chosen: boolean;
   readonly onSelect: () => void;
 }
 
-function Node({ place, name, label, look, size, text, chosen, onSelect }: NodeProps) {
+function Node({ position, name, label, status, size, text, chosen, onSelect }: NodeProps) {
   const pick = (event: KeyboardEvent) => {
     if (event.key !== 'Enter' && event.key !== ' ') return;
     event.preventDefault();
@@ -129,22 +177,22 @@ function Node({ place, name, label, look, size, text, chosen, onSelect }: NodePr
   const beside = text === 'right' ? size + 8 : text === 'left' ? -size - 8 : 0;
   return (
     <g
-      className={`node ${look.tone}`}
-      transform={`translate(${place.x.toFixed(1)} ${place.y.toFixed(1)})`}
+      className={`node ${status.tone}`}
+      transform={`translate(${position.x.toFixed(1)} ${position.y.toFixed(1)})`}
       role="button"
       tabIndex={0}
       aria-pressed={chosen}
-      aria-label={`${label}, ${look.word}`}
+      aria-label={`${label}, ${status.word}`}
       onClick={onSelect}
       onKeyDown={pick}
     >
       <circle className="node-halo" r={size + 6} />
-      <Dot shape={look.shape} size={size} />
+      <Dot shape={status.shape} size={size} />
       {text === null ? null : (
         <text
           x={beside}
           y={text === 'below' ? size + 9 : 0}
-          // By its edge, not its baseline: it is larger on a phone.
+          // Aligned by its edge, not its baseline, because the text is larger on a phone.
           dominantBaseline={text === 'below' ? 'hanging' : 'central'}
           textAnchor={text === 'right' ? 'start' : text === 'left' ? 'end' : 'middle'}
         >
@@ -155,8 +203,8 @@ function Node({ place, name, label, look, size, text, chosen, onSelect }: NodePr
   );
 }
 
-/** Told apart without colour: full, half, hollow, and a hollow one with a question mark. */
-function Dot({ shape, size }: { shape: Shape; size: number }) {
+/** Distinguishable without colour: full, half, hollow, or hollow with a question mark. */
+function Dot({ shape, size }: { shape: StatusShape; size: number }) {
   switch (shape) {
     case 'full':
       return <circle className="node-dot" r={size} />;
@@ -173,7 +221,12 @@ function Dot({ shape, size }: { shape: Shape; size: number }) {
       return (
         <>
           <circle className="node-ring doubt" r={size - 1} />
-          <text className="node-mark" y={size * 0.45} style={{ fontSize: size * 1.3 }} textAnchor="middle">
+          <text
+            className="node-mark"
+            y={size * 0.45}
+            style={{ fontSize: size * 1.3 }}
+            textAnchor="middle"
+          >
             ?
           </text>
         </>
@@ -181,16 +234,16 @@ function Dot({ shape, size }: { shape: Shape; size: number }) {
   }
 }
 
-export const Legend = () => (
-  <ul className="map-legend" aria-label="What the marks mean">
-    {shapes.map(([shape, tone, word]) => (
+export const MapLegend = () => (
+  <ul className="map-legend" aria-label="Legend">
+    {legendEntries.map(([shape, tone, label]) => (
       <li key={shape}>
         <svg viewBox="-10 -10 20 20" width="16" height="16" aria-hidden="true">
           <g className={`node ${tone}`}>
             <Dot shape={shape} size={8} />
           </g>
         </svg>
-        {word}
+        {label}
       </li>
     ))}
     <li>

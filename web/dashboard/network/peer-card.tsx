@@ -1,24 +1,46 @@
+// Detail cards for the selected peer, of this group or of a neighbouring one.
 import { useEffect, useState, type ReactNode } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
-import type { Neighbour, Outsider } from '../../kernel/protocol/contracts/groups.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { Neighbour, RemotePeer } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { PeerName, Pill } from '../pieces/pieces.tsx';
+import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes, count, items, plural } from '../view/format.ts';
-import type { PeerDoings } from './source.ts';
-import { routeWords, type Way } from './ways.ts';
-import { atWork, sentenceFor, standing, standingThere, withLiveWork, type Standing } from './standing.ts';
+import { bytes, count, formatItemRange, plural } from '../formatting/format.ts';
+import type { PeerActivity } from './network-source.ts';
+import { routeLabels, type LinkDetails } from './connectivity-messages.ts';
+import {
+  activeParts,
+  describePeerStatus,
+  peerStatusOf,
+  remotePeerStatus,
+  withLiveWork,
+  type PeerStatus,
+} from './peer-status.ts';
 
-/** '12 ms', and 'by relay' where a server passes everything on. */
-export const linkWords = ({ rttMs }: Pick<Member, 'rttMs'>, way?: Way) =>
-  rttMs === null ? 'by one hop' : `${way?.route === 'relay' ? 'by relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
+/** '12 ms', prefixed with 'via relay' if the link uses TURN. */
+export const formatPeerLink = ({ rttMs }: Pick<Member, 'rttMs'>, way?: LinkDetails) =>
+  rttMs === null
+    ? 'via a peer'
+    : `${way?.route === 'relay' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
 
-/** Everything this tab knows of a peer of its group, and what that one says it runs and keeps. */
-export function PeerCard({ member: offered, self, way }: { member: Member; self: boolean; way: Way | undefined }) {
-  const doings = useDoings(offered.peer);
-  const member = withLiveWork(offered, doings.running);
-  const reason = useSnapshot((snapshot) => (self ? (snapshot.resources?.value.reason.sentence ?? '') : ''));
+/**
+ * What this tab knows about a peer of its group, and what that peer reports running and storing.
+ */
+export function PeerCard({
+  member: offered,
+  self,
+  way,
+}: {
+  member: Member;
+  self: boolean;
+  way: LinkDetails | undefined;
+}) {
+  const activity = usePeerActivity(offered.peer);
+  const member = withLiveWork(offered, activity.running);
+  const reason = useSnapshot((snapshot) =>
+    self ? (snapshot.resources?.value.reason.sentence ?? '') : '',
+  );
   const bridgeTo = useSnapshot((snapshot) =>
     (snapshot.groups?.value.neighbours ?? [])
       .filter(({ bridges }) => bridges.some(({ here }) => here === member.peer))
@@ -27,8 +49,13 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
   );
   const { offer } = member;
   return (
-    <Card peer={member.peer} identity={member.identity} look={standing(member)} mark={self ? '(you)' : ''}>
-      <p className="sm">{reason || sentenceFor(member)}</p>
+    <Card
+      peer={member.peer}
+      identity={member.identity}
+      status={peerStatusOf(member)}
+      mark={self ? '(you)' : ''}
+    >
+      <p className="sm">{reason || describePeerStatus(member)}</p>
       <dl className="facts">
         {offer === null ? null : (
           <>
@@ -36,15 +63,17 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
               <dt>Machine</dt>
               <dd>
                 {plural(offer.machine.cores, 'core')}
-                {offer.machine.memoryMiB === null ? '' : `, ${bytes(offer.machine.memoryMiB * 2 ** 20)} of memory`}
+                {offer.machine.memoryMiB === null
+                  ? ''
+                  : `, ${bytes(offer.machine.memoryMiB * 2 ** 20)} of memory`}
               </dd>
             </div>
             {offer.state === 'off' ? null : (
               <div>
-                <dt>Works now</dt>
+                <dt>Workload</dt>
                 <dd>
-                  {offer.sandbox.workersRunning} of {plural(offer.sandbox.workersAllowed, 'core')} allowed,{' '}
-                  {plural(offer.sandbox.claimed, 'part')} claimed
+                  {offer.sandbox.workersRunning} of {plural(offer.sandbox.workersAllowed, 'core')}{' '}
+                  allowed, {plural(offer.sandbox.claimed, 'part')} claimed
                 </dd>
               </div>
             )}
@@ -52,13 +81,13 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
               <dt>Storage</dt>
               <dd>
                 {offer.storage.keeps
-                  ? `${bytes(offer.storage.usedMiB * 2 ** 20)} of ${bytes(offer.storage.allowedMiB * 2 ** 20)} kept for others`
-                  : 'gives none of it to others'}
+                  ? `${bytes(offer.storage.usedMiB * 2 ** 20)} of ${bytes(offer.storage.allowedMiB * 2 ** 20)} stored for others`
+                  : 'stores nothing for others'}
               </dd>
             </div>
           </>
         )}
-        <Doings doings={doings} />
+        <Activity activity={activity} />
         {bridgeTo === '' ? null : (
           <div>
             <dt>Bridge to</dt>
@@ -69,12 +98,15 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
           <div>
             <dt>Link</dt>
             {member.rttMs === null ? (
-              <dd>by one hop through another peer</dd>
+              <dd>indirect, through another peer</dd>
             ) : (
               <>
-                {way?.route ? <dd>{routeWords[way.route]}</dd> : null}
+                {way?.route ? <dd>{routeLabels[way.route]}</dd> : null}
                 <dd>
-                  {linkWords(member)} there and back{way === undefined ? '' : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
+                  {formatPeerLink(member)} round trip
+                  {way === undefined
+                    ? ''
+                    : `, ${bytes(way.bytesIn)} in, ${bytes(way.bytesOut)} out`}
                 </dd>
               </>
             )}
@@ -85,30 +117,38 @@ export function PeerCard({ member: offered, self, way }: { member: Member; self:
   );
 }
 
-/** The same of a peer of another group, as far as it is known. */
-export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbour: Neighbour; way: Way | undefined }) {
-  const look = standingThere(
+/** The card for a peer of another group. */
+export function RemotePeerCard({
+  peer,
+  neighbour,
+  way,
+}: {
+  peer: RemotePeer;
+  neighbour: Neighbour;
+  way: LinkDetails | undefined;
+}) {
+  const status = remotePeerStatus(
     neighbour,
     neighbour.members.findIndex((other) => other.peer === peer.peer),
   );
-  const doings = useDoings(neighbour.up ? peer.peer : null);
+  const activity = usePeerActivity(neighbour.up ? peer.peer : null);
   const isBridge = neighbour.bridges.some(({ there }) => there === peer.peer);
   return (
-    <Card peer={peer.peer} identity={peer.identity} look={look} mark={`of ${neighbour.name}`}>
+    <Card peer={peer.peer} identity={peer.identity} status={status} mark={`of ${neighbour.name}`}>
       <p className="sm">
         {!neighbour.up
-          ? `Nobody here reaches ${neighbour.name} now, so what it does is not known.`
+          ? `${neighbour.name} is unreachable, so this peer’s activity is unknown.`
           : isBridge
-            ? 'It keeps a bridge between its group and this one.'
-            : `It works in the neighbouring group ${neighbour.name}.`}
+            ? 'This peer is a bridge between its group and this one.'
+            : `This peer is in the neighbouring group ${neighbour.name}.`}
       </p>
       {neighbour.up ? (
         <dl className="facts">
-          <Doings doings={doings} />
+          <Activity activity={activity} />
           {!way?.route ? null : (
             <div>
               <dt>Link</dt>
-              <dd>{routeWords[way.route]}</dd>
+              <dd>{routeLabels[way.route]}</dd>
             </div>
           )}
         </dl>
@@ -117,7 +157,18 @@ export function OutsiderCard({ peer, neighbour, way }: { peer: Outsider; neighbo
   );
 }
 
-function Card({ identity, look, mark, children }: { peer: string; identity: string; look: Standing; mark: string; children: ReactNode }) {
+function Card({
+  identity,
+  status,
+  mark,
+  children,
+}: {
+  peer: string;
+  identity: string;
+  status: PeerStatus;
+  mark: string;
+  children: ReactNode;
+}) {
   const hasOwn = useSnapshot((snapshot) => snapshot.ownNames[identity] !== undefined);
   return (
     <section className="card stack peer-card" aria-label="Selected peer">
@@ -126,13 +177,13 @@ function Card({ identity, look, mark, children }: { peer: string; identity: stri
           <PeerName identity={identity} />
           {mark === '' ? null : <span className="mute"> {mark}</span>}
         </h2>
-        <Pill tone={look.tone}>{look.word}</Pill>
+        <Pill tone={status.tone}>{status.word}</Pill>
       </div>
       {children}
       <dl className="facts">
         {hasOwn ? (
           <div>
-            <dt>By its key</dt>
+            <dt>Generated name</dt>
             <dd>{nameOf(identity)}</dd>
           </div>
         ) : null}
@@ -147,27 +198,33 @@ function Card({ identity, look, mark, children }: { peer: string; identity: stri
 
 const runsShown = 3;
 
-/** Asked of the peer itself while its card is open. */
-function useDoings(peer: string | null): PeerDoings {
+/** Subscribes to the peer's activity while its card is open. */
+function usePeerActivity(peer: string | null): PeerActivity {
   const { network } = useDeps();
-  const [told, setTold] = useState<{ peer: string; doings: PeerDoings }>();
-  useEffect(() => (peer === null ? undefined : network.watchPeer(peer, (doings) => setTold({ peer, doings }))), [network, peer]);
-  return told?.peer === peer ? told.doings : { running: null, kept: null };
+  const [reported, setReported] = useState<{ peer: string; activity: PeerActivity }>();
+  useEffect(
+    () =>
+      peer === null
+        ? undefined
+        : network.watchPeer(peer, (activity) => setReported({ peer, activity })),
+    [network, peer],
+  );
+  return reported?.peer === peer ? reported.activity : { running: null, kept: null };
 }
 
-function Doings({ doings }: { doings: PeerDoings }) {
+function Activity({ activity }: { activity: PeerActivity }) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const { kept } = doings;
-  const running = doings.running && atWork(doings.running);
+  const { kept } = activity;
+  const running = activity.running && activeParts(activity.running);
   return (
     <>
       <div>
-        <dt>Runs</dt>
+        <dt>Running</dt>
         <dd>
           {running === null ? (
-            <span className="mute">asking it</span>
+            <span className="mute">loading</span>
           ) : running.length === 0 ? (
-            doings.running?.length ? (
+            activity.running?.length ? (
               'about to start a part'
             ) : (
               'nothing now'
@@ -177,21 +234,24 @@ function Doings({ doings }: { doings: PeerDoings }) {
               {running.slice(0, runsShown).map((run) => (
                 <li key={run.record}>
                   <Link to={`/jobs/${run.job}`}>
-                    {jobs?.find(({ id }) => id === run.job)?.manifest.name || `job ${run.job.slice(0, 8)}`}
+                    {jobs?.find(({ id }) => id === run.job)?.manifest.name ||
+                      `job ${run.job.slice(0, 8)}`}
                   </Link>
-                  , {items(run.range)}
+                  , {formatItemRange(run.range)}
                 </li>
               ))}
-              {running.length > runsShown ? <li className="mute">and {plural(running.length - runsShown, 'more part')}</li> : null}
+              {running.length > runsShown ? (
+                <li className="mute">and {plural(running.length - runsShown, 'more part')}</li>
+              ) : null}
             </ul>
           )}
         </dd>
       </div>
       <div>
-        <dt>Holds</dt>
+        <dt>Stored data</dt>
         <dd>
           {kept === null ? (
-            <span className="mute">asking it</span>
+            <span className="mute">loading</span>
           ) : kept.objects === 0 ? (
             'nothing'
           ) : (

@@ -1,40 +1,51 @@
+// The operator's console, unlocked with the operator's key file.
 import { useState } from 'react';
 import { create } from 'zustand';
-import { ChooseFiles } from '../new-job/file-list.tsx';
-import { Problem } from '../pieces/form-pieces.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
+import { ChooseFiles } from '../new-job/files/file-list.tsx';
+import { Problem } from '../components/form-fields.tsx';
+import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
-import { UsageSums } from '../usage/statement.tsx';
-import { AccessPart } from './access-part.tsx';
-import { AppsPart } from './apps-part.tsx';
-import { PolicyPart } from './policy-part.tsx';
-import { ReportsPart } from './reports-part.tsx';
-import type { OperatorSession } from './source.ts';
+import { OverallUsageCard } from '../usage/statement-card.tsx';
+import { AccessTab } from './access-tab.tsx';
+import { AppsTab } from './apps-tab.tsx';
+import { PolicyTab } from './policy-tab.tsx';
+import { ReportsTab } from './reports-tab.tsx';
+import type { OperatorSession } from './operator-session.ts';
 
-/** Outlasts a look at another page of the site, but not a reload. */
+/** Survives navigation within the site, but not a reload. */
 const useUnlocked = create<{ readonly session: OperatorSession | null }>(() => ({ session: null }));
 
-const parts = ['Reports', 'Apps', 'Access', 'Code'] as const;
+const tabs = ['Reports', 'Apps', 'Access', 'Code'] as const;
 const keyFileBytesMax = 1_024;
 
 export function OperatorPage() {
   const denied = useSnapshot((snapshot) => snapshot.denied);
   const { session } = useUnlocked();
-  const [part, setPart] = useState<(typeof parts)[number]>('Reports');
+  const [tab, setTab] = useState<(typeof tabs)[number]>('Reports');
   if (denied === null || session === null)
     return (
       <>
         <div className="page-head">
           <div>
             <Heading title="Operator">
-              {denied?.operator === null ? 'This site has no operator' : 'The operator’s console is locked'}
+              {denied?.operator === null
+                ? 'This site has no operator'
+                : 'The operator’s console is locked'}
             </Heading>
-            <p className="mute">Whoever runs this site reads reports here, manages its apps, and decides who may use it.</p>
+            <p className="mute">
+              The site’s operator reads reports here, manages its apps, and decides who may use it.
+            </p>
           </div>
         </div>
         <div className="card stack console-key">
-          {denied === null ? <Skeleton /> : denied.operator === null ? <SetUp /> : <Unlock operator={denied.operator} />}
+          {denied === null ? (
+            <Skeleton />
+          ) : denied.operator === null ? (
+            <SetUp />
+          ) : (
+            <Unlock operator={denied.operator} />
+          )}
         </div>
       </>
     );
@@ -47,31 +58,33 @@ export function OperatorPage() {
       <div className="page-head">
         <div>
           <Heading title="Operator">{`You operate ${location.hostname}`}</Heading>
-          <p className="mute">Changes are signed in this browser, and tabs pass them on to each other.</p>
+          <p className="mute">
+            Changes are signed in this browser, and tabs pass them on to each other.
+          </p>
         </div>
         <button type="button" className="btn ghost" onClick={lock}>
           Lock
         </button>
       </div>
       <nav className="console-parts" aria-label="Console">
-        {parts.map((each) => (
-          <button key={each} type="button" aria-current={each === part} onClick={() => setPart(each)}>
+        {tabs.map((each) => (
+          <button key={each} type="button" aria-current={each === tab} onClick={() => setTab(each)}>
             {each}
           </button>
         ))}
       </nav>
-      {part === 'Reports' ? <ReportsPart session={session} entries={denied.entries} /> : null}
-      {part === 'Apps' ? <AppsPart session={session} denied={denied} /> : null}
-      {part === 'Access' ? <AccessPart session={session} access={denied.access} /> : null}
-      {part === 'Code' ? <PolicyPart session={session} policy={denied.policy} /> : null}
-      <UsageSums />
+      {tab === 'Reports' ? <ReportsTab session={session} entries={denied.entries} /> : null}
+      {tab === 'Apps' ? <AppsTab session={session} denied={denied} /> : null}
+      {tab === 'Access' ? <AccessTab session={session} access={denied.access} /> : null}
+      {tab === 'Code' ? <PolicyTab session={session} policy={denied.policy} /> : null}
+      <OverallUsageCard />
     </>
   );
 }
 
 const SetUp = () => (
   <>
-    <p>If it is your site, make a key and start the server with it:</p>
+    <p>If it is your site, create a key and start the server with it:</p>
     <pre>{'export OPERATOR_DIRECTORY=/var/lib/lull\nnpx lull operator key\nnpx lull start'}</pre>
   </>
 );
@@ -80,17 +93,27 @@ function Unlock({ operator }: { operator: string }) {
   const { openOperator } = useDeps();
   const { run, problem } = useCommand();
   const unlock = async (file: File) =>
-    useUnlocked.setState({ session: await openOperator(await file.slice(0, keyFileBytesMax).text(), operator) });
+    useUnlocked.setState({
+      session: await openOperator(await file.slice(0, keyFileBytesMax).text(), operator),
+    });
   return (
     <>
       <p>
-        Unlock it with <code>operator.key</code>, the file that <code className="nowrap">npx lull operator key</code> made.
+        Unlock the console with <code>operator.key</code>, the file that{' '}
+        <code className="nowrap">npx lull operator key</code> created.
       </p>
       <div>
-        <ChooseFiles words="Choose the key file" label="Key file" onFiles={([chosen]) => run(() => unlock(chosen!.file))} />
+        <ChooseFiles
+          words="Choose the key file"
+          label="Key file"
+          onFiles={([chosen]) => run(() => unlock(chosen!.file))}
+        />
       </div>
       <Problem>{problem}</Problem>
-      <p className="hint">The key is not uploaded and not stored. This page forgets it when you lock, reload or close it.</p>
+      <p className="hint">
+        The key is not uploaded and not stored. This page forgets it when you lock, reload or close
+        it.
+      </p>
     </>
   );
 }

@@ -1,20 +1,20 @@
 import { descriptorOf } from '../../api/runtimes.ts';
-import { JobsCrumb } from '../pieces/jobs-crumb.tsx';
+import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { gallery } from '../../samples/gallery.ts';
-import { guide } from '../guide/guide.tsx';
+import { guide } from '../guide/first-job-guide.tsx';
 import { Heading, Link } from '../shell/router.tsx';
 
-/** Whole jobs on real data, each ending in something to look at. */
+/** A gallery of complete jobs on real data, each with a visual result. */
 export function SamplesPage() {
   return (
     <>
       <div className="page-head">
         <div>
-          <JobsCrumb />
+          <JobsBreadcrumb />
           <Heading title="Samples">Six jobs that end in a picture</Heading>
           <p className="mute">
             Open one, change what you like, and submit it. To start from your own code, see the{' '}
-            <Link to="/examples">examples of the SDK</Link>.
+            <Link to="/examples">SDK examples</Link>.
           </p>
         </div>
       </div>

@@ -1,23 +1,30 @@
+// Cards for viewing, exporting, importing and switching identities.
 import { useId, useRef, useState, type FormEvent } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
-import { CopyButton } from '../data/copy-button.tsx';
-import { save } from '../view/save.ts';
-import { Confirm } from '../pieces/confirm.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
-import { sentenceOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { CopyButton } from '../components/copy-button.tsx';
+import { save } from '../downloads/save-blob.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { Skeleton } from '../components/widgets.tsx';
+import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identity-file.ts';
-import { NameField } from './name-card.tsx';
-import { phraseOf, phraseWords, readPhrase } from './phrase.ts';
-import type { IdentityState } from './source.ts';
-import { becomingWords } from './wording.ts';
+import { DisplayNameField } from './display-name-field.tsx';
+import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
+import type { IdentityState } from './profile-source.ts';
+import { identitySwitchMessages } from './messages.ts';
 
-/** Who one is, the secret as words or a file, and who else one has been here. */
-export function IdentityCard({ state, onChange }: { state: IdentityState | null; onChange: () => void }) {
+/** The current identity, its export as a phrase or file, and this browser's other identities. */
+export function IdentityCard({
+  state,
+  onChange,
+}: {
+  state: IdentityState | null;
+  onChange: () => void;
+}) {
   if (state === null) {
     return (
       <section className="card stack" aria-label="Your identity">
-        <Skeleton lines={5} label="Your identity is being read" />
+        <Skeleton lines={5} label="Loading your identity" />
       </section>
     );
   }
@@ -27,17 +34,23 @@ export function IdentityCard({ state, onChange }: { state: IdentityState | null;
       <div>
         <b className="peer-name">{nameOf(state.identity)}</b>
         <details className="sm">
-          <summary>Its key</summary>
+          <summary>Public key</summary>
           <p className="key mute">{state.identity}</p>
         </details>
       </div>
-      <NameField identity={state.identity} />
-      <p className="sm">Your jobs belong to a key in this browser. It takes that key to change them or to accept their results.</p>
+      <DisplayNameField identity={state.identity} />
+      <p className="sm">
+        Your jobs belong to a key in this browser. You need that key to change them or to accept
+        their results.
+      </p>
       {state.kept ? null : (
-        <Notice tone="dusk">This browser keeps no data, so this identity ends with the page. Keep its phrase if you submit a job.</Notice>
+        <Notice tone="dusk">
+          This browser keeps no data, so this identity is lost when the page closes. Save its phrase
+          if you submit a job.
+        </Notice>
       )}
       <Export identity={state.identity} />
-      {state.others.length === 0 ? null : <Others state={state} onChange={onChange} />}
+      {state.others.length === 0 ? null : <OtherIdentities state={state} onChange={onChange} />}
     </section>
   );
 }
@@ -54,9 +67,10 @@ function Export({ identity }: { identity: string }) {
     });
   return (
     <>
-      <h3>Take it to another browser</h3>
+      <h3>Export to another browser</h3>
       <p className="sm mute">
-        As a phrase of {phraseWords} words, or a file. Whoever has either is you here: keep it where you keep passwords.
+        As a phrase of {phraseWordCount} words, or a file. Anyone who has either can act as you, so
+        store it like a password.
       </p>
       <div className="actions leading">
         {phrase === null ? (
@@ -71,7 +85,9 @@ function Export({ identity }: { identity: string }) {
         <button type="button" className="btn ghost" onClick={saveFile}>
           Save as a file
         </button>
-        {phrase === null ? null : <CopyButton label="Copy the phrase" text={phrase.join(' ')} small={false} />}
+        {phrase === null ? null : (
+          <CopyButton label="Copy the phrase" text={phrase.join(' ')} small={false} />
+        )}
       </div>
       {phrase === null ? null : (
         <ol className="phrase" aria-label="The phrase">
@@ -89,10 +105,13 @@ function Export({ identity }: { identity: string }) {
   );
 }
 
-function Others({ state, onChange }: { state: IdentityState; onChange: () => void }) {
+function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: () => void }) {
   const { profile } = useDeps();
-  const [asked, setAsked] = useState<{ readonly what: 'become' | 'remove'; readonly other: string } | null>(null);
-  const stop = () => setAsked(null);
+  const [pending, setPending] = useState<{
+    readonly what: 'become' | 'remove';
+    readonly other: string;
+  } | null>(null);
+  const stop = () => setPending(null);
   return (
     <>
       <h3>Also in this browser</h3>
@@ -105,7 +124,7 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
                 type="button"
                 className="btn ghost small"
                 aria-label={`Become ${nameOf(other)}`}
-                onClick={() => setAsked({ what: 'become', other })}
+                onClick={() => setPending({ what: 'become', other })}
               >
                 Become
               </button>
@@ -113,7 +132,7 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
                 type="button"
                 className="btn ghost small"
                 aria-label={`Remove ${nameOf(other)}`}
-                onClick={() => setAsked({ what: 'remove', other })}
+                onClick={() => setPending({ what: 'remove', other })}
               >
                 Remove
               </button>
@@ -121,87 +140,120 @@ function Others({ state, onChange }: { state: IdentityState; onChange: () => voi
           </li>
         ))}
       </ul>
-      {asked?.what === 'become' ? (
-        <BecomeDialog from={state.identity} to={asked.other} yes={() => profile.become(asked.other)} onNo={stop} />
+      {pending?.what === 'become' ? (
+        <BecomeDialog
+          from={state.identity}
+          to={pending.other}
+          yes={() => profile.become(pending.other)}
+          onNo={stop}
+        />
       ) : null}
-      {asked?.what === 'remove' ? (
-        <Confirm
-          title={`Remove ${nameOf(asked.other)} from this browser?`}
+      {pending?.what === 'remove' ? (
+        <ConfirmDialog
+          title={`Remove ${nameOf(pending.other)} from this browser?`}
           action="Remove"
           yes={async () => {
-            await profile.remove(asked.other);
+            await profile.remove(pending.other);
             stop();
             onChange();
           }}
           onNo={stop}
         >
           <p className="sm">
-            Unless its phrase or file is kept elsewhere, nobody can ever be {nameOf(asked.other)} again, and nobody can change its jobs or
-            take their results for good.
+            Unless its phrase or file is saved elsewhere, the identity {nameOf(pending.other)} is
+            lost for good, and nobody can change its jobs or accept their results.
           </p>
-        </Confirm>
+        </ConfirmDialog>
       ) : null}
     </>
   );
 }
 
-function BecomeDialog({ from, to, yes, onNo }: { from: string; to: string; yes: () => Promise<void>; onNo: () => void }) {
+function BecomeDialog({
+  from,
+  to,
+  yes,
+  onNo,
+}: {
+  from: string;
+  to: string;
+  yes: () => Promise<void>;
+  onNo: () => void;
+}) {
   const unfinished = useSnapshot(
     (snapshot) =>
-      snapshot.jobs?.filter(({ manifest, state }) => manifest.submitter === from && ['queued', 'running', 'paused'].includes(state))
-        .length ?? 0,
+      snapshot.jobs?.filter(
+        ({ manifest, state }) =>
+          manifest.submitter === from && ['queued', 'running', 'paused'].includes(state),
+      ).length ?? 0,
   );
   return (
-    <Confirm title={`Become ${nameOf(to)}?`} action={`Become ${nameOf(to)}`} yes={yes} onNo={onNo}>
+    <ConfirmDialog
+      title={`Become ${nameOf(to)}?`}
+      action={`Become ${nameOf(to)}`}
+      yes={yes}
+      onNo={onNo}
+    >
       <ul className="confirm-words sm">
-        {becomingWords(from, to, unfinished).map((words) => (
-          <li key={words}>{words}</li>
+        {identitySwitchMessages(from, to, unfinished).map((line) => (
+          <li key={line}>{line}</li>
         ))}
       </ul>
-    </Confirm>
+    </ConfirmDialog>
   );
 }
 
-/** A phrase or a file; looked through here, and asked about before anything changes. */
-export function BringInCard({ state }: { state: IdentityState | null }) {
+/** Imports a phrase or file: validates it, and asks for confirmation before anything changes. */
+export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const { profile } = useDeps();
   const id = useId();
   const file = useRef<HTMLInputElement>(null);
   const [text, setText] = useState('');
   const [problem, setProblem] = useState('');
-  const [found, setFound] = useState<{ readonly seed: Uint8Array; readonly identity: string } | null>(null);
+  const [found, setFound] = useState<{
+    readonly seed: Uint8Array;
+    readonly identity: string;
+  } | null>(null);
   if (state === null) return null;
   const offer = async (seed: Uint8Array, claimed?: string) => {
     const identity = await profile.identityOf(seed);
-    if (claimed !== undefined && claimed !== identity) setProblem('This file is damaged: its phrase is not that of its key.');
-    else if (identity === state.identity) setProblem(`That is ${nameOf(identity)}, who you are already.`);
+    if (claimed !== undefined && claimed !== identity)
+      setProblem('This file is damaged: its phrase does not match its key.');
+    else if (identity === state.identity)
+      setProblem(`You are already using this identity, ${nameOf(identity)}.`);
     else setFound({ seed, identity });
   };
   const submit = (event: FormEvent) => {
     event.preventDefault();
-    const read = readPhrase(text);
+    const read = parsePhrase(text);
     if (!read.ok) setProblem(read.sentence);
-    else offer(read.seed).catch((error: unknown) => setProblem(sentenceOf(error)));
+    else offer(read.seed).catch((error: unknown) => setProblem(userMessageOf(error)));
   };
   const open = async (chosen: File | undefined) => {
     if (chosen === undefined) return;
     setProblem('');
-    // Not read where it cannot be one: it may be gigabytes.
-    const read = readIdentityFile(chosen.size > identityFileBytesMax ? ' '.repeat(identityFileBytesMax + 1) : await chosen.text());
+    // Do not read a file that is too large to be an identity: it may be gigabytes.
+    const read = readIdentityFile(
+      chosen.size > identityFileBytesMax
+        ? ' '.repeat(identityFileBytesMax + 1)
+        : await chosen.text(),
+    );
     if (!read.ok) setProblem(read.sentence);
     else await offer(read.seed, read.identity);
   };
   return (
     <section className="card stack" aria-label="Bring in an identity">
       <h2>Bring in an identity</h2>
-      <p className="sm mute">From another browser, to see its jobs and collect their results here.</p>
+      <p className="sm mute">
+        From another browser, to see its jobs and collect their results here.
+      </p>
       <form className="field" onSubmit={submit} noValidate>
         <label htmlFor={id}>Phrase</label>
         <textarea
           id={id}
           rows={3}
           value={text}
-          placeholder={`${phraseWords} words`}
+          placeholder={`${phraseWordCount} words`}
           autoComplete="off"
           autoCapitalize="none"
           spellCheck={false}
@@ -230,7 +282,7 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
           type="file"
           accept=".json,application/json"
           hidden
-          aria-label="File of an identity"
+          aria-label="Identity file"
           onChange={({ currentTarget }) => {
             open(currentTarget.files?.[0]).catch(() => setProblem('The file could not be read.'));
             // The same file may be chosen again.
@@ -239,7 +291,12 @@ export function BringInCard({ state }: { state: IdentityState | null }) {
         />
       </form>
       {found === null ? null : (
-        <BecomeDialog from={state.identity} to={found.identity} yes={() => profile.bringIn(found.seed)} onNo={() => setFound(null)} />
+        <BecomeDialog
+          from={state.identity}
+          to={found.identity}
+          yes={() => profile.bringIn(found.seed)}
+          onNo={() => setFound(null)}
+        />
       )}
     </section>
   );

@@ -1,31 +1,46 @@
 import { useId, useState } from 'react';
-import { networkTitleCharsMax, networkTitleOf, type KnownNetwork } from '../../kernel/lib/invite.ts';
-import { Confirm } from '../pieces/confirm.tsx';
-import { MakeForm } from '../pieces/make-form.tsx';
-import { Pill } from '../pieces/pieces.tsx';
+import {
+  networkTitleCharsMax,
+  networkTitleOf,
+  type SavedNetwork,
+} from '../../kernel/lib/identity/invite-link.ts';
+import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { CreateForm } from '../components/create-form.tsx';
+import { Pill } from '../components/widgets.tsx';
 import { InviteDialog } from '../share/share-dialog.tsx';
 import { useDeps } from '../shell/deps.ts';
-import { MoveDialog } from './move-dialog.tsx';
-import { titleOf } from './wording.ts';
+import { SwitchNetworkDialog } from './switch-network-dialog.tsx';
+import { networkDisplayName } from './messages.ts';
 
-type Asked =
-  | { readonly what: 'move'; readonly to: KnownNetwork | null; readonly title: string; readonly action: string }
-  | { readonly what: 'invite' | 'forget'; readonly network: KnownNetwork };
+type PendingDialog =
+  | {
+      readonly what: 'move';
+      readonly to: SavedNetwork | null;
+      readonly title: string;
+      readonly action: string;
+    }
+  | { readonly what: 'invite' | 'forget'; readonly network: SavedNetwork };
 
-/** Where this browser is, how others are let in, and where else it may go. */
+/** Lists this browser's networks, and lets the user create, switch, invite and forget. */
 export function NetworksCard() {
   const { profile } = useDeps();
   const [networks, setNetworks] = useState(() => profile.networks());
-  const [asked, setAsked] = useState<Asked | null>(null);
-  const stop = () => setAsked(null);
+  const [pending, setPending] = useState<PendingDialog | null>(null);
+  const stop = () => setPending(null);
   const here = profile.network;
-  const move = (to: KnownNetwork | null) => setAsked({ what: 'move', to, title: `Go to ${titleOf(to)}?`, action: 'Go there' });
+  const move = (to: SavedNetwork | null) =>
+    setPending({
+      what: 'move',
+      to,
+      title: `Switch to ${networkDisplayName(to)}?`,
+      action: 'Switch',
+    });
   return (
     <section className="card stack" aria-label="Networks">
       <h2>Networks</h2>
       <p className="sm">
-        Only people with the invite link see a private network’s jobs, data and members. Whether and how much this browser donates is chosen
-        for each network by itself.
+        Only people with the invite link see a private network’s jobs, data and members. Whether and
+        how much this browser donates is set separately for each network.
       </p>
       <ul className="rows" aria-label="Networks this browser knows">
         <Row network={null} here={here === null} onMove={() => move(null)} />
@@ -34,46 +49,69 @@ export function NetworksCard() {
             key={network.network}
             network={network}
             here={here?.network === network.network}
-            onInvite={() => setAsked({ what: 'invite', network })}
+            onInvite={() => setPending({ what: 'invite', network })}
             onMove={() => move(network)}
-            onForget={() => setAsked({ what: 'forget', network })}
+            onForget={() => setPending({ what: 'forget', network })}
           />
         ))}
       </ul>
       {here === null ? null : (
         <p className="sm mute">
-          Whoever has the invite link can join and invite others, and nobody can be turned out again: for that, make a new network and
-          invite anew.{' '}
+          Anyone with the invite link can join and invite others. Members cannot be removed: create
+          a new network and send new invites instead.{' '}
           <button
             type="button"
             className="link"
-            onClick={() => setAsked({ what: 'move', to: null, title: `Leave ${titleOf(here)}?`, action: 'Leave' })}
+            onClick={() =>
+              setPending({
+                what: 'move',
+                to: null,
+                title: `Leave ${networkDisplayName(here)}?`,
+                action: 'Leave',
+              })
+            }
           >
             Leave for the public network
           </button>
         </p>
       )}
-      <MakeNetwork
-        onMade={(to) => setAsked({ what: 'move', to, title: `Make ${titleOf(to)} and go there?`, action: 'Make and go there' })}
+      <CreateNetwork
+        onMade={(to) =>
+          setPending({
+            what: 'move',
+            to,
+            title: `Create ${networkDisplayName(to)} and switch to it?`,
+            action: 'Create and switch',
+          })
+        }
       />
-      {asked?.what === 'move' ? <MoveDialog to={asked.to} title={asked.title} action={asked.action} onNo={stop} /> : null}
-      {asked?.what === 'invite' ? <InviteDialog network={asked.network} onClose={stop} /> : null}
-      {asked?.what === 'forget' ? (
-        <Confirm
-          title={`Forget ${titleOf(asked.network)}?`}
+      {pending?.what === 'move' ? (
+        <SwitchNetworkDialog
+          to={pending.to}
+          title={pending.title}
+          action={pending.action}
+          onNo={stop}
+        />
+      ) : null}
+      {pending?.what === 'invite' ? (
+        <InviteDialog network={pending.network} onClose={stop} />
+      ) : null}
+      {pending?.what === 'forget' ? (
+        <ConfirmDialog
+          title={`Forget ${networkDisplayName(pending.network)}?`}
           action="Forget"
           yes={async () => {
-            await profile.forget(asked.network);
+            await profile.forget(pending.network);
             stop();
             setNetworks(profile.networks());
           }}
           onNo={stop}
         >
           <p className="sm">
-            Its key and all that this browser keeps for it are deleted here. Without an invite link you cannot come back; if nobody else has
-            the key, what is in the network is lost.
+            The network’s key and all its data in this browser are deleted. Without an invite link
+            you cannot come back; if nobody else has the key, everything in the network is lost.
           </p>
-        </Confirm>
+        </ConfirmDialog>
       ) : null}
     </section>
   );
@@ -86,14 +124,14 @@ function Row({
   onMove,
   onForget,
 }: {
-  network: KnownNetwork | null;
+  network: SavedNetwork | null;
   here: boolean;
   onInvite?: () => void;
   onMove: () => void;
   onForget?: () => void;
 }) {
   const id = useId();
-  const title = network === null ? 'The public network' : titleOf(network);
+  const title = network === null ? 'The public network' : networkDisplayName(network);
   return (
     <li className="between">
       <span id={id} className="network-title" aria-current={here ? 'true' : undefined}>
@@ -101,17 +139,27 @@ function Row({
       </span>
       <span className="row-actions">
         {onInvite === undefined ? null : (
-          <button type="button" className="btn ghost small" aria-describedby={id} onClick={onInvite}>
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-describedby={id}
+            onClick={onInvite}
+          >
             Invite
           </button>
         )}
         {here ? null : (
           <button type="button" className="btn ghost small" aria-describedby={id} onClick={onMove}>
-            Go there
+            Switch
           </button>
         )}
         {here || onForget === undefined ? null : (
-          <button type="button" className="btn ghost small" aria-describedby={id} onClick={onForget}>
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-describedby={id}
+            onClick={onForget}
+          >
             Forget
           </button>
         )}
@@ -120,11 +168,11 @@ function Row({
   );
 }
 
-function MakeNetwork({ onMade }: { onMade: (network: KnownNetwork) => void }) {
+function CreateNetwork({ onMade }: { onMade: (network: SavedNetwork) => void }) {
   const { profile } = useDeps();
   return (
-    <MakeForm
-      label="Make a private network"
+    <CreateForm
+      label="Create a private network"
       placeholder="a class, a lab, a family"
       hint="Its name stays in this browser and in your invite links; the server learns neither it nor the key."
       maxLength={networkTitleCharsMax}

@@ -8,25 +8,28 @@ interface Drawing {
   readonly path: string;
 }
 
-/** `text` for the camera of a phone: always dark on white, by night too, for many cameras read nothing else. */
+/** Always dark on white, even in dark mode, because many cameras read nothing else. */
 export function QrCode({ text, label }: { text: string; label: string }) {
   const [drawing, setDrawing] = useState<Drawing | 'absent' | null>(null);
   useEffect(() => {
-    let gone = false;
-    // Loaded only here: most pages never show one.
+    let cancelled = false;
+    // Loaded on demand: most pages never show a QR code.
     import('uqr').then(
       ({ encode }) => {
         const { size, data } = encode(text, { border: quietModules });
-        const path = data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ''))).join('');
-        if (!gone) setDrawing({ size, path });
+        const path = data
+          .flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : '')))
+          .join('');
+        if (!cancelled) setDrawing({ size, path });
       },
-      () => gone || setDrawing('absent'),
+      () => cancelled || setDrawing('absent'),
     );
     return () => {
-      gone = true;
+      cancelled = true;
     };
   }, [text]);
-  if (drawing === 'absent') return <p className="sm mute">The QR code could not be loaded. The link works without it.</p>;
+  if (drawing === 'absent')
+    return <p className="sm mute">The QR code could not be loaded. The link works without it.</p>;
   return (
     <svg
       className="qr-code"

@@ -1,54 +1,76 @@
-// Links for other people: to copy, and to hold up to their phones.
+// Dialogs that share a link, as text to copy and as a QR code.
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
-import type { KnownNetwork } from '../../kernel/lib/invite.ts';
-import { CopyButton } from '../data/copy-button.tsx';
-import { titleOf } from '../settings/wording.ts';
+import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import { CopyButton } from '../components/copy-button.tsx';
+import { networkDisplayName } from '../settings/messages.ts';
 import { useDeps } from '../shell/deps.ts';
-import { OnlyHereNotice } from './only-here-notice.tsx';
+import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';
 
 /** An invite into `network`. */
-export function InviteDialog({ network, onClose }: { network: KnownNetwork; onClose: () => void }) {
+export function InviteDialog({ network, onClose }: { network: SavedNetwork; onClose: () => void }) {
   const { profile } = useDeps();
   const [inUse, setInUse] = useState(false);
   return (
     <ShareDialog
-      title={`Invite to ${titleOf(network)}`}
+      title={`Invite to ${networkDisplayName(network)}`}
       link={profile.linkOf(network, '/', { inUse })}
       copy="Copy invite link"
       onClose={onClose}
     >
-      <WishField on={inUse} onChange={setInUse} />
+      <ComputeRequestField on={inUse} onChange={setInUse} />
     </ShareDialog>
   );
 }
 
-/** The link of a job's or an app's page; in a private network one that lets people in, too, unless it is for those who are there. */
-export function PageLinkDialog({ what, id, name, onClose }: { what: 'job' | 'app'; id: string; name: string; onClose: () => void }) {
+/**
+ * Shares a job's or an app's page. In a private network the link includes an invite, unless the
+ * user unticks that.
+ */
+export function PageLinkDialog({
+  what,
+  id,
+  name,
+  onClose,
+}: {
+  what: 'job' | 'app';
+  id: string;
+  name: string;
+  onClose: () => void;
+}) {
   const { profile } = useDeps();
   const { network } = profile;
-  const [lets, setLets] = useState(true);
+  const [withInvite, setWithInvite] = useState(true);
   const [inUse, setInUse] = useState(false);
   const path = `/${what}s/${id}`;
-  const link = network === null || !lets ? location.origin + path : profile.linkOf(network, path, { inUse });
+  const link =
+    network === null || !withInvite
+      ? location.origin + path
+      : profile.linkOf(network, path, { inUse });
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
       {network === null ? null : (
         <>
           <Check
-            label={`Also let people into ${titleOf(network)}`}
-            hint={`Only who is in that network sees the ${what}. Whoever has this link can join it, and invite others.`}
-            on={lets}
-            onChange={setLets}
+            label={`Also let people into ${networkDisplayName(network)}`}
+            hint={`Only members of that network can see the ${what}. Anyone with this link can join and invite others.`}
+            on={withInvite}
+            onChange={setWithInvite}
           />
-          {lets ? <WishField on={inUse} onChange={setInUse} /> : null}
+          {withInvite ? <ComputeRequestField on={inUse} onChange={setInUse} /> : null}
         </>
       )}
     </ShareDialog>
   );
 }
 
-const WishField = ({ on, onChange }: { on: boolean; onChange: (on: boolean) => void }) => (
+const ComputeRequestField = ({
+  on,
+  onChange,
+}: {
+  on: boolean;
+  onChange: (on: boolean) => void;
+}) => (
   <Check
     label="Ask them to compute while they use their machines"
     hint="For a class, where everybody is at the keyboard. Each is asked, and may say no."
@@ -57,11 +79,27 @@ const WishField = ({ on, onChange }: { on: boolean; onChange: (on: boolean) => v
   />
 );
 
-function Check({ label, hint, on, onChange }: { label: string; hint: string; on: boolean; onChange: (on: boolean) => void }) {
+function Check({
+  label,
+  hint,
+  on,
+  onChange,
+}: {
+  label: string;
+  hint: string;
+  on: boolean;
+  onChange: (on: boolean) => void;
+}) {
   const id = useId();
   return (
     <div className="check">
-      <input id={id} type="checkbox" checked={on} aria-describedby={`${id}-hint`} onChange={(event) => onChange(event.target.checked)} />
+      <input
+        id={id}
+        type="checkbox"
+        checked={on}
+        aria-describedby={`${id}-hint`}
+        onChange={(event) => onChange(event.target.checked)}
+      />
       <label htmlFor={id}>{label}</label>
       <span id={`${id}-hint`} className="hint">
         {hint}
@@ -70,7 +108,7 @@ function Check({ label, hint, on, onChange }: { label: string; hint: string; on:
   );
 }
 
-/** `link` as text and as a QR code; `children` change what it says. */
+/** Shows `link` as text and as a QR code; `children` are options that change it. */
 export function ShareDialog({
   title,
   link,
@@ -86,7 +124,7 @@ export function ShareDialog({
 }) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
-  // Closed before it is taken away: then the browser gives the focus back to what had it.
+  // Close before unmounting, so that the browser restores the focus.
   useLayoutEffect(() => {
     const dialog = ref.current;
     dialog?.showModal();
@@ -106,7 +144,7 @@ export function ShareDialog({
         <p id={id} className="confirm-title">
           {title}
         </p>
-        <OnlyHereNotice />
+        <LoopbackNotice />
         <QrCode text={link} label="QR code of the link" />
         <code className="share-link">{link}</code>
         {children}

@@ -1,15 +1,20 @@
 import type { ReactNode } from 'react';
-import { durationWords } from '../../kernel/lib/duration-words.ts';
-import { groupNameOf } from '../../kernel/lib/names.ts';
-import { titleOf } from '../settings/wording.ts';
-import { plural } from '../view/format.ts';
+import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
+import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { networkDisplayName } from '../settings/messages.ts';
+import { plural } from '../formatting/format.ts';
 import { useDeps, useSnapshot } from './deps.ts';
-import { newerSite } from './newer-site.ts';
+import { newerSiteVersion } from './auto-reload.ts';
 import { Link, type Route } from './router.tsx';
 
-const entries = [
+const navEntries = [
   { to: '/', label: 'Donate', pages: ['donate'], icon: 'M12 3a9 9 0 1 0 9 9M12 8v4l3 2' },
-  { to: '/jobs', label: 'Jobs', pages: ['jobs', 'new-job', 'job', 'samples', 'examples'], icon: 'M4 6h16M4 12h16M4 18h10' },
+  {
+    to: '/jobs',
+    label: 'Jobs',
+    pages: ['jobs', 'new-job', 'job', 'samples', 'examples'],
+    icon: 'M4 6h16M4 12h16M4 18h10',
+  },
   {
     to: '/apps',
     label: 'Apps',
@@ -42,27 +47,40 @@ const entries = [
   },
 ] as const;
 
-/** Frame of every page: navigation, who and where one is, and what stands in the way. */
+/** The frame of every page: navigation, the current identity and group, and global notices. */
 export function Shell({ route, children }: { route: Route; children: ReactNode }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const unfinished = useSnapshot(
     (snapshot) =>
-      snapshot.jobs?.filter((job) => job.manifest.submitter === own && (job.state === 'running' || job.state === 'queued')).length ?? 0,
+      snapshot.jobs?.filter(
+        (job) =>
+          job.manifest.submitter === own && (job.state === 'running' || job.state === 'queued'),
+      ).length ?? 0,
   );
   return (
     <div className="frame">
       <a className="skip" href="#main">
-        Skip to the page
+        Skip to content
       </a>
       <header className="side">
-        <Link to="/" className="logo" aria-label="Lull, first page">
+        <Link to="/" className="logo" aria-label="Lull, home page">
           <img src="/icons/lull.svg" alt="" width={22} height={22} />
           Lull
         </Link>
         <nav aria-label="Pages">
-          {entries.map(({ to, label, pages, icon }) => (
-            <Link key={to} to={to} aria-current={(pages as readonly string[]).includes(route.page) ? 'page' : undefined}>
-              <svg className="nav-icon" viewBox="0 0 24 24" width={20} height={20} aria-hidden="true">
+          {navEntries.map(({ to, label, pages, icon }) => (
+            <Link
+              key={to}
+              to={to}
+              aria-current={(pages as readonly string[]).includes(route.page) ? 'page' : undefined}
+            >
+              <svg
+                className="nav-icon"
+                viewBox="0 0 24 24"
+                width={20}
+                height={20}
+                aria-hidden="true"
+              >
                 <path d={icon} />
               </svg>
               <span>{label}</span>
@@ -74,7 +92,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
             </Link>
           ))}
         </nav>
-        <Whereabouts />
+        <ConnectionStatus />
       </header>
       <main id="main">
         <PhaseNotice />
@@ -88,7 +106,7 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
   );
 }
 
-function Whereabouts() {
+function ConnectionStatus() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const group = useSnapshot((snapshot) => snapshot.group);
   const self = useSnapshot((snapshot) => snapshot.self);
@@ -120,7 +138,7 @@ function Whereabouts() {
       </span>
       {network === null ? null : (
         <span className="whereabouts-network">
-          private: <b title={titleOf(network)}>{titleOf(network)}</b>
+          private: <b title={networkDisplayName(network)}>{networkDisplayName(network)}</b>
         </span>
       )}
       {self === null ? null : (
@@ -146,7 +164,7 @@ const GroupLine = ({ name, others }: { name: string; others: number }) => (
 );
 
 function SiteNotice() {
-  const isOld = useSnapshot((snapshot) => newerSite(snapshot) !== undefined);
+  const isOld = useSnapshot((snapshot) => newerSiteVersion(snapshot) !== undefined);
   return isOld ? (
     <Notice tone="tide">
       There is a new version of Lull.{' '}
@@ -162,8 +180,9 @@ function ClockNotice() {
   const aheadMs = useSnapshot((snapshot) => snapshot.clockAheadMs);
   return aheadMs === 0 ? null : (
     <Notice tone="dusk">
-      The clock of this machine is wrong: it is {durationWords(Math.abs(aheadMs))} {aheadMs > 0 ? 'ahead' : 'behind'}. Lull goes by the
-      right time. Set date and time in the settings of the machine, then reload this page.
+      The clock of this machine is wrong: it is {formatDurationLong(Math.abs(aheadMs))}{' '}
+      {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the correct time instead. Fix the date and time
+      in your system settings, then reload this page.
     </Notice>
   );
 }
@@ -173,7 +192,8 @@ function RelayNotice() {
   const isCutOff = useSnapshot(({ relay }) => relay !== null && relay.only && !relay.offered);
   return isCutOff ? (
     <Notice tone="dusk">
-      You chose to hide your address, but this site has no relay, so this tab connects to nobody.{' '}
+      You chose to hide your address, but this site has no relay, so this tab cannot connect to
+      others.{' '}
       <button type="button" className="link" onClick={() => chooseRelayOnly(false)}>
         Show my address and connect
       </button>
@@ -188,52 +208,65 @@ function StorageNotice() {
   if (!identityKept)
     return (
       <Notice tone="dusk">
-        This browser keeps no data for this site, so you are somebody new each time you open it. Jobs go on when this tab is closed, but
-        only this tab can change them: keep their links to see the results. To stay who you are, allow cookies and site data here.
+        This browser keeps no data for this site, so you get a new identity each time you open it.
+        Jobs continue when this tab is closed, but only this tab can change them: keep their links
+        to see the results. To keep your identity, allow cookies and site data here.
       </Notice>
     );
   if (closed !== '')
     return (
       <Notice tone="coral">
-        {closed} Reload the page to keep data again. Until then this tab works, but what it holds is gone when it is closed.{' '}
+        {closed} Reload the page to keep data again. Until then this tab works, but its data is lost
+        when it closes.{' '}
         <button type="button" className="link" onClick={() => location.reload()}>
           Reload
         </button>
       </Notice>
     );
   return problem === '' ? null : (
-    <Notice tone="dusk">{problem} This tab works, but it keeps nothing: what it holds is gone when it is closed.</Notice>
+    <Notice tone="dusk">
+      {problem} This tab works, but it keeps nothing: its data is lost when it closes.
+    </Notice>
   );
 }
 
-/** What stands in the way of working with others, in one sentence; nothing while all is well. */
+/** Explains why this tab cannot work with others; renders nothing if it can. */
 function PhaseNotice() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
-  if (phase.kind === 'failed') return <Notice tone="coral">Lull could not start: {phase.sentence}</Notice>;
+  if (phase.kind === 'failed')
+    return <Notice tone="coral">Lull could not start: {phase.sentence}</Notice>;
   if (phase.kind === 'refused')
     return (
       <Notice tone="coral">
-        No group could be joined: {phase.sentence || 'the server refused this tab.'} Jobs still run here, in this tab only.
+        Could not join a group: {phase.sentence || 'the server refused this tab.'} Jobs still run
+        here, in this tab only.
       </Notice>
     );
   if (phase.kind === 'alone')
     return (
       <Notice tone="dusk">
-        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}, so this one works on its own. It joins
-        by itself when it can.
+        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}
+        , so this one works on its own. It rejoins automatically when it can.
       </Notice>
     );
   if (phase.kind === 'joined' && signaling === 'down')
     return (
       <Notice tone="dusk">
-        The server that introduces tabs cannot be reached just now. Nothing stops: running jobs go on, only new tabs cannot join.
+        The server that introduces tabs cannot be reached right now. Running jobs continue, but new
+        tabs cannot join.
       </Notice>
     );
   return null;
 }
 
-export function Notice({ tone, children }: { tone: 'tide' | 'dusk' | 'coral'; children: ReactNode }) {
+export function Notice({
+  tone,
+  children,
+}: {
+  tone: 'tide' | 'dusk' | 'coral';
+  children: ReactNode;
+}) {
   return (
     <div className={`notice ${tone}`} role={tone === 'coral' ? 'alert' : undefined}>
       {children}

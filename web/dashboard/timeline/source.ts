@@ -1,9 +1,9 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Timeline, TimelineReader, View } from './reader.ts';
+import type { Timeline, TimelineReader, TimelineView } from './reader.ts';
 
-/** Returns a reader for one job. What it has read is freed with it. */
-export type TimelineSource = () => (summary: JobSummary, view: View) => Promise<Timeline>;
+/** Returns a reader for one job. Its cache is freed with it. */
+export type TimelineSource = () => (summary: JobSummary, view: TimelineView) => Promise<Timeline>;
 
 export const timelineSource =
   (bus: () => Bus): TimelineSource =>
@@ -13,7 +13,8 @@ export const timelineSource =
     return async (summary, view) => {
       const module = await import('./reader.ts');
       const { peer } = bus().self;
-      if (current?.peer !== peer) current = { peer, reader: new module.TimelineReader(bus(), summary.id) };
+      if (current?.peer !== peer)
+        current = { peer, reader: new module.TimelineReader(bus(), summary.id) };
       return current.reader.read(summary, view);
     };
   };

@@ -1,21 +1,21 @@
 import { useCallback, useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
-import { teamTitleCharsMax, type Team } from '../../kernel/lib/team.ts';
-import { usePolled } from '../data/use-polled.ts';
-import { MakeForm } from '../pieces/make-form.tsx';
-import { Skeleton } from '../pieces/pieces.tsx';
-import { TableHead } from '../pieces/table-head.tsx';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
+import { usePolled } from '../shell/use-polled.ts';
+import { CreateForm } from '../components/create-form.tsx';
+import { Skeleton } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { count, plural } from '../view/format.ts';
+import { count, plural } from '../formatting/format.ts';
 import { useTeam } from './team-source.ts';
-import { teamSum } from './team-sums.ts';
-import { titleOfTeam } from './team-words.ts';
+import { teamTotalOf } from './team-totals.ts';
+import { teamDisplayName } from './team-messages.ts';
 
 const membersShown = 12;
 
-/** The team: who is in it, what they gave together, how others come in, and how to leave. */
+/** The team's members and joint contribution, with controls to create, invite and leave. */
 export function TeamCard({ self }: { self: string }) {
   const { team: source } = useDeps();
   const { team, left } = useTeam();
@@ -25,38 +25,46 @@ export function TeamCard({ self }: { self: string }) {
     <section className="card stack" aria-label="Team">
       {team === null ? (
         <>
-          <h2>Give as a team</h2>
+          <h2>Donate as a team</h2>
           {left === null ? null : (
             <Notice tone="tide">
-              You left {titleOfTeam(left)}: what you give from now on is in your own name.{' '}
-              <button type="button" className="link" onClick={() => run(async () => source.join(left))}>
+              You left {teamDisplayName(left)}: from now on you donate in your own name.{' '}
+              <button
+                type="button"
+                className="link"
+                onClick={() => run(async () => source.join(left))}
+              >
                 Undo
               </button>
             </Notice>
           )}
           <p className="sm">
-            A team is a link. Whoever opens it gives in the team’s name, and all who have it see what they gave together. What you give is
-            yours all the same, and you may leave whenever you like.
+            A team is a link. Anyone who opens it can donate in the team’s name and see the team’s
+            total. Your donations still count as yours, and you can leave whenever you like.
           </p>
-          <MakeTeam />
+          <CreateTeam />
         </>
       ) : (
         <>
           <div className="between">
-            <h2>Your team: {titleOfTeam(team)}</h2>
+            <h2>Your team: {teamDisplayName(team)}</h2>
             <span className="row-actions">
               <button type="button" className="btn ghost small" onClick={() => setInviting(true)}>
                 Invite
               </button>
-              <button type="button" className="btn ghost small" onClick={() => run(async () => source.leave())}>
+              <button
+                type="button"
+                className="btn ghost small"
+                onClick={() => run(async () => source.leave())}
+              >
                 Leave team
               </button>
             </span>
           </div>
-          <Together key={team.key} team={team} self={self} />
+          <TeamTotals key={team.key} team={team} self={self} />
           {inviting ? (
             <ShareDialog
-              title={`Invite to ${titleOfTeam(team)}`}
+              title={`Invite to ${teamDisplayName(team)}`}
               link={source.linkOf(team)}
               copy="Copy team link"
               onClose={() => setInviting(false)}
@@ -69,11 +77,11 @@ export function TeamCard({ self }: { self: string }) {
   );
 }
 
-function MakeTeam() {
+function CreateTeam() {
   const { team: source } = useDeps();
   return (
-    <MakeForm
-      label="Make a team"
+    <CreateForm
+      label="Create a team"
       placeholder="an office, a school, two friends"
       hint="Its name stays in this browser and in the link. Strangers see neither the team nor who is in it."
       maxLength={teamTitleCharsMax}
@@ -83,29 +91,30 @@ function MakeTeam() {
   );
 }
 
-function Together({ team, self }: { team: Team; self: string }) {
+function TeamTotals({ team, self }: { team: Team; self: string }) {
   const { team: source } = useDeps();
-  const ask = useCallback(() => source.gifts(team), [source, team]);
-  const { value: gifts, problem } = usePolled(ask, 5_000);
+  const load = useCallback(() => source.gifts(team), [source, team]);
+  const { value: contributions, problem } = usePolled(load, 5_000);
   const [all, setAll] = useState(false);
   if (problem !== '') return <Notice tone="dusk">{problem}</Notice>;
-  if (gifts === null) return <Skeleton lines={4} />;
-  const { members, items, parts, jobs } = teamSum(gifts, self);
+  if (contributions === null) return <Skeleton lines={4} />;
+  const { members, items, parts, jobs } = teamTotalOf(contributions, self);
   return (
     <>
       <p>
         {items === 0
-          ? 'Nothing was given in its name yet: whoever is in it appears here with the first part.'
-          : `Together you gave ${plural(items, 'item')} in ${plural(parts, 'part')} to ${plural(jobs, 'job')}.`}
+          ? 'This team has not donated yet. Members appear here after their first part.'
+          : `Together you contributed ${plural(items, 'item')} in ${plural(parts, 'part')} to ${plural(jobs, 'job')}.`}
       </p>
       <div className="scroll">
         <table className="compact">
-          <TableHead columns={['Who', ['Items', 'num'], ['Parts', 'num'], ['Jobs', 'num']]} />
+          <TableHead columns={['Member', ['Items', 'num'], ['Parts', 'num'], ['Jobs', 'num']]} />
           <tbody>
             {(all ? members : members.slice(0, membersShown)).map((member) => (
               <tr key={member.identity}>
                 <td>
-                  {nameOf(member.identity)} {member.identity === self ? <span className="mute">(you)</span> : null}
+                  {nameOf(member.identity)}{' '}
+                  {member.identity === self ? <span className="mute">(you)</span> : null}
                 </td>
                 <td className="num">{count(member.items)}</td>
                 <td className="num">{count(member.parts)}</td>
@@ -115,14 +124,19 @@ function Together({ team, self }: { team: Team; self: string }) {
           </tbody>
         </table>
         {members.length > membersShown ? (
-          <button type="button" className="link sm" aria-expanded={all} onClick={() => setAll(!all)}>
+          <button
+            type="button"
+            className="link sm"
+            aria-expanded={all}
+            onClick={() => setAll(!all)}
+          >
             {all ? 'Show fewer' : `Show ${count(members.length - membersShown)} more`}
           </button>
         ) : null}
       </div>
       <p className="mute sm">
-        Counted from the results themselves, each signed by who gave it, of the jobs that this network still keeps. The time given is
-        missing here because nobody can check what another machine says of it.
+        Counted from the signed results of the jobs that this network still stores. Time is not
+        shown, because the time that another machine reports cannot be verified.
       </p>
     </>
   );

@@ -1,27 +1,39 @@
 import { useState } from 'react';
-import { nameOf } from '../../kernel/lib/names.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Receipt } from '../donate/donor-source.ts';
-import { HistoryCard } from '../donate/history-card.tsx';
-import { useReceipts } from '../donate/use-receipts.ts';
-import { save } from '../view/save.ts';
-import { Empty, Skeleton } from '../pieces/pieces.tsx';
+import { HistoryCard } from '../donate/history/history-card.tsx';
+import { useReceipts } from '../donate/history/use-receipts.ts';
+import { save } from '../downloads/save-blob.ts';
+import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { isSecondTab } from '../snapshots.ts';
-import { Plot } from '../view/drawn.tsx';
-import { bytes, count, duration, plural } from '../view/format.ts';
-import { byDay, daysSince, givenCsv, givenOf, sharedSentence, sinceWords, type Given } from './given.ts';
-import { cardOf } from './share-card.ts';
+import { isSecondTab } from '../snapshot-store.ts';
+import { Plot } from '../charts/figures.tsx';
+import { bytes, count, duration, plural } from '../formatting/format.ts';
+import {
+  contributionByDay,
+  daysSince,
+  receiptsCsv,
+  machineContributionOf,
+  formatShareText,
+  formatSince,
+  type MachineContribution,
+} from './contribution-summary.ts';
+import { renderShareImage } from './share-image.ts';
 import { TeamCard } from './team-card.tsx';
-import { UsageSums } from './statement.tsx';
+import { OverallUsageCard } from './statement-card.tsx';
 
 const daysMax = 30;
-/** From the first one on, today with it. */
-const daysOf = ({ since }: Given, at: number) => Math.min(daysMax, daysSince(since ?? at, at));
+/** Days since the first receipt, including today. */
+const daysOf = ({ since }: MachineContribution, at: number) =>
+  Math.min(daysMax, daysSince(since ?? at, at));
 const dayName = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
 
-/** Thanks: what this machine gave, since when, over time, and as something to keep or show. */
+/**
+ * The Thanks page: this machine's contribution in total and over time, usage statements, and the
+ * team.
+ */
 export function UsagePage() {
   const self = useSnapshot((snapshot) => snapshot.self);
   const kept = useSnapshot((snapshot) => snapshot.kept);
@@ -31,7 +43,7 @@ export function UsagePage() {
     return (
       <>
         <div className="page-head">
-          <Heading title="Thanks">What this machine gave</Heading>
+          <Heading title="Thanks">Your contribution</Heading>
         </div>
         {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
         <div className="card">
@@ -40,71 +52,86 @@ export function UsagePage() {
       </>
     );
   const { receipts, at } = found;
-  const given = givenOf(receipts, self.identity);
+  const contribution = machineContributionOf(receipts, self.identity);
   return (
     <>
       <div className="page-head">
         <div>
-          <Heading title="Thanks">{headingOf(given)}</Heading>
+          <Heading title="Thanks">{headingOf(contribution)}</Heading>
           <p className="mute">
-            {given.since === null
-              ? 'Whatever this machine gives is counted here.'
-              : `Counted in this browser ${sinceWords(given.since, at)}.`}
+            {contribution.since === null
+              ? 'Everything this machine donates is counted here.'
+              : `Counted in this browser ${formatSince(contribution.since, at)}.`}
           </p>
         </div>
-        {given.jobs === 0 ? null : <Share given={given} name={nameOf(self.identity)} receipts={receipts} />}
+        {contribution.jobs === 0 ? null : (
+          <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />
+        )}
       </div>
       {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
-      {given.jobs === 0 ? (
+      {contribution.jobs === 0 ? (
         <section className="card">
           {secondTab ? (
-            <Empty title="Another tab of this browser gives, and counts it.">
+            <EmptyState title="Another tab of this browser donates and keeps the count.">
               <p className="mute sm">Open this page in that tab.</p>
-            </Empty>
+            </EmptyState>
           ) : (
-            <Empty title="Nothing was given yet.">
+            <EmptyState title="No donations yet.">
               <p className="mute sm">
-                <Link to="/">Start donating</Link> and leave the machine alone for a while: what it does for others appears here.
+                <Link to="/">Start donating</Link> and leave the machine alone for a while: what it
+                does for others appears here.
               </p>
-            </Empty>
+            </EmptyState>
           )}
         </section>
       ) : (
         <>
           <dl className="card sums large">
-            <Tile label="Time given" value={duration(given.cpuMs)} below={`${plural(given.items, 'item')} computed`} />
+            <Tile
+              label="Time donated"
+              value={duration(contribution.cpuMs)}
+              below={`${plural(contribution.items, 'item')} computed`}
+            />
             <Tile
               label="Jobs helped"
-              value={count(given.helped)}
-              below={given.helped === 0 ? 'so far only your own' : `of ${plural(given.people, 'person', 'people')}`}
+              value={count(contribution.helped)}
+              below={
+                contribution.helped === 0
+                  ? 'so far only your own'
+                  : `of ${plural(contribution.people, 'person', 'people')}`
+              }
             />
-            <Tile label="Parts done" value={count(given.parts)} below={`${bytes(given.bytes)} of results`} />
             <Tile
-              label="Data kept here"
+              label="Parts done"
+              value={count(contribution.parts)}
+              below={`${bytes(contribution.bytes)} of results`}
+            />
+            <Tile
+              label="Data stored here"
               value={kept === null ? '…' : bytes(kept.usedBytes)}
-              below={kept === null ? 'being read' : `of ${bytes(kept.allowedBytes)} you allow`}
+              below={kept === null ? 'loading' : `of ${bytes(kept.allowedBytes)} you allow`}
             />
           </dl>
-          {daysOf(given, at) < 2 ? null : (
-            <section className="card stack" aria-label="Given over time">
-              <h2>Minutes of one core a day</h2>
-              <Days receipts={receipts} at={at} days={daysOf(given, at)} />
+          {daysOf(contribution, at) < 2 ? null : (
+            <section className="card stack" aria-label="Contribution over time">
+              <h2>Core minutes per day</h2>
+              <Days receipts={receipts} at={at} days={daysOf(contribution, at)} />
             </section>
           )}
           <HistoryCard />
         </>
       )}
-      <UsageSums />
+      <OverallUsageCard />
       <TeamCard self={self.identity} />
     </>
   );
 }
 
-function headingOf({ jobs, helped, cpuMs, forOthers }: Given): string {
-  if (jobs === 0) return 'Thank you for looking in';
+function headingOf({ jobs, helped, cpuMs, forOthers }: MachineContribution): string {
+  if (jobs === 0) return 'Thank you for stopping by';
   return helped === 0
-    ? `This machine gave ${duration(cpuMs)} to your own jobs`
-    : `Thank you: ${plural(helped, 'job')} of others had ${duration(forOthers.cpuMs)} of this machine`;
+    ? `This machine contributed ${duration(cpuMs)} to your own jobs`
+    : `Thank you for donating ${duration(forOthers.cpuMs)} to ${plural(helped, 'job')} of other people`;
 }
 
 const Tile = ({ label, value, below }: { label: string; value: string; below: string }) => (
@@ -118,40 +145,55 @@ const Tile = ({ label, value, below }: { label: string; value: string; below: st
 );
 
 function Days({ receipts, at, days }: { receipts: readonly Receipt[]; at: number; days: number }) {
-  const all = byDay(receipts, at, days);
-  const most = Math.max(...all.map(({ cpuMs }) => cpuMs));
+  const all = contributionByDay(receipts, at, days);
+  const cpuMsMax = Math.max(...all.map(({ cpuMs }) => cpuMs));
   return (
     <Plot
-      label={`Time given by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(most)} on the best day`}
+      label={`Time donated by day: ${duration(all.at(-1)!.cpuMs)} today, ${duration(cpuMsMax)} on the best day`}
       x={all.map((_, i) => i - days + 1)}
-      series={[{ name: 'minutes', y: all.map(({ cpuMs }) => cpuMs / 60_000), colour: '--tide', kind: 'bars' }]}
+      series={[
+        {
+          name: 'minutes',
+          y: all.map(({ cpuMs }) => cpuMs / 60_000),
+          colour: '--tide',
+          kind: 'bars',
+        },
+      ]}
       xLabel=""
       yLabel="minutes"
       height={200}
       zero
-      sayX={(x) => (x === 0 ? 'today' : dayName.format(at + x * 86_400_000))}
+      formatX={(x) => (x === 0 ? 'today' : dayName.format(at + x * 86_400_000))}
     />
   );
 }
 
-/** To keep, and to show. */
-function Share({ given, name, receipts }: { given: Given; name: string; receipts: readonly Receipt[] }) {
-  const [said, setSaid] = useState('');
-  const sentence = sharedSentence(name, given);
+/** Buttons to share or download the contribution. */
+function Share({
+  contribution,
+  name,
+  receipts,
+}: {
+  contribution: MachineContribution;
+  name: string;
+  receipts: readonly Receipt[];
+}) {
+  const [feedback, setFeedback] = useState('');
+  const sentence = formatShareText(name, contribution);
   const copy = () =>
     navigator.clipboard.writeText(`${sentence} ${location.origin}`).then(
-      () => setSaid('Copied.'),
-      () => setSaid('The browser did not let the page copy.'),
+      () => setFeedback('Copied.'),
+      () => setFeedback('The browser blocked access to the clipboard.'),
     );
   const picture = async () => {
-    const blob = await cardOf(given, name, location.host);
+    const blob = await renderShareImage(contribution, name, location.host);
     if (blob !== null) save(blob, `lull-${name}.png`);
   };
   return (
     <div className="job-actions">
       <div className="actions">
         <button type="button" className="btn ghost small" onClick={() => void copy()}>
-          Copy a sentence
+          Copy summary
         </button>
         <button type="button" className="btn ghost small" onClick={() => void picture()}>
           Save a picture to share
@@ -159,13 +201,15 @@ function Share({ given, name, receipts }: { given: Given; name: string; receipts
         <button
           type="button"
           className="btn ghost small"
-          onClick={() => save(new Blob([givenCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')}
+          onClick={() =>
+            save(new Blob([receiptsCsv(receipts)], { type: 'text/csv' }), 'lull-given.csv')
+          }
         >
           Download CSV
         </button>
       </div>
       <span className="mute sm" role="status">
-        {said}
+        {feedback}
       </span>
     </div>
   );

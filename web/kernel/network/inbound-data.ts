@@ -1,22 +1,22 @@
-// The receiving half of a link's data plane. It writes chunks straight into buffers of the announced lengths. The two channels are not
-// ordered relative to each other, so chunks may arrive before their announcement. As many are kept as the other side may send before it has
-// consent.
+// The receiving half of a link's data plane. It writes chunks directly into buffers of the
+// announced lengths. The two channels are not ordered relative to each other, so up to
+// `eagerBytesMax` of chunks may arrive before their announcement.
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import { eagerBytesMax, inboundBytesPerLinkMax } from '../limits.ts';
-import { decodeChunk, type Chunk } from '../protocol/frame.ts';
+import { decodeChunk, type Chunk } from '../protocol/transport/frame.ts';
 
-/** How many bytes are being received over all links of the tab. */
+/** Limits the bytes being received over all of the tab's links. */
 export class InboundBudget {
   #bytes = 0;
   constructor(private readonly bytesMax: number) {}
 
-  take(bytes: number): boolean {
+  tryReserve(bytes: number): boolean {
     if (this.#bytes + bytes > this.bytesMax) return false;
     this.#bytes += bytes;
     return true;
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#bytes -= bytes;
   }
 }
@@ -36,14 +36,14 @@ export class InboundData {
   #early: Chunk[] = [];
   #earlyBytes = 0;
   /**
-   * Transfers are numbered in the order in which they are announced. A chunk with a higher number is early; one with a lower number that is
-   * not open is late.
+   * Transfers are numbered in the order in which they are announced. A chunk with a higher number
+   * is early; one with a lower number that is not open is late.
    */
   #announced = 0;
 
   constructor(
     private readonly budget: InboundBudget,
-    private readonly garbage: (reason: string) => void,
+    private readonly onProtocolError: (reason: string) => void,
   ) {}
 
   /** Whether `number` may be announced: each only once, and in order. */
@@ -51,32 +51,36 @@ export class InboundData {
     return number > this.#announced;
   }
 
-  /** Nobody here wants this transfer, so its chunks are dropped. */
+  /** Declines a transfer: its chunks are dropped. */
   skip(number: number): void {
     this.#announced = number;
     this.#takeEarly(number);
   }
 
   /**
-   * Makes room for a transfer, and calls `done` with all its buffers, now or later. The caller has checked the lengths. Fault:
-   * 'overloaded'; its chunks are then dropped.
+   * Reserves capacity for a transfer and calls `done` with its buffers, possibly synchronously. The
+   * caller has checked the lengths. Fault: 'overloaded', after which its chunks are dropped.
    */
-  admit(number: number, lengths: readonly number[], done: (buffers: readonly Uint8Array[]) => void): Outcome<void> {
+  admit(
+    number: number,
+    lengths: readonly number[],
+    done: (buffers: readonly Uint8Array[]) => void,
+  ): Outcome<void> {
     const bytes = lengths.reduce((sum, length) => sum + length, 0);
-    if (this.#bytes + bytes > inboundBytesPerLinkMax || !this.budget.take(bytes)) {
+    if (this.#bytes + bytes > inboundBytesPerLinkMax || !this.budget.tryReserve(bytes)) {
       this.skip(number);
-      return failure('overloaded', 'Too many buffers are already on their way to that tab.');
+      return failure('overloaded', 'The other tab is already receiving too much data.');
     }
     this.#bytes += bytes;
     this.#announced = number;
     const assembly: Assembly = { lengths, bytes, buffers: [], buffer: 0, offset: 0, done };
     this.#open.set(number, assembly);
-    this.#passEmpty(assembly);
-    for (const chunk of this.#takeEarly(number)) this.#place(chunk);
+    this.#skipEmptyBuffers(assembly);
+    for (const chunk of this.#takeEarly(number)) this.#writeChunk(chunk);
     return success(undefined);
   }
 
-  /** Forgets a transfer, and drops whatever still comes of it. True if it was open. */
+  /** Abandons a transfer and discards its remaining chunks. Returns true if it was open. */
   drop(number: number): boolean {
     const assembly = this.#open.get(number);
     if (assembly === undefined) return false;
@@ -85,13 +89,13 @@ export class InboundData {
     return true;
   }
 
-  /** Takes a message from the channel. */
   receive(message: Uint8Array): void {
     const chunk = decodeChunk(message);
-    if (chunk === undefined) return this.garbage('a data message is no chunk');
-    if (chunk.transfer <= this.#announced) return this.#place(chunk);
+    if (chunk === undefined) return this.onProtocolError('a data message is not a valid chunk');
+    if (chunk.transfer <= this.#announced) return this.#writeChunk(chunk);
     this.#earlyBytes += chunk.payload.length;
-    if (this.#earlyBytes > eagerBytesMax) return this.garbage('more buffers came ahead of their announcement than agreed');
+    if (this.#earlyBytes > eagerBytesMax)
+      return this.onProtocolError('too much data arrived before its announcement');
     this.#early.push(chunk);
   }
 
@@ -108,7 +112,7 @@ export class InboundData {
     return mine;
   }
 
-  #place(chunk: Chunk): void {
+  #writeChunk(chunk: Chunk): void {
     const assembly = this.#open.get(chunk.transfer);
     if (assembly === undefined) return;
     const length = assembly.lengths[assembly.buffer];
@@ -118,20 +122,20 @@ export class InboundData {
       chunk.offset !== assembly.offset ||
       chunk.offset + chunk.payload.length > length
     ) {
-      return this.garbage('a chunk is not the next one of its transfer');
+      return this.onProtocolError('a chunk is out of sequence');
     }
     let buffer = assembly.buffers[assembly.buffer];
     if (buffer === undefined && chunk.payload.length === length) {
       // The chunk is the whole buffer, so it need not be copied.
       assembly.buffers.push(chunk.payload);
-      return this.#passOn(chunk.transfer, assembly);
+      return this.#completeBuffer(chunk.transfer, assembly);
     }
     if (buffer === undefined) {
-      // Made only when its first chunk arrives, so that an announcement alone takes none of our memory.
+      // Allocated on the first chunk, so that an announcement alone costs no memory.
       try {
         buffer = new Uint8Array(length);
       } catch {
-        return this.garbage('this tab has no memory left for a buffer');
+        return this.onProtocolError('this tab has no memory left for a buffer');
       }
       assembly.buffers.push(buffer);
     }
@@ -139,20 +143,20 @@ export class InboundData {
     assembly.offset += chunk.payload.length;
     if (assembly.offset < length) return;
     assembly.offset = 0;
-    this.#passOn(chunk.transfer, assembly);
+    this.#completeBuffer(chunk.transfer, assembly);
   }
 
-  /** The latest buffer is complete. */
-  #passOn(number: number, assembly: Assembly): void {
+  /** Call when the current buffer is complete. */
+  #completeBuffer(number: number, assembly: Assembly): void {
     assembly.buffer++;
-    this.#passEmpty(assembly);
+    this.#skipEmptyBuffers(assembly);
     if (assembly.buffer < assembly.lengths.length) return;
     this.#open.delete(number);
     this.#free(assembly.bytes);
     assembly.done(assembly.buffers);
   }
 
-  #passEmpty(assembly: Assembly): void {
+  #skipEmptyBuffers(assembly: Assembly): void {
     while (assembly.lengths[assembly.buffer] === 0) {
       assembly.buffers.push(new Uint8Array(0));
       assembly.buffer++;
@@ -161,6 +165,6 @@ export class InboundData {
 
   #free(bytes: number): void {
     this.#bytes -= bytes;
-    this.budget.give(bytes);
+    this.budget.release(bytes);
   }
 }

@@ -1,6 +1,6 @@
-// Carries messages to and from other peers. It keeps the proven links, opens one when it is needed, and goes through a common neighbour if
-// there is none.
-import type { Caller, Remote } from '../dispatcher.ts';
+// Sends messages to other peers and receives theirs. It owns the authenticated links, dials on
+// demand, and relays through a common neighbour when there is no direct link.
+import type { Caller, RemoteSender } from '../dispatcher.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
@@ -17,16 +17,16 @@ import {
 import type { Link, Platform } from '../platform.ts';
 import type { ReplyOf } from '../protocol/contract.ts';
 import type { LinkInfo, networkContract } from '../protocol/contracts/network.ts';
-import type { Message, Reply } from '../protocol/message.ts';
+import type { Message, Reply } from '../protocol/transport/message.ts';
 import type { SecurityManager } from '../security-manager.ts';
 import type { Self } from '../service.ts';
 import type { Binding } from './binding.ts';
-import { Calls, sizeOf, type Carrier } from './calls.ts';
-import { handshake, said, sayBye, type Proven } from './handshake.ts';
+import { RpcCalls, totalLengthOf, type FrameCarrier } from './rpc-calls.ts';
+import { handshake, formatByeReason, sendBye, type AuthenticatedLink } from './handshake.ts';
 import { InboundBudget } from './inbound-data.ts';
 import { InboundRate } from './inbound-rate.ts';
 import { Relay, type RelayCarrier } from './relay.ts';
-import { Session, type LinkEnd, type SessionHost } from './session.ts';
+import { LinkSession, type LinkEnd, type LinkSessionHost } from './link-session.ts';
 
 export interface NetworkManagerOptions {
   readonly platform: Platform;
@@ -36,70 +36,84 @@ export interface NetworkManagerOptions {
   readonly networkKey?: Uint8Array | undefined;
   /** In order of preference; at least one. */
   readonly bindings: readonly Binding[];
-  /** Takes a message from another peer. Never rejects. */
+  /** Delivers a message from another peer. Never rejects. */
   readonly deliver: (message: Message, from: Caller) => Promise<Reply>;
   /** The set of links has changed. */
   readonly changed: (links: readonly LinkInfo[]) => void;
   /** The first link to this peer is open, so subscriptions there can be renewed. */
   readonly linked: (peer: PeerId) => void;
-  /** Opens a link through peers that this tab has links to, when the transport cannot introduce anybody. */
+  /** Opens a link through other members, when the transport has no signaling server. */
   readonly introduced: (peer: PeerId) => Promise<Outcome<Link>>;
 }
 
 /**
- * If two links open within this time, both sides have dialled at once, and both keep the same one of the two. Later, the newer link wins.
+ * Two links that open within this time count as a simultaneous dial, and both sides keep the same
+ * one. Later, the newer link wins.
  */
 const simultaneousMs = 5_000;
-/** A new neighbour is soon told which links this tab has, so that it can reach the group through it. */
-const tellFirstAfterMs = 20;
 /**
- * How long news of a new link waits before it is told to those who have no link to that tab themselves, so that several can be told
- * together. The wait grows while more keep coming.
+ * A new neighbour soon gets this tab's list of links, so that it can reach the group through it.
  */
-const tellNeighboursAfterMs = 100;
-const tellNeighboursAfterMsMax = 1_000;
-/** How many ways to a tab over one neighbour are told at once, because one may end before it is used. */
-const hopsTold = 3;
+const advertiseFirstAfterMs = 20;
 /**
- * Everything else, such as links that have ended, can wait until a new tab has its own links. Whoever uses a hop that is gone is told so.
+ * Delay before a new link is advertised to neighbours without their own link to that peer, so that
+ * advertisements are batched. It grows while links keep opening.
  */
-const tellRestAfterMs = 15_000;
+const advertiseAfterMs = 100;
+const advertiseAfterMsMax = 1_000;
+/**
+ * How many relay routes to a peer are advertised promptly. Several are needed because one may close
+ * before it is used.
+ */
+const routesAdvertised = 3;
+/**
+ * All other changes, such as closed links, can wait until a new tab has its own links. A peer that
+ * uses a stale route gets a fault.
+ */
+const advertiseAllAfterMs = 15_000;
 
-/** A link is not evicted sooner than this after its last use, so that a new one gets to carry its first calls. */
+/**
+ * A link is not evicted sooner than this after its last use, so that a new one gets to carry its
+ * first calls.
+ */
 const evictAfterMs = 1_000;
 /** After a failed dial, calls to that peer use a relay for this long instead of dialling again. */
 const preferRelayMs = 300_000;
 
-/** The reply to a message that nobody waits for. */
-const untold = Promise.resolve(success({ body: undefined, buffers: [] }));
-const alone = (why: string) => failure('unreachable', why);
+/** The reply to a one-way message. */
+const oneWayReply = Promise.resolve(success({ body: undefined, buffers: [] }));
+const unreachableFault = (why: string) => failure('unreachable', why);
 
-export class NetworkManager implements Remote {
-  readonly #calls: Calls;
+export class NetworkManager implements RemoteSender {
+  readonly #calls: RpcCalls;
   readonly #relay: Relay;
   readonly #inboundRate: InboundRate;
-  readonly #host: SessionHost;
+  readonly #host: LinkSessionHost;
   /** The link in use to each peer. `#all` also has those that are about to close. */
-  readonly #sessions = new Map<PeerId, Session>();
-  readonly #all = new Set<Session>();
-  readonly #dials = new Map<PeerId, Promise<Outcome<Session>>>();
-  readonly #opened = new Map<PeerId, (outcome: Outcome<Session>) => void>();
+  readonly #sessions = new Map<PeerId, LinkSession>();
+  readonly #all = new Set<LinkSession>();
+  readonly #dials = new Map<PeerId, Promise<Outcome<LinkSession>>>();
+  readonly #opened = new Map<PeerId, (outcome: Outcome<LinkSession>) => void>();
   /** When the last dial to each peer failed. */
   readonly #failedAt = new Map<PeerId, number>();
-  /** Members and the far ends of bridges. All other links are transient. Until it is set, none is. */
+  /**
+   * Members and the far ends of bridges. All other links are transient. Until it is set, none is.
+   */
   #pinned: ReadonlySet<PeerId> | undefined;
   #members: ReadonlySet<PeerId> = new Set();
   #handshakes = 0;
-  #telling = false;
-  #tellingRest = false;
-  #toldAt = -Infinity;
-  #tellAfterMs = tellNeighboursAfterMs;
+  #advertisePending = false;
+  #advertiseAllPending = false;
+  #advertisedAt = -Infinity;
+  #advertiseAfterMs = advertiseAfterMs;
   #started: Promise<Outcome<void>> = Promise.resolve(success(undefined));
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(private readonly options: NetworkManagerOptions) {
-    this.#calls = new Calls(options.platform, options.self, options.deliver);
-    this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) => this.#sessions.get(peer));
+    this.#calls = new RpcCalls(options.platform, options.self, options.deliver);
+    this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) =>
+      this.#sessions.get(peer),
+    );
     this.#inboundRate = new InboundRate(options.platform.clock);
     this.#host = {
       platform: options.platform,
@@ -116,11 +130,14 @@ export class NetworkManager implements Remote {
   start(): Promise<Outcome<void>> {
     if (this.#state !== 'new') return this.#started;
     this.#state = 'running';
-    this.#started = this.options.platform.transport.start(this.options.self.peer, (link) => void this.#prove(link));
+    this.#started = this.options.platform.transport.start(
+      this.options.self.peer,
+      (link) => void this.#authenticate(link),
+    );
     return this.#started;
   }
 
-  /** Says goodbye to every neighbour, waits until they can have heard it, then closes. */
+  /** Sends a bye to every neighbour, waits for it to get through, then stops the transport. */
   async stop(): Promise<void> {
     if (this.#state !== 'running') return;
     this.#state = 'stopped';
@@ -144,7 +161,9 @@ export class NetworkManager implements Remote {
   async routes(): Promise<ReplyOf<typeof networkContract, 'routes', 'query'>> {
     const sessions = [...this.#sessions.values()];
     return {
-      routes: await Promise.all(sessions.map(async ({ peer, link }) => ({ peer, route: (await link.route?.()) ?? null }))),
+      routes: await Promise.all(
+        sessions.map(async ({ peer, link }) => ({ peer, route: (await link.route?.()) ?? null })),
+      ),
       obstacle: this.options.platform.transport.obstacle?.() ?? null,
     };
   }
@@ -152,21 +171,25 @@ export class NetworkManager implements Remote {
   /** protocol/contracts/network.ts, transfers. */
   transfers(peers: readonly PeerId[]): ReplyOf<typeof networkContract, 'transfers', 'query'> {
     return {
-      links: peers.map((peer) => this.#sessions.get(peer)?.movement() ?? null),
-      best: this.#inboundRate.best(),
+      links: peers.map((peer) => this.#sessions.get(peer)?.lastActivity() ?? null),
+      best: this.#inboundRate.peak(),
       dataMsAgo: this.#inboundRate.quietMs(),
     };
   }
 
-  /** A direct link to `peer`, opened if there is none. Faults: 'unreachable', 'refused', 'too-late', 'malformed', 'overloaded'. */
+  /**
+   * A direct link to `peer`, opened if there is none. Faults: 'unreachable', 'refused', 'too-late',
+   * 'malformed', 'overloaded'.
+   */
   async open(peer: PeerId): Promise<Outcome<LinkInfo>> {
-    if (peer === this.options.self.peer) return failure('malformed', 'A tab has no link to itself.');
+    if (peer === this.options.self.peer)
+      return failure('malformed', 'A tab cannot open a link to itself.');
     const session = await this.#dial(peer);
     return session.ok ? success(infoOf(session.value)) : session;
   }
 
-  shut(peer: PeerId): void {
-    this.#sessions.get(peer)?.close('leaving', 'The other tab needs this link no more.');
+  closeLink(peer: PeerId): void {
+    this.#sessions.get(peer)?.close('leaving', 'The other tab no longer needs this link.');
   }
 
   pin(members: readonly PeerId[], bridgeEnds: readonly PeerId[]): void {
@@ -176,7 +199,8 @@ export class NetworkManager implements Remote {
   }
 
   closeIdle(): void {
-    for (const session of this.#unusedFor(foreignLinkIdleMs)) if (!session.busy) this.shut(session.peer);
+    for (const session of this.#unusedFor(foreignLinkIdleMs))
+      if (!session.busy) this.closeLink(session.peer);
   }
 
   #isTransient(peer: PeerId): boolean {
@@ -184,14 +208,14 @@ export class NetworkManager implements Remote {
   }
 
   /** Transient links, least recently used first. */
-  #unusedFor(ms: number): Session[] {
+  #unusedFor(ms: number): LinkSession[] {
     const now = this.options.platform.clock.now();
     return [...this.#sessions.values()]
       .filter(({ peer, usedAt }) => this.#isTransient(peer) && now - usedAt >= ms)
       .toSorted((a, b) => a.usedAt - b.usedAt);
   }
 
-  #evictable(): Session | undefined {
+  #evictable(): LinkSession | undefined {
     return this.#unusedFor(evictAfterMs).find((session) => !session.busy);
   }
 
@@ -203,66 +227,87 @@ export class NetworkManager implements Remote {
     return [...this.#sessions.keys()];
   }
 
-  /** Whether it can be reached over a link, or over one neighbour. */
+  /** Whether `peer` is reachable directly or through one neighbour. */
   reaches(peer: PeerId): boolean {
-    return this.#sessions.has(peer) || [...this.#sessions.values()].some((session) => session.neighbours.has(peer));
+    return (
+      this.#sessions.has(peer) ||
+      [...this.#sessions.values()].some((session) => session.neighbours.has(peer))
+    );
   }
 
   /** Never rejects. The time it takes to open a link counts against the deadline in the header. */
   async send(peer: PeerId, message: Message): Promise<Reply> {
-    if (message.header.deadline === 0) return this.#tell(peer, message);
+    if (message.header.deadline === 0) return this.#sendOneWay(peer, message);
     const { clock } = this.options.platform;
     const waitMs = Math.min(message.header.deadline, callTimeoutMsMax);
     const endsAt = clock.now() + waitMs;
     const direct = this.#sessions.get(peer);
     if (direct !== undefined) return this.#calls.request(direct, message, waitMs);
-    if (this.#state !== 'running') return alone('This tab has left the network.');
+    if (this.#state !== 'running') return unreachableFault('This tab has left the network.');
 
-    const small = sizeOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
+    const small =
+      totalLengthOf(message.header.buffers.map(({ bytes }) => bytes)) <= relayFirstBytesMax;
     const hop = small ? this.#hopTo(peer) : undefined;
-    if (hop !== undefined && !this.#prefersDialling(hop, waitMs)) return this.#calls.request(hop, message, waitMs);
+    if (hop !== undefined && !this.#prefersDialling(hop, waitMs))
+      return this.#calls.request(hop, message, waitMs);
 
     const dialled = await this.#dialWithin(peer, hop === undefined ? waitMs : waitMs / 2);
-    const carrier: Carrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
+    const carrier: FrameCarrier | undefined = this.#sessions.get(peer) ?? this.#hopTo(peer);
     const leftMs = endsAt - clock.now();
-    if (carrier === undefined) return dialled.ok ? alone('The link closed again.') : dialled;
-    if (leftMs <= 0) return failure('too-late', `No link to that tab came up within ${Math.round(waitMs)} ms.`);
+    if (carrier === undefined)
+      return dialled.ok ? unreachableFault('The link closed right after it opened.') : dialled;
+    if (leftMs <= 0)
+      return failure(
+        'too-late',
+        `Could not connect to the other tab within ${Math.round(waitMs)} ms.`,
+      );
     return this.#calls.request(carrier, message, leftMs);
   }
 
   /**
-   * Calls to a transient peer avoid two kinds of relay if there is time to dial: a non-member, whose failure is detected late, and any
-   * relay for a long call, because it cannot see that the call is pending and would close its own link as idle.
+   * Calls to a transient peer avoid two kinds of relay if there is time to dial: a non-member,
+   * whose failure is detected late, and any relay for a long call, because it cannot see that the
+   * call is pending and would close its own link as idle.
    */
   #prefersDialling(hop: RelayCarrier, waitMs: number): boolean {
     const { clock, transport } = this.options.platform;
-    const failedRecently = clock.now() - (this.#failedAt.get(hop.peer) ?? -Infinity) < preferRelayMs;
+    const failedRecently =
+      clock.now() - (this.#failedAt.get(hop.peer) ?? -Infinity) < preferRelayMs;
     if (!this.#isTransient(hop.peer) || !transport.introduces() || failedRecently) return false;
     return waitMs >= (this.#members.has(hop.via.peer) ? foreignLinkIdleMs : callTimeoutMs);
   }
 
-  #tell(peer: PeerId, message: Message): Promise<Reply> {
+  #sendOneWay(peer: PeerId, message: Message): Promise<Reply> {
     const carrier = this.#sessions.get(peer) ?? this.#hopTo(peer);
-    if (carrier === undefined) return Promise.resolve(alone('There is no way to that tab now.'));
-    this.#calls.tell(carrier, message);
-    return untold;
+    if (carrier === undefined)
+      return Promise.resolve(unreachableFault('There is no route to the other tab.'));
+    this.#calls.sendOneWay(carrier, message);
+    return oneWayReply;
   }
 
   #hopTo(peer: PeerId): RelayCarrier | undefined {
     const vias = [...this.#sessions.values()].filter((session) => session.neighbours.has(peer));
     const via = vias[Math.floor(this.options.platform.random.fraction() * vias.length)];
-    // The answer is matched by the id of the peer that was asked, which its signature proves. So its identity is not needed for asking.
-    return via === undefined ? undefined : this.#relay.carrier(peer, via, this.options.self.identity);
+    // A response is matched by the peer id, which its signature proves. So the peer's identity is
+    // not needed for sending.
+    return via === undefined
+      ? undefined
+      : this.#relay.carrier(peer, via, this.options.self.identity);
   }
 
-  async #dialWithin(peer: PeerId, waitMs: number): Promise<Outcome<Session>> {
+  async #dialWithin(peer: PeerId, waitMs: number): Promise<Outcome<LinkSession>> {
     const { clock } = this.options.platform;
     const failedAt = this.#failedAt.get(peer);
     if (failedAt !== undefined && clock.now() - failedAt < redialAfterMs && !this.#dials.has(peer))
-      return alone('That tab could not be reached just now.');
+      return unreachableFault('The last attempt to reach the other tab has just failed.');
     return new Promise((resolve) => {
       const cancel = clock.after(waitMs, () =>
-        resolve(failure('too-late', `No link to that tab came up within ${Math.round(waitMs)} ms.`)),
+        resolve(
+          failure(
+            'too-late',
+            `Could not connect to the other tab within ${Math.round(waitMs)} ms.`,
+          ),
+        ),
       );
       void this.#dial(peer).then((outcome) => {
         cancel();
@@ -271,16 +316,23 @@ export class NetworkManager implements Remote {
     });
   }
 
-  /** Only one dial for each peer at a time. If the other side opens a link meanwhile, that one is used. */
-  #dial(peer: PeerId): Promise<Outcome<Session>> {
+  /**
+   * Only one dial for each peer at a time. If the other side opens a link meanwhile, that one is
+   * used.
+   */
+  #dial(peer: PeerId): Promise<Outcome<LinkSession>> {
     const open = this.#sessions.get(peer);
     if (open !== undefined) return Promise.resolve(success(open));
-    if (this.#state !== 'running') return Promise.resolve(alone('This tab has left the network.'));
-    const under = this.#dials.get(peer);
-    if (under !== undefined) return under;
-    if (this.#isFull()) return Promise.resolve(failure('overloaded', `This tab already has ${this.#all.size} links.`));
-    const dial = new Promise<Outcome<Session>>((resolve) => {
-      const settle = (outcome: Outcome<Session>) => {
+    if (this.#state !== 'running')
+      return Promise.resolve(unreachableFault('This tab has left the network.'));
+    const inFlight = this.#dials.get(peer);
+    if (inFlight !== undefined) return inFlight;
+    if (this.#isFull())
+      return Promise.resolve(
+        failure('overloaded', `This tab already has ${this.#all.size} links.`),
+      );
+    const dial = new Promise<Outcome<LinkSession>>((resolve) => {
+      const settle = (outcome: Outcome<LinkSession>) => {
         if (!this.#dials.has(peer)) return;
         this.#dials.delete(peer);
         this.#opened.delete(peer);
@@ -289,11 +341,11 @@ export class NetworkManager implements Remote {
       };
       this.#opened.set(peer, settle);
       void this.#started
-        .then(() => this.#meet(peer))
-        .then(async (link) => (link.ok ? this.#prove(link.value) : link))
+        .then(() => this.#openLink(peer))
+        .then(async (link) => (link.ok ? this.#authenticate(link.value) : link))
         .catch((error: unknown) => {
           this.options.platform.report('bug', 'dialling threw', error);
-          return failure('internal', 'Dialling failed by a bug of this tab.');
+          return failure('internal', 'Dialling failed with an internal error.');
         })
         .then((outcome) => {
           const session = this.#sessions.get(peer);
@@ -304,9 +356,11 @@ export class NetworkManager implements Remote {
     return dial;
   }
 
-  #meet(peer: PeerId): Promise<Outcome<Link>> {
+  #openLink(peer: PeerId): Promise<Outcome<Link>> {
     const { transport } = this.options.platform;
-    return transport.introduces() || this.#sessions.size === 0 ? transport.dial(peer) : this.options.introduced(peer);
+    return transport.introduces() || this.#sessions.size === 0
+      ? transport.dial(peer)
+      : this.options.introduced(peer);
   }
 
   #noteDial(peer: PeerId, ok: boolean): void {
@@ -314,39 +368,53 @@ export class NetworkManager implements Remote {
     if (ok) this.#failedAt.delete(peer);
     else this.#failedAt.set(peer, now);
     if (this.#failedAt.size <= linksMax) return;
-    for (const [other, at] of this.#failedAt) if (now - at >= redialAfterMs) this.#failedAt.delete(other);
+    for (const [other, at] of this.#failedAt)
+      if (now - at >= redialAfterMs) this.#failedAt.delete(other);
   }
 
-  /** Checks a new link, whichever side has dialled. */
-  async #prove(link: Link): Promise<Outcome<Session>> {
+  /** Runs the handshake on a new link, whichever side dialled. */
+  async #authenticate(link: Link): Promise<Outcome<LinkSession>> {
     const { platform, self, security, bindings, networkKey } = this.options;
     if (this.#state !== 'running') {
       link.close();
-      return alone('This tab has left the network.');
+      return unreachableFault('This tab has left the network.');
     }
     const refuse = () => {
-      sayBye(link, platform, 'overloaded', 'This tab already has as many links as it can keep.');
+      sendBye(link, platform, 'overloaded', 'This tab has reached its limit of links.');
       return failure('overloaded', `This tab already has ${this.#all.size} links.`);
     };
     if (this.#handshakes >= handshakesMax || this.#isFull()) return refuse();
     this.#handshakes++;
     const proven = await handshake(link, platform, self, {
       bindings: bindings.map(({ name }) => name),
-      store: platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null,
+      store:
+        platform.storage.durable && platform.profileRole !== 'second'
+          ? platform.storage.store
+          : null,
       networkKey,
-      admits: (identity) => (security.may(identity, 'join') ? undefined : 'This identity may not take part here.'),
+      admits: (identity) =>
+        security.may(identity, 'join')
+          ? undefined
+          : 'This identity is blocked in this network. Ask the operator of the site.',
     });
     this.#handshakes--;
     if (!proven.ok) {
-      platform.report('warning', `A link to ${link.remote} did not come up: ${proven.fault.message}`);
+      platform.report(
+        'warning',
+        `A link to ${link.remote} could not be opened: ${proven.fault.message}`,
+      );
       return proven;
     }
     if (this.#stopped()) {
       link.close();
-      return alone('This tab has left the network.');
+      return unreachableFault('This tab has left the network.');
     }
-    // Only a proven peer may evict another.
-    if (this.#all.size >= linksMax) this.#evictable()?.close('leaving', 'The other tab closed this idle link to make room for another.');
+    // Only an authenticated peer may evict another.
+    if (this.#all.size >= linksMax)
+      this.#evictable()?.close(
+        'leaving',
+        'The other tab closed this idle link to make room for another.',
+      );
     return this.#all.size >= linksMax ? refuse() : success(this.#adopt(link, proven.value));
   }
 
@@ -354,24 +422,26 @@ export class NetworkManager implements Remote {
     return this.#state === 'stopped';
   }
 
-  #adopt(link: Link, proven: Proven): Session {
+  #adopt(link: Link, proven: AuthenticatedLink): LinkSession {
     const { platform, self } = this.options;
     const codec = this.options.bindings.find(({ name }) => name === proven.binding)!;
     const old = this.#sessions.get(proven.peer);
-    const session = new Session(this.#host, link, proven, codec);
+    const session = new LinkSession(this.#host, link, proven, codec);
     this.#all.add(session);
-    const preferred = (candidate: Session) => candidate.link.dialled === self.peer < candidate.peer;
-    const atOnce = old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
-    if (old !== undefined && atOnce && preferred(old) && !preferred(session)) {
+    const preferred = (candidate: LinkSession) =>
+      candidate.link.dialled === self.peer < candidate.peer;
+    const isSimultaneous =
+      old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
+    if (old !== undefined && isSimultaneous && preferred(old) && !preferred(session)) {
       session.retire();
     } else {
       this.#sessions.set(proven.peer, session);
       old?.retire();
     }
-    // Only now, so that messages that have already arrived find the session in place.
+    // Last, so that buffered messages find the session registered.
     session.listen(proven);
     this.#opened.get(proven.peer)?.(success(this.#sessions.get(proven.peer) ?? session));
-    platform.clock.after(tellFirstAfterMs, () => {
+    platform.clock.after(advertiseFirstAfterMs, () => {
       if (this.#sessions.get(session.peer) === session) this.#advertise([session]);
     });
     this.#changed();
@@ -379,7 +449,7 @@ export class NetworkManager implements Remote {
     return session;
   }
 
-  #closed(session: Session, why: LinkEnd): void {
+  #closed(session: LinkSession, why: LinkEnd): void {
     this.#all.delete(session);
     if (this.#sessions.get(session.peer) === session) {
       this.#sessions.delete(session.peer);
@@ -389,10 +459,14 @@ export class NetworkManager implements Remote {
         this.#sessions.set(other.peer, other);
       }
     }
-    this.#calls.lost((carrier) => carrier === session || ('via' in carrier && carrier.via === session));
+    this.#calls.failCallsOn(
+      (carrier) => carrier === session || ('via' in carrier && carrier.via === session),
+    );
     const expected = why.bye?.code === 'leaving' || why.bye?.code === 'duplicate';
-    const reason = why.broken ?? (why.bye === undefined || expected ? undefined : said(why.bye));
-    if (reason !== undefined) this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
+    const reason =
+      why.broken ?? (why.bye === undefined || expected ? undefined : formatByeReason(why.bye));
+    if (reason !== undefined)
+      this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
     this.#changed();
   }
 
@@ -401,49 +475,63 @@ export class NetworkManager implements Remote {
     this.#advertiseLater();
   }
 
-  /** Transient peers are not told about each other, or a tab that many groups call would become their relay. */
-  #advertise(sessions: Iterable<Session>, onlyIfNeeded = false): void {
+  /**
+   * Transient peers are not advertised to each other, or a tab that many groups call would become
+   * their relay.
+   */
+  #advertise(sessions: Iterable<LinkSession>, onlyIfNeeded = false): void {
     const all = new Set(this.#sessions.keys());
     const pinned = new Set([...all].filter((peer) => !this.#isTransient(peer)));
     for (const session of sessions)
-      session.tellNeighbours(pinned.has(session.peer) ? all : pinned, onlyIfNeeded ? (peer) => this.#needs(session, peer) : undefined);
+      session.advertiseNeighbours(
+        pinned.has(session.peer) ? all : pinned,
+        onlyIfNeeded ? (peer) => this.#needsRoute(session, peer) : undefined,
+      );
   }
 
   #advertiseLater(): void {
     if (this.#state !== 'running') return;
     const { clock } = this.options.platform;
-    if (!this.#telling) {
-      this.#telling = true;
-      const quiet = clock.now() - this.#toldAt > 2 * tellNeighboursAfterMsMax;
-      this.#tellAfterMs = quiet ? tellNeighboursAfterMs : Math.min(2 * this.#tellAfterMs, tellNeighboursAfterMsMax);
-      clock.after(this.#tellAfterMs, () => {
-        this.#telling = false;
-        this.#toldAt = clock.now();
+    if (!this.#advertisePending) {
+      this.#advertisePending = true;
+      const quiet = clock.now() - this.#advertisedAt > 2 * advertiseAfterMsMax;
+      this.#advertiseAfterMs = quiet
+        ? advertiseAfterMs
+        : Math.min(2 * this.#advertiseAfterMs, advertiseAfterMsMax);
+      clock.after(this.#advertiseAfterMs, () => {
+        this.#advertisePending = false;
+        this.#advertisedAt = clock.now();
         this.#advertise(this.#sessions.values(), true);
       });
     }
-    if (this.#tellingRest) return;
-    this.#tellingRest = true;
-    clock.after(tellRestAfterMs, () => {
-      this.#tellingRest = false;
+    if (this.#advertiseAllPending) return;
+    this.#advertiseAllPending = true;
+    clock.after(advertiseAllAfterMs, () => {
+      this.#advertiseAllPending = false;
       this.#advertise(this.#sessions.values());
     });
   }
 
   /**
-   * Whether the peer of `session` should hear from this tab how to reach `peer`: it has no link there, as far as `peer` has told, and too
-   * few others with lower ids will tell it.
+   * Whether to advertise the route to `peer` promptly on `session`: as far as `peer` has reported,
+   * the two have no link, and too few peers with lower ids will advertise one.
    */
-  #needs(session: Session, peer: PeerId): boolean {
+  #needsRoute(session: LinkSession, peer: PeerId): boolean {
     const theirs = this.#sessions.get(peer)?.neighbours;
     if (theirs === undefined || theirs.has(session.peer)) return false;
     let others = 0;
-    for (const other of theirs) if (other < this.options.self.peer && session.neighbours.has(other) && ++others >= hopsTold) return false;
+    for (const other of theirs)
+      if (
+        other < this.options.self.peer &&
+        session.neighbours.has(other) &&
+        ++others >= routesAdvertised
+      )
+        return false;
     return true;
   }
 }
 
-function infoOf(session: Session): LinkInfo {
+function infoOf(session: LinkSession): LinkInfo {
   const { peer, identity, store, openedAtWall, bytesIn, bytesOut } = session;
   return { peer, identity, store, openedAt: openedAtWall, bytesIn, bytesOut };
 }

@@ -1,10 +1,11 @@
-// Makes the network manager available by URI: links, the group of this tab, and its clock.
+// Exposes the network manager on the bus: links, routes, introductions, this tab's group and its
+// clock.
 import type { GroupId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import type { Clock } from '../platform.ts';
 import { networkContract } from '../protocol/contracts/network.ts';
 import type { Service } from '../service.ts';
-import type { Introductions } from './introductions.ts';
+import type { Introductions } from './peer-signaling.ts';
 import type { NetworkManager } from './network-manager.ts';
 
 export function networkService(
@@ -19,7 +20,7 @@ export function networkService(
       links: {
         insert: async ({ peer }) => unwrap(await manager.open(peer)),
         delete: ({ peer }) => {
-          manager.shut(peer);
+          manager.closeLink(peer);
           return {};
         },
         update: ({ members, bridgeEnds }) => {
@@ -42,7 +43,7 @@ export function networkService(
       },
       introductions: {
         query: ({ peer }) => ({ reaches: manager.reaches(peer) }),
-        create: (offer, call) => introductions.take(offer, call),
+        create: (offer, call) => introductions.handleOffer(offer, call),
       },
       clock: { get: () => ({ nowMs: clock.now() }) },
     },

@@ -1,40 +1,42 @@
-// The sending half of a link's data plane. It sends buffers in chunks, and never gives the channel more than will soon leave it
-// (send-depth.ts). Every other chunk belongs to the oldest transfer; the rest goes to all in turn. So a small transfer is not stuck behind
-// a large one, and equal ones finish one after the other, so that the other side can ask for the next while the others are still coming. Up
-// to `eagerBytesMax` are sent before the other side has said that it has room.
+// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send
+// window (send-window.ts). Every other chunk goes to the oldest transfer, and the rest round robin.
+// So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets
+// the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has
+// admitted a transfer.
 import { dataChunkBytes, dataChunkMs, eagerBytesMax } from '../limits.ts';
 import type { Channel } from '../platform.ts';
-import { chunkHeaderBytes, encodeChunk } from '../protocol/frame.ts';
-import { SendDepth } from './send-depth.ts';
+import { chunkHeaderBytes, encodeChunk } from '../protocol/transport/frame.ts';
+import { SendWindow } from './send-window.ts';
 
-interface Transfer {
+interface OutboundTransfer {
   readonly buffers: readonly Uint8Array[];
   buffer: number;
   offset: number;
-  /** How many bytes were sent before the other side agreed. */
+  /** Bytes sent before the receiver admitted the transfer. */
   eager: number;
   admitted: boolean;
-  /** Called once all is sent and the other side takes it. */
+  /** Called once everything is sent and the receiver has admitted it. */
   readonly done: () => void;
 }
 
 /**
- * Every chunk of every link is written here, because a channel copies what it sends. New memory for each chunk would cost more than that.
+ * Scratch space for all chunks of all links. A channel copies what it sends, so allocating for each
+ * chunk would be wasted.
  */
-const room = new Uint8Array(chunkHeaderBytes + dataChunkBytes);
+const scratch = new Uint8Array(chunkHeaderBytes + dataChunkBytes);
 
 export class OutboundData {
-  /** Transfers that are announced and not finished or stopped, the oldest first, because they are numbered in order. */
-  readonly #transfers = new Map<number, Transfer>();
-  /** The transfer whose turn was last. Next comes one with a higher number, or else the oldest. */
-  #turn = 0;
+  /** Announced transfers that have not finished or stopped, oldest first. */
+  readonly #transfers = new Map<number, OutboundTransfer>();
+  /** The transfer last served by the round robin. */
+  #roundRobinAt = 0;
   #oldestIsNext = true;
-  /** Everything is sent, but the other side has not agreed yet. */
-  readonly #unconfirmed = new Map<number, Transfer>();
+  /** Fully sent, but not yet admitted by the receiver. */
+  readonly #unconfirmed = new Map<number, OutboundTransfer>();
   #eagerBytes = 0;
   #pausing = false;
   #sentAt = -Infinity;
-  readonly #depth = new SendDepth();
+  readonly #window = new SendWindow();
   #open = true;
   readonly #payloadBytesMax: number;
 
@@ -53,7 +55,7 @@ export class OutboundData {
     this.#pump();
   }
 
-  /** The other side has room for all of it. */
+  /** The receiver has capacity for the entire transfer. */
   admitted(number: number): void {
     const sent = this.#unconfirmed.get(number);
     this.#confirm(number);
@@ -61,7 +63,7 @@ export class OutboundData {
     this.#pump();
   }
 
-  /** Sends nothing more of it. True if there was still something to send. */
+  /** Stops a transfer. Returns true if it had unsent data. */
   stop(number: number): boolean {
     this.#confirm(number);
     const stopped = this.#transfers.delete(number);
@@ -79,7 +81,7 @@ export class OutboundData {
     return this.#transfers.size === 0;
   }
 
-  /** What was sent early has been accepted or dropped, which makes room for others. */
+  /** The transfer's eager bytes were accepted or dropped, so others may use that allowance. */
   #confirm(number: number): void {
     const transfer = this.#unconfirmed.get(number) ?? this.#transfers.get(number);
     this.#unconfirmed.delete(number);
@@ -92,13 +94,13 @@ export class OutboundData {
     while (this.#open && !this.#pausing) {
       if (this.#transfers.size === 0) return;
       const bufferedBytes = this.channel.bufferedBytes();
-      if (bufferedBytes === 0 && this.now() - this.#sentAt <= dataChunkMs) this.#depth.emptied();
-      if (bufferedBytes >= this.#depth.bytesMax) {
+      if (bufferedBytes === 0 && this.now() - this.#sentAt <= dataChunkMs) this.#window.onDrained();
+      if (bufferedBytes >= this.#window.bytesMax) {
         this.#pausing = true;
-        this.#depth.pause(this.now(), bufferedBytes);
-        this.channel.whenBelow(this.#depth.bytesLow, () => {
+        this.#window.pause(this.now(), bufferedBytes);
+        this.channel.whenBelow(this.#window.bytesLow, () => {
           this.#pausing = false;
-          this.#depth.resume(this.now(), this.channel.bufferedBytes());
+          this.#window.resume(this.now(), this.channel.bufferedBytes());
           this.#pump();
         });
         return;
@@ -109,29 +111,32 @@ export class OutboundData {
     }
   }
 
-  #next(): [number: number, transfer: Transfer] | undefined {
-    let oldest: [number, Transfer] | undefined;
+  #next(): [number: number, transfer: OutboundTransfer] | undefined {
+    let oldest: [number, OutboundTransfer] | undefined;
     for (const [number, transfer] of this.#transfers) {
       if (!transfer.admitted && this.#eagerBytes + this.#payloadBytesMax > eagerBytesMax) continue;
       oldest ??= [number, transfer];
       if (this.#oldestIsNext) break;
-      if (number <= this.#turn) continue;
-      this.#turn = number;
+      if (number <= this.#roundRobinAt) continue;
+      this.#roundRobinAt = number;
       this.#oldestIsNext = true;
       return [number, transfer];
     }
     if (oldest === undefined) return undefined;
-    if (!this.#oldestIsNext) this.#turn = oldest[0];
+    if (!this.#oldestIsNext) this.#roundRobinAt = oldest[0];
     this.#oldestIsNext = !this.#oldestIsNext;
     return oldest;
   }
 
-  #sendChunk(number: number, transfer: Transfer): void {
+  #sendChunk(number: number, transfer: OutboundTransfer): void {
     while (transfer.buffers[transfer.buffer]!.length === 0) transfer.buffer++;
     const bytes = transfer.buffers[transfer.buffer]!;
-    const payloadBytes = Math.min(this.#payloadBytesMax, this.#depth.chunkBytes);
+    const payloadBytes = Math.min(this.#payloadBytesMax, this.#window.chunkBytes);
     const payload = bytes.subarray(transfer.offset, transfer.offset + payloadBytes);
-    const chunk = encodeChunk({ transfer: number, buffer: transfer.buffer, offset: transfer.offset, payload }, room);
+    const chunk = encodeChunk(
+      { transfer: number, buffer: transfer.buffer, offset: transfer.offset, payload },
+      scratch,
+    );
     transfer.offset += payload.length;
     if (!transfer.admitted) {
       transfer.eager += payload.length;
@@ -140,7 +145,11 @@ export class OutboundData {
     if (transfer.offset === bytes.length) {
       transfer.offset = 0;
       transfer.buffer++;
-      while (transfer.buffer < transfer.buffers.length && transfer.buffers[transfer.buffer]!.length === 0) transfer.buffer++;
+      while (
+        transfer.buffer < transfer.buffers.length &&
+        transfer.buffers[transfer.buffer]!.length === 0
+      )
+        transfer.buffer++;
     }
     const more = transfer.buffer < transfer.buffers.length;
     if (!more) {

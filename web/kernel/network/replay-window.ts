@@ -1,4 +1,5 @@
-// Which counters of a sender have been seen. Each is accepted once, and one that is too far behind the highest is not accepted at all.
+// Replay protection for one sender: accepts each counter once, and rejects counters too far behind
+// the highest.
 
 export class ReplayWindow {
   #highest = 0;
@@ -7,12 +8,13 @@ export class ReplayWindow {
   constructor(private readonly width: number) {}
 
   /** True the first time that `counter` is offered, false afterwards. */
-  take(counter: number): boolean {
+  accept(counter: number): boolean {
     if (counter <= this.#highest - this.width || this.#seen.has(counter)) return false;
     this.#seen.add(counter);
     if (counter > this.#highest) {
       this.#highest = counter;
-      if (this.#seen.size > 2 * this.width) this.#seen = new Set([...this.#seen].filter((kept) => kept > counter - this.width));
+      if (this.#seen.size > 2 * this.width)
+        this.#seen = new Set([...this.#seen].filter((recent) => recent > counter - this.width));
     }
     return true;
   }

@@ -1,4 +1,4 @@
-// The contract suites over the implementations in memory.
+// Runs the contract suites against the in-memory implementations.
 import { memoryStorage } from '../memory-storage.ts';
 import { clockContract } from './clock-contract.ts';
 import { coderContract } from './coder-contract.ts';
@@ -12,7 +12,11 @@ import { VirtualClock } from './virtual-clock.ts';
 
 clockContract(vitestSuite(), () => {
   const clock = new VirtualClock();
-  return { clock, until: (condition, ms, what) => clock.until(condition, ms, what), dispose: () => undefined };
+  return {
+    clock,
+    until: (condition, ms, what) => clock.until(condition, ms, what),
+    dispose: () => undefined,
+  };
 });
 
 storageContract(vitestSuite(), () => {

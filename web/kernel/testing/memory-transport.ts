@@ -1,20 +1,23 @@
-// A network in memory, with the faults of a real one: cut pairs, crashed and frozen tabs, slow channels. It keeps the contract
-// of platform.ts `Transport` (transport-contract.ts) and moves only when the clock does, so that a run is a function of its seed.
+// An in-memory `Transport` with the faults of a real network: partitions, crashed and frozen tabs,
+// slow channels. It passes transport-contract.ts and is driven by the clock, so a run is determined
+// by its seed.
 import { success, failure, type Outcome } from '../lib/outcome.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { connectTimeoutMs } from '../limits.ts';
 import type { Cancel, Channel, Clock, Link, Random, Transport } from '../platform.ts';
-import { CarriedOffers } from './carried-offers.ts';
+import { ForwardedOffers } from './forwarded-offers.ts';
 
 export interface MemoryNetworkOptions {
   /** One way, each message. Default 1. */
   readonly delayMs?: number;
-  /** Up to so much more, at random; order is kept. Default 0. */
+  /** Random extra delay; order is preserved. Default 0. */
   readonly jitterMs?: number;
-  /** What a channel hands to the network; more than that waits in `bufferedBytes`. Default: no limit. */
+  /** A channel's bandwidth; the excess waits in `bufferedBytes`. Default: unlimited. */
   readonly bytesPerMs?: number;
   readonly messageBytesMax?: number;
-  /** How long a link of a crashed or cut-off peer lives on before the far side's transport notices. Default 15 000. */
+  /**
+   * How long the transport takes to notice that a peer has crashed or is cut off. Default 15 000.
+   */
   readonly noticeMs?: number;
 }
 
@@ -28,7 +31,7 @@ export class MemoryNetwork {
   readonly #cuts = new Set<string>();
   readonly #crashed = new Set<PeerId>();
   readonly #frozen = new Set<PeerId>();
-  readonly offers: CarriedOffers;
+  readonly offers: ForwardedOffers;
   #introducing = true;
 
   constructor(
@@ -36,11 +39,18 @@ export class MemoryNetwork {
     readonly random: Random,
     options: MemoryNetworkOptions = {},
   ) {
-    this.offers = new CarriedOffers(random);
-    this.#settings = { delayMs: 1, jitterMs: 0, bytesPerMs: Infinity, messageBytesMax: 256 * 1024, noticeMs: 15_000, ...options };
+    this.offers = new ForwardedOffers(random);
+    this.#settings = {
+      delayMs: 1,
+      jitterMs: 0,
+      bytesPerMs: Infinity,
+      messageBytesMax: 256 * 1024,
+      noticeMs: 15_000,
+      ...options,
+    };
   }
 
-  /** The meeting point goes away, or comes back: without it nobody can be dialled. */
+  /** Brings the signaling server up or down. Without it no peer can be dialled. */
   introduce(on: boolean): void {
     this.#introducing = on;
   }
@@ -59,20 +69,24 @@ export class MemoryNetwork {
     return this.#links.size;
   }
 
-  /** The most bytes that any one channel holds now, accepted and not yet handed to the network. */
+  /** The largest `bufferedBytes` of any channel. */
   bufferedBytes(): number {
     let most = 0;
     for (const pair of this.#links)
-      for (const end of pair.ends) most = Math.max(most, end.control.bufferedBytes(), end.data.bufferedBytes());
+      for (const end of pair.ends)
+        most = Math.max(most, end.control.bufferedBytes(), end.data.bufferedBytes());
     return most;
   }
 
-  /** Nothing passes between `a` and `b` (or only not from `a` to `b`). What is sent waits, as SCTP's retransmissions do; after
-   * `noticeMs` without a heal both sides see their link close. */
+  /**
+   * Blocks traffic between `a` and `b`, or only from `a` to `b`. Messages wait, like SCTP
+   * retransmissions. After `noticeMs` without a heal, both sides see their link close.
+   */
   cut(a: PeerId, b: PeerId, direction: 'both' | 'one-way' = 'both'): void {
     this.#cuts.add(`${a}>${b}`);
     if (direction === 'both') this.#cuts.add(`${b}>${a}`);
-    for (const pair of this.#links) if (pair.joins(a, b)) this.#closeWhenNoticed(pair, () => this.#isCut(a, b));
+    for (const pair of this.#links)
+      if (pair.joins(a, b)) this.#closeWhenNoticed(pair, () => this.#isCut(a, b));
   }
 
   /** Cuts every pair with one end on each side. */
@@ -87,14 +101,17 @@ export class MemoryNetwork {
     this.#resume();
   }
 
-  /** The tab's process dies: nothing of it is sent or delivered any more, and nobody is told until `noticeMs` later. */
+  /** Kills a tab: it sends and receives nothing more, and its links close `noticeMs` later. */
   crash(peer: PeerId): void {
     this.#crashed.add(peer);
     this.#listening.delete(peer);
     for (const pair of this.#links) if (pair.has(peer)) this.#closeWhenNoticed(pair, () => true);
   }
 
-  /** The tab's page stands still while its browser keeps the links: nothing is delivered to it or sent by it until `thaw`. */
+  /**
+   * Freezes a page while its browser keeps the links open: it sends and receives nothing until
+   * `thaw`.
+   */
   freeze(peer: PeerId): void {
     this.#frozen.add(peer);
   }
@@ -122,15 +139,17 @@ export class MemoryNetwork {
     return new Promise((resolve) => {
       const { clock } = this;
       clock.after(2 * this.delay(), () => {
-        const silent = this.holds(from, to) || this.holds(to, from);
+        const silent = this.isBlocked(from, to) || this.isBlocked(to, from);
         if (silent && !this.isDead(to)) {
-          clock.after(connectTimeoutMs, () => resolve(failure('too-late', 'No connection to that tab came up in time.')));
+          clock.after(connectTimeoutMs, () =>
+            resolve(failure('too-late', 'The connection to the other tab timed out.')),
+          );
           return;
         }
         const far = this.#listening.get(to);
         const near = this.#listening.get(from);
         if (far?.onLink === undefined || near === undefined || from === to) {
-          resolve(failure('unreachable', 'That tab is not there.'));
+          resolve(failure('unreachable', 'The other tab is offline.'));
           return;
         }
         const pair = new Pair(this, from, to);
@@ -141,9 +160,13 @@ export class MemoryNetwork {
     });
   }
 
-  holds(from: PeerId, to: PeerId): boolean {
+  isBlocked(from: PeerId, to: PeerId): boolean {
     if (this.#frozen.size > 0 && (this.#frozen.has(from) || this.#frozen.has(to))) return true;
-    return (this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)) || this.isDead(from) || this.isDead(to);
+    return (
+      (this.#cuts.size > 0 && this.#cuts.has(`${from}>${to}`)) ||
+      this.isDead(from) ||
+      this.isDead(to)
+    );
   }
 
   isDead(peer: PeerId): boolean {
@@ -186,15 +209,18 @@ class MemoryTransport implements Transport {
 
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
     if (this.#self !== undefined) return Promise.resolve(success(undefined));
-    if (!this.network.listen(self, this)) return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
+    if (!this.network.listen(self, this))
+      return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
     this.#self = self;
     this.onLink = onLink;
     return Promise.resolve(success(undefined));
   }
 
   dial(peer: PeerId): Promise<Outcome<Link>> {
-    if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
-    if (!this.network.introducing) return Promise.resolve(failure('unreachable', 'The meeting point is away.'));
+    if (this.#self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+    if (!this.network.introducing)
+      return Promise.resolve(failure('unreachable', 'The signaling server is unreachable.'));
     return this.network.dial(this.#self, peer);
   }
 
@@ -202,14 +228,19 @@ class MemoryTransport implements Transport {
     return this.#self !== undefined && this.network.introducing;
   }
 
-  dialThrough(peer: PeerId, carry: (offer: string) => Promise<Outcome<string>>): Promise<Outcome<Link>> {
-    if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+  dialThrough(
+    peer: PeerId,
+    carry: (offer: string) => Promise<Outcome<string>>,
+  ): Promise<Outcome<Link>> {
+    if (this.#self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     const self = this.#self;
     return this.network.offers.dial(self, peer, carry, () => this.network.dial(self, peer));
   }
 
   answer(peer: PeerId, offer: string): Promise<Outcome<string>> {
-    if (this.#self === undefined) return Promise.resolve(failure('unreachable', 'The transport is not started.'));
+    if (this.#self === undefined)
+      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
     return Promise.resolve(this.network.offers.answer(this.#self, peer, offer));
   }
 
@@ -231,11 +262,29 @@ class Pair {
     dialled: PeerId,
   ) {
     const binding = network.random.bytes(64);
-    const pipes = [0, 1].map(() => [new Pipe(network, dialler, dialled), new Pipe(network, dialled, dialler)] as const);
+    const pipes = [0, 1].map(
+      () => [new Pipe(network, dialler, dialled), new Pipe(network, dialled, dialler)] as const,
+    );
     const [control, data] = pipes as [readonly [Pipe, Pipe], readonly [Pipe, Pipe]];
     this.ends = [
-      new End(this, dialler, dialled, true, binding, new PipeEnds(control[0], control[1]), new PipeEnds(data[0], data[1])),
-      new End(this, dialled, dialler, false, binding.slice(), new PipeEnds(control[1], control[0]), new PipeEnds(data[1], data[0])),
+      new End(
+        this,
+        dialler,
+        dialled,
+        true,
+        binding,
+        new PipeEnds(control[0], control[1]),
+        new PipeEnds(data[0], data[1]),
+      ),
+      new End(
+        this,
+        dialled,
+        dialler,
+        false,
+        binding.slice(),
+        new PipeEnds(control[1], control[0]),
+        new PipeEnds(data[1], data[0]),
+      ),
     ];
   }
 
@@ -247,7 +296,10 @@ class Pair {
     return this.has(a) && this.has(b);
   }
 
-  /** The end of `peer` closes now; the other end sees it after the delay, behind the messages on their way, or when a cut ends. */
+  /**
+   * Closes the end of `peer` now. The other end closes after the messages in flight, or when a cut
+   * ends.
+   */
   closeFrom(peer: PeerId): void {
     const [near, far] = this.ends[0].self === peer ? this.ends : [this.ends[1], this.ends[0]];
     if (near.closed) return;
@@ -268,7 +320,8 @@ class Pair {
   }
 
   resume(): void {
-    for (const end of this.ends) for (const plane of [end.control, end.data]) plane.outward.resume();
+    for (const end of this.ends)
+      for (const plane of [end.control, end.data]) plane.outward.resume();
   }
 }
 
@@ -295,7 +348,7 @@ class End implements Link {
     else this.#listeners.push(run);
   }
 
-  /** This end is over: nothing is delivered here any more, and who listens for the close is told. */
+  /** Closes this end and notifies its close listeners. */
   finish(): void {
     if (this.closed) return;
     this.silence();
@@ -305,7 +358,7 @@ class End implements Link {
   silence(): void {
     this.closed = true;
     for (const plane of [this.control, this.data]) {
-      plane.inward.deafen();
+      plane.inward.stopReceiving();
       plane.outward.drop();
     }
   }
@@ -324,7 +377,9 @@ class PipeEnds implements Channel {
 
   send(message: Uint8Array): void {
     if (message.length > this.messageBytesMax)
-      throw new RangeError(`a message of ${message.length} bytes; the most is ${this.messageBytesMax}`);
+      throw new RangeError(
+        `a message of ${message.length} bytes; the maximum is ${this.messageBytesMax}`,
+      );
     this.outward.send(message);
   }
 
@@ -341,19 +396,22 @@ class PipeEnds implements Channel {
   }
 }
 
-/** Messages of one plane in one direction: waiting to be handed over, then on their way, then kept until somebody listens. */
+/**
+ * One direction of one plane. A message is buffered, then in flight, then queued until there is a
+ * listener.
+ */
 class Pipe {
   readonly messageBytesMax: number;
   bufferedBytes = 0;
   /** Accepted, not yet handed to the network. */
   #waiting: Uint8Array[] = [];
-  #handing: Cancel | undefined;
+  #transmitting: Cancel | undefined;
   /** Handed over; the first `#due` of them have arrived but are held by a cut. */
-  #onTheWay: (Uint8Array | (() => void))[] = [];
+  #inFlight: (Uint8Array | (() => void))[] = [];
   #due = 0;
   #lastAt = 0;
   #open = true;
-  #hears = true;
+  #receiving = true;
   #inbox: Uint8Array[] = [];
   #listener: ((message: Uint8Array) => void) | undefined;
   #low: { low: number; run: () => void }[] = [];
@@ -373,7 +431,7 @@ class Pipe {
     this.#pump();
   }
 
-  /** Says `run` on the far side behind what is on its way; what still waits here is dropped. */
+  /** Runs `run` on the remote side after the messages in flight. Buffered messages are dropped. */
   end(run: () => void): void {
     this.drop();
     this.#travel(run);
@@ -381,15 +439,15 @@ class Pipe {
 
   drop(): void {
     this.#open = false;
-    this.#handing?.();
-    this.#handing = undefined;
+    this.#transmitting?.();
+    this.#transmitting = undefined;
     this.#waiting = [];
     this.bufferedBytes = 0;
     this.#checkLow();
   }
 
-  deafen(): void {
-    this.#hears = false;
+  stopReceiving(): void {
+    this.#receiving = false;
     this.#inbox = [];
   }
 
@@ -406,7 +464,7 @@ class Pipe {
 
   resume(): void {
     this.#pump();
-    while (this.#due > 0 && !this.network.holds(this.from, this.to)) {
+    while (this.#due > 0 && !this.network.isBlocked(this.from, this.to)) {
       this.#due--;
       this.#arrive();
     }
@@ -414,20 +472,24 @@ class Pipe {
 
   #pump(): void {
     const { bytesPerMs } = this.network.settings;
-    while (this.#handing === undefined && this.#waiting.length > 0 && !this.network.holds(this.from, this.to)) {
+    while (
+      this.#transmitting === undefined &&
+      this.#waiting.length > 0 &&
+      !this.network.isBlocked(this.from, this.to)
+    ) {
       if (bytesPerMs === Infinity) {
-        this.#handOver();
+        this.#transmit();
         continue;
       }
-      this.#handing = this.network.clock.after(this.#waiting[0]!.length / bytesPerMs, () => {
-        this.#handing = undefined;
-        if (!this.network.holds(this.from, this.to)) this.#handOver();
+      this.#transmitting = this.network.clock.after(this.#waiting[0]!.length / bytesPerMs, () => {
+        this.#transmitting = undefined;
+        if (!this.network.isBlocked(this.from, this.to)) this.#transmit();
         this.#pump();
       });
     }
   }
 
-  #handOver(): void {
+  #transmit(): void {
     const message = this.#waiting.shift()!;
     this.bufferedBytes -= message.length;
     this.#travel(message);
@@ -436,18 +498,18 @@ class Pipe {
 
   #travel(what: Uint8Array | (() => void)): void {
     const { clock } = this.network;
-    this.#onTheWay.push(what);
+    this.#inFlight.push(what);
     this.#lastAt = Math.max(this.#lastAt, clock.now() + this.network.delay());
     clock.after(this.#lastAt - clock.now(), () => {
-      if (this.#due > 0 || this.network.holds(this.from, this.to)) this.#due++;
+      if (this.#due > 0 || this.network.isBlocked(this.from, this.to)) this.#due++;
       else this.#arrive();
     });
   }
 
   #arrive(): void {
-    const what = this.#onTheWay.shift()!;
+    const what = this.#inFlight.shift()!;
     if (typeof what === 'function') what();
-    else if (this.#hears) {
+    else if (this.#receiving) {
       this.#inbox.push(what);
       this.#flush();
     }
@@ -455,7 +517,8 @@ class Pipe {
 
   #flush(): void {
     if (this.#listener === undefined) return;
-    for (let message = this.#inbox.shift(); message !== undefined; message = this.#inbox.shift()) this.#listener(message);
+    for (let message = this.#inbox.shift(); message !== undefined; message = this.#inbox.shift())
+      this.#listener(message);
   }
 
   #checkLow(): void {

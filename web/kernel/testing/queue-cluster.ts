@@ -1,15 +1,15 @@
-// Queues of several tabs over a network in memory: bodies go through the wire codec, with loss and delay where a test asks. Ledger and membership
-// are stand-ins that say what the test wants.
+// Tabs that run only the queue service, on an in-memory network with the wire codec and optional
+// loss and delay. Ledger and membership are stubs.
 import { Dispatcher } from '../dispatcher.ts';
 import { groupId, jobId, makePeerId, objectId, type PeerId, type RecordId } from '../lib/ids.ts';
 import { failure, unwrap } from '../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../lib/wire-codec.ts';
+import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Platform, Storage } from '../platform.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../protocol/contracts/membership.ts';
 import { queueContract, type Claim, type Forgery } from '../protocol/contracts/queue.ts';
-import type { Message, Reply } from '../protocol/message.ts';
+import type { Message, Reply } from '../protocol/transport/message.ts';
 import type { Range } from '../protocol/schemas.ts';
 import { SecurityManager } from '../security-manager.ts';
 import type { Service, ServiceContext } from '../service.ts';
@@ -21,7 +21,7 @@ import { VirtualClock } from './virtual-clock.ts';
 export const theJob = jobId('ab'.repeat(32));
 export const group = groupId('cd'.repeat(16));
 
-export interface Tab {
+export interface QueueTab {
   readonly name: string;
   readonly peer: PeerId;
   readonly storage: Storage;
@@ -30,31 +30,39 @@ export interface Tab {
   readonly membership: ServiceContext<typeof membershipContract>;
   readonly ledger: ServiceContext<typeof ledgerContract>;
   readonly lost: RecordId[];
-  /** Whom it has caught with something false. */
+  /** The forgeries that the tab has detected. */
   forgeries: readonly Forgery[];
   alive: boolean;
 }
 
-export class Cluster {
+export class QueueCluster {
   readonly clock = new VirtualClock();
   readonly random;
-  readonly tabs: Tab[] = [];
+  readonly tabs: QueueTab[] = [];
   readonly decided: Range[] = [];
   state: JobSummary['state'] = 'running';
   loss = 0;
-  /** What each offers: with none it keeps data and claims nothing. */
+  /** Workers that each tab offers. With 0 it stores data but claims nothing. */
   workers = 2;
   delayMs = 1;
   jitterMs = 0;
-  /** Holders that give others slices with a byte changed. */
-  readonly forging = new Set<Tab>();
+  /** Holders that corrupt one byte of the slices they serve. */
+  readonly forging = new Set<QueueTab>();
 
   constructor(private readonly seed: string) {
     this.random = seededRandom(seed);
   }
 
-  /** A donating tab; `storage` is given where it comes back to its profile. Not `informed`: its ledger has not said yet what jobs there are. */
-  async add(name: string, storage?: Storage, role: 'speaker' | 'second' = 'speaker', informed = true): Promise<Tab> {
+  /**
+   * Adds a donating tab. Pass `storage` to reopen an existing profile. Unless `informed`, its
+   * ledger has not published any jobs yet.
+   */
+  async add(
+    name: string,
+    storage?: Storage,
+    role: 'speaker' | 'second' = 'speaker',
+    informed = true,
+  ): Promise<QueueTab> {
     const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
     const signer = testSigner(name);
     const peer = makePeerId(signer.identity, random.bytes(8));
@@ -79,14 +87,21 @@ export class Cluster {
       contract: ledgerContract,
       handlers: {
         decisions: {
-          lookup: ({ from, end }: { from: number; end?: number }) => ({ undecided: this.undecided(from, end ?? 1_000_000), long: [] }),
+          lookup: ({ from, end }: { from: number; end?: number }) => ({
+            undecided: this.undecided(from, end ?? 1_000_000),
+            long: [],
+          }),
         },
       },
     } as unknown as Service;
-    for (const service of [queue, ledgerStandIn, { contract: membershipContract, handlers: {} } as unknown as Service])
+    for (const service of [
+      queue,
+      ledgerStandIn,
+      { contract: membershipContract, handlers: {} } as unknown as Service,
+    ])
       unwrap(dispatcher.register(service));
     const lost: RecordId[] = [];
-    const tab: Tab = {
+    const tab: QueueTab = {
       name,
       peer,
       storage: kept,
@@ -98,19 +113,24 @@ export class Cluster {
       membership: dispatcher.context(membershipContract),
       ledger: dispatcher.context(ledgerContract),
     };
-    dispatcher.connect({ send: (to, message) => this.send(tab, to, message), anyPeer: () => undefined });
+    dispatcher.connect({
+      send: (to, message) => this.send(tab, to, message),
+      anyPeer: () => undefined,
+    });
     dispatcher.bus('test').watch(queueContract, 'lost', ({ records }) => lost.push(...records));
-    dispatcher.bus('test').watch(queueContract, 'forgeries', ({ forgeries }) => (tab.forgeries = forgeries));
+    dispatcher
+      .bus('test')
+      .watch(queueContract, 'forgeries', ({ forgeries }) => (tab.forgeries = forgeries));
     this.tabs.push(tab);
     if (informed) tab.ledger.publish('jobs', { jobs: [this.summary()] });
     await queue.start();
     return tab;
   }
 
-  static async of(names: string, seed = names): Promise<Cluster> {
-    const cluster = new Cluster(seed);
+  static async of(names: string, seed = names): Promise<QueueCluster> {
+    const cluster = new QueueCluster(seed);
     for (const name of names) await cluster.add(name);
-    await cluster.seeEachOther();
+    await cluster.publishMembers();
     return cluster;
   }
 
@@ -121,8 +141,8 @@ export class Cluster {
     if (level === 'bug') this.bugs.push(`${message}: ${String(detail)}`);
   }
 
-  /** What membership would say now; `suspects` are not yet gone. */
-  async seeEachOther(suspects: readonly Tab[] = []): Promise<void> {
+  /** Publishes the current membership; `suspects` are not yet gone. */
+  async publishMembers(suspects: readonly QueueTab[] = []): Promise<void> {
     const members: Member[] = this.tabs.flatMap((tab) =>
       tab.alive || suspects.includes(tab)
         ? [
@@ -138,28 +158,38 @@ export class Cluster {
         : [],
     );
     for (const tab of this.tabs) {
-      if (tab.alive) tab.membership.publish('view', { group, groupName: 'test group', signaling: 'up', signalingReason: '', members });
+      if (tab.alive)
+        tab.membership.publish('view', {
+          group,
+          groupName: 'test group',
+          signaling: 'up',
+          signalingReason: '',
+          members,
+        });
     }
     await this.clock.advance(50);
   }
 
-  async kill(tab: Tab): Promise<void> {
+  async kill(tab: QueueTab): Promise<void> {
     tab.alive = false;
     await tab.queue.stop();
   }
 
-  async send(from: Tab, to: PeerId, message: Message): Promise<Reply> {
+  async send(from: QueueTab, to: PeerId, message: Message): Promise<Reply> {
     const target = this.tabs.find(({ peer }) => peer === to);
     const kind = `${message.header.to.split('/')[5]} ${message.header.verb}`;
     this.sent.set(kind, (this.sent.get(kind) ?? 0) + 1);
     const pass = () =>
       new Promise<boolean>(
         (resolve) =>
-          void this.clock.after(this.delayMs + this.random.fraction() * this.jitterMs, () => resolve(this.random.fraction() >= this.loss)),
+          void this.clock.after(this.delayMs + this.random.fraction() * this.jitterMs, () =>
+            resolve(this.random.fraction() >= this.loss),
+          ),
       );
     const answered = (async (): Promise<Reply> => {
       const arrived = await pass();
-      if (!arrived || target === undefined || !target.alive || !from.alive) return new Promise(() => undefined);
+      if (!arrived || target === undefined || !target.alive || !from.alive)
+        return new Promise(() => undefined);
       const body = decodeWire(encodeWire(message.body));
       const reply = await target.dispatcher.receive(
         { header: message.header, body },
@@ -172,7 +202,10 @@ export class Cluster {
       return { ok: true, value: { body: answer, buffers: [] } };
     })();
     const late = new Promise<Reply>(
-      (resolve) => void this.clock.after(message.header.deadline, () => resolve(failure('too-late', 'No answer.'))),
+      (resolve) =>
+        void this.clock.after(message.header.deadline, () =>
+          resolve(failure('too-late', 'No answer.')),
+        ),
     );
     return Promise.race([answered, late]);
   }
@@ -191,7 +224,8 @@ export class Cluster {
 
   async decide(...ranges: [number, number][]): Promise<void> {
     this.decided.push(...ranges);
-    for (const tab of this.tabs) if (tab.alive) tab.ledger.publish('decided', { job: theJob, ranges, ended: false });
+    for (const tab of this.tabs)
+      if (tab.alive) tab.ledger.publish('decided', { job: theJob, ranges, ended: false });
     await this.clock.advance(30);
   }
 
@@ -237,36 +271,50 @@ export class Cluster {
     };
   }
 
-  /** Waits until those who hold nothing have been told too. */
-  async append(tab: Tab, ranges: [number, number][]) {
+  /** Also waits until the non-holders have been notified. */
+  async append(tab: QueueTab, ranges: [number, number][]) {
     const reply = await this.clock.finish(
-      tab.dispatcher.bus('test').ask(queueContract, 'records', 'create', { job: theJob, round: 0, ranges }, { timeoutMs: 30_000 }),
+      tab.dispatcher
+        .bus('test')
+        .ask(
+          queueContract,
+          'records',
+          'create',
+          { job: theJob, round: 0, ranges },
+          { timeoutMs: 30_000 },
+        ),
     );
     await this.clock.advance(10 + this.jitterMs);
     return reply;
   }
 
-  async claim(tab: Tab): Promise<Claim | null> {
+  async claim(tab: QueueTab): Promise<Claim | null> {
     const reply = await this.clock.finish(
-      tab.dispatcher.bus('test').ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
+      tab.dispatcher
+        .bus('test')
+        .ask(queueContract, 'claims', 'create', { jobs: [theJob] }, { timeoutMs: 30_000 }),
     );
     return unwrap(reply).body.claim;
   }
 
-  async end(tab: Tab, claim: Claim, how: 'done' | 'release', avoidMs?: number): Promise<void> {
+  async end(tab: QueueTab, claim: Claim, how: 'done' | 'release', avoidMs?: number): Promise<void> {
     unwrap(
-      await tab.dispatcher
-        .bus('test')
-        .ask(queueContract, 'claims', 'delete', { record: claim.record, how, ...(avoidMs === undefined ? {} : { avoidMs }) }),
+      await tab.dispatcher.bus('test').ask(queueContract, 'claims', 'delete', {
+        record: claim.record,
+        how,
+        ...(avoidMs === undefined ? {} : { avoidMs }),
+      }),
     );
     await this.clock.advance(60);
   }
 
-  async views(tab: Tab) {
-    return unwrap(await tab.dispatcher.bus('test').ask(queueContract, 'records', 'query', { job: theJob })).body.records;
+  async views(tab: QueueTab) {
+    return unwrap(
+      await tab.dispatcher.bus('test').ask(queueContract, 'records', 'query', { job: theJob }),
+    ).body.records;
   }
 
-  holdersOf(claim: Claim): Promise<Tab[]> {
+  holdersOf(claim: Claim): Promise<QueueTab[]> {
     return this.views(this.tabs.find(({ alive }) => alive)!).then((views) => {
       const { holders } = views.find(({ record }) => record === claim.record)!;
       return this.tabs.filter(({ storage }) => holders.includes(storage.store));

@@ -1,23 +1,30 @@
-// A sandbox that follows a script on a virtual clock: each item takes its time and ends as told.
+// A fake sandbox on a virtual clock: a script gives each item's duration and outcome.
 import { success, failure } from '../lib/outcome.ts';
-import { decodeValue, encodeValue } from '../lib/value-codec.ts';
+import { decodeValue, encodeValue } from '../lib/encoding/value-codec.ts';
 import type { Clock, Sandbox, SandboxInstance } from '../platform.ts';
-import { flushEveryMs } from '../protocol/sandbox-frame.ts';
-import { isStoppableWith } from '../protocol/job-manifest.ts';
-import type { EngineKind, SandboxError, SandboxEvent, SandboxJob, SandboxSpan, SavedPiece } from '../protocol/sandbox.ts';
+import { flushEveryMs } from '../protocol/sandbox/frame-messages.ts';
+import { isStoppableWith } from '../protocol/jobs/job-manifest.ts';
+import type {
+  EngineKind,
+  SandboxError,
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+  SavedStateChunk,
+} from '../protocol/sandbox/sandbox-types.ts';
 
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
   | { readonly ms: number; readonly error: string }
   /**
-   * Goes step by step, each from what the one before it gave, and saves its state after each; in a job with a program that can be stopped it
-   * gives its state when it is asked. Its value is `chained`.
+   * A chain of dependent steps. It saves its state after each step, or on request if the job is
+   * stoppable. Its value is `chainResultOf`.
    */
   | Chain
-  /** Never ends: the sandbox is killed for its time. */
+  /** Never ends, so the sandbox is killed at the time limit. */
   | 'hang'
   | 'flood'
-  /** Takes the process down, and with it every other sandbox of the tab. */
+  /** Crashes the process, and with it every other sandbox of the tab. */
   | 'die';
 
 export interface Chain {
@@ -30,34 +37,37 @@ export interface Chain {
   readonly flips?: (step: number) => boolean;
 }
 /** How many steps, and the value after them. */
-type Reached = [done: number, value: number];
-/** Every so many states the next one is whole again. */
-const changesOfWhole = 4;
-/** Only with all pieces before it, in order, does a change give what was reached. */
-const changeOf = ([done, value]: Reached, now: Reached): Reached => [now[0] - done, now[1] - 2 * value];
-const together = ([whole, ...changes]: readonly Uint8Array[], seed: number): Reached =>
-  changes.reduce<Reached>(
+type ChainState = [done: number, value: number];
+/** Every n-th checkpoint is a full state. */
+const fullStateEvery = 4;
+/** An increment restores the state only together with all earlier ones, in order. */
+const incrementOf = ([done, value]: ChainState, now: ChainState): ChainState => [
+  now[0] - done,
+  now[1] - 2 * value,
+];
+const restoreChain = ([whole, ...changes]: readonly Uint8Array[], seed: number): ChainState =>
+  changes.reduce<ChainState>(
     ([done, value], piece) => {
-      const [by, change] = decodeValue(piece) as Reached;
+      const [by, change] = decodeValue(piece) as ChainState;
       return [done + by, change + 2 * value];
     },
-    whole === undefined ? [0, seed] : (decodeValue(whole) as Reached),
+    whole === undefined ? [0, seed] : (decodeValue(whole) as ChainState),
   );
-const following = (value: number) => (value * 1_103_515_245 + 12_345) % 2_147_483_648;
+const nextValue = (value: number) => (value * 1_103_515_245 + 12_345) % 2_147_483_648;
 
-/** What a chain gives, however often it was interrupted. */
-export function chained({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): number {
+/** The result of a chain, however often it was interrupted. */
+export function chainResultOf({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): number {
   let value = seed;
-  for (let i = 0; i < steps; i++) value = following(value);
+  for (let i = 0; i < steps; i++) value = nextValue(value);
   return value;
 }
 
 export interface ScriptedOptions {
   readonly loadMs?: number;
-  /** What loading ends with; ready where absent. */
+  /** The outcome of loading. Default 'ready'. */
   readonly load?: (job: SandboxJob) => 'ready' | 'die' | SandboxError;
   readonly openFault?: string;
-  /** The site has nothing that runs such code. */
+  /** The site has no engine for the code. */
   readonly noEngine?: boolean;
 }
 
@@ -83,7 +93,13 @@ export function scriptedSandbox(
   const prestarted: EngineKind[] = [];
   let warm = false;
   const processDies = () => {
-    for (const die of [...alive]) die({ type: 'dead', cause: 'unresponsive', index: null, message: 'The sandbox stopped answering.' });
+    for (const die of [...alive])
+      die({
+        type: 'dead',
+        cause: 'unresponsive',
+        index: null,
+        message: 'The sandbox stopped answering.',
+      });
   };
   return {
     opened,
@@ -94,8 +110,10 @@ export function scriptedSandbox(
     prestarted,
     prestart: (kind) => void prestarted.push(kind),
     open(job, { event: onEvent }) {
-      if (options.noEngine === true) return Promise.resolve(failure('not-found', 'Reload the page.'));
-      if (options.openFault !== undefined) return Promise.resolve(failure('overloaded', options.openFault));
+      if (options.noEngine === true)
+        return Promise.resolve(failure('not-found', 'Reload the page.'));
+      if (options.openFault !== undefined)
+        return Promise.resolve(failure('overloaded', options.openFault));
       opened.push(job);
       const die = (event: SandboxEvent) => {
         if (alive.delete(die)) onEvent(event);
@@ -104,14 +122,14 @@ export function scriptedSandbox(
       const live = (run: () => void) => () => {
         if (alive.has(die)) run();
       };
-      const stage: Stage = { live, onEvent, die, processDies, save: undefined };
+      const hooks: InstanceHooks = { live, onEvent, die, processDies, save: undefined };
       const instance: SandboxInstance = {
         run: (span) => {
           spans.push(span);
-          runSpan(span, job, clock, script, stage);
+          runSpan(span, job, clock, script, hooks);
         },
         setLayers: () => undefined,
-        save: (stay) => Promise.resolve(alive.has(die) ? stage.save?.(stay) : undefined),
+        save: (stay) => Promise.resolve(alive.has(die) ? hooks.save?.(stay) : undefined),
         kill: () => void alive.delete(die),
       };
       clock.after(
@@ -128,13 +146,13 @@ export function scriptedSandbox(
   };
 }
 
-interface Stage {
+interface InstanceHooks {
   live(run: () => void): () => void;
   onEvent(event: SandboxEvent): void;
   die(event: SandboxEvent): void;
   processDies(): void;
-  /** The state of the item that runs, where it can be stopped. */
-  save: ((stay: boolean) => SavedPiece | undefined) | undefined;
+  /** Saves the state of the running item, if it is stoppable. */
+  save: ((stay: boolean) => SavedStateChunk | undefined) | undefined;
 }
 
 function runSpan(
@@ -142,7 +160,7 @@ function runSpan(
   job: SandboxJob,
   clock: Clock,
   script: (index: number, span: SandboxSpan) => Scripted,
-  stage: Stage,
+  hooks: InstanceHooks,
 ): void {
   let first = span.first;
   let values: Uint8Array[] = [];
@@ -162,22 +180,34 @@ function runSpan(
     took = [];
     errors = [];
     flushedAt = clock.now();
-    stage.onEvent({ type: 'results', results });
+    hooks.onEvent({ type: 'results', results });
   };
   const item = (index: number): void => {
     if (index === span.end) {
       flush();
-      stage.onEvent({ type: 'finished' });
+      hooks.onEvent({ type: 'finished' });
       return;
     }
     const end = script(index, span);
-    if (end === 'die') return void clock.after(unresponsiveAfterMs, stage.live(stage.processDies));
+    if (end === 'die') return void clock.after(unresponsiveAfterMs, hooks.live(hooks.processDies));
     if (end === 'flood')
-      return stage.die({ type: 'dead', cause: 'flood', index: first, message: 'The code sent more messages than it may.' });
+      return hooks.die({
+        type: 'dead',
+        cause: 'flood',
+        index: first,
+        message: 'The code sent more messages than it may.',
+      });
     if (end === 'hang') {
       clock.after(
         job.itemMs,
-        stage.live(() => stage.die({ type: 'dead', cause: 'item-time', index: first, message: 'It took too long.' })),
+        hooks.live(() =>
+          hooks.die({
+            type: 'dead',
+            cause: 'item-time',
+            index: first,
+            message: 'It took too long.',
+          }),
+        ),
       );
       return;
     }
@@ -189,48 +219,65 @@ function runSpan(
       } else values.push(encodeValue(given.value));
       if (span.careful || clock.now() - flushedAt >= flushEveryMs) flush();
       // A flush may have stopped this sandbox.
-      stage.live(() => item(index + 1))();
+      hooks.live(() => item(index + 1))();
     };
     const beganAt = clock.now();
-    if ('steps' in end) return chain(index, end, (value) => ended(clock.now() - beganAt, { value }));
+    if ('steps' in end)
+      return chain(index, end, (value) => ended(clock.now() - beganAt, { value }));
     clock.after(
       end.ms,
-      stage.live(() => ended(end.ms, end)),
+      hooks.live(() => ended(end.ms, end)),
     );
   };
-  const chain = (index: number, { steps, stepMs, seed, onStep, flips }: Chain, end: (value: number | boolean) => void) => {
+  const chain = (
+    index: number,
+    { steps, stepMs, seed, onStep, flips }: Chain,
+    end: (value: number | boolean) => void,
+  ) => {
     const stoppable = isStoppableWith(job.shared);
     const restored = [...((index === span.first && span.restored) || [])];
-    const goal = span.check?.kind === 'interval' ? together(restored.splice(span.check.to), seed) : undefined;
-    let [done, value] = stoppable ? together(restored, seed) : restored.length > 0 ? (decodeValue(restored.at(-1)!) as Reached) : [0, seed];
+    const goal =
+      span.check?.kind === 'interval'
+        ? restoreChain(restored.splice(span.check.to), seed)
+        : undefined;
+    let [done, value] = stoppable
+      ? restoreChain(restored, seed)
+      : restored.length > 0
+        ? (decodeValue(restored.at(-1)!) as ChainState)
+        : [0, seed];
     let still = false;
-    let [pieces, savedAt]: [number, Reached] = [restored.length, [done, value]];
-    const save = (stay: boolean): SavedPiece => {
+    let [pieces, savedAt]: [number, ChainState] = [restored.length, [done, value]];
+    const save = (stay: boolean): SavedStateChunk => {
       still ||= stay;
-      const follows = pieces++ % changesOfWhole !== 0;
-      const state = encodeValue(follows ? changeOf(savedAt, [done, value]) : [done, value]);
+      const follows = pieces++ % fullStateEvery !== 0;
+      const state = encodeValue(follows ? incrementOf(savedAt, [done, value]) : [done, value]);
       savedAt = [done, value];
       return { index, state, follows };
     };
-    if (stoppable && goal === undefined) stage.save = save;
+    if (stoppable && goal === undefined) hooks.save = save;
     const step = () => {
       if (still) return undefined;
       if (goal !== undefined && done >= goal[0]) return end(done === goal[0] && value === goal[1]);
       if (done === steps) {
-        stage.save = undefined;
+        hooks.save = undefined;
         return end(value);
       }
       clock.after(
         stepMs,
-        stage.live(() => {
+        hooks.live(() => {
           if (still) return;
           done++;
-          value = following(value);
+          value = nextValue(value);
           if (flips?.(done)) value ^= 1 << 20;
           onStep?.();
           if (job.checkpoints === true && !stoppable)
-            stage.onEvent({ type: 'checkpoint', index, state: encodeValue([done, value]), follows: false });
-          stage.live(step)();
+            hooks.onEvent({
+              type: 'checkpoint',
+              index,
+              state: encodeValue([done, value]),
+              follows: false,
+            });
+          hooks.live(step)();
         }),
       );
       return undefined;

@@ -1,15 +1,15 @@
-// A group of whole kernels, as tabs run them, over the memory network: what a simulated job test starts from.
+// A group of full kernels on the in-memory network: the starting point of integration tests.
 import { readFileSync } from 'node:fs';
 import { startKernel, type Kernel } from '../kernel.ts';
-import { encodeValue } from '../lib/value-codec.ts';
-import { decodeResultBlob } from '../lib/result-blob.ts';
+import { encodeValue } from '../lib/encoding/value-codec.ts';
+import { decodeResultBlob } from '../lib/jobs/result-blob-codec.ts';
 import type { JobId } from '../lib/ids.ts';
-import { hexOf } from '../lib/bytes.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { itemMsDefault } from '../limits.ts';
 import { memoryStorage } from '../memory-storage.ts';
-import type { Digest, OperatorDesk, Platform, Storage } from '../platform.ts';
-import type { JobManifest } from '../protocol/job-manifest.ts';
+import type { Digest, OperatorClient, Platform, Storage } from '../platform.ts';
+import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract } from '../protocol/contracts/membership.ts';
@@ -38,22 +38,22 @@ export interface GroupOptions {
 export interface StartOptions {
   /** 'test' unless given. */
   readonly network?: { readonly network: string; readonly networkKey?: Uint8Array };
-  /** The tab whose identity it brings; its own unless given. */
+  /** The name of the tab whose identity to use. Defaults to its own. */
   readonly identityOf?: string;
   /** For a tab that lies about hashes. */
   readonly digest?: Digest;
-  readonly operator?: OperatorDesk;
+  readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
-  /** In place of the real ones: for a tab with a bug, or one that lies. */
+  /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
-  /** Services that it has not, as a tab of an older release. */
+  /** Services to omit, to simulate an older release. */
   readonly without?: readonly string[];
-  /** What items do there, where that differs: for a tab that lies. */
+  /** Overrides the group's script, to simulate a dishonest donor. */
   readonly script?: GroupOptions['script'];
-  /** In place of the one that follows the script. */
+  /** Replaces the scripted sandbox. */
   readonly sandbox?: Platform['sandbox'];
   readonly transport?: (plain: Platform['transport']) => Platform['transport'];
-  /** What its store is like in this life. */
+  /** Wraps the tab's storage for this run. */
   readonly storage?: (kept: Storage) => Storage;
 }
 
@@ -72,11 +72,19 @@ export class TestGroup {
   #starts = 0;
 
   constructor(private readonly options: GroupOptions) {
-    this.network = new MemoryNetwork(this.clock, seededRandom(`${options.seed} network`), options.network);
-    this.directory = new MemoryDirectory(this.clock, seededRandom(`${options.seed} directory`), options.directory);
+    this.network = new MemoryNetwork(
+      this.clock,
+      seededRandom(`${options.seed} network`),
+      options.network,
+    );
+    this.directory = new MemoryDirectory(
+      this.clock,
+      seededRandom(`${options.seed} directory`),
+      options.directory,
+    );
   }
 
-  /** Starts a tab; one of a name that was started before comes back with its store and identity. */
+  /** Starts a tab. Reusing a name restores that tab's store and identity. */
   async start(name: string, options: StartOptions = {}): Promise<TestPeer> {
     const random = seededRandom(`${this.options.seed} ${name} ${this.#starts++}`);
     const storage = this.#storages.get(name) ?? memoryStorage(random, { durable: true });
@@ -92,20 +100,28 @@ export class TestGroup {
       storage: options.storage?.(storage) ?? storage,
       transport: options.transport?.(transport) ?? transport,
       directory: this.directory.directory(),
-      sandbox: options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
+      sandbox:
+        options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
       ...(options.operator !== undefined && { operator: options.operator }),
       ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
       machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
-      report: (level, message, detail) => void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
+      report: (level, message, detail) =>
+        void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     };
     const catalogue = new Map(
-      [...(options.services ?? serviceCatalogue)].filter(([service]) => options.without?.includes(service) !== true),
+      [...(options.services ?? serviceCatalogue)].filter(
+        ([service]) => options.without?.includes(service) !== true,
+      ),
     );
-    const kernel = unwrap(await this.clock.finish(startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network })));
+    const kernel = unwrap(
+      await this.clock.finish(
+        startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network }),
+      ),
+    );
     return { name, kernel, storage, bugs };
   }
 
-  /** Without a good-bye: links go silent, timers of the dead kernel run on unheard. */
+  /** Kills a tab without a goodbye: its links go silent. */
   async crash(peer: TestPeer): Promise<void> {
     this.network.crash(peer.kernel.self.peer);
     this.directory.crash(peer.kernel.self.peer);
@@ -115,20 +131,42 @@ export class TestGroup {
 
   async donate(peer: TestPeer, cores = 1): Promise<void> {
     const { bus } = peer.kernel;
-    unwrap(await this.clock.finish(bus.ask(resourcesContract, 'limits', 'update', { cores, idleAfterSeconds: 0, whenBusy: 'ignore' })));
-    unwrap(await this.clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: true })));
+    unwrap(
+      await this.clock.finish(
+        bus.ask(resourcesContract, 'limits', 'update', {
+          cores,
+          idleAfterSeconds: 0,
+          whenBusy: 'ignore',
+        }),
+      ),
+    );
+    unwrap(
+      await this.clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: true })),
+    );
   }
 
-  /** Until all of `peers` see each other, and `donors` of them as keeping data for others. */
+  /** Waits until all `peers` see each other, and see `donors` of them storing data for others. */
   async joined(peers: readonly TestPeer[], donors: number, withinMs = 20_000): Promise<void> {
     const sees = async (peer: TestPeer) => {
-      const { members } = unwrap(await peer.kernel.bus.ask(membershipContract, 'members', 'query', {})).body;
-      return members.length >= peers.length && members.filter((member) => member.offer?.storage.keeps).length >= donors;
+      const { members } = unwrap(
+        await peer.kernel.bus.ask(membershipContract, 'members', 'query', {}),
+      ).body;
+      return (
+        members.length >= peers.length &&
+        members.filter((member) => member.offer?.storage.keeps).length >= donors
+      );
     };
-    await this.clock.until(async () => (await Promise.all(peers.map(sees))).every(Boolean), withinMs, 'all members seen');
+    await this.clock.until(
+      async () => (await Promise.all(peers.map(sees))).every(Boolean),
+      withinMs,
+      'all members seen',
+    );
   }
 
-  /** Hands over a job over the range [0, items); in `parts` where those are given, else as its steward cuts it; not before others keep its code, unless told so. */
+  /**
+   * Submits a job over the range [0, items), in the given `parts` or else as its steward splits it.
+   * By default it first waits until another peer stores the code.
+   */
   async submit(
     peer: TestPeer,
     items: number,
@@ -149,8 +187,12 @@ export class TestGroup {
           { buffers: [code] },
         ),
       );
-      // What lull.submit waits for before it says that the tab may be closed.
-      while (keptElsewhere && unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body.copies === 0)
+      // `lull.submit` waits for this too, before it reports that the tab may be closed.
+      while (
+        keptElsewhere &&
+        unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body
+          .copies === 0
+      )
         await new Promise<void>((resolve) => this.clock.after(200, resolve));
       const created = unwrap(
         await bus.ask(ledgerContract, 'jobs', 'create', {
@@ -178,8 +220,10 @@ export class TestGroup {
         }),
       );
       const { job } = created.body;
-      if (parts !== undefined) unwrap(await bus.ask(queueContract, 'records', 'create', { job, round: 0, ranges: parts }));
-      else unwrap(await bus.ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: 30_000 }));
+      if (parts !== undefined)
+        unwrap(await bus.ask(queueContract, 'records', 'create', { job, round: 0, ranges: parts }));
+      else
+        unwrap(await bus.ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: 30_000 }));
       return created.body.job;
     };
     return this.clock.finish(work());
@@ -190,7 +234,7 @@ export class TestGroup {
     return jobs.find((known) => known.id === job);
   }
 
-  /** Until `peer` sees the job ended. */
+  /** Waits until `peer` sees the job end. */
   async ended(peer: TestPeer, job: JobId, withinMs: number): Promise<JobSummary> {
     let summary: JobSummary | undefined;
     await this.clock.until(
@@ -204,22 +248,45 @@ export class TestGroup {
     return summary!;
   }
 
-  /** Each item's result bytes as `peer` reads them, by index; a failed item is its message. @throws Error on a doubled item */
+  /**
+   * Each item's result as `peer` reads it, or the message of a failed item.
+   * @throws Error if an item has two results
+   */
   async results(peer: TestPeer, job: JobId): Promise<(Uint8Array | string)[]> {
     const { bus } = peer.kernel;
     const items: (Uint8Array | string)[] = [];
-    const query = bus.ask(ledgerContract, 'decisions', 'query', { job, from: 0, max: 10_000 }, { timeoutMs: 120_000 });
+    const query = bus.ask(
+      ledgerContract,
+      'decisions',
+      'query',
+      { job, from: 0, max: 10_000 },
+      { timeoutMs: 120_000 },
+    );
     const { spans } = unwrap(await this.clock.finish(query)).body;
     for (const { range, result, outcome } of spans) {
       const answer = unwrap(
-        await this.clock.finish(bus.ask(blocksContract, 'segments', 'get', { object: result, segment: 0 }, { timeoutMs: 30_000 })),
+        await this.clock.finish(
+          bus.ask(
+            blocksContract,
+            'segments',
+            'get',
+            { object: result, segment: 0 },
+            { timeoutMs: 30_000 },
+          ),
+        ),
       );
       const blob = decodeResultBlob(answer.buffers[answer.body.data]!)!;
       for (let index = range[0]; index < range[1]; index++) {
         if (items[index] !== undefined) throw new Error(`item ${index} has two results`);
         const at = index - blob.first;
-        const value = blob.values.bytes.subarray(at === 0 ? 0 : blob.values.ends[at - 1], blob.values.ends[at]);
-        items[index] = outcome === 'ok' ? value : (blob.errors.find((error) => error.index === index)?.message ?? 'failed');
+        const value = blob.values.bytes.subarray(
+          at === 0 ? 0 : blob.values.ends[at - 1],
+          blob.values.ends[at],
+        );
+        items[index] =
+          outcome === 'ok'
+            ? value
+            : (blob.errors.find((error) => error.index === index)?.message ?? 'failed');
       }
     }
     return items;

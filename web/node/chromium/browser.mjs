@@ -1,9 +1,9 @@
-// Finds a browser to start; on Debian tries to install it; otherwise says in one line what to do.
+// Finds an installed browser. If there is none, installs it on Debian, or fails with instructions.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { browserPaths } from './browser-paths.mjs';
 
-const firefoxPlaces = [
+const firefoxPaths = [
   '/usr/bin/firefox-esr',
   '/usr/bin/firefox',
   '/snap/bin/firefox',
@@ -12,16 +12,17 @@ const firefoxPlaces = [
 ];
 
 /** @returns {string | undefined} */
-export const findBrowser = () => firstThatRuns([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
+export const findBrowser = () =>
+  firstExecutable([process.env['CHROMIUM'], ...browserPaths(process.platform, process.env)]);
 
-const findFirefox = () => firstThatRuns([process.env['FIREFOX'], ...firefoxPlaces]);
+const findFirefox = () => firstExecutable([process.env['FIREFOX'], ...firefoxPaths]);
 
 /** @param {readonly (string | undefined)[]} paths */
-function firstThatRuns(paths) {
-  return paths.find((place) => {
-    if (place === undefined || place === '') return false;
+function firstExecutable(paths) {
+  return paths.find((path) => {
+    if (path === undefined || path === '') return false;
     try {
-      accessSync(place, constants.X_OK);
+      accessSync(path, constants.X_OK);
       return true;
     } catch {
       return false;
@@ -30,31 +31,35 @@ function firstThatRuns(paths) {
 }
 
 /**
- * Firefox's path, for the tests that want a second browser.
- * @throws {Error} whose message is one line for a person
+ * Firefox's path, for tests that need a second browser.
+ * @throws {Error} with a one-line message for the user
  */
 export function ensureFirefox() {
   const found = findFirefox() ?? (installOnDebian('firefox-esr') ? findFirefox() : undefined);
   if (found !== undefined) return found;
-  throw new Error('This test needs Firefox: install it (Debian: sudo apt-get install -y firefox-esr) or set FIREFOX to its path.');
+  throw new Error(
+    'This test needs Firefox: install it (Debian: sudo apt-get install -y firefox-esr) or set FIREFOX to its path.',
+  );
 }
 
 /**
  * Chromium's path.
- * @throws {Error} whose message is one line for a person
+ * @throws {Error} with a one-line message for the user
  */
 export function ensureBrowser() {
   const found = findBrowser() ?? (installOnDebian('chromium') ? findBrowser() : undefined);
   if (found !== undefined) return found;
-  throw new Error('Lull needs Chromium for this: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.');
+  throw new Error(
+    'Chromium was not found: install it (Debian: sudo apt-get install -y chromium) or set CHROMIUM to its path.',
+  );
 }
 
-/** @param {string} name of the package */
+/** @param {string} name The Debian package. */
 export function installOnDebian(name) {
   const hasApt = spawnSync('apt-get', ['--version'], { stdio: 'ignore' }).status === 0;
   if (!hasApt || process.getuid?.() !== 0) return false;
-  // Standard output is the program's.
-  console.error(`${name} is missing: installing it with apt-get ...`);
+  // Standard output is reserved for results.
+  console.error(`${name} was not found. Installing it with apt-get...`);
   try {
     execFileSync('apt-get', ['update', '-qq'], { stdio: ['ignore', 2, 2] });
     execFileSync('apt-get', ['install', '-y', '-qq', name], {

@@ -1,4 +1,4 @@
-// Runs one task in a worker thread of its own.
+// Runs one task in a new worker thread.
 import { Worker } from 'node:worker_threads';
 import { wrap, type Remote } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
@@ -8,7 +8,10 @@ import type { ThreadTasks } from './thread.ts';
 export const threadFile = builtFile('terminal/thread.js');
 
 /** Rejects with the signal's reason. */
-export async function inThread<T>(task: (tasks: Remote<ThreadTasks>) => Promise<T>, signal?: AbortSignal): Promise<T> {
+export async function inThread<T>(
+  task: (tasks: Remote<ThreadTasks>) => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
   signal?.throwIfAborted();
   // The user's own options, such as --input-type, may not suit this file.
   const worker = new Worker(threadFile, { execArgv: [] });

@@ -1,28 +1,29 @@
-// The kernel in Node, on node-datachannel. It submits, reads and stores, and has no sandbox, so it never runs a stranger's code.
-// Importing this module fails where the library's binary does not load.
+// Runs the kernel in Node, on node-datachannel. The peer submits, reads and stores; it has no
+// sandbox, so it never runs untrusted code. Importing this module fails if the library's binary
+// does not load.
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { proxy } from 'comlink';
-import { ErasureCoder } from '../../../worker/erasure.ts';
-import { packPage } from '../../../worker/item-pages.ts';
-import { countLines } from '../../../worker/text-lines.ts';
-import { browserClock } from '../../adapters/browser-clock.ts';
-import { browserRandom } from '../../adapters/browser-random.ts';
-import { clockAheadMs } from '../../adapters/right-time.ts';
-import type { Site } from '../../adapters/site-config.ts';
-import { signerOfSeed, webDigest } from '../../adapters/web-crypto.ts';
-import { workerCoder } from '../../adapters/worker-coder.ts';
-import { bareMachine, noSandbox } from '../../embed/bare-machine.ts';
-import { kernelStarter } from '../../kernel-starter.ts';
-import { bytesOfHex } from '../../kernel/lib/bytes.ts';
-import { networkIdOf, publicNetwork } from '../../kernel/lib/network-key.ts';
+import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
+import { packPage } from '../../../worker/codec/pack-item-pages.ts';
+import { countLines } from '../../../worker/codec/count-lines.ts';
+import { browserClock } from '../../adapters/browser/browser-clock.ts';
+import { browserRandom } from '../../adapters/browser/browser-random.ts';
+import { fetchClockSkewMs } from '../../adapters/browser/clock-skew.ts';
+import type { Site } from '../../adapters/server/site-config.ts';
+import { signerOfSeed, webDigest } from '../../adapters/profile/web-crypto.ts';
+import { workerCoder } from '../../adapters/workers/worker-erasure-coder.ts';
+import { stubMachine, noSandbox } from '../../embed/stub-ports.ts';
+import { kernelStarter } from '../../startup/kernel-starter.ts';
+import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Platform, Storage } from '../../kernel/platform.ts';
-import type { InputCodec } from '../../sdk/inputs.ts';
+import type { InputCodec } from '../../sdk/inputs/upload-inputs.ts';
 import { createLull } from '../../sdk/lull.ts';
-import { PageKernel } from '../../sdk/page-kernel.ts';
-import type { Rewrite } from '../../sdk/stoppable-programs.ts';
+import { PageKernel } from '../../sdk/host/page-kernel.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
 import type { Lull } from '../../sdk/types.ts';
 import { cacheFolder } from '../folders.ts';
 import { isOffline } from '../offline.ts';
@@ -39,14 +40,14 @@ export interface PeerOptions {
   readonly identity: string;
   /** Default: memory. The peer does not close it. */
   readonly storage?: Storage;
-  /** 'store' keeps the data of every group. */
+  /** A 'store' peer stores the data of every group. */
   readonly role?: 'speaker' | 'store';
 }
 
 export interface Peer {
   readonly lull: Lull;
   readonly kernel: PageKernel;
-  /** Says goodbye to the group. Nothing of the peer keeps the process alive afterwards. */
+  /** Leaves the group gracefully. Afterwards the peer does not keep the process alive. */
   stop(): Promise<void>;
 }
 
@@ -58,30 +59,55 @@ const codec: InputCodec = {
   packTable: (...input) => inThread(async (tasks) => tasks.packTable(...input)),
 };
 
-const rewrite: Rewrite = (program, onProgress, signal) => inThread(async (tasks) => tasks.tryRewrite(program, proxy(onProgress)), signal);
+const rewrite: ProgramRewriter = (program, onProgress, signal) =>
+  inThread(async (tasks) => tasks.tryRewrite(program, proxy(onProgress)), signal);
 
-/** Standard error belongs to the user's program, so only bugs are written there unless LULL_DEBUG is set. */
+/**
+ * Standard error belongs to the user's program, so only bugs are written there unless LULL_DEBUG is
+ * set.
+ */
 const report: Platform['report'] = (level, message, detail) => {
-  if (level === 'bug' || process.env['LULL_DEBUG']) console.error(`lull: ${level}: ${message}`, detail ?? '');
+  if (level === 'bug' || process.env['LULL_DEBUG'])
+    console.error(`lull: ${level}: ${message}`, detail ?? '');
 };
 
-/** `lull.ready` tells when it has joined a group, or why it could not start. */
-export async function startPeer({ address, site, identity, storage, role = 'speaker' }: PeerOptions): Promise<Peer> {
+/** `lull.ready` resolves when the peer has joined a group, and rejects if it could not start. */
+export async function startPeer({
+  address,
+  site,
+  identity,
+  storage,
+  role = 'speaker',
+}: PeerOptions): Promise<Peer> {
   const access = { url: new URL(address.origin), fetch: siteFetch(address) };
   if (address.certificate !== undefined) trustCertificate(access.url.host, address.certificate);
   if (isOffline()) useLoopback();
   const networkKey = address.networkKey === null ? undefined : bytesOfHex(address.networkKey);
   const joined =
-    networkKey === undefined ? { network: publicNetwork } : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
-  const [signer, aheadMs] = await Promise.all([signerOfSeed(bytesOfHex(identity)), clockAheadMs(access)]);
+    networkKey === undefined
+      ? { network: publicNetwork }
+      : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
+  const [signer, aheadMs] = await Promise.all([
+    signerOfSeed(bytesOfHex(identity)),
+    fetchClockSkewMs(access),
+  ]);
 
   const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];
   clock.correct(aheadMs);
   const kernel = new PageKernel(clock, random, codec, () => undefined);
-  // The thread's file names the rewriter's chunk by its hash.
-  const cached = cachedRewrite(rewrite, join(cacheFolder(process.env), 'stoppable'), () => readFile(threadFile));
+  // The thread's file imports the rewriter's chunk by its hash, so it serves as the rewriter's
+  // version.
+  const cached = cachedRewrite(rewrite, join(cacheFolder(process.env), 'stoppable'), () =>
+    readFile(threadFile),
+  );
   const lull = createLull(
-    Object.assign(kernel, { runsCode: false, rewrite: cached, signerOf: signerOfSeed, rates: site.rates, fetch: access.fetch }),
+    Object.assign(kernel, {
+      runsCode: false,
+      rewrite: cached,
+      signerOf: signerOfSeed,
+      rates: site.rates,
+      fetch: access.fetch,
+    }),
   );
   const start = kernelStarter({
     clock,
@@ -92,12 +118,14 @@ export async function startPeer({ address, site, identity, storage, role = 'spea
     joined,
     report,
     coder: workerCoder((run) => run({ codeSlices: (task) => erasure.code(task) })),
-    machine: bareMachine,
+    machine: stubMachine,
     sandbox: () => noSandbox,
     relay: { isOn: () => false },
     checkIceServer: allowIceServer,
   });
-  const store = storage ?? memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
+  const store =
+    storage ??
+    memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
   void kernel.run(() => start(store, role));
   return {
     lull,

@@ -1,13 +1,19 @@
-// Stoppable forms of programs, cached on disk because rewriting takes seconds to minutes.
+// Caches the stoppable forms of programs on disk, because rewriting takes seconds to minutes.
 import { createHash, randomUUID } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Rewrite } from '../../sdk/stoppable-programs.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
 
 const cacheBytesMax = 512 * 2 ** 20;
 
-/** `version` must change with the rewriter. A cache that cannot be read or written only costs time. */
-export function cachedRewrite(rewrite: Rewrite, folder: string, version: () => Promise<Uint8Array>): Rewrite {
+/**
+ * `version` must change with the rewriter. A cache that cannot be read or written only costs time.
+ */
+export function cachedRewrite(
+  rewrite: ProgramRewriter,
+  folder: string,
+  version: () => Promise<Uint8Array>,
+): ProgramRewriter {
   return async (program, onProgress, signal) => {
     const key = createHash('sha256')
       .update(await version())

@@ -1,9 +1,10 @@
-// The entry of a worker thread, for work that would block the kernel for seconds. No foreign code runs here.
+// The entry point of a worker thread, for work that would block the kernel for seconds. No
+// untrusted code runs here.
 import { parentPort } from 'node:worker_threads';
 import { expose } from 'comlink';
 import nodeEndpoint from 'comlink/dist/esm/node-adapter.mjs';
-import { packTable } from '../../../worker/table-pages.ts';
-import { tryRewrite } from '../../rewriter/rewritten.ts';
+import { packTable } from '../../../worker/codec/pack-table-pages.ts';
+import { tryRewrite } from '../../rewriter/try-rewrite.ts';
 
 const tasks = { packTable, tryRewrite };
 

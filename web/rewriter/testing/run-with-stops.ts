@@ -1,8 +1,14 @@
-// Runs a stoppable program without the machine: a few of WASI's functions, and at every stop a fresh instance takes over.
-import { factsIn, hiddenPages, machineModule, stoppableSection } from '../../kernel/lib/stoppable.ts';
-import { wasiModule } from '../../kernel/lib/wasm-program.ts';
+// Runs a stoppable program without the machine, on a minimal WASI. At every stop it resumes in a
+// fresh instance.
+import {
+  readStoppableMetadata,
+  hiddenPages,
+  machineModule,
+  stoppableSection,
+} from '../../kernel/lib/wasi/stoppable-format.ts';
+import { wasiModule } from '../../kernel/lib/wasi/program-check.ts';
 
-export interface Ran {
+export interface RunWithStopsResult {
   readonly output: string;
   readonly stops: number;
   readonly memory: Uint8Array;
@@ -18,10 +24,14 @@ interface Instance {
 
 const pageBytes = 65_536;
 
-/** `every`: after how many polls it is stopped, and goes on in a new instance. */
-export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, args: readonly string[] = []): Ran {
+/** `every`: the number of polls between stops. */
+export function runWithStops(
+  bytes: Uint8Array<ArrayBuffer>,
+  every = Infinity,
+  args: readonly string[] = [],
+): RunWithStopsResult {
   const program = new WebAssembly.Module(bytes);
-  const facts = factsIn(WebAssembly.Module.customSections(program, stoppableSection));
+  const facts = readStoppableMetadata(WebAssembly.Module.customSections(program, stoppableSection));
   if (facts === undefined) throw new Error('The program is not stoppable.');
   const turn = Math.min(every, 2 ** 30);
   let output = '';
@@ -35,7 +45,11 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
     fd_write(fd: number, list: number, count: number, written: number): number {
       let total = 0;
       for (let at = list; at < list + 8 * count; at += 8) {
-        const piece = new Uint8Array(now.memory.buffer, view().getUint32(at, true), view().getUint32(at + 4, true));
+        const piece = new Uint8Array(
+          now.memory.buffer,
+          view().getUint32(at, true),
+          view().getUint32(at + 4, true),
+        );
         if (fd === 1) output += new TextDecoder().decode(piece);
         total += piece.length;
       }
@@ -71,7 +85,7 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
     if (stack.is === 'coming back') {
       stack.is = 'in place';
       now.calls.asyncify_stop_rewind();
-      // Where memory grows, the program sees what was hidden before.
+      // When memory grows, the program sees pages that were hidden.
       new Uint8Array(now.memory.buffer).fill(0, header());
       now.counter.value = turn - 1;
       return;
@@ -91,7 +105,10 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
         .filter(({ module }) => module === wasiModule)
         .map(({ name }) => [name, absent(name)]),
     );
-    const { exports } = new WebAssembly.Instance(program, { [wasiModule]: { ...functions, ...wasi }, [machineModule]: { poll } });
+    const { exports } = new WebAssembly.Instance(program, {
+      [wasiModule]: { ...functions, ...wasi },
+      [machineModule]: { poll },
+    });
     return {
       memory: exports['memory'] as WebAssembly.Memory,
       calls: exports as unknown as Instance['calls'],
@@ -115,7 +132,8 @@ export function runWithStops(bytes: Uint8Array<ArrayBuffer>, every = Infinity, a
     now = instance();
     now.memory.grow((before.memory.buffer.byteLength - now.memory.buffer.byteLength) / pageBytes);
     new Uint8Array(now.memory.buffer).set(new Uint8Array(before.memory.buffer));
-    for (const [place, global] of now.globals.entries()) global.value = before.globals[place]!.value;
+    for (const [place, global] of now.globals.entries())
+      global.value = before.globals[place]!.value;
     stack.is = 'coming back';
     now.calls.asyncify_start_rewind(header());
   }

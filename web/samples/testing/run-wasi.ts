@@ -8,14 +8,18 @@ import { WASI } from 'node:wasi';
 // Without this, Node 20 dies of a segmentation fault after some thousand calls of a program.
 setFlagsFromString('--no-turbo-fast-api-calls');
 
-export interface Ran {
+export interface WasiRunResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** @param folder what the program finds as its root */
-export async function runWasi(program: WebAssembly.Module, args: readonly string[], folder: string): Promise<Ran> {
+/** @param folder the program's root directory */
+export async function runWasi(
+  program: WebAssembly.Module,
+  args: readonly string[],
+  folder: string,
+): Promise<WasiRunResult> {
   const written = mkdtempSync(join(tmpdir(), 'lull-wasi-'));
   const [stdout, stderr] = [join(written, 'stdout'), join(written, 'stderr')];
   const files = [openSync(stdout, 'w'), openSync(stderr, 'w')] as const;
@@ -28,7 +32,10 @@ export async function runWasi(program: WebAssembly.Module, args: readonly string
       stderr: files[1],
       returnOnExit: true,
     });
-    const instance = await WebAssembly.instantiate(program, wasi.getImportObject() as WebAssembly.Imports);
+    const instance = await WebAssembly.instantiate(
+      program,
+      wasi.getImportObject() as WebAssembly.Imports,
+    );
     const exitCode = wasi.start(instance) as unknown as number;
     return { exitCode, stdout: readFileSync(stdout, 'utf8'), stderr: readFileSync(stderr, 'utf8') };
   } finally {

@@ -1,9 +1,9 @@
-// /sdk.d.ts: needs no other file, and says what the sources say. And docs/sdk.md names everything in it.
+// /sdk.d.ts is self-contained and matches the sources, and docs/sdk.md names everything in it.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { sdkTypes } from '../../build/declarations.ts';
+import { sdkTypes } from '../../build/bundle-declarations.ts';
 import { sdkScript } from './sdk-plugin.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
@@ -14,9 +14,10 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const types = await sdkTypes();
 const documented = readFileSync(path.join(root, 'docs/sdk.md'), 'utf8');
-const source = (file: string) => JSON.stringify(path.relative(folder, path.join(root, 'web/sdk', file)).replaceAll('\\', '/'));
+const source = (file: string) =>
+  JSON.stringify(path.relative(folder, path.join(root, 'web/sdk', file)).replaceAll('\\', '/'));
 
-/** Programs beside the types. */
+/** Programs to compile against the types. */
 const programs = {
   useful: `
     import { connect, ItemError, LullError, type Job, type Net, type Result, type Task } from './sdk.js';
@@ -51,7 +52,7 @@ const programs = {
     import type { LullErrorCode } from ${source('errors.ts')};
     import type { connect } from ${source('remote/connect.ts')};
     type Same<A, B> = [A] extends [B] ? ([B] extends [A] ? true : false) : false;
-    // Ids are texts over there, and each of a kind of its own here.
+    // Ids are plain strings in the published types, and branded in the sources.
     type Alike<A, B> = [A] extends [B] ? Same<keyof A, keyof B> : false;
     export const same: [
       Same<keyof types.Lull, keyof told.Lull>, Same<keyof types.Job, keyof told.Job>, Same<keyof remote.Net, keyof told.Net>,
@@ -62,21 +63,38 @@ const programs = {
     declare const made: typeof connect;
     export const shown: typeof told.connect = made;
   `,
-  documented: [...documented.matchAll(/^```ts\n([\s\S]*?)^```$/gm)].map(([, code]) => code).join('\n'),
+  documented: [...documented.matchAll(/^```ts\n([\s\S]*?)^```$/gm)]
+    .map(([, code]) => code)
+    .join('\n'),
 };
-/** What the compiler has to say about each. */
+/** The compiler's diagnostics for each program. */
 const complaints: Record<string, string> = {};
 
 beforeAll(() => {
   writeFileSync(path.join(folder, 'sdk.d.ts'), types);
   writeFileSync(path.join(folder, 'sdk.js'), '');
   writeFileSync(path.join(folder, 'package.json'), '{ "type": "module" }');
-  for (const [name, program] of Object.entries(programs)) writeFileSync(path.join(folder, `${name}.ts`), `${program}\nexport {};\n`);
-  const flags = '--noEmit --strict --exactOptionalPropertyTypes --target ES2023 --module ESNext --moduleResolution Bundler'.split(' ');
-  const args = [...flags, '--lib', 'ES2023,DOM,DOM.Iterable', '--allowImportingTsExtensions', '--ignoreConfig', '--types', 'node'];
+  for (const [name, program] of Object.entries(programs))
+    writeFileSync(path.join(folder, `${name}.ts`), `${program}\nexport {};\n`);
+  const flags =
+    '--noEmit --strict --exactOptionalPropertyTypes --target ES2023 --module ESNext --moduleResolution Bundler'.split(
+      ' ',
+    );
+  const args = [
+    ...flags,
+    '--lib',
+    'ES2023,DOM,DOM.Iterable',
+    '--allowImportingTsExtensions',
+    '--ignoreConfig',
+    '--types',
+    'node',
+  ];
   const files = Object.keys(programs).map((name) => path.join(folder, `${name}.ts`));
   const compiler = path.join(root, 'node_modules/typescript/bin/tsc');
-  const { stdout } = spawnSync(process.execPath, [compiler, ...args, ...files], { cwd: folder, encoding: 'utf8' });
+  const { stdout } = spawnSync(process.execPath, [compiler, ...args, ...files], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
   for (const line of stdout.split('\n')) {
     const name = /^(?:.*\/)?(\w+)\.ts\(/.exec(line)?.[1] ?? 'elsewhere';
     if (line.trim() !== '') complaints[name] = `${complaints[name] ?? ''}${line}\n`;
@@ -88,35 +106,36 @@ it('imports nothing', () => {
 });
 
 it('exports the names that programs import, with their comments', () => {
-  const names = `Amounts App AppCode AppCopy AppInfo AppMethod AppMethods AppSettings AppSource Apps CallTask ColumnType CommandResult
+  const names =
+    `Amounts App AppCode AppCopy AppInfo AppMethod AppMethods AppSettings AppSource Apps CallTask ColumnType CommandResult
     ConnectOptions Constraint Contributor FaultCode Finding GetOptions GroupInfo HostOptions IdentityId Inputs ItemError
     ItemFailure Job JobId JobMethod JobMethods JobSpec JobState Journey Layer Limits Lull LullError LullErrorCode Member
     MemberStanding MemberState Metrics Net ObjectId ObjectRef OnCall Overview PeerId PeerInfo Progress PutOptions
     ReduceOptions ResourceState Result RunOptions Running Runtime SharedData Span Standing TableCell TableOptions Task
     UpgradeOptions Upgraded Usage UsageOptions UsageRow WrapOptions Wrapped connect`.split(/\s+/);
   expect(/^export \{[^}]*/m.exec(types)?.[0].match(/\w+/g)).toEqual(expect.arrayContaining(names));
-  expect(types).toContain('/** How long the site may take to answer.');
+  expect(types).toContain('/** How long to wait for the site to respond.');
   expect(types).not.toMatch(/; *\/\*\*/);
 });
 
-it('belongs to a module that imports nothing either, and is loaded in a moment', async () => {
+it('describes a module that is small and has no imports either', async () => {
   const script = await sdkScript();
   expect(script).not.toMatch(/\bfrom\s*["']|^import\b/m);
   expect(script.length).toBeLessThan(44_000);
 });
 
-it('compiles the program of somebody who has nothing else, and the one that is documented', () => {
+it('compiles a standalone program, and the documented one', () => {
   expect(complaints['useful']).toBeUndefined();
   expect(programs.documented).toContain('connect');
   expect(complaints['documented']).toBeUndefined();
 });
 
-it('notices a program that is wrong', () => {
+it('rejects an ill-typed program', () => {
   expect(complaints['wrongItems']).toContain('TS');
   expect(complaints['wrongName']).toContain('donut');
 });
 
-it('says the same as the sources', () => {
+it('matches the types in the sources', () => {
   expect(complaints['sources']).toBeUndefined();
   expect(complaints['elsewhere']).toBeUndefined();
 });
@@ -134,15 +153,23 @@ it.each([
   'GetOptions',
   'ReduceOptions',
 ])('docs/sdk.md names all of %s', (name) => {
-  const body = new RegExp(`^(?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(types)?.[1];
-  const members = [...body!.matchAll(/^ {2}(?:readonly )?(\w+)[?(<:]/gm)].map(([, member]) => member!);
+  const body = new RegExp(`^(?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(
+    types,
+  )?.[1];
+  const members = [...body!.matchAll(/^ {2}(?:readonly )?(\w+)[?(<:]/gm)].map(
+    ([, member]) => member!,
+  );
   expect(members.length).toBeGreaterThan(0);
-  expect(members.filter((member) => !new RegExp(`\`[^\`\n]*\\b${member}\\b|^.*\\.${member}\\(`, 'm').test(documented))).toEqual([]);
+  expect(
+    members.filter(
+      (member) => !new RegExp(`\`[^\`\n]*\\b${member}\\b|^.*\\.${member}\\(`, 'm').test(documented),
+    ),
+  ).toEqual([]);
 });
 
-it('docs/sdk.md names every code of an error', () => {
-  const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(([, union]) =>
-    [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
+it('docs/sdk.md names every error code', () => {
+  const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(
+    ([, union]) => [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
   );
   expect(codes.length).toBeGreaterThan(10);
   expect(codes.filter((code) => !documented.includes(`\`${code}\``))).toEqual([]);

@@ -1,33 +1,37 @@
-// Calls and streams over a port. Everything waited for is settled at the latest when the far side is gone.
+// The RPC client of the port protocol: calls, result streams and keep-alive pings. All pending
+// calls reject when the connection ends.
 import type { JobMethod } from '../../api/job-methods.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../types.ts';
 import {
-  callsAtOnceMax,
+  concurrentCallsMax,
   laterMethods,
   pingEveryMs,
   pingsMissedMax,
   resultsPerPullMax,
-  streamsAtOnceMax,
+  concurrentStreamsMax,
   type JobKey,
   type ResultOrder,
   type NetMethod,
-  type State,
+  type StateUpdate,
   type ToHost,
   type ToPage,
 } from './port-protocol.ts';
-import { Turns } from '../turns.ts';
+import { CallSemaphore } from '../lib/call-semaphore.ts';
 
-/** What is used of a MessagePort. */
+/** The subset of MessagePort that is used. */
 export interface Port {
   postMessage(message: unknown): void;
-  addEventListener(type: 'message' | 'messageerror' | 'close', listener: (event: { readonly data?: unknown }) => void): void;
+  addEventListener(
+    type: 'message' | 'messageerror' | 'close',
+    listener: (event: { readonly data?: unknown }) => void,
+  ): void;
   start(): void;
   close(): void;
 }
 
 export interface PortListener {
-  state(state: State): void;
+  state(state: StateUpdate): void;
   up(kept: boolean): void;
   /** The connection has ended; called once. */
   ended(error: LullError): void;
@@ -40,7 +44,7 @@ export interface CallOptions {
   readonly onStatus?: ((sentence: string) => void) | undefined;
 }
 
-interface Waiting {
+interface PendingCall {
   resolve(value: unknown): void;
   reject(error: LullError): void;
   readonly options: CallOptions;
@@ -52,12 +56,12 @@ interface Batch {
 }
 
 export class PortCalls {
-  readonly #waiting = new Map<number, Waiting>();
-  readonly #calls = new Turns(callsAtOnceMax);
-  readonly #streams = new Turns(streamsAtOnceMax);
+  readonly #pending = new Map<number, PendingCall>();
+  readonly #calls = new CallSemaphore(concurrentCallsMax);
+  readonly #streams = new CallSemaphore(concurrentStreamsMax);
   #next = 1;
   #methods: readonly string[] | undefined;
-  #over: LullError | undefined;
+  #endError: LullError | undefined;
   #pinged = 0;
   #ponged = 0;
   readonly #ping: ReturnType<typeof setInterval>;
@@ -66,11 +70,11 @@ export class PortCalls {
     private readonly port: Port,
     private readonly listener: PortListener,
   ) {
-    port.addEventListener('message', ({ data }) => this.#hear(data as ToPage));
-    // Only some browsers tell; the others notice by the pings.
-    port.addEventListener('close', () => this.end(gone()));
+    port.addEventListener('message', ({ data }) => this.#onMessage(data as ToPage));
+    // Only some browsers fire this event; the others rely on pings.
+    port.addEventListener('close', () => this.end(connectionLost()));
     port.start();
-    this.#ping = setInterval(() => this.#look(), pingEveryMs);
+    this.#ping = setInterval(() => this.#checkAlive(), pingEveryMs);
   }
 
   /** An installed package may be newer than the site. */
@@ -78,29 +82,41 @@ export class PortCalls {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 
-  /** @throws LullError as the far side answered, or 'unreachable' where it is gone; 'bad-input' where an argument cannot be cloned */
-  async call(method: JobMethod | NetMethod, args: readonly unknown[], options: CallOptions = {}): Promise<unknown> {
+  /**
+   * @throws LullError: the host's fault; 'unreachable' if the host is gone; 'bad-input' if an
+   * argument cannot be cloned
+   */
+  async call(
+    method: JobMethod | NetMethod,
+    args: readonly unknown[],
+    options: CallOptions = {},
+  ): Promise<unknown> {
     const { job = null, signal } = options;
     throwIfAborted(signal);
-    if (!this.supports(method)) throw new LullError('not-built', `The site runs an older version of Lull, which has no ${method}().`);
-    const leave = await this.#calls.enter();
+    if (!this.supports(method))
+      throw new LullError(
+        'not-built',
+        `The site runs an older version of Lull, which has no ${method}().`,
+      );
+    const release = await this.#calls.acquire();
     const id = this.#next++;
     const abort = () => this.#send({ t: 'abort', id });
     try {
       throwIfAborted(signal);
       signal?.addEventListener('abort', abort, { once: true });
-      return await this.#ask(id, { t: 'call', id, method, job, args }, options);
+      return await this.#request(id, { t: 'call', id, method, job, args }, options);
     } finally {
       signal?.removeEventListener('abort', abort);
-      leave();
+      release();
     }
   }
 
-  /** The results of a job, a batch ahead of whoever reads them. */
+  /** Streams a job's results, prefetching one batch. */
   async *results(job: JobKey, order: ResultOrder): AsyncGenerator<Result, void> {
-    const leave = await this.#streams.enter();
+    const release = await this.#streams.acquire();
     const id = this.#next++;
-    const pull = () => this.#ask(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
+    const pull = () =>
+      this.#request(id, { t: 'pull', id, max: resultsPerPullMax }) as Promise<Batch>;
     try {
       this.#send({ t: 'open', id, job, order });
       let ahead = pull();
@@ -108,54 +124,59 @@ export class PortCalls {
         const { results, over } = await ahead;
         if (!over) {
           ahead = pull();
-          // Whoever stops reading here is not told what became of it.
+          // The reader may stop before it awaits this batch.
           ahead.catch(() => undefined);
         }
         yield* results;
         if (over) return;
       }
     } finally {
-      this.#waiting.delete(id);
-      if (this.#over === undefined) this.#send({ t: 'shut', id });
-      leave();
+      this.#pending.delete(id);
+      if (this.#endError === undefined) this.#send({ t: 'shut', id });
+      release();
     }
   }
 
   watch(job: JobKey, on: boolean): void {
-    if (this.#over === undefined) this.#send({ t: 'watch', job, on });
+    if (this.#endError === undefined) this.#send({ t: 'watch', job, on });
   }
 
-  /** Ends the connection; may be called twice. */
+  /** Ends the connection. Idempotent. */
   end(error: LullError): void {
-    if (this.#over !== undefined) return;
-    this.#over = error;
+    if (this.#endError !== undefined) return;
+    this.#endError = error;
     clearInterval(this.#ping);
     this.port.close();
-    for (const { reject } of this.#waiting.values()) reject(error);
-    this.#waiting.clear();
+    for (const { reject } of this.#pending.values()) reject(error);
+    this.#pending.clear();
     this.listener.ended(error);
   }
 
-  #ask(id: number, message: ToHost, options: CallOptions = {}): Promise<unknown> {
+  #request(id: number, message: ToHost, options: CallOptions = {}): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      if (this.#over !== undefined) return reject(this.#over);
-      this.#waiting.set(id, { resolve, reject, options });
+      if (this.#endError !== undefined) return reject(this.#endError);
+      this.#pending.set(id, { resolve, reject, options });
       try {
         this.port.postMessage(message);
       } catch (error) {
-        this.#waiting.delete(id);
-        reject(badInput(`That cannot be sent: ${error instanceof Error ? error.message : String(error)}.`, { cause: error }));
+        this.#pending.delete(id);
+        reject(
+          badInput(
+            `An argument cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+            { cause: error },
+          ),
+        );
       }
     });
   }
 
   #send(message: ToHost): void {
-    if (this.#over !== undefined) throw this.#over;
+    if (this.#endError !== undefined) throw this.#endError;
     this.port.postMessage(message);
   }
 
-  #hear(message: ToPage): void {
-    // Whatever is heard shows that the far side lives.
+  #onMessage(message: ToPage): void {
+    // Any message shows that the host is alive.
     this.#ponged = this.#pinged;
     switch (message.t) {
       case 'up':
@@ -169,29 +190,41 @@ export class PortCalls {
       case 'answer':
         return this.#take(message.id)?.resolve(message.value);
       case 'results':
-        return this.#take(message.id)?.resolve({ results: message.results, over: message.over } satisfies Batch);
+        return this.#take(message.id)?.resolve({
+          results: message.results,
+          over: message.over,
+        } satisfies Batch);
       case 'fault':
-        return this.#take(message.id)?.reject(new LullError(message.fault.code, message.fault.message));
+        return this.#take(message.id)?.reject(
+          new LullError(message.fault.code, message.fault.message),
+        );
       case 'progress':
-        return this.#waiting.get(message.id)?.options.onProgress?.(message.done, message.all);
+        return this.#pending.get(message.id)?.options.onProgress?.(message.done, message.all);
       case 'status':
-        return this.#waiting.get(message.id)?.options.onStatus?.(message.sentence);
+        return this.#pending.get(message.id)?.options.onStatus?.(message.sentence);
       case 'pong':
         return undefined;
     }
   }
 
-  #take(id: number): Waiting | undefined {
-    const waiting = this.#waiting.get(id);
-    this.#waiting.delete(id);
+  #take(id: number): PendingCall | undefined {
+    const waiting = this.#pending.get(id);
+    this.#pending.delete(id);
     return waiting;
   }
 
-  /** Counts pings and not time: a frozen page must not take its own sleep for the far side's. */
-  #look(): void {
-    if (this.#pinged - this.#ponged >= pingsMissedMax) return this.end(gone());
+  /**
+   * Counts missed pings rather than elapsed time, so that a page that was frozen does not declare
+   * the host dead.
+   */
+  #checkAlive(): void {
+    if (this.#pinged - this.#ponged >= pingsMissedMax) return this.end(connectionLost());
     this.#send({ t: 'ping', n: ++this.#pinged });
   }
 }
 
-const gone = () => new LullError('unreachable', 'The connection to the site is gone: its frame was taken out of the page, or it crashed.');
+const connectionLost = () =>
+  new LullError(
+    'unreachable',
+    'Lost the connection to the site: its frame was removed or crashed.',
+  );

@@ -1,44 +1,54 @@
-// The public API over a port: what it tells at once comes from copies that the site's frame keeps true.
-import { bytesIn } from '../../kernel/lib/bytes-in.ts';
-import { unsendable } from '../../kernel/lib/unsendable.ts';
-import { deferred } from '../deferred.ts';
+// The public API over a port. Synchronous members read state that the site's frame sends; the rest
+// are calls to it.
+import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
+import { unsendable } from '../../kernel/lib/encoding/unsendable-values.ts';
+import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { jobStarters, submitSpec } from '../map-spec.ts';
-import { RoomForJobs } from '../room-for-jobs.ts';
+import { jobStarters, submitSpec } from '../submit/spec-from-arguments.ts';
+import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
-import { filesAsItems } from '../files-input.ts';
-import { Turns } from '../turns.ts';
-import { unsendableItem } from '../unsendable-item.ts';
-import type { GroupInfo, Inputs, Job, JobSpec, Lull, Metrics, ObjectRef, PeerInfo } from '../types.ts';
-import { wrap } from '../wrap.ts';
+import { filesAsItems } from '../inputs/files-input.ts';
+import { CallSemaphore } from '../lib/call-semaphore.ts';
+import { unsendableItem } from '../inputs/unsendable-item.ts';
+import type {
+  GroupInfo,
+  Inputs,
+  Job,
+  JobSpec,
+  Lull,
+  Metrics,
+  ObjectRef,
+  PeerInfo,
+} from '../types.ts';
+import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
-import { valuesPerMessageMax, type JobSnapshot, type State } from './port-protocol.ts';
+import { valuesPerMessageMax, type JobSnapshot, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 
-/** Lists that the site's frame keeps until the call that needs them has come. */
-const listsAtOnce = 32;
+/** How many lists the site's frame may buffer while it waits for the calls that use them. */
+const concurrentListsMax = 32;
 
 export interface Connection {
   readonly net: Net;
-  /** Resolves when the site's frame has joined, or runs alone. */
+  /** Resolves when the site's frame has joined a group, or found that it is alone. */
   readonly up: Promise<void>;
   end(error: LullError): void;
 }
 
 /** What differs between a page and Node. */
 export interface ConnectionHooks {
-  /** Called once, when the connection has ended, whoever ended it. */
+  /** Called once when either side has ended the connection. */
   readonly onEnd: () => void;
   readonly runReduce: ReduceRunner;
   /** Awaited before a job is sent. */
   readonly beforeStart?: (spec: JobSpec) => Promise<void>;
 }
 
-export function netOver(port: Port, site: string, hooks: ConnectionHooks): Connection {
+export function createPortConnection(port: Port, site: string, hooks: ConnectionHooks): Connection {
   const byKey = new Map<number, RemoteJob>();
   const byId = new Map<string, RemoteJob>();
   let ids: readonly string[] = [];
@@ -49,8 +59,8 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   let kept = false;
   let nextKey = 1;
   let nextList = 1;
-  const lists = new Turns(listsAtOnce);
-  const room = new RoomForJobs(() => ids.flatMap((id) => byId.get(id)?.state ?? []));
+  const lists = new CallSemaphore(concurrentListsMax);
+  const quota = new JobQuota(() => ids.flatMap((id) => byId.get(id)?.state ?? []));
   const { promise: up, resolve, reject } = deferred<void>();
   up.catch(() => undefined);
 
@@ -68,7 +78,7 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
 
   const { apps, take: takeApps } = remoteApps(calls);
 
-  function take(state: State): void {
+  function take(state: StateUpdate): void {
     self = state.self ?? self;
     peers = state.peers ?? peers;
     groups = state.groups ?? groups;
@@ -79,9 +89,10 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   }
 
   function jobOf(snapshot: JobSnapshot): RemoteJob {
-    const known = (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
-    known?.update(snapshot);
-    const job = known ?? new RemoteJob(host, snapshot);
+    const existing =
+      (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
+    existing?.update(snapshot);
+    const job = existing ?? new RemoteJob(host, snapshot);
     if (snapshot.id !== '') byId.set(snapshot.id, job);
     return job;
   }
@@ -89,14 +100,22 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
   const host = {
     calls,
     runReduce: hooks.runReduce,
-    giving: <T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>) => lists.run(async () => call(await sent(inputs))),
+    withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) =>
+      lists.run(async () => call(await sendInputs(inputs))),
   };
 
-  async function sent(inputs: Inputs): Promise<SentInputs> {
+  async function sendInputs(inputs: Inputs): Promise<SentInputs> {
     const given: unknown = inputs;
-    if (typeof given === 'object' && given !== null && 'files' in inputs) return sent({ items: filesAsItems(inputs.files) });
-    // What is no input at all is refused over there, with its sentence.
-    if (typeof given !== 'object' || given === null || !('items' in inputs) || !Array.isArray(inputs.items)) return inputs as SentInputs;
+    if (typeof given === 'object' && given !== null && 'files' in inputs)
+      return sendInputs({ items: filesAsItems(inputs.files) });
+    // The frame rejects invalid inputs, with the proper message.
+    if (
+      typeof given !== 'object' ||
+      given === null ||
+      !('items' in inputs) ||
+      !Array.isArray(inputs.items)
+    )
+      return inputs as SentInputs;
     const list = nextList++;
     const { items } = inputs;
     let at = 0;
@@ -104,7 +123,9 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       const last = at + valuesPerMessageMax >= items.length;
       const run = items.slice(at, at + valuesPerMessageMax);
       await calls.call('values', [list, run, last]).catch((error: unknown) => {
-        throw error instanceof LullError && error.cause instanceof Error ? badInput(unsendableItem(run, at, error.cause)) : error;
+        throw error instanceof LullError && error.cause instanceof Error
+          ? badInput(unsendableItem(run, at, error.cause))
+          : error;
       });
       at += valuesPerMessageMax;
     } while (at < items.length);
@@ -121,7 +142,14 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       state: 'uploading',
       reason: '',
       open: spec.open === true,
-      progress: { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null },
+      progress: {
+        items: 0,
+        committed: 0,
+        running: 0,
+        failed: 0,
+        ratePerSecond: 0,
+        etaSeconds: null,
+      },
       closable: false,
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
@@ -134,19 +162,27 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       await up;
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
-      await room
-        .take(() => host.giving(inputs, (given) => calls.call('start', [key, { ...plain, inputs: given }], { signal })))
+      await quota
+        .take(() =>
+          host.withInputs(inputs, (given) =>
+            calls.call('start', [key, { ...plain, inputs: given }], { signal }),
+          ),
+        )
         .catch((error: unknown) => {
-          throw error instanceof LullError && error.cause instanceof Error ? (unsendableOption(plain) ?? error) : error;
+          throw error instanceof LullError && error.cause instanceof Error
+            ? (unsendableOption(plain) ?? error)
+            : error;
         });
-      job.handedOver();
-      // From here on it is the job itself that is called off.
+      job.markSubmitted();
+      // From here on, the signal cancels the job.
       const cancel = () => void job.cancel().catch(() => undefined);
       if (isAborted(signal)) cancel();
       else signal?.addEventListener('abort', cancel, { once: true });
     };
     start().catch((error: unknown) => {
-      job.refused(error instanceof LullError ? error : new LullError('internal', String(error)));
+      job.failSubmission(
+        error instanceof LullError ? error : new LullError('internal', String(error)),
+      );
       byKey.delete(key);
     });
     return job;
@@ -168,7 +204,12 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       return self;
     },
     donate: () =>
-      Promise.reject(new LullError('refused', `A page that embeds Lull cannot donate: only its person can, on ${site} itself.`)),
+      Promise.reject(
+        new LullError(
+          'refused',
+          `A page that embeds Lull cannot donate. Donate on ${site} itself.`,
+        ),
+      ),
     ...jobStarters(begin),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
     async submit(given) {
@@ -194,7 +235,7 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       checkOptions(given);
       const { signal, onProgress, ...options } = given ?? {};
       await up;
-      // A copy over the port either way; a view would carry all the buffer behind it.
+      // Copy the bytes, because cloning a view would send its entire underlying buffer.
       const bytes = bytesIn(data)?.slice() ?? data;
       return (await calls.call('put', [bytes, options], { signal, onProgress })) as ObjectRef;
     },
@@ -218,7 +259,8 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
       await up;
       return (await calls.call('exportIdentity', [])) as string;
     },
-    close: () => end(new LullError('aborted', 'The connection was closed.')),
+    close: () =>
+      end(new LullError('aborted', 'The connection was closed by close(). Call connect() again.')),
   };
   return { net, up, end };
 }
@@ -226,10 +268,11 @@ export function netOver(port: Port, site: string, hooks: ConnectionHooks): Conne
 function unsendableOption(options: object): LullError | undefined {
   for (const [name, value] of Object.entries(options)) {
     const why = unsendable(value);
-    if (why !== undefined) return badInput(`${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${why}.`);
+    if (why !== undefined)
+      return badInput(`${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${why}.`);
   }
   return undefined;
 }
 
-const notUp = () => new LullError('overloaded', 'The connection is not up yet: await ready first.');
+const notUp = () => new LullError('overloaded', 'Not connected yet: await ready first.');
 const isAborted = (signal: AbortSignal | undefined) => signal?.aborted === true;

@@ -1,12 +1,13 @@
 /// <reference types="node" />
-// Makes /sdk.js and /sdk.d.ts: served in development, written in a build. Their names carry no hash, for other sites import them by name.
+// A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their
+// names have no hash, because other sites import them.
 import type { Plugin } from 'vite';
-import { sdkTypes } from '../../build/declarations.ts';
+import { sdkTypes } from '../../build/bundle-declarations.ts';
 import { bundledModule } from './bundled-module.ts';
 import { sdkExamples } from './sdk-examples.ts';
 import { taskMembers } from './task-members.ts';
 
-const made: Readonly<Record<string, () => string>> = {
+const virtualModules: Readonly<Record<string, () => string>> = {
   'virtual:task-members': () => `export const taskMembers = ${JSON.stringify(taskMembers())};`,
   'virtual:sdk-examples': () => `export const sdkExamples = ${JSON.stringify(sdkExamples())};`,
 };
@@ -18,9 +19,10 @@ export function sdkFiles(): Plugin {
     configResolved(config) {
       mode = config.mode;
     },
-    // What the code editor says of `task` is what the types say, and the site's examples are those that the tests run.
-    resolveId: (id) => (id in made ? `\0${id}` : undefined),
-    load: (id) => made[id.slice(1)]?.(),
+    // Virtual modules keep the editor's help for `task` in sync with the types, and the site's
+    // examples with the tested ones.
+    resolveId: (id) => (id in virtualModules ? `\0${id}` : undefined),
+    load: (id) => virtualModules[id.slice(1)]?.(),
     configureServer(server) {
       server.middlewares.use((request, response, next) => {
         const path = (request.url ?? '').split('?', 1)[0];
@@ -28,7 +30,10 @@ export function sdkFiles(): Plugin {
         if (path !== '/sdk.js' && path !== '/sdk.d.ts') return next();
         const making = path === '/sdk.js' ? sdkScript(mode) : sdkTypes();
         making.then((text) => {
-          response.setHeader('Content-Type', path === '/sdk.js' ? 'text/javascript' : 'application/typescript');
+          response.setHeader(
+            'Content-Type',
+            path === '/sdk.js' ? 'text/javascript' : 'application/typescript',
+          );
           response.setHeader('Access-Control-Allow-Origin', '*');
           response.end(text);
         }, next);
@@ -43,4 +48,5 @@ export function sdkFiles(): Plugin {
 }
 
 /** /sdk.js. */
-export const sdkScript = (mode?: string): Promise<string> => bundledModule(new URL('sdk.ts', import.meta.url), mode);
+export const sdkScript = (mode?: string): Promise<string> =>
+  bundledModule(new URL('sdk.ts', import.meta.url), mode);

@@ -1,9 +1,9 @@
-// The public API over a whole kernel of a test's group.
-import { packTable } from '../../../worker/table-pages.ts';
-import { textStart } from '../../kernel/lib/line-count.ts';
-import { pack } from '../../kernel/lib/packed.ts';
-import { filesIn, readFiles } from '../../kernel/lib/files.ts';
-import { encodeValue } from '../../kernel/lib/value-codec.ts';
+// Creates the public API on the kernel of a test peer.
+import { packTable } from '../../../worker/codec/pack-table-pages.ts';
+import { initialLineScan } from '../../kernel/lib/encoding/line-count.ts';
+import { pack } from '../../kernel/lib/bytes/packed-list.ts';
+import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
+import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
@@ -12,18 +12,26 @@ import type { TestPeer } from '../../kernel/testing/test-group.ts';
 import { createLull } from '../lull.ts';
 import type { Lull } from '../types.ts';
 
-/** Packs values here, as the Worker does for a page. */
+/** Packs values in-process, in place of the page's Worker. */
 const codec = {
-  countLines: () => Promise.resolve({ ...textStart, begun: 0, plain: true }),
+  countLines: () => Promise.resolve({ ...initialLineScan, begun: 0, plain: true }),
   packTable,
   packPage: async (values: readonly unknown[]) => {
     await readFiles(filesIn(values));
-    return { ok: true as const, page: pack(values.map((value) => encodeValue(value))), items: values.length };
+    return {
+      ok: true as const,
+      page: pack(values.map((value) => encodeValue(value))),
+      items: values.length,
+    };
   },
 };
 
-/** Each tab numbers its jobs by its own name. `bus` is for tests that listen in. */
-export function lullOf(group: { readonly clock: Clock }, peer: Pick<TestPeer, 'name' | 'kernel'>, bus: Bus = peer.kernel.bus): Lull {
+/** Each tab's random numbers are seeded by its name. Pass `bus` to intercept requests. */
+export function lullOf(
+  group: { readonly clock: Clock },
+  peer: Pick<TestPeer, 'name' | 'kernel'>,
+  bus: Bus = peer.kernel.bus,
+): Lull {
   return createLull({
     started: Promise.resolve(),
     bus: () => bus,

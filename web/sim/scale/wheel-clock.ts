@@ -1,34 +1,38 @@
-// The clock of very many tabs: a wheel of milliseconds, on which a timer costs the same however many there are. It moves only when told, and
-// between two timers every microtask runs. Each process has a clock of its own over it, and with the process its timers end.
+// A virtual clock on a timing wheel with millisecond slots, so a timer's cost does not depend on
+// their number. It advances only on request, and drains microtasks between timers. Each process has
+// its own clock on top, whose timers end with it.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 
-/** Milliseconds of one turn of the wheel. */
-const turnMs = 1_024;
+/** The length of one rotation. */
+const rotationMs = 1_024;
 
-interface Life {
+interface Liveness {
   readonly alive: boolean;
 }
 
 interface Timer {
-  /** undefined once cancelled: it leaves the wheel when its time comes. */
+  /** Undefined once cancelled. The timer leaves the wheel when it is due. */
   run: (() => void) | undefined;
-  readonly of: Life | undefined;
+  readonly of: Liveness | undefined;
   readonly at: number;
-  /** Set before all that have a higher one. */
+  /** The creation order. */
   readonly number: number;
-  /** Of a later turn, and its place there: most timers are cancelled, and what they hold must not wait for their time. */
+  /**
+   * For a later rotation: its list and index there. Most timers are cancelled, and are removed
+   * early to free their memory.
+   */
   list: Timer[] | undefined;
-  place: number;
+  index: number;
 }
 
 export class WheelClock implements Clock {
-  /** Whole milliseconds, as browsers' timers are. */
+  /** Integer milliseconds, like browser timers. */
   #now = 1_000;
-  readonly #slots: Timer[][] = Array.from({ length: turnMs }, () => []);
-  /** By the turn they fall due in, in any order. */
+  readonly #slots: Timer[][] = Array.from({ length: rotationMs }, () => []);
+  /** By the rotation in which they are due, unordered. */
   readonly #later = new Map<number, Timer[]>();
-  #set = 0;
-  #pauses: { readonly everyMs: number; readonly run: () => void } | undefined;
+  #created = 0;
+  #barrier: { readonly everyMs: number; readonly run: () => void } | undefined;
 
   constructor(private readonly wallAtStart = Date.UTC(2026, 0, 1)) {}
 
@@ -41,34 +45,34 @@ export class WheelClock implements Clock {
   }
 
   after(ms: number, run: () => void): Cancel {
-    return this.afterOf(ms, run, undefined);
+    return this.afterWhileAlive(ms, run, undefined);
   }
 
-  /** From now on `run` is called whenever so many whole milliseconds have passed, before any timer of that time. */
-  pause(everyMs: number, run: () => void): void {
-    this.#pauses = { everyMs, run };
+  /** Calls `run` at every multiple of `everyMs`, before the timers of that millisecond. */
+  setBarrier(everyMs: number, run: () => void): void {
+    this.#barrier = { everyMs, run };
   }
 
-  /** Does not run where its process is dead by then. */
-  afterOf(ms: number, run: () => void, of: Life | undefined): Cancel {
+  /** The timer does not fire if its process is dead by then. */
+  afterWhileAlive(ms: number, run: () => void, of: Liveness | undefined): Cancel {
     const timer = this.#add(this.#now + Math.max(0, Math.ceil(ms)), run, of);
     return () => cancel(timer);
   }
 
-  /** At whole milliseconds, for good. */
+  /** Schedules at an integer time. Cannot be cancelled. */
   at(at: number, run: () => void): void {
     this.#add(at, run, undefined);
   }
 
-  #add(at: number, run: () => void, of: Life | undefined): Timer {
-    const timer: Timer = { run, of, at, number: this.#set++, list: undefined, place: 0 };
-    const turn = Math.floor(at / turnMs);
-    if (turn === Math.floor(this.#now / turnMs)) this.#slots[at % turnMs]!.push(timer);
+  #add(at: number, run: () => void, of: Liveness | undefined): Timer {
+    const timer: Timer = { run, of, at, number: this.#created++, list: undefined, index: 0 };
+    const rotation = Math.floor(at / rotationMs);
+    if (rotation === Math.floor(this.#now / rotationMs)) this.#slots[at % rotationMs]!.push(timer);
     else {
-      let list = this.#later.get(turn);
-      if (list === undefined) this.#later.set(turn, (list = []));
+      let list = this.#later.get(rotation);
+      if (list === undefined) this.#later.set(rotation, (list = []));
       timer.list = list;
-      timer.place = list.push(timer) - 1;
+      timer.index = list.push(timer) - 1;
     }
     return timer;
   }
@@ -76,36 +80,43 @@ export class WheelClock implements Clock {
   /** Runs all that falls due in the next `ms`, in order, draining microtasks after each timer. */
   async advance(ms: number): Promise<void> {
     const until = this.#now + Math.ceil(ms);
-    await microtasks();
+    await drainMicrotasks();
     for (;;) {
-      const slot = this.#slots[this.#now % turnMs]!;
+      const slot = this.#slots[this.#now % rotationMs]!;
       // A timer may set others for this same millisecond.
       for (let i = 0; i < slot.length; i++) {
         const { run, of } = slot[i]!;
         if (run === undefined || of?.alive === false) continue;
         slot[i]!.run = undefined;
         run();
-        await microtasks();
+        await drainMicrotasks();
       }
       slot.length = 0;
       if (this.#now >= until) return;
       this.#now++;
-      if (this.#now % turnMs === 0) this.#turn();
-      if (this.#pauses !== undefined && this.#now % this.#pauses.everyMs === 0) this.#pauses.run();
+      if (this.#now % rotationMs === 0) this.#rotate();
+      if (this.#barrier !== undefined && this.#now % this.#barrier.everyMs === 0)
+        this.#barrier.run();
     }
   }
 
   /** Advances until `condition` holds. @throws Error after `withinMs` of virtual time. */
-  async until(condition: () => boolean | Promise<boolean>, withinMs: number, what = 'the condition', stepMs = 1): Promise<void> {
+  async until(
+    condition: () => boolean | Promise<boolean>,
+    withinMs: number,
+    what = 'the condition',
+    stepMs = 1,
+  ): Promise<void> {
     const end = this.#now + withinMs;
-    await microtasks();
+    await drainMicrotasks();
     while (!(await condition())) {
-      if (this.#now >= end) throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
+      if (this.#now >= end)
+        throw new Error(`${what} did not come true within ${withinMs} virtual ms`);
       await this.advance(stepMs);
     }
   }
 
-  /** Runs everything in `work` to its end, advancing time as needed. */
+  /** Advances the clock until `work` settles. */
   async finish<T>(work: Promise<T>, withinMs = 60_000): Promise<T> {
     let settled = false;
     const watched = work.finally(() => (settled = true));
@@ -114,32 +125,36 @@ export class WheelClock implements Clock {
     return watched;
   }
 
-  #turn(): void {
-    const turn = this.#now / turnMs;
-    const due = this.#later.get(turn) ?? [];
-    this.#later.delete(turn);
+  #rotate(): void {
+    const rotation = this.#now / rotationMs;
+    const due = this.#later.get(rotation) ?? [];
+    this.#later.delete(rotation);
     for (const timer of due.toSorted((a, b) => a.number - b.number)) {
       timer.list = undefined;
-      this.#slots[timer.at % turnMs]!.push(timer);
+      this.#slots[timer.at % rotationMs]!.push(timer);
     }
-    // A process that is dead must not be held by what it has still meant to do.
-    for (const list of this.#later.values()) for (let i = list.length - 1; i >= 0; i--) if (list[i]!.of?.alive === false) cancel(list[i]!);
+    // Pending timers must not keep a dead process in memory.
+    for (const list of this.#later.values())
+      for (let i = list.length - 1; i >= 0; i--) if (list[i]!.of?.alive === false) cancel(list[i]!);
   }
 }
 
-/** The last one takes its place. */
+/** Removes the timer by moving the last one into its position. */
 function cancel(timer: Timer): void {
   timer.run = undefined;
-  const { list, place } = timer;
+  const { list, index } = timer;
   if (list === undefined) return;
   timer.list = undefined;
   const last = list.pop()!;
   if (last === timer) return;
-  list[place] = last;
-  last.place = place;
+  list[index] = last;
+  last.index = index;
 }
 
-/** One process's clock: it has its own origin, its person's idea of the date, and an end. */
+/**
+ * One process's clock, with its own origin and wall-clock offset. Its timers stop when the process
+ * dies.
+ */
 export class ProcessClock implements Clock {
   alive = true;
 
@@ -158,9 +173,9 @@ export class ProcessClock implements Clock {
   }
 
   after(ms: number, run: () => void): Cancel {
-    return this.world.afterOf(ms, run, this);
+    return this.world.afterWhileAlive(ms, run, this);
   }
 }
 
-/** Node looks at its ticks only when no microtask is left. */
-const microtasks = () => new Promise<void>((resolve) => process.nextTick(resolve));
+/** Resolves once the microtask queue is empty, which is when Node runs its ticks. */
+const drainMicrotasks = () => new Promise<void>((resolve) => process.nextTick(resolve));

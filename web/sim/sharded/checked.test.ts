@@ -1,4 +1,5 @@
-// A few seeds that cover the kinds of checked jobs and of outages. `npm run soak -- checked` runs many more.
+// A few seeds that cover the kinds of checked jobs and of outages. `npm run soak -- checked` runs
+// many more.
 import { expect, test } from 'vitest';
 import { checkedPlanOf } from './checked-plan.ts';
 import { runSharded } from './run.ts';
@@ -8,7 +9,7 @@ test.each([
   ['12', ['lanes', 'all crash']],
   ['33', ['flaky', 'all crash']],
 ])(
-  'every job ends rightly with seed %s: %j',
+  'every job ends correctly with seed %s: %j',
   async (seed, expected) => {
     const { violations, covered } = await runSharded(seed, {}, checkedPlanOf(seed));
     expect(violations).toEqual([]);

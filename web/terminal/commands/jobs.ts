@@ -1,13 +1,18 @@
-// The commands for jobs that exist.
+// Defines the commands that list, inspect and control existing jobs.
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { integerOf, UsageError, type CommandDefinition, type FlagHelp } from './definition.ts';
-import { outputFlags, outputOf, type OutputOptions } from './output-flags.ts';
-import { siteFlags, siteOf, type OfSite } from './site-flags.ts';
+import {
+  parseIntegerArgument,
+  UsageError,
+  type CommandDefinition,
+  type FlagHelp,
+} from './definition.ts';
+import { outputFlags, parseOutputFlags, type OutputOptions } from './output-flags.ts';
+import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
-export interface JobCommand extends OfSite, OutputOptions {
+export interface JobCommand extends SiteFlagValues, OutputOptions {
   readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel' | 'retry';
   readonly id: string;
-  /** Only what the job's reduce step makes of all values. */
+  /** Print only the result of the job's reduce step. */
   readonly reduced: boolean;
   /** Prints the results that exist, without waiting for the rest. */
   readonly partial: boolean;
@@ -17,12 +22,12 @@ export interface JobCommand extends OfSite, OutputOptions {
   readonly unreadable: boolean;
 }
 
-export interface ListCommand extends OfSite {
+export interface ListCommand extends SiteFlagValues {
   readonly kind: 'jobs';
   readonly json: boolean;
 }
 
-const ofJob = (
+const defineJobCommand = (
   kind: JobCommand['kind'],
   summary: string,
   examples = [`lull ${kind} $JOB`],
@@ -37,17 +42,21 @@ const ofJob = (
     const { words, flags } = invocation;
     const [id = '', ...items] = words;
     if (!isHex64(id) || (items.length > 0 && kind !== 'retry'))
-      throw new UsageError(`lull ${kind} needs the id of one job, which has 64 hex digits.`);
-    if (items.length > 0 && flags.has('unreadable')) throw new UsageError('Give either items or --unreadable.');
+      throw new UsageError(`lull ${kind} needs exactly one job id (64 hex digits).`);
+    if (items.length > 0 && flags.has('unreadable'))
+      throw new UsageError('--unreadable cannot be used with a list of items.');
     return {
       kind,
       id,
-      ...siteOf(invocation),
-      ...outputOf(flags, 'json'),
+      ...parseSiteFlags(invocation),
+      ...parseOutputFlags(flags, 'json'),
       reduced: flags.has('reduced'),
       partial: flags.has('partial'),
       unreadable: flags.has('unreadable'),
-      items: items.length === 0 ? undefined : items.map((item) => integerOf('An item', item, 0)),
+      items:
+        items.length === 0
+          ? undefined
+          : items.map((item) => parseIntegerArgument('An item index', item, 0)),
     };
   },
 });
@@ -57,18 +66,22 @@ const list: CommandDefinition<ListCommand> = {
   usage: '',
   summary: 'List your jobs, newest first',
   examples: ['lull jobs', 'lull jobs --json | jq -r .id'],
-  flags: { Output: { '--json': 'One line of JSON per job, as lull status prints it.' }, Site: siteFlags },
+  flags: {
+    Output: { '--json': 'Print one line of JSON per job, as lull status does.' },
+    Site: siteFlags,
+  },
   parse(invocation) {
     const [word] = invocation.words;
-    if (word !== undefined) throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
-    return { kind: 'jobs', ...siteOf(invocation), json: invocation.flags.has('json') };
+    if (word !== undefined)
+      throw new UsageError(`Unexpected argument "${word}": for one job, use lull status.`);
+    return { kind: 'jobs', ...parseSiteFlags(invocation), json: invocation.flags.has('json') };
   },
 };
 
 export const jobCommands = [
   list,
-  ofJob('status', "Print a job's state and progress as one line of JSON"),
-  ofJob(
+  defineJobCommand('status', "Print a job's state and progress as one line of JSON"),
+  defineJobCommand(
     'results',
     "Print a job's results in input order, as they arrive",
     ['lull results $JOB --csv > results.csv', 'lull results $JOB --partial'],
@@ -76,15 +89,23 @@ export const jobCommands = [
       Output: {
         ...outputFlags,
         '--partial': 'Print the results that exist now, without waiting for the rest.',
-        '--reduced': "Print only what the job's reduce step makes of all values.",
+        '--reduced': "Print only the result of the job's reduce step.",
       },
     },
   ),
-  ofJob('logs', 'Print the warnings and log lines of the finished items'),
-  ofJob('pause', 'Pause a job'),
-  ofJob('resume', 'Resume a paused job'),
-  ofJob('cancel', 'Cancel a job; its results are lost'),
-  ofJob('retry', 'Run the failed items of a job again, or those listed', ['lull retry $JOB', 'lull retry $JOB 0 17'], {
-    Items: { '--unreadable': 'Instead, the finished items whose results nobody who is online has.' },
-  }),
+  defineJobCommand('logs', "Print the warnings and logs of a job's finished items"),
+  defineJobCommand('pause', 'Pause a job'),
+  defineJobCommand('resume', 'Resume a paused job'),
+  defineJobCommand('cancel', 'Cancel a job and discard its results'),
+  defineJobCommand(
+    'retry',
+    "Retry a job's failed items, or the listed ones",
+    ['lull retry $JOB', 'lull retry $JOB 0 17'],
+    {
+      Items: {
+        '--unreadable':
+          'Retry the finished items whose results no online peer has, instead of the failed ones.',
+      },
+    },
+  ),
 ];

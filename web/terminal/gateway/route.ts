@@ -1,16 +1,16 @@
-// What a route is: how a request is answered, and what /openapi.json says of it, side by side.
-import type { BodySchema, Method } from '../../api/method.ts';
+// The shape of a route: its handler together with its description for /openapi.json.
+import type { BodySchema, MethodDescriptor } from '../../api/method.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job } from '../../sdk/types.ts';
-import { lineOf, type Piece } from '../reading.ts';
-import type { About } from './about.ts';
-import { parseBody } from './job-in-body.ts';
+import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
+import type { GatewayInfo } from './gateway-info.ts';
+import { parseBody } from './parse-job-request.ts';
 import { schemaOf, type Schema, type SchemaName } from './schemas.ts';
 
-export interface Exchange {
+export interface RequestContext {
   readonly net: NodeNet;
-  readonly about: About;
-  /** What the path names. */
+  readonly about: GatewayInfo;
+  /** The `{id}` path parameter. */
   readonly id: string;
   readonly job: () => Promise<Job>;
   readonly query: Readonly<Record<string, string>>;
@@ -19,22 +19,22 @@ export interface Exchange {
   /** The body as a temporary file, so that it may be larger than memory. */
   readonly upload: () => Promise<Blob>;
   readonly type: string | undefined;
-  /** Of the gateway, with the token. */
+  /** The gateway's URL, including the token. */
   readonly address: string;
-  /** Aborted when the client has gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
   /** The gateway finishes `work` before it exits with the program that started it. */
   readonly delayExit: (work: Promise<unknown>) => void;
   readonly header: (name: string, value: string) => void;
-  /** Answers with a text. */
+  /** Sends a complete response. */
   readonly write: (type: string, text: string, status?: number) => void;
-  /** Answers with `pieces`, as fast as the client takes them. */
-  readonly stream: (type: string, pieces: AsyncIterable<Piece>) => Promise<void>;
+  /** Streams `chunks` as the response, with backpressure. */
+  readonly stream: (type: string, chunks: AsyncIterable<ResultChunk>) => Promise<void>;
 }
 
-export interface Route {
+export interface GatewayRoute {
   readonly method: 'get' | 'post';
-  /** As OpenAPI writes it. */
+  /** In OpenAPI syntax. */
   readonly path: string;
   readonly summary: string;
   readonly query?: Readonly<Record<string, Schema>>;
@@ -43,9 +43,9 @@ export interface Route {
   readonly bodyIsOptional?: boolean;
   readonly status?: number;
   /** By media type. */
-  readonly answers: Readonly<Record<string, Schema>>;
-  /** The answer, as a value for JSON; undefined if it has been written already. */
-  readonly answer: (exchange: Exchange) => Promise<unknown>;
+  readonly responses: Readonly<Record<string, Schema>>;
+  /** Returns the response as a JSON value, or undefined if it has already been written. */
+  readonly handle: (exchange: RequestContext) => Promise<unknown>;
 }
 
 export const json = (schema: BodySchema): Record<string, Schema> => ({
@@ -55,15 +55,18 @@ export const json = (schema: BodySchema): Record<string, Schema> => ({
 /** A kind of resource whose methods are in a table of web/api. */
 export interface Resource<Target> {
   readonly path: string;
-  readonly find: (exchange: Exchange) => Target | Promise<Target>;
-  /** The answer of a method that returns nothing. */
+  readonly find: (exchange: RequestContext) => Target | Promise<Target>;
+  /** The response of a method that returns nothing. */
   readonly statusSchema: SchemaName;
-  readonly statusOf: (target: Target, exchange: Exchange) => unknown;
+  readonly statusOf: (target: Target, exchange: RequestContext) => unknown;
 }
 
 /** A route for each method that has an HTTP binding. */
-export function methodRoutes<Target>(methods: Readonly<Record<string, Method>>, resource: Resource<Target>): Route[] {
-  return Object.entries(methods).flatMap(([name, { http }]): Route | [] => {
+export function methodRoutes<Target>(
+  methods: Readonly<Record<string, MethodDescriptor>>,
+  resource: Resource<Target>,
+): GatewayRoute[] {
+  return Object.entries(methods).flatMap(([name, { http }]): GatewayRoute | [] => {
     if (http === undefined) return [];
     const { verb = 'post', path = name, summary, body, bodyIsOptional = false, returns } = http;
     return {
@@ -71,13 +74,20 @@ export function methodRoutes<Target>(methods: Readonly<Record<string, Method>>, 
       path: `${resource.path}/${path}`,
       summary,
       ...(body !== undefined && { body: json(body), bodyIsOptional }),
-      answers: json(returns ?? resource.statusSchema),
-      async answer(exchange) {
+      responses: json(returns ?? resource.statusSchema),
+      async handle(exchange) {
         const text = body === undefined ? '' : await exchange.body().text();
         const args = text === '' ? [] : [parseBody(text)];
         const target = await resource.find(exchange);
-        const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[name]!(...args);
-        exchange.write('application/json', await lineOf(returns === undefined ? await resource.statusOf(target, exchange) : value));
+        const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[
+          name
+        ]!(...args);
+        exchange.write(
+          'application/json',
+          await toJsonLine(
+            returns === undefined ? await resource.statusOf(target, exchange) : value,
+          ),
+        );
       },
     };
   });

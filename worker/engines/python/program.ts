@@ -1,17 +1,17 @@
-// One Python and the job's module in it. program.py is the other half.
+// Loads a job's module into a Python interpreter and runs its items. program.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/python/encoded-value.ts';
-import { decodeItemForPython } from '../../../web/kernel/lib/python/item.ts';
-import { encodeValue } from '../../../web/kernel/lib/value-codec.ts';
-import type { ClockState } from '../../item-clock.ts';
-import type { Program, Surroundings } from '../engine.ts';
-import { Environment } from './environment.ts';
+import { decodeItemForPython } from '../../../web/kernel/lib/python/decode-item.ts';
+import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import type { ClockState } from '../../item/clock.ts';
+import type { Program, EngineContext } from '../engine.ts';
+import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { forPython } from './values.ts';
-import { Meter } from '../../meter.ts';
+import { Meter } from '../../item/usage-meter.ts';
 
-/** What it uses of an item's task. */
+/** The part of an item's task that this engine uses. */
 interface Task {
   readonly index: number;
   readonly args: unknown;
@@ -22,7 +22,7 @@ interface Task {
   readonly restored: unknown;
 }
 
-/** From manifest version 3 on. Before, a checkpoint is the list that program.py gives. */
+/** From manifest version 3 on. In older jobs, a checkpoint is the list from program.py. */
 interface Checkpoint {
   readonly state: unknown;
   readonly clock?: ClockState | undefined;
@@ -30,7 +30,13 @@ interface Checkpoint {
 
 /** The functions of program.py. */
 interface ProgramModule extends PyProxy {
-  open_job(source: string, functions: object, version: number, checked: boolean, seeded: boolean): void;
+  open_job(
+    source: string,
+    functions: object,
+    version: number,
+    checked: boolean,
+    seeded: boolean,
+  ): void;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
   run(index: number, item: unknown): unknown;
@@ -39,47 +45,55 @@ interface ProgramModule extends PyProxy {
 /** What Pyodide's `loadPackage` does with a file that it has fetched. */
 interface Installer {
   readonly sitePackages: string;
-  install(content: Uint8Array, fileName: string, directory: string, metadata: ReadonlyMap<string, string>): Promise<void>;
+  install(
+    content: Uint8Array,
+    fileName: string,
+    directory: string,
+    metadata: ReadonlyMap<string, string>,
+  ): Promise<void>;
 }
 
-/** The item that is computed now. */
+/** The task of the running item. */
 let task: Task | undefined;
 
-/** Runs the job's module. @throws what is wrong with it, with a name, a message and a traceback */
-export async function openProgram(around: Surroundings, start: () => Promise<PyodideAPI>): Promise<Program> {
+/** Runs the job's module. @throws the load error, with a name, a message and a traceback */
+export async function openProgram(
+  context: EngineContext,
+  start: () => Promise<PyodideAPI>,
+): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined = await opened();
 
   async function opened(): Promise<Program> {
-    const environment = Environment.activate(around);
+    const environment = Environment.activate(context);
     const python = await start();
     heap = (python as unknown as { readonly _module: typeof heap })._module;
-    await putFiles(python, around);
-    return programIn(python, around, environment, () => (running = undefined));
+    await putFiles(python, context);
+    return programIn(python, context, environment, () => (running = undefined));
   }
 
   return {
     meter: new Meter({ memory: true }),
-    ...(around.version && { decode: decodeItemForPython }),
+    ...(context.version && { decode: decodeItemForPython }),
     clockReadsNow: true,
     memoryBytes: () => heap.HEAP8.length,
-    run: (item, itsTask) => {
-      if (running !== undefined) return running.run(item, itsTask);
-      // The item before this one took Python down with it.
-      return opened().then((program) => (running = program).run(item, itsTask));
+    run: (item, itemTask) => {
+      if (running !== undefined) return running.run(item, itemTask);
+      // The previous item crashed the interpreter.
+      return opened().then((program) => (running = program).run(item, itemTask));
     },
   };
 }
 
-/** The submitter's files stand where `open(path)` finds them; wheels where `import` does. */
-async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Promise<void> {
+/** Writes shared files where `open(path)` finds them, and installs wheels for `import`. */
+async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Promise<void> {
   const { FS } = python;
   const { install, sitePackages } = (python as unknown as { readonly _api: Installer })._api;
   FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
-  for (const [place, { role, path, bytes }] of shared.entries()) {
-    const content = bytes === 0 ? new Uint8Array(0) : await read(place, 0, bytes);
+  for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
+    const content = bytes === 0 ? new Uint8Array(0) : await read(fileIndex, 0, bytes);
     if (role === 'package') {
-      // A few packages need a library that is no wheel.
+      // A few packages need a library that is not a wheel.
       await install(content, path, path.endsWith('.zip') ? '/usr/lib' : sitePackages, new Map());
       continue;
     }
@@ -88,7 +102,12 @@ async function putFiles(python: PyodideAPI, { shared, read }: Surroundings): Pro
   }
 }
 
-function programIn(python: PyodideAPI, around: Surroundings, environment: Environment, onCrash: () => void): Program {
+function programIn(
+  python: PyodideAPI,
+  context: EngineContext,
+  environment: Environment,
+  onCrash: () => void,
+): Program {
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -97,13 +116,16 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     throw thrown;
   };
   const program = python.pyimport('lull_program') as ProgramModule;
-  const isExact = around.version !== undefined;
+  const isExact = context.version !== undefined;
   const functions = {
-    fail: (name: string, message: string, stack: string) => void (failure = { name, message, stack }),
+    fail: (name: string, message: string, stack: string) =>
+      void (failure = { name, message, stack }),
     progress: (fraction: number) => task?.progress(fraction),
-    log: around.log,
+    log: context.log,
     checkpoint: (state: unknown) =>
-      void task?.checkpoint(isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state),
+      void task?.checkpoint(
+        isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state,
+      ),
     slept: (seconds: number) => environment.slept(seconds),
     encode: encodeValue,
     now: () => task?.now() ?? 0,
@@ -111,21 +133,33 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
     date: (ms: number) => new Date(ms),
     map: (entries: [unknown, unknown][]) => new Map(entries),
     set: (values: unknown[]) => new Set(values),
-    file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) => new File([bytes], name, { type }),
+    file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) =>
+      new File([bytes], name, { type }),
   };
-  program.open_job(around.code, functions, around.version ?? 2, around.checked === true, around.seeded === true);
+  program.open_job(
+    context.code,
+    functions,
+    context.version ?? 2,
+    context.checked === true,
+    context.seeded === true,
+  );
   check();
 
   const { run } = program;
-  const resultOf = (value: unknown) => (isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value);
+  const resultOf = (value: unknown) =>
+    isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value;
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
       value = run(task!.index, item);
     } catch (thrown) {
-      // What the code raises comes by `fail`.
+      // Python exceptions arrive through `fail`, so this is a crash.
       onCrash();
-      throw { name: 'PythonCrash', message: `Python itself crashed: ${(thrown as Error).message}`, stack: '' };
+      throw {
+        name: 'PythonCrash',
+        message: `Python itself crashed: ${(thrown as Error).message}`,
+        stack: '',
+      };
     }
     if (failure !== undefined) check();
     return isProxy(value) ? awaited(value) : resultOf(value);
@@ -140,25 +174,26 @@ function programIn(python: PyodideAPI, around: Surroundings, environment: Enviro
   let argsAreSet = false;
   let wasRestored = false;
   return {
-    run(item, itsTask) {
-      task = itsTask as Task;
-      const given = forPython(item);
-      if (!argsAreSet || given instanceof Promise || task.restored !== undefined || wasRestored) return withFiles(given, task);
+    run(item, itemTask) {
+      task = itemTask as Task;
+      const input = forPython(item);
+      if (!argsAreSet || input instanceof Promise || task.restored !== undefined || wasRestored)
+        return withFiles(input, task);
       environment.beginItem(task);
-      return compute(given);
+      return compute(input);
     },
   };
 
-  /** Also with what only the first item needs, or one that goes on from a checkpoint and the one after it. */
-  async function withFiles(item: unknown, itsTask: Task) {
-    const { args, restored } = itsTask;
+  /** The slow path: for items with files, the first item, a resumed item and the one after it. */
+  async function withFiles(item: unknown, itemTask: Task) {
+    const { args, restored } = itemTask;
     const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };
     if (!argsAreSet) program.set_args(await forPython(args));
     check();
     argsAreSet = true;
     if (wasRestored || restored !== undefined) program.restore(await forPython(checkpoint?.state));
     wasRestored = restored !== undefined;
-    environment.beginItem(itsTask, checkpoint?.clock);
+    environment.beginItem(itemTask, checkpoint?.clock);
     return compute(await item);
   }
 

@@ -1,10 +1,17 @@
 // Calls a machine's WASI functions directly, as a program would.
-import type { WasiFunction } from '../../../web/kernel/lib/wasm-program.ts';
-import { ItemClock } from '../../item-clock.ts';
-import { kernel } from '../kernel.ts';
-import { layered } from '../layers.ts';
-import { addProcess, makeMachine, newFile, opened, type Machine, type MachineOptions } from '../machine.ts';
-import { restored } from '../snapshot.ts';
+import type { WasiFunction } from '../../../web/kernel/lib/wasi/program-check.ts';
+import { ItemClock } from '../../item/clock.ts';
+import { kernel } from '../syscall-kernel.ts';
+import { layered } from '../syscall-layers.ts';
+import {
+  addProcess,
+  makeMachine,
+  newFile,
+  openEntry,
+  type Machine,
+  type MachineOptions,
+} from '../machine-state.ts';
+import { restoreSnapshot } from '../snapshot-codec.ts';
 import { posixFunctions } from '../wasi-posix.ts';
 import { bytesOf } from './bytes-of.ts';
 
@@ -19,14 +26,20 @@ export class Syscalls {
   #functions: Record<WasiFunction, unknown>;
 
   constructor(options: Partial<MachineOptions> = {}) {
-    const machine = makeMachine({ posix: true, outputMax: 2 ** 20, filesMax: 2 ** 20, sideBySide: false, ...options });
-    const stdin = opened(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
+    const machine = makeMachine({
+      posix: true,
+      outputMax: 2 ** 20,
+      filesMax: 2 ** 20,
+      sideBySide: false,
+      ...options,
+    });
+    const stdin = openEntry(newFile(machine, new Uint8Array(0), true), '/dev/stdin');
     addProcess(machine, {
       program: 'x',
       args: [],
       environment: [],
       stdin,
-      stdout: opened(machine.output, '/dev/stdout', { writes: true }),
+      stdout: openEntry(machine.output, '/dev/stdout', { writes: true }),
     });
     this.machine = machine;
     this.#functions = this.#link();
@@ -34,7 +47,11 @@ export class Syscalls {
 
   /** Returns the error number. A string is passed as pointer and length. */
   call(name: WasiFunction, ...args: readonly (number | bigint | string)[]): number {
-    const raw = args.flatMap((arg, i) => (typeof arg === 'string' ? [strings * (i + 1), this.bytes.write(arg, strings * (i + 1))] : [arg]));
+    const raw = args.flatMap((arg, i) =>
+      typeof arg === 'string'
+        ? [strings * (i + 1), this.bytes.write(arg, strings * (i + 1))]
+        : [arg],
+    );
     return (this.#functions[name] as (...args: unknown[]) => number)(...raw);
   }
 
@@ -51,15 +68,24 @@ export class Syscalls {
 
   /** Continues from a snapshot. */
   migrate(): void {
-    this.machine = restored([bytesOf(this.machine, new Map())]).machine;
+    this.machine = restoreSnapshot([bytesOf(this.machine, new Map())]).machine;
     this.#functions = this.#link();
   }
 
   #link() {
     const { machine } = this;
     const [process, thread] = [machine.processes[0]!, [...machine.threads.values()][0]!];
-    const clock = new ItemClock({ seed: '0'.repeat(64), epochMs: 1.8e12, elapsed: () => 0, log: () => undefined }, 0);
-    const outside = { clock, now: () => 0, random: () => 0.5, told: () => undefined, shared: () => undefined };
+    const clock = new ItemClock(
+      { seed: '0'.repeat(64), epochMs: 1.8e12, elapsed: () => 0, log: () => undefined },
+      0,
+    );
+    const outside = {
+      clock,
+      now: () => 0,
+      random: () => 0.5,
+      told: () => undefined,
+      shared: () => undefined,
+    };
     return posixFunctions(
       machine,
       process,

@@ -1,4 +1,4 @@
-// How the ledger describes who computed what.
+// The ledger's schemas for who computed what.
 import * as v from 'valibot';
 import {
   amount,
@@ -14,13 +14,13 @@ import {
 
 export const contributorSchema = v.strictObject({
   identity: identityIdSchema,
-  /** Decided items that got their outcome from this identity. Surplus results count for nobody. */
+  /** Decided items that got their outcome from this identity. Duplicate results are not counted. */
   items: natural,
   parts: natural,
   tookMs: amount,
 });
 
-/** What one identity gave to one job in the name of a team, by the events it signed. */
+/** One identity's contribution to one job in the name of a team, according to its signed events. */
 export const teamGiftSchema = v.strictObject({
   job: jobIdSchema,
   identity: identityIdSchema,
@@ -29,8 +29,8 @@ export const teamGiftSchema = v.strictObject({
   items: natural,
   parts: natural,
 });
-export type TeamGift = v.InferOutput<typeof teamGiftSchema>;
-export const teamGiftsMax = 20_000;
+export type TeamContribution = v.InferOutput<typeof teamGiftSchema>;
+export const teamContributionsMax = 20_000;
 
 /** A computed event, whether or not it has decided anything. */
 export const computedPartSchema = v.strictObject({
@@ -46,8 +46,12 @@ export const computedPartSchema = v.strictObject({
   team: v.optional(teamMarkSchema),
 });
 export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
-export const partsPerAnswerMax = 512;
+export const partsPerReplyMax = 512;
 
 /** A delivery, and the items that have their outcome from it. */
-export const countedDeliverySchema = v.strictObject({ event: eventIdSchema, group: groupIdSchema, ranges: v.array(rangeSchema) });
+export const countedDeliverySchema = v.strictObject({
+  event: eventIdSchema,
+  group: groupIdSchema,
+  ranges: v.array(rangeSchema),
+});
 export type CountedDelivery = v.InferOutput<typeof countedDeliverySchema>;

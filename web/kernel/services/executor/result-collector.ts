@@ -1,61 +1,71 @@
-// Puts the results of a run together: one blob for each run of consecutive items of one batch of input, cut where it grows too
-// large to travel well.
-import { concatBytes } from '../../lib/bytes.ts';
+// Collects a run's results into blobs: one per sequence of consecutive items from one input batch,
+// split where it would grow too large to transfer.
+import { concatBytes } from '../../lib/bytes/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
-import { encodeResultBlob, type ItemError, type ItemLog } from '../../lib/result-blob.ts';
+import {
+  encodeResultBlob,
+  type ItemError,
+  type ItemLog,
+} from '../../lib/jobs/result-blob-codec.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
-import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox.ts';
-import type { Checkpoint } from '../../protocol/checkpoint.ts';
-import { encodeReceipts } from '../../protocol/stretch-receipts.ts';
+import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
+import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
+import { encodeReceipts } from '../../protocol/checkpoints/donor-receipts.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { FileUses } from '../../lib/metered.ts';
-import { addUsed, type Used } from '../../lib/used.ts';
+import { FileUses } from '../../lib/usage/sandbox-metering.ts';
+import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
 
-/** With one more item (resultItemBytes) and the head it still fits a segment. */
+/** A blob of this size still fits a segment with one more item (resultItemBytes) and the header. */
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;
-const logsDropped = '(Log limit reached: some lines of this item and of others in its part were dropped.)';
+const logsDroppedMessage =
+  '(Log limit reached: some lines of this item and of others in its part were dropped.)';
 
 export interface CollectedBlob {
   readonly range: Range;
-  /** Of the input that the items were read from. */
+  /** The input batch that the items were read from. */
   readonly batch: EventId | null;
   readonly failed: readonly Range[];
   readonly tookMs: number;
-  readonly used: Used;
+  readonly used: ResourceUsage;
   readonly hasReceipts: boolean;
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
 export class ResultCollector {
-  readonly #done: CollectedBlob[] = [];
+  readonly #closed: CollectedBlob[] = [];
   #batch: EventId | null = null;
   #results: SandboxResults[] = [];
   #first = 0;
   #next = 0;
   #size = 0;
-  #used: Used = {};
+  #used: ResourceUsage = {};
   readonly #files = new FileUses();
   #errors: ItemError[] = [];
-  /** Of items whose blob is not cut yet; those of an item that is run again stay, for they may say why. */
+  /**
+   * The logs of items whose blob is still open. Those of a rerun item are retained, because they
+   * may explain the rerun.
+   */
   #logs: ItemLog[] = [];
   #hasDroppedLogs = false;
   #logsLeft = { lines: logsMax, chars: logBytesPerPartMax };
-  /** Items that have an outcome. */
+  /** The number of items that have an outcome. */
   items = 0;
   /** Bytes of all results so far. */
   bytes = 0;
 
-  constructor(private readonly receipts: () => ReadonlyMap<number, readonly Checkpoint[]> = () => new Map()) {}
+  constructor(
+    private readonly receipts: () => ReadonlyMap<number, readonly Checkpoint[]> = () => new Map(),
+  ) {}
 
-  /** What is added from now on was read from this batch. */
+  /** Sets the input batch of the results that follow. */
   begin(batch: EventId | null): void {
-    if (batch !== this.#batch) this.#cut();
+    if (batch !== this.#batch) this.#closeBlob();
     this.#batch = batch;
   }
 
-  /** `span`: what the sandbox was given. */
+  /** `span`: the input that the sandbox received. */
   add(results: SandboxResults, span?: SandboxSpan): void {
     let at = 0;
     let end = 0;
@@ -65,10 +75,16 @@ export class ResultCollector {
     const failedAt = new Map(results.errors.map((error) => [error.index - results.first, error]));
     const close = () => {
       if (end > at) {
-        this.#take(some(results, at, end), size);
+        this.#append(sliceResults(results, at, end), size);
         const share = (end - at) / count;
-        const inputBytes = span && inputBytesBefore(span, results.first + end) - inputBytesBefore(span, results.first + at);
-        this.#used = addUsed(addUsed(this.#used, { inputBytes }), results.metered?.used ?? {}, share);
+        const inputBytes =
+          span &&
+          inputBytesBefore(span, results.first + end) - inputBytesBefore(span, results.first + at);
+        this.#used = addUsed(
+          addUsed(this.#used, { inputBytes }),
+          results.metered?.used ?? {},
+          share,
+        );
         this.#files.add(results.metered?.files ?? [], share);
       }
       at = end;
@@ -76,13 +92,20 @@ export class ResultCollector {
     };
     for (; end < count; end++) {
       const error = failedAt.get(end);
-      const bytes = results.ends[end]! - (end === 0 ? 0 : results.ends[end - 1]!) + 8 + (error === undefined ? 0 : errorBytes(error));
+      const bytes =
+        results.ends[end]! -
+        (end === 0 ? 0 : results.ends[end - 1]!) +
+        8 +
+        (error === undefined ? 0 : errorBytes(error));
       const continues = results.first + at === this.#next && this.#results.length > 0;
       const held = continues ? this.#size : 0;
       const failures = continues ? this.#errors.length : 0;
-      if (held + size > 0 && (held + size + bytes > blobBytesMax || failures + errors + 1 > blobErrorsMax)) {
+      if (
+        held + size > 0 &&
+        (held + size + bytes > blobBytesMax || failures + errors + 1 > blobErrorsMax)
+      ) {
         close();
-        this.#cut();
+        this.#closeBlob();
       }
       size += bytes;
       if (error !== undefined) errors++;
@@ -90,16 +113,25 @@ export class ResultCollector {
     close();
   }
 
-  /** An item that gets no result, for a reason found outside the code. */
+  /** Records an item that failed for a reason detected outside its code. */
   fail(error: ItemError, tookMs: number): void {
-    this.add({ first: error.index, bytes: new Uint8Array(0), ends: Uint32Array.of(0), tookMs: Float32Array.of(tookMs), errors: [error] });
+    this.add({
+      first: error.index,
+      bytes: new Uint8Array(0),
+      ends: Uint32Array.of(0),
+      tookMs: Float32Array.of(tookMs),
+      errors: [error],
+    });
   }
 
-  /** A line of an item in hand. What is too much is left out: chatter never costs results. */
+  /**
+   * Adds a log line of a running item. Lines beyond the limit are dropped, so that logging never
+   * costs results.
+   */
   log(index: number, text: string): void {
     const left = this.#logsLeft;
     if (left.lines <= 0 || left.chars < text.length) {
-      if (!this.#hasDroppedLogs) this.#logs.push({ index, text: logsDropped });
+      if (!this.#hasDroppedLogs) this.#logs.push({ index, text: logsDroppedMessage });
       this.#hasDroppedLogs = true;
       return;
     }
@@ -109,17 +141,17 @@ export class ResultCollector {
   }
 
   get blobs(): number {
-    return this.#done.length + (this.#results.length > 0 ? 1 : 0);
+    return this.#closed.length + (this.#results.length > 0 ? 1 : 0);
   }
 
   /** All blobs, in order of arrival. The collector is empty afterwards. */
   finish(): readonly CollectedBlob[] {
-    this.#cut();
-    return this.#done.splice(0);
+    this.#closeBlob();
+    return this.#closed.splice(0);
   }
 
-  #take(results: SandboxResults, size: number): void {
-    if (results.first !== this.#next) this.#cut();
+  #append(results: SandboxResults, size: number): void {
+    if (results.first !== this.#next) this.#closeBlob();
     if (this.#results.length === 0) this.#first = results.first;
     this.#results.push(results);
     this.#errors.push(...results.errors);
@@ -129,7 +161,7 @@ export class ResultCollector {
     this.bytes += size;
   }
 
-  #cut(): void {
+  #closeBlob(): void {
     if (this.#results.length === 0) return;
     const count = this.#next - this.#first;
     const ends = new Uint32Array(count);
@@ -144,9 +176,11 @@ export class ResultCollector {
     const values = { ends, bytes: concatBytes(this.#results.map((results) => results.bytes)) };
     const logs = this.#logs.filter(({ index }) => index >= this.#first && index < this.#next);
     this.#logs = this.#logs.filter(({ index }) => index < this.#first || index >= this.#next);
-    const receipts = [...this.receipts().values()].flat().filter((one) => one.item >= this.#first && one.item < this.#next);
+    const receipts = [...this.receipts().values()]
+      .flat()
+      .filter((one) => one.item >= this.#first && one.item < this.#next);
     const hasReceipts = receipts.length > 0;
-    this.#done.push({
+    this.#closed.push({
       range: [this.#first, this.#next],
       batch: this.#batch,
       failed: rangesOf(this.#errors),
@@ -169,10 +203,11 @@ export class ResultCollector {
 const inputBytesBefore = ({ first, inputs }: SandboxSpan, item: number): number =>
   inputs.kind === 'range' ? 0 : (inputs.ends[item - first - 1] ?? 0);
 
-const errorBytes = (error: ItemError) => 32 + 3 * (error.name.length + error.message.length + error.stack.length);
+const errorBytes = (error: ItemError) =>
+  32 + 3 * (error.name.length + error.message.length + error.stack.length);
 
 /** Items [at, end) of a batch. */
-function some(results: SandboxResults, at: number, end: number): SandboxResults {
+function sliceResults(results: SandboxResults, at: number, end: number): SandboxResults {
   if (at === 0 && end === results.ends.length) return results;
   const from = at === 0 ? 0 : results.ends[at - 1]!;
   return {
@@ -180,7 +215,9 @@ function some(results: SandboxResults, at: number, end: number): SandboxResults 
     bytes: results.bytes.subarray(from, results.ends[end - 1]!),
     ends: results.ends.slice(at, end).map((value) => value - from),
     tookMs: results.tookMs.subarray(at, end),
-    errors: results.errors.filter(({ index }) => index >= results.first + at && index < results.first + end),
+    errors: results.errors.filter(
+      ({ index }) => index >= results.first + at && index < results.first + end,
+    ),
   };
 }
 

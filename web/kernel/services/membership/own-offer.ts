@@ -1,48 +1,58 @@
-// What this tab offers to the group: since which incarnation the offer is as it is, and who has it.
-import type { Offer } from '../../protocol/offer.ts';
-import { givesOtherwise, type Known } from './known.ts';
-import { toldAtOnceForMs, toldAtOnceMax } from './swim-pace.ts';
+// This tab's offer to the group, the incarnation of its last change, and which members have it.
+import type { Offer } from '../../protocol/donors/offer.ts';
+import { isSignificantOfferChange, type MemberState } from './member-state.ts';
+import { offerFanOutForMs, offerFanOutMax } from './swim-timing.ts';
 
 export class OwnOffer {
   #offer: Offer | null = null;
   #incarnation = 0;
   #changed = false;
-  #tellsUntil = -Infinity;
+  #notifyUntil = -Infinity;
 
   get offer(): Offer | null {
     return this.#offer;
   }
 
   set(offer: Offer, now: number): void {
-    if (givesOtherwise(this.#offer, offer)) this.#tellsUntil = now + toldAtOnceForMs;
+    if (isSignificantOfferChange(this.#offer, offer)) this.#notifyUntil = now + offerFanOutForMs;
     this.#offer = offer;
     this.#changed = true;
   }
 
-  /** Marks the offer as new once more. */
-  again(): void {
+  /** Forces a new incarnation for the current offer. */
+  markChanged(): void {
     this.#changed = true;
   }
 
-  /** Called before the offer is told. Several changes between two probes share one incarnation, which `next` makes. */
-  settle(next: () => number): void {
+  /**
+   * Call before the offer is sent. Several changes between two pings share one incarnation, which
+   * `next` allocates.
+   */
+  assignIncarnation(next: () => number): void {
     if (!this.#changed) return;
     this.#changed = false;
     this.#incarnation = next();
   }
 
-  isKnownTo({ oursSeen }: Known): boolean {
-    return oursSeen >= this.#incarnation;
+  isAckedBy({ ackedOffer }: MemberState): boolean {
+    return ackedOffer >= this.#incarnation;
   }
 
   /**
-   * Others count on what a member gives. So when that has changed, they are told in this tick, and not only when it is their turn to be
-   * probed.
+   * The members to ping in this tick, ahead of their turn, because they rely on an offer that has
+   * changed significantly.
    */
-  toTellAtOnce(known: Iterable<Known>, now: number): readonly Known[] {
-    if (now >= this.#tellsUntil) return [];
-    return [...known]
-      .filter((member) => !member.probing && member.verified && member.misses === 0 && member.linked && !this.isKnownTo(member))
-      .slice(0, toldAtOnceMax);
+  membersToNotify(members: Iterable<MemberState>, now: number): readonly MemberState[] {
+    if (now >= this.#notifyUntil) return [];
+    return [...members]
+      .filter(
+        (member) =>
+          !member.pinging &&
+          member.verified &&
+          member.misses === 0 &&
+          member.linked &&
+          !this.isAckedBy(member),
+      )
+      .slice(0, offerFanOutMax);
   }
 }

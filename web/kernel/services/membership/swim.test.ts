@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { makePeerId, type PeerId } from '../../lib/ids.ts';
 import { goneAfterMs, probeEveryMs } from '../../limits.ts';
 import type { Rumour } from '../../protocol/contracts/membership.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { membersMax, rumoursMax, Swim, tickEveryMs } from './swim.ts';
-import type { Contact, SwimEffect, SwimEvent, Words } from './swim-events.ts';
+import type { PeerContact, SwimEffect, SwimEvent, GossipPayload } from './swim-events.ts';
 
 const probeTimeoutMs = probeEveryMs;
 const offerOf = (cores: number): Offer => ({
@@ -18,20 +18,20 @@ const offerOf = (cores: number): Offer => ({
   storage: { keeps: true, usedMiB: 0, allowedMiB: 100 },
 });
 
-const saying = (rumours: readonly Rumour[]): Words => ({ rumours, seen: 0, view: 0 });
+const saying = (rumours: readonly Rumour[]): GossipPayload => ({ rumours, seen: 0, view: 0 });
 
 interface Node {
-  readonly contact: Contact;
+  readonly contact: PeerContact;
   swim: Swim;
   state: 'live' | 'frozen' | 'dead';
-  /** Moments at which this node changed its mind about somebody: 'peer status'. */
+  /** When this node's status for a peer changed: 'peer status'. */
   readonly log: { at: number; peer: PeerId; status: 'alive' | 'suspect' | 'gone' }[];
   seen: Map<PeerId, 'alive' | 'suspect'>;
   /** What fell due while frozen. */
   waiting: (() => void)[];
 }
 
-/** Cores that probe each other over a lossy network of full links. */
+/** SWIM instances that ping each other over a lossy, fully linked network. */
 class Cluster {
   readonly clock = new VirtualClock();
   readonly nodes: Node[] = [];
@@ -47,7 +47,11 @@ class Cluster {
 
   add(name: string): Node {
     const { identity } = testSigner(name);
-    const contact: Contact = { peer: makePeerId(identity, this.random.bytes(8)), identity, store: null };
+    const contact: PeerContact = {
+      peer: makePeerId(identity, this.random.bytes(8)),
+      identity,
+      store: null,
+    };
     const swim = new Swim(contact, () => this.random.fraction(), this.clock.now());
     const node: Node = { contact, swim, state: 'live', log: [], seen: new Map(), waiting: [] };
     this.nodes.push(node);
@@ -71,7 +75,10 @@ class Cluster {
   }
 
   link(node: Node, others: readonly Node[]): void {
-    this.feed(node, { type: 'links', links: others.filter((other) => other !== node).map(({ contact }) => contact) });
+    this.feed(node, {
+      type: 'links',
+      links: others.filter((other) => other !== node).map(({ contact }) => contact),
+    });
   }
 
   mesh(): void {
@@ -86,33 +93,38 @@ class Cluster {
         .slice(1)
         .map(({ peer, status }) => [peer, status]),
     );
-    for (const [peer, status] of now) if (node.seen.get(peer) !== status) node.log.push({ at: this.clock.now(), peer, status });
-    for (const peer of node.seen.keys()) if (!now.has(peer)) node.log.push({ at: this.clock.now(), peer, status: 'gone' });
+    for (const [peer, status] of now)
+      if (node.seen.get(peer) !== status) node.log.push({ at: this.clock.now(), peer, status });
+    for (const peer of node.seen.keys())
+      if (!now.has(peer)) node.log.push({ at: this.clock.now(), peer, status: 'gone' });
     node.seen = now;
   }
 
   perform(node: Node, effect: SwimEffect): void {
-    if (effect.type === 'probe') {
-      const { target, words, all } = effect;
-      if (words.rumours.length > rumoursMax) throw new Error(`${words.rumours.length} rumours in one probe`);
+    if (effect.type === 'ping') {
+      const { target, gossip, all } = effect;
+      if (gossip.rumours.length > rumoursMax)
+        throw new Error(`${gossip.rumours.length} rumours in one probe`);
       const at = this.clock.now();
       this.ask(
         node,
         target,
         probeTimeoutMs,
         (other) => {
-          this.feed(other, { type: 'probed', from: node.contact.peer, words });
-          return other.swim.tell(node.contact.peer, all);
+          this.feed(other, { type: 'ping', from: node.contact.peer, gossip });
+          return other.swim.gossipFor(node.contact.peer, all);
         },
         (answer) => {
           this.feed(
             node,
-            answer === undefined ? { type: 'missed', target } : { type: 'answered', target, rttMs: this.clock.now() - at, words: answer },
+            answer === undefined
+              ? { type: 'ping-timeout', target }
+              : { type: 'ack', target, rttMs: this.clock.now() - at, gossip: answer },
           );
         },
       );
     }
-    if (effect.type === 'lookup') {
+    if (effect.type === 'ping-req') {
       for (const helper of effect.helpers) {
         this.ask<true | undefined>(
           node,
@@ -129,14 +141,14 @@ class Cluster {
             return undefined;
           },
           (answer) => {
-            if (answer) this.feed(node, { type: 'vouched', target: effect.target });
+            if (answer) this.feed(node, { type: 'indirect-ack', target: effect.target });
           },
         );
       }
     }
   }
 
-  /** One call with its deadline; `serve` answers at once, or later through `reply`. */
+  /** One call with its deadline; `serve` responds immediately, or later through `reply`. */
   ask<T>(
     from: Node,
     to: PeerId,
@@ -154,7 +166,8 @@ class Cluster {
     const other = this.nodes.find(({ contact }) => contact.peer === to);
     if (other === undefined || this.lost(from, other)) return;
     const back = (answer: T) => {
-      if (answer !== undefined && !this.lost(other, from)) this.clock.after(this.delayMs, () => end(answer));
+      if (answer !== undefined && !this.lost(other, from))
+        this.clock.after(this.delayMs, () => end(answer));
     };
     this.clock.after(this.delayMs, () => this.run(other, () => back(serve(other, back))));
   }
@@ -167,18 +180,28 @@ class Cluster {
   agree(status: 'alive', count: number): boolean {
     return this.nodes
       .filter(({ state }) => state === 'live')
-      .every(({ swim }) => swim.members().filter((member) => member.status === status).length === count);
+      .every(
+        ({ swim }) => swim.members().filter((member) => member.status === status).length === count,
+      );
   }
 }
 
-describe('a cluster of SWIM cores', () => {
+describe('a SWIM cluster', () => {
   for (const size of [2, 5, 24]) {
-    it(`of ${size}: a newcomer with one link comes to know everybody, and everybody it`, async () => {
+    it(`of ${size}: a new member with one link and all others discover each other`, async () => {
       const cluster = new Cluster(size, `join ${size}`);
       // Each knows only the one before it.
-      cluster.nodes.forEach((node, i) => cluster.link(node, cluster.nodes.slice(Math.max(0, i - 1), i)));
-      await cluster.clock.until(() => cluster.agree('alive', size), 5_000, 'everybody knowing everybody');
-      expect(cluster.nodes.every(({ log }) => log.every(({ status }) => status === 'alive'))).toBe(true);
+      cluster.nodes.forEach((node, i) =>
+        cluster.link(node, cluster.nodes.slice(Math.max(0, i - 1), i)),
+      );
+      await cluster.clock.until(
+        () => cluster.agree('alive', size),
+        5_000,
+        'everybody knowing everybody',
+      );
+      expect(cluster.nodes.every(({ log }) => log.every(({ status }) => status === 'alive'))).toBe(
+        true,
+      );
     });
 
     it(`of ${size}: a crash is suspected by all within 3 s, by the first within 2.3 s, and is gone by 12 s`, async () => {
@@ -194,8 +217,10 @@ describe('a cluster of SWIM cores', () => {
           .slice(1)
           .map(
             (node) =>
-              (node.log.find((entry) => entry.at >= at && entry.status === status && entry.peer === dead.contact.peer)?.at ?? Infinity) -
-              at,
+              (node.log.find(
+                (entry) =>
+                  entry.at >= at && entry.status === status && entry.peer === dead.contact.peer,
+              )?.at ?? Infinity) - at,
           );
       const suspected = when('suspect');
       const gone = when('gone');
@@ -207,11 +232,13 @@ describe('a cluster of SWIM cores', () => {
       expect(Math.min(...gone)).toBeGreaterThan(goneAfterMs - 3_000);
       expect(Math.max(...gone)).toBeLessThanOrEqual(12_000);
       for (const node of cluster.nodes.slice(1))
-        expect(node.log.filter((entry) => entry.at >= at && entry.peer !== dead.contact.peer)).toEqual([]);
+        expect(
+          node.log.filter((entry) => entry.at >= at && entry.peer !== dead.contact.peer),
+        ).toEqual([]);
     });
   }
 
-  it('believes the directory at once, and the member itself right after', async () => {
+  it('suspects a member as soon as the directory sees it leave, and accepts its refutation', async () => {
     const cluster = new Cluster(5, 'hint');
     cluster.mesh();
     await cluster.clock.advance(3_000);
@@ -222,14 +249,16 @@ describe('a cluster of SWIM cores', () => {
     expect(one.seen.get(other.contact.peer)).toBe('alive');
   });
 
-  it('buries a member frozen for a minute and takes it back within 3 s of its return, and it blames nobody', async () => {
+  it('removes a member frozen for a minute and readmits it within 3 s, and that member suspects no others', async () => {
     const cluster = new Cluster(8, 'frozen');
     cluster.mesh();
     await cluster.clock.advance(3_000);
     const frozen = cluster.nodes[3]!;
     frozen.state = 'frozen';
     await cluster.clock.advance(60_000);
-    cluster.nodes.filter((node) => node !== frozen).forEach((node) => expect(node.seen.has(frozen.contact.peer)).toBe(false));
+    cluster.nodes
+      .filter((node) => node !== frozen)
+      .forEach((node) => expect(node.seen.has(frozen.contact.peer)).toBe(false));
     const at = cluster.clock.now();
     cluster.resume(frozen);
     await cluster.clock.until(() => cluster.agree('alive', 8), 3_000, 'the return');
@@ -244,9 +273,15 @@ describe('a cluster of SWIM cores', () => {
       cluster.mesh();
       cluster.lossShare = 0.05;
       await cluster.clock.advance((size === 24 ? 4 : 10) * 60_000);
-      const suspected = cluster.nodes.flatMap(({ log }) => log.filter(({ status }) => status === 'suspect')).length;
-      const gone = cluster.nodes.flatMap(({ log }) => log.filter(({ status }) => status === 'gone')).length;
-      console.log(`5 % loss, ${size} members: ${suspected} suspicions, ${gone} gone in ${size === 24 ? 4 : 10} min`);
+      const suspected = cluster.nodes.flatMap(({ log }) =>
+        log.filter(({ status }) => status === 'suspect'),
+      ).length;
+      const gone = cluster.nodes.flatMap(({ log }) =>
+        log.filter(({ status }) => status === 'gone'),
+      ).length;
+      console.log(
+        `5 % loss, ${size} members: ${suspected} suspicions, ${gone} gone in ${size === 24 ? 4 : 10} min`,
+      );
       expect(gone).toBe(0);
       expect(suspected).toBeLessThanOrEqual(1);
     }
@@ -264,50 +299,71 @@ describe('a cluster of SWIM cores', () => {
     await cluster.clock.until(() => cluster.agree('alive', 10), 15_000, 'the healing');
   });
 
-  it('does not let old rumours raise the dead, nor anybody but the dead at a higher incarnation', async () => {
+  it('revives a removed member only at a higher incarnation, not on stale gossip', async () => {
     const cluster = new Cluster(3, 'tombstone');
     cluster.mesh();
     await cluster.clock.advance(2_000);
     const [one, two, dead] = cluster.nodes as [Node, Node, Node];
-    const old: Rumour = { ...dead.contact, incarnation: dead.swim.incarnation, status: 'alive', offer: null };
+    const old: Rumour = {
+      ...dead.contact,
+      incarnation: dead.swim.incarnation,
+      status: 'alive',
+      offer: null,
+    };
     dead.state = 'dead';
     cluster.feed(one, { type: 'goodbye', moved: false, peer: dead.contact.peer });
     expect(one.seen.has(dead.contact.peer)).toBe(false);
-    cluster.feed(one, { type: 'probed', from: two.contact.peer, words: saying([old]) });
+    cluster.feed(one, { type: 'ping', from: two.contact.peer, gossip: saying([old]) });
     expect(one.seen.has(dead.contact.peer)).toBe(false);
-    cluster.feed(one, { type: 'probed', from: dead.contact.peer, words: saying([{ ...old, incarnation: old.incarnation + 1 }]) });
+    cluster.feed(one, {
+      type: 'ping',
+      from: dead.contact.peer,
+      gossip: saying([{ ...old, incarnation: old.incarnation + 1 }]),
+    });
     expect(one.seen.get(dead.contact.peer)).toBe('alive');
   });
 
-  it('has its offer known again where a liar told another as one of the future', async () => {
+  it('restores its offer after a liar gossips another at a future incarnation', async () => {
     const cluster = new Cluster(4, 'false offer');
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
     await cluster.clock.advance(4_000);
     const [one, liar, victim] = cluster.nodes as [Node, Node, Node];
-    const offerAt = (node: Node) => node.swim.members().find(({ peer }) => peer === victim.contact.peer)?.offer?.machine.cores;
-    const lie: Rumour = { ...victim.contact, incarnation: 1_000_000, status: 'alive', offer: offerOf(64) };
-    cluster.feed(one, { type: 'probed', from: liar.contact.peer, words: saying([lie]) });
+    const offerAt = (node: Node) =>
+      node.swim.members().find(({ peer }) => peer === victim.contact.peer)?.offer?.machine.cores;
+    const lie: Rumour = {
+      ...victim.contact,
+      incarnation: 1_000_000,
+      status: 'alive',
+      offer: offerOf(64),
+    };
+    cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([lie]) });
     expect(offerAt(one)).toBe(64);
     await cluster.clock.until(() => offerAt(one) === 4, 4_000, 'the true offer');
   });
 
-  it('is not talked out of a member by a liar', async () => {
+  it('does not remove a member on false gossip', async () => {
     const cluster = new Cluster(6, 'liar');
     cluster.mesh();
     await cluster.clock.advance(3_000);
     const [one, liar, victim] = cluster.nodes as [Node, Node, Node];
     for (let i = 0; i < 60; i++) {
-      const rumour = { ...victim.contact, incarnation: 1_000 * i, status: 'gone' as const, offer: null };
-      cluster.feed(one, { type: 'probed', from: liar.contact.peer, words: saying([rumour]) });
+      const rumour = {
+        ...victim.contact,
+        incarnation: 1_000 * i,
+        status: 'gone' as const,
+        offer: null,
+      };
+      cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([rumour]) });
       await cluster.clock.advance(500);
     }
-    for (const node of cluster.nodes) expect(node.log.some(({ status }) => status === 'gone')).toBe(false);
+    for (const node of cluster.nodes)
+      expect(node.log.some(({ status }) => status === 'gone')).toBe(false);
     await cluster.clock.advance(2_000);
     expect(cluster.agree('alive', 6)).toBe(true);
   });
 
-  it('counts nobody as a member on hearsay, and bounds what hearsay may fill', async () => {
+  it('admits no member on gossip alone, and bounds the unverified entries', async () => {
     const cluster = new Cluster(2, 'hearsay');
     cluster.mesh();
     await cluster.clock.advance(1_000);
@@ -322,35 +378,52 @@ describe('a cluster of SWIM cores', () => {
         status: 'alive' as const,
         offer: null,
       };
-      cluster.feed(one, { type: 'probed', from: liar.contact.peer, words: saying([ghost]) });
+      cluster.feed(one, { type: 'ping', from: liar.contact.peer, gossip: saying([ghost]) });
     }
     expect(one.swim.members()).toHaveLength(2);
-    expect(one.swim.tell(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(Math.min(membersMax, rumoursMax));
+    expect(one.swim.gossipFor(liar.contact.peer, true).rumours.length).toBeLessThanOrEqual(
+      Math.min(membersMax, rumoursMax),
+    );
     await cluster.clock.advance(goneAfterMs + 1_000);
     expect(one.swim.members()).toHaveLength(2);
   });
 
-  it('says nothing of itself to who knows it, and all of it to who has forgotten', async () => {
+  it('omits its own entry for up-to-date members, and sends it in full to others', async () => {
     const cluster = new Cluster(6, 'terse');
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
     await cluster.clock.advance(6_000);
     const [one, two] = cluster.nodes as [Node, Node];
     const told = cluster.nodes.flatMap((node) =>
-      cluster.nodes.filter((other) => other !== node).flatMap((other) => node.swim.tell(other.contact.peer, false).rumours),
+      cluster.nodes
+        .filter((other) => other !== node)
+        .flatMap((other) => node.swim.gossipFor(other.contact.peer, false).rumours),
     );
     expect(told).toEqual([]);
     cluster.feed(one, { type: 'offer', offer: offerOf(3) });
-    expect(one.swim.tell(two.contact.peer, false).rumours).toMatchObject([{ peer: one.contact.peer, offer: { machine: { cores: 3 } } }]);
+    expect(one.swim.gossipFor(two.contact.peer, false).rumours).toMatchObject([
+      { peer: one.contact.peer, offer: { machine: { cores: 3 } } },
+    ]);
     await cluster.clock.advance(6_000);
-    // A tab that was loaded anew knows nobody, and has them all within a round or two.
-    two.swim = new Swim(two.contact, () => cluster.random.fraction(), cluster.clock.now(), two.swim.incarnation + 1);
+    // A reloaded tab knows no members, and learns all of them within a period or two.
+    two.swim = new Swim(
+      two.contact,
+      () => cluster.random.fraction(),
+      cluster.clock.now(),
+      two.swim.incarnation + 1,
+    );
     cluster.link(two, cluster.nodes);
-    await cluster.clock.until(() => two.swim.members().filter(({ offer }) => offer !== null).length === 5, 1_500, 'all known again');
-    expect(two.swim.members().find(({ peer }) => peer === one.contact.peer)?.offer?.machine.cores).toBe(3);
+    await cluster.clock.until(
+      () => two.swim.members().filter(({ offer }) => offer !== null).length === 5,
+      1_500,
+      'all known again',
+    );
+    expect(
+      two.swim.members().find(({ peer }) => peer === one.contact.peer)?.offer?.machine.cores,
+    ).toBe(3);
   });
 
-  it('has everybody know within two heartbeats that a member gives no more', async () => {
+  it('disseminates within two periods that a member has stopped donating', async () => {
     const cluster = new Cluster(24, 'urgent');
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
@@ -359,13 +432,15 @@ describe('a cluster of SWIM cores', () => {
       cluster.feed(giver, { type: 'offer', offer: { ...offerOf(4), state: 'in use' } });
       const known = () =>
         cluster.nodes.every(({ swim }) =>
-          swim.members().some(({ peer, offer }) => peer === giver.contact.peer && offer?.state === 'in use'),
+          swim
+            .members()
+            .some(({ peer, offer }) => peer === giver.contact.peer && offer?.state === 'in use'),
         );
       await cluster.clock.until(known, 2 * probeEveryMs, 'known by all');
     }
   });
 
-  it('carries a changed offer to everybody within 4 s', async () => {
+  it('disseminates a changed offer to all members within 4 s', async () => {
     const cluster = new Cluster(24, 'offers');
     cluster.mesh();
     await cluster.clock.advance(3_000);
@@ -373,7 +448,9 @@ describe('a cluster of SWIM cores', () => {
     cluster.feed(giver, { type: 'offer', offer: offerOf(7) });
     const known = () =>
       cluster.nodes.every(({ swim }) =>
-        swim.members().some(({ peer, offer }) => peer === giver.contact.peer && offer?.machine.cores === 7),
+        swim
+          .members()
+          .some(({ peer, offer }) => peer === giver.contact.peer && offer?.machine.cores === 7),
       );
     await cluster.clock.until(known, 4_000, 'the offer known by all');
     expect(giver.swim.incarnation).toBe(2);

@@ -1,20 +1,24 @@
 import { expect, test, vi } from 'vitest';
 import { Dispatcher } from '../../dispatcher.ts';
 import { groupId, jobId, makePeerId } from '../../lib/ids.ts';
-import { carryOver } from '../../carry-over.ts';
+import { migrateStorage } from '../../storage-migration.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Machine, Platform, Storage } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { resourcesContract, type MachineSignals, type ResourceState } from '../../protocol/contracts/resources.ts';
-import type { Offer } from '../../protocol/offer.ts';
+import {
+  resourcesContract,
+  type MachineSignals,
+  type ResourceState,
+} from '../../protocol/contracts/resources.ts';
+import type { Offer } from '../../protocol/donors/offer.ts';
 import { SecurityManager } from '../../security-manager.ts';
 import type { Service } from '../../service.ts';
-import { madeUpResources } from '../../testing/made-up-resources.ts';
+import { fakeResourceState } from '../../testing/fake-resources.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { defaultLimits } from '../../protocol/default-limits.ts';
+import { defaultLimits } from '../../protocol/donors/default-limits.ts';
 import { resourcesService } from './service.ts';
 
 interface TabOptions {
@@ -28,7 +32,7 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   const random = seededRandom('resources');
   const signer = testSigner('donor');
   let visible = true;
-  let signals: MachineSignals = madeUpResources().signals;
+  let signals: MachineSignals = fakeResourceState().signals;
   let watcher: Parameters<Machine['watch']>[0] | undefined;
   const reports: string[] = [];
   const unused = () => {
@@ -41,7 +45,14 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
     coder: testCoder,
     signer,
     storage: storage ?? memoryStorage(random, { durable: true }),
-    transport: { start: unused, dial: unused, introduces: () => false, dialThrough: unused, answer: unused, stop: unused },
+    transport: {
+      start: unused,
+      dial: unused,
+      introduces: () => false,
+      dialThrough: unused,
+      answer: unused,
+      stop: unused,
+    },
     directory: { start: unused, stop: unused },
     sandbox: { open: unused, warm: unused },
     machine: {
@@ -88,10 +99,13 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   const states: ResourceState[] = [];
   bus.watch(resourcesContract, 'state', (state) => states.push(state));
   const ask = async (consent: boolean) => {
-    const outcome = await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: consent }));
+    const outcome = await clock.finish(
+      bus.ask(resourcesContract, 'consent', 'replace', { donating: consent }),
+    );
     return outcome.ok ? 'ok' : outcome.fault.code;
   };
-  const report = (activity: object) => bus.tell(resourcesContract, 'activity', 'update', activity, self.peer);
+  const report = (activity: object) =>
+    bus.tell(resourcesContract, 'activity', 'update', activity, self.peer);
   return {
     clock,
     bus,
@@ -101,7 +115,8 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
     reports,
     platform,
     ask,
-    reportWorkers: (claimed: number, running: number) => report({ workers: { claimed, running, stopping: 0 } }),
+    reportWorkers: (claimed: number, running: number) =>
+      report({ workers: { claimed, running, stopping: 0 } }),
     reportStored: (storedBytes: number) => report({ storedBytes }),
     input: () => watcher!.input(),
     show: (on: boolean) => {
@@ -118,15 +133,25 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
   };
 }
 
-test('a first visit donates nothing and says it has not been asked', async () => {
+test('does not donate on a first visit, and reports that consent is missing', async () => {
   const { service, last, clock, offers } = tab();
   await service.start();
   await clock.advance(60_000);
-  expect(last()).toMatchObject({ donating: false, consent: null, state: 'off', workersAllowed: 0, reason: { code: 'not-asked' } });
-  expect(offers.at(-1)).toMatchObject({ state: 'off', reason: 'not-asked', storage: { keeps: false } });
+  expect(last()).toMatchObject({
+    donating: false,
+    consent: null,
+    state: 'off',
+    workersAllowed: 0,
+    reason: { code: 'not-asked' },
+  });
+  expect(offers.at(-1)).toMatchObject({
+    state: 'off',
+    reason: 'not-asked',
+    storage: { keeps: false },
+  });
 });
 
-test('consent starts it, is remembered by the store, and a returning donor is idle at once', async () => {
+test('starts on consent, stores it, and treats a returning donor as idle immediately', async () => {
   const storage = memoryStorage(seededRandom('kept'), { durable: true });
   const first = tab({ storage });
   await first.service.start();
@@ -138,10 +163,14 @@ test('consent starts it, is remembered by the store, and a returning donor is id
   await second.clock.advance(1);
   expect(second.seen()).toEqual(['idle']);
   expect(await second.ask(false)).toBe('ok');
-  expect(second.last()).toMatchObject({ state: 'off', reason: { code: 'not-donating' }, workersAllowed: 0 });
+  expect(second.last()).toMatchObject({
+    state: 'off',
+    reason: { code: 'not-donating' },
+    workersAllowed: 0,
+  });
 });
 
-test('input is published in the same turn, and only the whole quiet time brings workers back', async () => {
+test('publishes input synchronously, and resumes only after the full quiet time', async () => {
   const { service, clock, ask, input, seen, last, states } = tab();
   await service.start();
   await ask(true);
@@ -162,7 +191,7 @@ test('input is published in the same turn, and only the whole quiet time brings 
   await clock.advance(2);
   expect(last()).toMatchObject({ state: 'idle', workersAllowed: 3 });
   expect(seen()).toEqual(['off', 'idle', 'in use', 'cooling', 'in use', 'cooling', 'idle']);
-  // Told once a second while it cools.
+  // Published once a second while cooling.
   expect(states.filter(({ state }) => state === 'cooling').length).toBeGreaterThanOrEqual(26);
 });
 
@@ -226,7 +255,7 @@ test('"compute anyway" survives a reload, and ends when it is cleared or donatin
   expect(second.last().anyway).toBeNull();
 });
 
-test('limits are checked, merged, kept and used at once', async () => {
+test('validates, merges, stores and immediately applies limits', async () => {
   const storage = memoryStorage(seededRandom('limits'), { durable: true });
   const { service, clock, bus, ask, last, input } = tab({ storage });
   await service.start();
@@ -236,7 +265,10 @@ test('limits are checked, merged, kept and used at once', async () => {
     return outcome.ok ? outcome.value.body.limits : outcome.fault.code;
   };
   expect(await update({ cores: 2 })).toEqual({ ...defaultLimits(4, 8_192), cores: 2 });
-  expect(await update({ cores: undefined, whenBusy: 'ignore' })).toMatchObject({ cores: 2, whenBusy: 'ignore' });
+  expect(await update({ cores: undefined, whenBusy: 'ignore' })).toMatchObject({
+    cores: 2,
+    whenBusy: 'ignore',
+  });
   expect(await update({ cores: 99, coresInUse: 99 })).toMatchObject({ cores: 4, coresInUse: 4 });
   expect(await update({ cores: 2, coresInUse: 0 })).toMatchObject({ cores: 2, coresInUse: 0 });
   for (const bad of [
@@ -259,11 +291,16 @@ test('limits are checked, merged, kept and used at once', async () => {
   expect(again.last().limits).toMatchObject({ cores: 2, whenBusy: 'ignore' });
 });
 
-test('a limit said before the database opened leaves the other limits, and whether the person donates', async () => {
-  const [memory, database] = [memoryStorage(seededRandom('memory')), memoryStorage(seededRandom('database'), { durable: true })];
+test('a limit set before the database opens preserves the other limits and the consent', async () => {
+  const [memory, database] = [
+    memoryStorage(seededRandom('memory')),
+    memoryStorage(seededRandom('database'), { durable: true }),
+  ];
   const schedule = [{ days: [6], from: 0, until: 0 }];
   const limit = async ({ clock, bus }: ReturnType<typeof tab>, change: object) =>
-    expect(await clock.finish(bus.ask(resourcesContract, 'limits', 'update', change))).toMatchObject({ ok: true });
+    expect(
+      await clock.finish(bus.ask(resourcesContract, 'limits', 'update', change)),
+    ).toMatchObject({ ok: true });
   const before = tab({ storage: database });
   await before.service.start();
   await before.ask(true);
@@ -272,12 +309,16 @@ test('a limit said before the database opened leaves the other limits, and wheth
   await meanwhile.service.start();
   await limit(meanwhile, { storageMiB: 256, never: ['b'.repeat(64)] });
   expect(meanwhile.last()).toMatchObject({ consent: null, limits: { schedule: [] } });
-  expect(await carryOver(memory, database)).toMatchObject({ ok: true });
+  expect(await migrateStorage(memory, database)).toMatchObject({ ok: true });
   const after = tab({ storage: database });
   await after.service.start();
   await after.clock.advance(0);
   const never = ['a'.repeat(64), 'b'.repeat(64)];
-  expect(after.last()).toMatchObject({ consent: true, donating: true, limits: { schedule, never, storageMiB: 256 } });
+  expect(after.last()).toMatchObject({
+    consent: true,
+    donating: true,
+    limits: { schedule, never, storageMiB: 256 },
+  });
 });
 
 test('the second tab of a profile is off, and refuses to start', async () => {
@@ -289,7 +330,7 @@ test('the second tab of a profile is off, and refuses to start', async () => {
   expect(offers.at(-1)!.storage.keeps).toBe(false);
 });
 
-test('the group is told of a change of state at once, and of running work once a second at most', async () => {
+test('offers a change of state immediately, and running work at most once a second', async () => {
   const { service, clock, ask, input, offers, reportWorkers } = tab();
   await service.start();
   await ask(true);
@@ -312,16 +353,20 @@ test('the group is told of a change of state at once, and of running work once a
   expect(offers.at(-1)!.sandbox).toMatchObject({ workersRunning: 2, claimed: 3 });
   input();
   await clock.advance(0);
-  expect(offers.at(-1)).toMatchObject({ state: 'in use', reason: 'in-use', sandbox: { workersAllowed: 0 } });
+  expect(offers.at(-1)).toMatchObject({
+    state: 'in use',
+    reason: 'in-use',
+    sandbox: { workersAllowed: 0 },
+  });
 });
 
-test('a store that cannot keep the choice still honours it, and the report says so', async () => {
+test('applies a choice that cannot be stored, and logs a warning', async () => {
   const { service, ask, last, reports, platform } = tab();
   await service.start();
   platform.storage.close();
   expect(await ask(true)).toBe('ok');
   expect(last().donating).toBe(true);
-  expect(reports).toEqual(['warning: the choice could not be kept: The storage is closed.']);
+  expect(reports).toEqual(['warning: The setting could not be saved: The storage is closed.']);
 });
 
 test('a stalled store does not turn a choice that took effect into an error', async () => {
@@ -332,7 +377,7 @@ test('a stalled store does not turn a choice that took effect into an error', as
   expect(last().donating).toBe(true);
 });
 
-test('after stop no timer runs and no input is heard; start and stop may be called twice', async () => {
+test('runs no timer and ignores input after stop; start and stop are idempotent', async () => {
   const { service, clock, ask, input, states, watched, offers } = tab();
   await service.start();
   await service.start();
@@ -346,13 +391,17 @@ test('after stop no timer runs and no input is heard; start and stop may be call
   expect([states.length, offers.length, watched()]).toEqual([published, told, false]);
 });
 
-test('a battery that is unplugged stops workers at once; plugged in again they wait for the quiet time', async () => {
+test('stops workers immediately when unplugged, and waits for the quiet time when plugged in again', async () => {
   const { service, clock, ask, tell, last } = tab();
   await service.start();
   await ask(true);
   tell({ battery: { charging: false, level: 0.8 } });
   await clock.advance(0);
-  expect(last()).toMatchObject({ state: 'constrained', workersAllowed: 0, reason: { code: 'on-battery' } });
+  expect(last()).toMatchObject({
+    state: 'constrained',
+    workersAllowed: 0,
+    reason: { code: 'on-battery' },
+  });
   tell({ battery: { charging: true, level: 0.8 } });
   await clock.advance(14_999);
   expect(last().workersAllowed).toBe(0);
@@ -360,7 +409,7 @@ test('a battery that is unplugged stops workers at once; plugged in again they w
   expect(last()).toMatchObject({ state: 'idle', workersAllowed: 3 });
 });
 
-test('when the system says that nobody was there for a minute, the quiet time has passed', async () => {
+test('treats the quiet time as over when the system reports a minute without input', async () => {
   const { service, clock, ask, tell, last } = tab();
   await service.start();
   tell({ person: 'active' });
@@ -372,17 +421,24 @@ test('when the system says that nobody was there for a minute, the quiet time ha
   expect(last().state).toBe('idle');
 });
 
-test('finishing allows what runs to end, then stops; input ends it at once', async () => {
+test('finishing lets running work end and then stops; input stops it immediately', async () => {
   const { service, clock, bus, ask, last, input, reportWorkers } = tab();
   await service.start();
   await ask(true);
   const finish = async () => {
     reportWorkers(1, 1);
     await clock.advance(0);
-    await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }));
+    await clock.finish(
+      bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }),
+    );
   };
   await finish();
-  expect(last()).toMatchObject({ state: 'stopped', finishing: true, workersAllowed: 3, reason: { code: 'finishing' } });
+  expect(last()).toMatchObject({
+    state: 'stopped',
+    finishing: true,
+    workersAllowed: 3,
+    reason: { code: 'finishing' },
+  });
   reportWorkers(0, 0);
   await clock.advance(0);
   expect(last()).toMatchObject({ state: 'off', consent: false });
@@ -393,15 +449,17 @@ test('finishing allows what runs to end, then stops; input ends it at once', asy
   expect(last()).toMatchObject({ state: 'stopped', workersAllowed: 0 });
 });
 
-test('with nothing to finish, finishing is stopping', async () => {
+test('finishing stops immediately if nothing is running', async () => {
   const { service, clock, bus, ask, last } = tab();
   await service.start();
   await ask(true);
-  await clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }));
+  await clock.finish(
+    bus.ask(resourcesContract, 'consent', 'replace', { donating: false, finish: true }),
+  );
   expect(last()).toMatchObject({ state: 'off', consent: false, finishing: false });
 });
 
-test('the group learns how long work may go on here before somebody comes', async () => {
+test('advertises the typical idle period to the group', async () => {
   const storage = memoryStorage(seededRandom('stretches'), { durable: true });
   const { service, clock, ask, input, offers } = tab({ storage });
   await service.start();
@@ -420,14 +478,20 @@ test('the group learns how long work may go on here before somebody comes', asyn
   expect(again.offers.at(-1)!.sandbox.stretchSeconds).toBe(48);
 });
 
-test('a pause holds for its time whatever else is the case, is kept over a restart, and ends when the person says so', async () => {
+test('a pause overrides everything else, survives a restart, and can be ended early', async () => {
   const storage = memoryStorage(seededRandom('pause'), { durable: true });
   const { service, clock, bus, ask, input, last } = tab({ storage });
-  const pause = (ms: number) => clock.finish(bus.ask(resourcesContract, 'pause', 'replace', { ms }));
+  const pause = (ms: number) =>
+    clock.finish(bus.ask(resourcesContract, 'pause', 'replace', { ms }));
   await service.start();
   await ask(true);
   await pause(3_600_000);
-  expect(last()).toMatchObject({ state: 'constrained', workersAllowed: 0, reason: { code: 'paused' }, resumesInMs: 3_600_000 });
+  expect(last()).toMatchObject({
+    state: 'constrained',
+    workersAllowed: 0,
+    reason: { code: 'paused' },
+    resumesInMs: 3_600_000,
+  });
   input();
   await clock.advance(3_599_000);
   expect(last()).toMatchObject({ workersAllowed: 0, reason: { code: 'paused' } });
@@ -447,7 +511,7 @@ test('a pause holds for its time whatever else is the case, is kept over a resta
   expect(again.last()).toMatchObject({ workersAllowed: 3 });
 });
 
-test('what the site keeps for other networks takes nothing of the space that is given to this one', async () => {
+test('does not count the data of other networks against the storage limit', async () => {
   const MiB = 1024 * 1024;
   const storage = memoryStorage(seededRandom('two networks'), { durable: true });
   storage.estimate = () => Promise.resolve({ usedBytes: 2_000 * MiB, quotaBytes: 50_000 * MiB });

@@ -1,21 +1,22 @@
-// What a coordinator knows beyond the ledger: who is alive, and how far each lease is. Heartbeats rebuild it after a failover.
-import { backOffMs } from '../../lib/back-off.ts';
-import { forgetOldest } from '../../lib/forget-oldest.ts';
+// The coordinator's soft state: which groups are alive, and each lease's progress. Heartbeats
+// rebuild it after a failover.
+import { backoffMs } from '../../lib/async/backoff.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, GroupId } from '../../lib/ids.ts';
-import { countItems, intersect, union } from '../../lib/range-list.ts';
+import { countItems, intersect, union } from '../../lib/collections/range-list.ts';
 import { heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import type { ShardReport } from '../../protocol/contracts/shards.ts';
-import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/job-manifest.ts';
+import { quorumOf, sharedFilesOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/shard.ts';
+import { shardFragmentsMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
 import { shardMsMax, type GroupLoad, type LeaseLoad } from './planner.ts';
 
 type Lease = RootStatus['leases'][number];
 
 const groupsMax = 4_096;
-/** How long items that failed in a group are kept for another one to confirm. */
+/** How long items that failed in a group are reserved for another group to confirm. */
 const confirmElsewhereMs = 15_000;
 const slowestBytesPerMs = 100;
 /** How much slower than the job's average a group may be. */
@@ -55,18 +56,21 @@ export class LeaseMonitor {
     return this.clock.now() - this.#deliveredAt;
   }
 
-  heard(shard: Shard, workers: number, report: ShardReport | undefined): void {
+  onHeartbeat(shard: Shard, workers: number, report: ShardReport | undefined): void {
     const state = this.#lease(shard);
     state.heardAt = this.clock.now();
     state.workers = workers;
     if (report === undefined) return;
     // Items that were taken away are no progress.
-    if (countItems(report.pending) < countItems(intersect(state.report?.pending ?? shard.ranges, report.open)))
+    if (
+      countItems(report.pending) <
+      countItems(intersect(state.report?.pending ?? shard.ranges, report.open))
+    )
       state.movedAt = state.heardAt;
     state.report = report;
   }
 
-  delivered({ lease, groups, ranges, round }: Delivery, failed: readonly Range[]): void {
+  onDelivery({ lease, groups, ranges, round }: Delivery, failed: readonly Range[]): void {
     const now = this.clock.now();
     const state = this.#leases.get(lease);
     if (state !== undefined) state.deliveredAt = state.movedAt = now;
@@ -74,17 +78,28 @@ export class LeaseMonitor {
     group.deliveredItems += countItems(ranges) - countItems(failed);
     group.timeouts = 0;
     this.#deliveredAt = group.deliveredAt = now;
-    if (failed.length > 0) group.failed.set(round, union([...(group.failed.get(round) ?? []), ...failed]).slice(-shardFragmentsMax));
+    if (failed.length > 0)
+      group.failed.set(
+        round,
+        union([...(group.failed.get(round) ?? []), ...failed]).slice(-shardFragmentsMax),
+      );
   }
 
-  /** Items, by round, whose failure this group must leave to another to confirm. A group that works alone confirms its own. */
+  /**
+   * Items, by round, whose failure this group must leave to another to confirm. A group that works
+   * alone confirms its own.
+   */
   failedIn(id: GroupId, othersHaveLeases: boolean): ReadonlyMap<number, readonly Range[]> {
     const since = this.clock.now() - confirmElsewhereMs;
-    const isContested = othersHaveLeases || [...this.#groups.values()].some(({ deliveredAt }) => deliveredAt > since);
+    const isContested =
+      othersHaveLeases || [...this.#groups.values()].some(({ deliveredAt }) => deliveredAt > since);
     return isContested ? this.group(id).failed : new Map();
   }
 
-  /** Leases whose group is silent, or sends heartbeats but no results. The latter is barred for a while. */
+  /**
+   * Leases whose group is silent, or sends heartbeats but no results. The latter is barred for a
+   * while.
+   */
   expired({ leases, itemMs }: RootStatus): Lease[] {
     const now = this.clock.now();
     const open = new Set(leases.map(({ shard }) => shard.lease));
@@ -97,7 +112,7 @@ export class LeaseMonitor {
       if (countItems(report?.unstarted ?? []) === countItems(shard.open)) return true;
       const group = this.group(shard.to);
       group.deliveredItems = 0;
-      group.barredUntil = now + backOffMs(++group.timeouts, 5 * shardMsMax);
+      group.barredUntil = now + backoffMs(++group.timeouts, 5 * shardMsMax);
       return true;
     });
   }
@@ -125,23 +140,45 @@ export class LeaseMonitor {
   }
 
   group(id: GroupId): GroupState {
-    const state = this.#groups.get(id) ?? { deliveredItems: 0, timeouts: 0, barredUntil: 0, deliveredAt: -Infinity, failed: new Map() };
+    const state = this.#groups.get(id) ?? {
+      deliveredItems: 0,
+      timeouts: 0,
+      barredUntil: 0,
+      deliveredAt: -Infinity,
+      failed: new Map(),
+    };
     this.#groups.set(id, state);
-    forgetOldest(this.#groups, groupsMax);
+    evictOldest(this.#groups, groupsMax);
     return state;
   }
 
-  /** Time to fetch the shared files, to compute slowly, and for an item to reach its time limit in every attempt. */
+  /**
+   * Time to fetch the shared files, to compute slowly, and for an item to reach its time limit in
+   * every attempt.
+   */
   #deliveryTimeoutMs({ ranges, workers }: Shard, itemMs: number | null): number {
     const { manifest } = this;
-    const fetchMs = sharedFilesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0) / slowestBytesPerMs;
+    const fetchMs =
+      sharedFilesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0) / slowestBytesPerMs;
     const computeMs = Math.ceil(countItems(ranges) / workers) * (itemMs ?? manifest.itemMs);
-    return fetchMs + shardMsMax + slownessMax * computeMs + (itemAttemptsMax + quorumOf(manifest)) * manifest.itemMs;
+    return (
+      fetchMs +
+      shardMsMax +
+      slownessMax * computeMs +
+      (itemAttemptsMax + quorumOf(manifest)) * manifest.itemMs
+    );
   }
 
   #lease({ lease, workers }: Shard): LeaseState {
     const now = this.clock.now();
-    const state = this.#leases.get(lease) ?? { seenAt: now, heardAt: now, movedAt: now, deliveredAt: now, workers, report: undefined };
+    const state = this.#leases.get(lease) ?? {
+      seenAt: now,
+      heardAt: now,
+      movedAt: now,
+      deliveredAt: now,
+      workers,
+      report: undefined,
+    };
     this.#leases.set(lease, state);
     return state;
   }

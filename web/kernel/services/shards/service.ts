@@ -1,30 +1,43 @@
-// Spreads large jobs over all groups (rule 13). Leases make it efficient; no result depends on them.
+// Spreads large jobs over all groups (rule 13). Leases make it efficient; no result depends on
+// them.
 import { GroupCaller } from '../../group-caller.ts';
-import { hasEnded } from '../../lib/job-ends.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { shardsContract } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import { isShardable } from '../../protocol/job-manifest.ts';
+import { isShardable } from '../../protocol/jobs/job-manifest.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { Agent } from './agent.ts';
-import { Home } from './home.ts';
-import { retryLater, type ShardHost } from './host.ts';
+import { ShardAgent } from './work-finding-agent.ts';
+import { HomeGroup } from './home-group-server.ts';
+import { retryLater, type ShardsContext } from './shards-context.ts';
 
 export const busyTickMs = 250;
 const tickMs = 1_000;
 
 export const shardsService: ServiceFactory<typeof shardsContract> = (context) => {
   const view = { answersFor: [context.self.group()], neighbours: [] };
-  const host: ShardHost = { context, caller: new GroupCaller(context), jobs: new Map(), members: [], view };
-  const home = new Home(host);
-  const agent = new Agent(host);
+  const host: ShardsContext = {
+    context,
+    caller: new GroupCaller(context),
+    jobs: new Map(),
+    members: [],
+    view,
+  };
+  const home = new HomeGroup(host);
+  const agent = new ShardAgent(host);
   let cancels: Cancel[] = [];
 
-  /** Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no timer. */
-  function loop(tick: () => Promise<void>, nextMs: () => number | undefined): { wake: (ms: number) => void; cancel: Cancel } {
+  /**
+   * Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no
+   * timer.
+   */
+  function loop(
+    tick: () => Promise<void>,
+    nextMs: () => number | undefined,
+  ): { wake: (ms: number) => void; cancel: Cancel } {
     let timer: Cancel | undefined;
     const wake = (ms: number | undefined) => {
       if (ms === undefined || cancels.length === 0) return;
@@ -42,7 +55,10 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
     return { wake, cancel };
   }
 
-  const hasJobs = () => [...host.jobs.values()].some((job) => !hasEnded(job) && (!job.away || (job.sharding?.here ?? 0) > 0));
+  const hasJobs = () =>
+    [...host.jobs.values()].some(
+      (job) => !hasEnded(job) && (!job.away || (job.sharding?.here ?? 0) > 0),
+    );
   const homeLoop = loop(
     () => home.tick(),
     () => (hasJobs() || !home.isIdle ? tickMs : undefined),
@@ -61,7 +77,9 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
         homeLoop.cancel,
         agentLoop.cancel,
         context.watch(ledgerContract, 'jobs', ({ jobs }) => {
-          host.jobs = new Map(jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]));
+          host.jobs = new Map(
+            jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]),
+          );
           home.demand.update();
           if (hasJobs()) for (const { wake } of [homeLoop, agentLoop]) wake(busyTickMs);
         }),

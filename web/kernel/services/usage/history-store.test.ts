@@ -2,13 +2,14 @@ import { expect, test } from 'vitest';
 import { identityId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { TestGroup } from '../../testing/test-group.ts';
-import { HistoryStore } from './history-store.ts';
+import { AnomalyHistoryStore } from './history-store.ts';
 
-test('histories outlive their page, for the 32 subjects that were watched last', async () => {
+test('persists the histories of the 32 most recently watched jobs and apps', async () => {
   const group = new TestGroup({ seed: 'histories', script: () => 'hang' });
   const { clock } = group;
   const { storage } = await group.start('tab');
-  const open = () => new HistoryStore({ clock, storage, report: (_, message) => expect.fail(message) });
+  const open = () =>
+    new AnomalyHistoryStore({ clock, storage, report: (_, message) => expect.fail(message) });
   const histories = [
     {
       donor: identityId('a'.repeat(64)),
@@ -24,5 +25,7 @@ test('histories outlive their page, for the 32 subjects that were watched last',
   for (const id of ids) await clock.finish(store.save(id, histories));
   unwrap(await clock.finish(storage.write([{ table: 'meta', key: 'series/garbled', value: 7 }])));
   const reloaded = open();
-  expect(await clock.finish(Promise.all([reloaded.load(ids[0]!), reloaded.load(ids[1]!)]))).toEqual([[], histories]);
+  expect(await clock.finish(Promise.all([reloaded.load(ids[0]!), reloaded.load(ids[1]!)]))).toEqual(
+    [[], histories],
+  );
 });

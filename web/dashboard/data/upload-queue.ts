@@ -1,0 +1,137 @@
+// The upload queue. Uploads continue when the user navigates to another page.
+import { useStore } from 'zustand';
+import { createStore } from 'zustand/vanilla';
+import type { Lull } from '../../sdk/types.ts';
+import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
+import { uploadSizeProblem } from './storage-messages.ts';
+
+export type UploadStep =
+  | { readonly kind: 'waiting' }
+  | { readonly kind: 'putting'; readonly doneBytes: number }
+  | { readonly kind: 'put'; readonly id: string }
+  | { readonly kind: 'failed'; readonly sentence: string };
+
+export interface Upload {
+  readonly key: number;
+  readonly name: string;
+  readonly size: number;
+  readonly step: UploadStep;
+}
+
+const objectBytesMax = objectSegmentsMax * segmentBytes;
+/** More concurrent uploads would only share the same links. */
+const concurrency = 2;
+/** Files per drop, which also bounds the rows shown. */
+export const uploadFilesMax = 200;
+
+export type Uploads = ReturnType<typeof createUploads>;
+
+/** Runs `concurrency` uploads at a time, in the order they were added. */
+export function createUploads() {
+  const store = createStore<readonly Upload[]>(() => []);
+  const controllers = new Map<number, AbortController>();
+  const files = new Map<number, File>();
+  let nextKey = 1;
+  const update = (key: number, step: UploadStep) =>
+    store.setState((all) => all.map((each) => (each.key === key ? { ...each, step } : each)), true);
+  const drop = (matches: (upload: Upload) => boolean) =>
+    store.setState((all) => all.filter((each) => !matches(each)), true);
+
+  const next = (lull: Pick<Lull, 'put'>) => {
+    if (controllers.size >= concurrency) return;
+    const upload = store.getState().find(({ step }) => step.kind === 'waiting');
+    if (upload === undefined) return;
+    void put(lull, upload.key, files.get(upload.key)!).finally(() => next(lull));
+    next(lull);
+  };
+
+  const put = async (lull: Pick<Lull, 'put'>, key: number, file: File) => {
+    const controller = new AbortController();
+    controllers.set(key, controller);
+    update(key, { kind: 'putting', doneBytes: 0 });
+    try {
+      await assertReadable(file);
+      const { object } = await lull.put(file, {
+        name: file.name,
+        type: file.type,
+        signal: controller.signal,
+        onProgress: (doneBytes) => update(key, { kind: 'putting', doneBytes }),
+      });
+      update(key, { kind: 'put', id: object });
+    } catch (error) {
+      if (controller.signal.aborted) drop((each) => each.key === key);
+      else
+        update(key, {
+          kind: 'failed',
+          sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+        });
+    } finally {
+      controllers.delete(key);
+      files.delete(key);
+    }
+  };
+
+  return {
+    store,
+    /** `allowedBytes` is this browser's storage limit; null until it is known. */
+    add(lull: Pick<Lull, 'put'>, dropped: readonly File[], allowedBytes: number | null): void {
+      const added = dropped.slice(0, uploadFilesMax).map((file): Upload => {
+        const key = nextKey++;
+        const problem = uploadSizeProblem(file.name, file.size, allowedBytes, objectBytesMax);
+        if (problem === null) files.set(key, file);
+        return {
+          key,
+          name: file.name,
+          size: file.size,
+          step: problem === null ? { kind: 'waiting' } : { kind: 'failed', sentence: problem },
+        };
+      });
+      if (dropped.length > uploadFilesMax) {
+        const sentence = `At most ${uploadFilesMax} files can be uploaded at a time: the other ${dropped.length - uploadFilesMax} were skipped.`;
+        added.push({ key: nextKey++, name: '', size: 0, step: { kind: 'failed', sentence } });
+      }
+      // Finished uploads are listed only until the next drop.
+      store.setState(
+        (all) => [
+          ...all.filter(({ step }) => step.kind === 'waiting' || step.kind === 'putting'),
+          ...added,
+        ],
+        true,
+      );
+      next(lull);
+    },
+    cancel(key: number): void {
+      files.delete(key);
+      controllers.get(key)?.abort();
+      drop((each) => each.key === key && each.step.kind === 'waiting');
+    },
+    /** Removes finished and failed uploads from the list. */
+    clear: () => drop(({ step }) => step.kind === 'put' || step.kind === 'failed'),
+  };
+}
+
+/**
+ * A dropped folder appears as an unreadable file, as does a file that was moved after it was
+ * chosen.
+ */
+async function assertReadable(file: File): Promise<void> {
+  try {
+    await file.slice(0, 1).arrayBuffer();
+  } catch {
+    throw new Error(
+      `${file.name} cannot be read: it is a folder, or it was moved or changed since it was chosen.`,
+    );
+  }
+}
+
+export const uploads = createUploads();
+
+/** Leaving now would lose what only this tab has. */
+const warn = (event: BeforeUnloadEvent) => event.preventDefault();
+uploads.store.subscribe((all) => {
+  const isUploading = all.some(({ step }) => step.kind === 'waiting' || step.kind === 'putting');
+  if (isUploading) globalThis.addEventListener('beforeunload', warn);
+  else globalThis.removeEventListener('beforeunload', warn);
+});
+
+export const useUploads = (): readonly Upload[] => useStore(uploads.store);

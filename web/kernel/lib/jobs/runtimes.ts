@@ -1,0 +1,40 @@
+/** The runtimes that a job's code can target. Each has an engine in `worker/engines`. */
+export const runtimes = ['js', 'python', 'wasi'] as const;
+export type Runtime = (typeof runtimes)[number];
+
+export const defaultRuntime = 'js' satisfies Runtime;
+
+/** What the executor and the sandbox need to know. The API's side is in `web/api/runtimes.ts`. */
+interface RuntimeTraits {
+  /** Its code cannot reach the Worker's realm, and loading runs none of it. */
+  readonly isolated: boolean;
+  /** Its code can wait for a shared file, so none has to be fetched before it starts. */
+  readonly readsOnDemand: boolean;
+  /** Its engine is slow to start, and can be started before the job is known. */
+  readonly prestarts: boolean;
+}
+
+const traits: Readonly<Record<Runtime, RuntimeTraits>> = {
+  js: { isolated: false, readsOnDemand: true, prestarts: false },
+  python: { isolated: false, readsOnDemand: false, prestarts: true },
+  wasi: { isolated: true, readsOnDemand: false, prestarts: false },
+};
+
+/** False for a name that is not listed: a test's site has engines of its own. */
+export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean =>
+  runtime in traits && traits[runtime][trait];
+
+/** JavaScript and Python that mention `checkpoint` are taken to save their state. */
+export const mentionsCheckpoint = (code: string): boolean => /\bcheckpoint\b/.test(code);
+
+/**
+ * A layer module is JavaScript in the Worker's realm, so with one a compiled program is trusted no
+ * more than JavaScript.
+ */
+export const isIsolated = ({
+  runtime,
+  modules = [],
+}: {
+  readonly runtime: Runtime;
+  readonly modules?: readonly string[];
+}): boolean => hasTrait(runtime, 'isolated') && modules.length === 0;

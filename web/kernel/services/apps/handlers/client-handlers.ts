@@ -1,0 +1,179 @@
+// Handles requests from an app's owner and callers, and lookups in the registry.
+import { FaultError } from '../../../lib/outcome.ts';
+import { passStatement, type AppId } from '../../../protocol/app-schemas.ts';
+import { appsContract } from '../../../protocol/contracts/apps.ts';
+import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { WithBuffers, type Handlers } from '../../../service.ts';
+import { AppCaller } from '../client/caller.ts';
+import type { KeeperDeps } from '../keeper/keeper.ts';
+import type { KeeperManager } from '../keeper/keeper-manager.ts';
+import { hasAppEnded, verifyApp, applyRevision, toWireApp } from '../registry/registered-app.ts';
+import type { OperatorRules } from '../registry/operator-rules.ts';
+import type { AppOwner } from '../client/app-owner.ts';
+import {
+  olderMemberMessage,
+  type PrimaryRouter,
+  type PrimaryRedirect,
+} from '../client/primary-router.ts';
+import { keeperForOwner, verifyCalls } from './guards.ts';
+
+export interface AppClientHandlerDeps extends Pick<
+  KeeperDeps,
+  'context' | 'registry' | 'hindrance' | 'whyDenied'
+> {
+  readonly keepers: KeeperManager;
+  readonly owner: AppOwner;
+  readonly primaries: PrimaryRouter;
+  readonly rules: OperatorRules;
+  /** Resolves once the stored apps and logs are loaded. */
+  loaded(): Promise<unknown>;
+}
+
+type ClientResource = 'apps' | 'owned' | 'revisions' | 'moves' | 'calls' | 'usage';
+
+const noBytes = new Uint8Array(0);
+
+export function createAppClientHandlers(
+  deps: AppClientHandlerDeps,
+): Pick<Handlers<typeof appsContract>, ClientResource> {
+  const { context, registry, keepers, owner, primaries, rules, hindrance, whyDenied, loaded } =
+    deps;
+  const { self, platform } = context;
+  const { signer } = platform;
+  const { running } = keepers;
+  const callers = new Map<AppId, AppCaller>();
+
+  /** @throws FaultError if retrying is pointless */
+  const redirect = (id: AppId): PrimaryRedirect => {
+    const keeper = running.get(id);
+    if (keeper?.isBrokenEverywhere) throw new FaultError('refused', keeper.problem);
+    const primary = keeper?.primary ?? registry.get(id)?.standing?.primary ?? null;
+    return {
+      primary: primary === self.peer ? null : primary,
+      why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem),
+    };
+  };
+
+  const whyNotCalled = (id: AppId) => {
+    const known = registry.get(id);
+    return known && rules.whyNotCalled(known);
+  };
+
+  return {
+    apps: {
+      create: async ({ manifest }) => ({
+        app: (await owner.host({ ...manifest, owner: self.identity })).id,
+      }),
+      delete: ({ app }) => owner.end(app).then(() => ({})),
+      replace: ({ app, ...options }) => owner.restart(app, options).then(() => ({})),
+      query: async (received) => {
+        const app = await verifyApp(platform, { ...received, standing: null });
+        await loaded();
+        const isWelcome =
+          (hindrance(app) ?? 'store') === 'store' &&
+          whyDenied(app) === undefined &&
+          app.manifest.network === self.network;
+        return { keeps: isWelcome && (await keepers.reserve(app.id)) };
+      },
+      update: (received, call) => registry.onGossip(received, call).then(() => ({})),
+      get: ({ app }) => toWireApp(registry.get(app) ?? registry.requireLive(app)),
+      lookup: async ({ app }) => {
+        const known = registry.get(app);
+        await (known === undefined ? registry.find(app) : registry.refresh(known));
+        return { manifest: registry.requireLive(app).manifest };
+      },
+    },
+    owned: {
+      lookup: async () => {
+        await context.ask(membershipContract, 'members', 'lookup', {});
+        await registry.findOwn(
+          registry.groupMembers.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+        );
+        return {};
+      },
+      query: (_, { identity }) => ({
+        apps: registry.all
+          .filter((app) => app.manifest.owner === identity && !hasAppEnded(app))
+          .map(({ id }) => id),
+      }),
+    },
+    revisions: {
+      create: async ({ app, change }) => ({ manifest: await owner.change(app, change) }),
+      submit: async ({ app, revision }, call) => {
+        const keeper = keeperForOwner(running, app, call);
+        if (keeper?.replica.raft.isLeader !== true) return { done: false, ...redirect(app) };
+        if (keeper.hasOlderMember) return { done: false, primary: null, why: olderMemberMessage };
+        const next = await applyRevision(platform, keeper.app, revision);
+        const done = await keeper.replica.revise(revision);
+        if (done instanceof FaultError) throw done;
+        if (done) registry.gossip(registry.merge({ ...next, standing: null }));
+        return { done: done === true, ...redirect(app) };
+      },
+    },
+    moves: {
+      create: async ({ app, to }) => ({ to: await owner.move(app, to) }),
+      submit: ({ app, to }, call) => {
+        const keeper = keeperForOwner(running, app, call);
+        const leads = keeper?.replica.raft.isLeader === true;
+        if (leads && to !== self.peer) keeper.moveTo(to);
+        return { done: leads && to === self.peer, ...redirect(app) };
+      },
+    },
+    calls: {
+      create: async ({ app, call, pass }, { buffers }) => {
+        const denial = whyNotCalled(app);
+        if (denial !== undefined) throw new FaultError('refused', denial);
+        const caller = callers.get(app) ?? new AppCaller(app, context, registry, primaries);
+        callers.set(app, caller);
+        const { ok, data } = await caller.call(buffers[call] ?? noBytes, pass);
+        return new WithBuffers({ ok, data: 0 }, [data]);
+      },
+      submit: async ({ app, calls, pass }, { from }) => {
+        if (calls.caller !== from)
+          throw new FaultError('refused', 'The calls belong to a different tab.');
+        await verifyCalls(signer, app, calls);
+        if (
+          pass !== undefined &&
+          !(await signer.verify(pass.key, passStatement(app, calls.identity), pass.signature))
+        )
+          throw new FaultError(
+            'refused',
+            'The proof of the app credential was made for a different identity.',
+          );
+        // Not a refusal, which would promise that no earlier attempt of these calls was applied.
+        const why = whyNotCalled(app);
+        if (why !== undefined) return { answers: null, primary: null, why };
+        const answers = await running.get(app)?.replica.submit(calls, pass?.key);
+        if (answers instanceof FaultError) throw answers;
+        if (answers === undefined) return { answers: null, ...redirect(app) };
+        const body = {
+          answers: answers.map(({ ok }, data) => ({ ok, data })),
+          primary: self.peer,
+          why: '',
+        };
+        return new WithBuffers(
+          body,
+          answers.map(({ data }) => data),
+        );
+      },
+    },
+    usage: {
+      get: async ({ app }) => {
+        await registry.find(app);
+        if (registry.requireLive(app).manifest.v === 1) return { lines: [] };
+        const { body } = await primaries.request(
+          app,
+          (peer) => context.ask(appsContract, 'usage', 'query', { app }, { peer }),
+          ({ lines }) => lines !== null,
+        );
+        return { lines: body.lines! };
+      },
+      query: async ({ app }) => {
+        const replica = running.get(app)?.replica;
+        return replica?.raft.hasCommittedInTerm
+          ? { lines: await replica.usage(), primary: self.peer, why: '' }
+          : { lines: null, ...redirect(app) };
+      },
+    },
+  };
+}

@@ -1,0 +1,78 @@
+// Builds the offer that this tab advertises to its group.
+import type { ResourceState, WorkerCounts } from '../../protocol/contracts/resources.ts';
+import { storeNodeReason, type Offer } from '../../protocol/donors/offer.ts';
+
+export interface OfferInputs {
+  readonly resources: ResourceState;
+  readonly memoryMiB: number | null;
+  /** Whether the store outlives the page. */
+  readonly durable: boolean;
+  readonly isStoreNode: boolean;
+  /** In this network's store. */
+  readonly storedBytes: number;
+  /** 0 if the browser does not say. */
+  readonly quotaBytes: number;
+  readonly workers: WorkerCounts;
+  readonly itemsPerSecond: number;
+  readonly stretchSeconds: number | undefined;
+}
+
+const mebibyte = 1024 * 1024;
+
+export function offerOf({
+  resources,
+  memoryMiB,
+  durable,
+  isStoreNode,
+  storedBytes,
+  quotaBytes,
+  workers,
+  itemsPerSecond,
+  stretchSeconds,
+}: OfferInputs): Offer {
+  const usedMiB = Math.round(storedBytes / mebibyte);
+  const quotaMiB =
+    quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
+  const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
+  const consents = isStoreNode || (resources.donating && mayTransfer(resources));
+  return {
+    state: resources.state,
+    reason: isStoreNode ? storeNodeReason : resources.reason.code,
+    machine: { cores: resources.coresOfMachine, memoryMiB },
+    sandbox: {
+      workersAllowed: resources.workersAllowed,
+      workersRunning: workers.running + workers.stopping,
+      claimed: workers.claimed,
+      // Rounded, so that a fluctuating rate does not cause a new offer every second.
+      itemsPerSecond:
+        itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
+      ...(stretchSeconds === undefined ? {} : { stretchSeconds: rounded(stretchSeconds) }),
+    },
+    // Storing data for others needs no idle machine, only consent and free space.
+    storage: { keeps: consents && durable && usedMiB < allowedMiB, usedMiB, allowedMiB },
+  };
+}
+
+/** More data is accepted only while it may be downloaded and uploaded. */
+const mayTransfer = ({ reasons }: ResourceState) =>
+  !reasons.some(({ code }) => transferBlockers.has(code));
+const transferBlockers: ReadonlySet<string> = new Set([
+  'upload-used',
+  'download-used',
+  'metered',
+  'storage-full',
+]);
+
+/**
+ * In steps of about an eighth, so that a growing idle period does not cause a new offer every
+ * second.
+ */
+function rounded(seconds: number): number {
+  if (seconds < 8) return seconds;
+  const step = 2 ** (Math.floor(Math.log2(seconds)) - 3);
+  return Math.floor(seconds / step) * step;
+}
+
+export function sameOffer(a: Offer, b: Offer): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
+}

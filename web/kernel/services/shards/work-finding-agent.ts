@@ -1,0 +1,211 @@
+// The agent is the one member that finds work for its group: it learns from the tracker which
+// groups need workers, and chooses among their jobs. If it is an older tab, the first current tab
+// is the agent for the jobs that it cannot read.
+import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
+import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
+import { tabVersionFor, type TabVersion } from '../../protocol/jobs/tab-version.ts';
+import { assumeWilling } from './worker-census.ts';
+import { undecidedItemCount } from './job-demand.ts';
+import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
+import { inFairOrder } from './offer-order.ts';
+import { ShardSession } from './job-session.ts';
+
+/**
+ * Donors divide their time among the jobs in the group. With more submitters than this, groups
+ * rotate among them.
+ */
+const submittersMax = 4;
+const rotateEveryMs = 120_000;
+const sessionsMax = 16;
+const offersEveryMs = 10_000;
+/**
+ * A shard that the agent has not confirmed for this long is unknown to it, so its holder sends a
+ * reminder.
+ */
+const unconfirmedMs = 15_000;
+
+interface OfferSource {
+  readonly version: string;
+  offers: readonly JobOffer[];
+  dueAt: number;
+}
+
+export class ShardAgent {
+  readonly #sessions = new Map<JobId, ShardSession>();
+  #sources = new Map<GroupId, OfferSource>();
+  /**
+   * This tab is the agent for jobs that need this version or a later one; undefined if for none.
+   */
+  #versionMin: TabVersion | undefined;
+  #isSubscribed = false;
+  #remindAt = 0;
+
+  constructor(private readonly host: ShardsContext) {}
+
+  get isBusy(): boolean {
+    return this.#sessions.size > 0 || (this.#isSubscribed && this.#sources.size > 0);
+  }
+
+  setDemand(groups: readonly GroupDemand[]): void {
+    const sources = groups.map(({ group, version }) => {
+      const existing = this.#sources.get(group);
+      return [
+        group,
+        existing?.version === version
+          ? existing
+          : { version, offers: existing?.offers ?? [], dueAt: 0 },
+      ] as const;
+    });
+    this.#sources = new Map(sources);
+  }
+
+  /** @throws FaultError */
+  async tick(): Promise<void> {
+    const { jobs, members, view } = this.host;
+    const isNeeded =
+      view.neighbours.length > 0 ||
+      [...jobs.values()].some(({ sharding }) => sharding !== undefined);
+    const versionMin = isNeeded ? await this.#electedFrom() : undefined;
+    if (versionMin !== this.#versionMin) {
+      this.#sessions.clear();
+      this.#sources = new Map(
+        [...this.#sources].map(([group, { version }]) => [
+          group,
+          { version, offers: [], dueAt: 0 },
+        ]),
+      );
+    }
+    this.#versionMin = versionMin;
+    const { workers } = assumeWilling(members);
+    await this.#subscribe(versionMin !== undefined && workers > 0);
+    await this.#remindAgent();
+    if (versionMin === undefined) return;
+    if (workers > 0)
+      for (const [group, source] of this.#sources) void this.#refresh(group, source, versionMin);
+    this.#choose(workers);
+    const holding = new Set(
+      [...jobs.values()]
+        .filter((job) => this.#serves(job) && (job.sharding?.here ?? 0) > 0)
+        .map(({ id }) => id),
+    );
+    for (const job of holding) this.#sessionOf(job);
+    for (const [job, session] of this.#sessions) {
+      if (session.isChosen || holding.has(job) || !session.isIdle) await session.tick();
+      else if (!session.isBackingOff) this.#sessions.delete(job);
+    }
+  }
+
+  async #electedFrom(): Promise<TabVersion | undefined> {
+    const { context } = this.host;
+    const isAgentFor = async (version: TabVersion) =>
+      unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', { version })).body.peer ===
+      context.self.peer;
+    if (!(await isAgentFor(4))) return undefined;
+    return (await isAgentFor(3)) ? 3 : 4;
+  }
+
+  #serves({ manifest }: JobSummary): boolean {
+    return tabVersionFor(manifest) >= (this.#versionMin ?? Infinity);
+  }
+
+  /**
+   * Takes one job of each submitter, and a further one only while the earlier ones leave workers
+   * idle.
+   */
+  #choose(workers: number): void {
+    const { context, jobs } = this.host;
+    const own = [...jobs.values()]
+      .filter(
+        (job) =>
+          this.#serves(job) &&
+          !job.away &&
+          job.sharding?.active === true &&
+          isRunning(job) &&
+          undecidedItemCount(job) > 0,
+      )
+      .map(({ id, priority, manifest }) => ({
+        job: id,
+        submitter: manifest.submitter,
+        priority,
+        createdAt: manifest.createdAt,
+        group: context.self.group(),
+      }));
+    const foreign = [...this.#sources].flatMap(([group, { offers }]) =>
+      offers.map((offer) => ({ ...offer, group })),
+    );
+    const seed = `${context.self.group()} ${Math.floor(context.platform.clock.now() / rotateEveryMs)}`;
+    const chosen = new Set<ShardSession>();
+    const demands = new Map<string, number>();
+    for (const { job, submitter, group } of workers > 0
+      ? inFairOrder([...own, ...foreign], seed)
+      : []) {
+      const demand = demands.get(submitter) ?? 0;
+      if (
+        chosen.size >= sessionsMax ||
+        [...demands.values()].filter((items) => items >= workers).length >= submittersMax
+      )
+        break;
+      if (demand >= workers) continue;
+      const session = this.#sessionOf(job);
+      session.offeredBy(group);
+      if (session.isBackingOff) continue;
+      chosen.add(session);
+      demands.set(submitter, demand + session.demand);
+    }
+    for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
+  }
+
+  async #refresh(group: GroupId, source: OfferSource, versionMin: TabVersion): Promise<void> {
+    const { context, caller } = this.host;
+    const { clock } = context.platform;
+    if (clock.now() < source.dueAt) return;
+    source.dueAt = Infinity;
+    const options = (peer: PeerId) => ({ peer, timeoutMs: remoteTimeoutMs });
+    let reply = await caller.call(group, (peer) =>
+      context.ask(shardsContract, 'offers', 'lookup', { versionMin }, options(peer)),
+    );
+    const isOlderTab = !reply.ok && reply.fault.code === 'unknown-uri';
+    if (isOlderTab && versionMin === 3)
+      reply = await caller.call(group, (peer) =>
+        context.ask(shardsContract, 'offers', 'query', {}, options(peer)),
+      );
+    source.offers = reply.ok ? reply.value.body.offers : [];
+    // The member that replied may lag a moment behind its coordinator.
+    source.dueAt =
+      clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
+  }
+
+  async #subscribe(subscribed: boolean): Promise<void> {
+    if (subscribed === this.#isSubscribed) return;
+    if ((await this.host.context.ask(trackerContract, 'demand', 'update', { subscribed })).ok)
+      this.#isSubscribed = subscribed;
+  }
+
+  /** Covers an agent that has just joined, and a member that missed the closing of a shard. */
+  async #remindAgent(): Promise<void> {
+    const { context, jobs } = this.host;
+    const { clock, random } = context.platform;
+    if (this.#versionMin === 3 || clock.now() < this.#remindAt) return;
+    this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
+    for (const [job, summary] of jobs) {
+      if (this.#serves(summary) || (summary.sharding?.here ?? 0) === 0) continue;
+      const { shards, homes } = unwrap(
+        await context.ask(ledgerContract, 'shards', 'query', { job }),
+      ).body;
+      const unconfirmed = shards
+        .filter(({ silentMs }) => silentMs > unconfirmedMs)
+        .map(({ shard }) => shard);
+      if (unconfirmed.length > 0)
+        await context.ask(ledgerContract, 'shards', 'update', { job, homes, shards: unconfirmed });
+    }
+  }
+
+  #sessionOf(job: JobId): ShardSession {
+    const session = this.#sessions.get(job) ?? new ShardSession(this.host, job);
+    this.#sessions.set(job, session);
+    return session;
+  }
+}

@@ -1,3 +1,0 @@
-import type { TableOptions } from './table-options.ts';
-
-export const skippedRows = (skip: TableOptions['skip'] = []): readonly number[] => (skip === 'none' ? [] : skip);

@@ -1,0 +1,60 @@
+// Caches the chunks of the job's shared files that programs have read.
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { EngineContext } from './engine.ts';
+
+/** Large, as read-ahead for sequential reads. */
+const chunkBytes = 1024 * 1024;
+
+export class SharedFileCache {
+  /** By file index, then by chunk index. */
+  readonly #chunks = new Map<number, Map<number, Uint8Array>>();
+  #missing: { readonly file: number; readonly piece: number } | undefined;
+
+  constructor(
+    private readonly read: EngineContext['read'],
+    private readonly files: readonly ListedFile[],
+  ) {}
+
+  /** Undefined if a chunk is missing; `fetchMissing` then fetches it. */
+  get(file: number, from: number, end: number): Uint8Array | undefined {
+    const parts: Uint8Array[] = [];
+    for (let piece = Math.floor(from / chunkBytes); piece * chunkBytes < end; piece++) {
+      const bytes = this.#chunks.get(file)?.get(piece);
+      if (bytes === undefined) {
+        this.#missing = { file, piece };
+        return undefined;
+      }
+      parts.push(bytes.subarray(Math.max(0, from - piece * chunkBytes), end - piece * chunkBytes));
+    }
+    return parts.length === 1 ? parts[0] : concatBytes(parts);
+  }
+
+  /**
+   * Fetches the chunk that `get` missed last.
+   * @throws Error with the page's message if it is unavailable
+   */
+  async fetchMissing(): Promise<void> {
+    if (this.#missing !== undefined) await this.#fetch(this.#missing.file, this.#missing.piece);
+  }
+
+  async prefetch(files: readonly number[]): Promise<void> {
+    for (const file of files)
+      await Promise.all(
+        Array.from({ length: Math.ceil(this.files[file]!.bytes / chunkBytes) }, (_, piece) =>
+          this.#fetch(file, piece),
+        ),
+      );
+  }
+
+  async #fetch(file: number, piece: number): Promise<void> {
+    const chunks = this.#chunks.get(file) ?? new Map<number, Uint8Array>();
+    this.#chunks.set(file, chunks);
+    if (chunks.has(piece)) return;
+    const from = piece * chunkBytes;
+    chunks.set(
+      piece,
+      await this.read(file, from, Math.min(this.files[file]!.bytes, from + chunkBytes)),
+    );
+  }
+}
