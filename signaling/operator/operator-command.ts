@@ -118,7 +118,7 @@ export async function runOperatorCommand(
     case 'min-version': {
       const [app, version = ''] = [parseId(rest[0]), rest[1]];
       if (!/^[1-9]\d{0,8}$/.test(version))
-        throw new Error('The version must be a positive integer.');
+        throw new Error(`min-version needs an app version from 1 to 999999999, not "${version}".`);
       return changePolicy((policy) => withMinimumVersion(policy, app, Number(version)));
     }
     case 'deny': {

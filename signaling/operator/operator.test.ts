@@ -81,7 +81,7 @@ describe('the operator command', () => {
     ]);
     expect(await operator('list')).toBe('The deny list is empty.');
     for (const version of ['', '0', '1.5', 'two'])
-      await expect(operator('min-version', job, version)).rejects.toThrow('positive integer');
+      await expect(operator('min-version', job, version)).rejects.toThrow('from 1 to 999999999');
     await expect(operator('approve', code, 'x'.repeat(101))).rejects.toThrow('at most 100');
     await expect(operator('unapprove', job)).rejects.toThrow('not approved');
     await operator('unapprove', code);

@@ -173,7 +173,7 @@ class LmdbStorage implements Storage {
     try {
       return success(work());
     } catch (error) {
-      return failure('storage', `The database failed: ${(error as Error).message}`);
+      return failure('storage', `The store node's database failed: ${(error as Error).message}. Check the disk space and the permissions of its folder.`);
     }
   }
 }
