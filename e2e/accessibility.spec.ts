@@ -17,20 +17,20 @@ const reduce = `export default (values) => ({
   lines: { x: values.map((v) => v.n), series: [{ name: 'root', y: values.map((v) => v.root) }], xLabel: 'n', yLabel: 'root' },
 });`;
 
-/** Within the page, as a link does. */
+/** Client-side navigation, like following a link. */
 const goTo = (page: Page, path: string) =>
   page.evaluate((to) => {
     history.pushState(null, '', to);
     dispatchEvent(new PopStateEvent('popstate'));
   }, path);
 
-// axe looks at every element of every page, and slow machines take long over that.
+// axe inspects every element of every page, which takes long on slow machines.
 test.setTimeout(180_000);
 
 test('every page passes axe in light and dark mode, and fits a phone', async ({ cluster }) => {
   const { page } = await cluster.join();
   const { look, wrong } = await createAccessibilityChecker(page);
-  // Before anybody said yes, and after.
+  // Before and after the user consents to donating.
   await expect(page.getByRole('button', { name: 'Start donating' })).toBeVisible();
   await look('/ for a newcomer');
   await donate(page);

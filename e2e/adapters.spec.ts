@@ -117,7 +117,7 @@ test("the browser's coder satisfies the coder contract, compiled to SIMD in its 
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
 
-/** The far one in a profile of its own, where that is given. */
+/** Opens two linked tabs. The far one is in `farProfile`, if given. */
 async function linkedTabs(
   farProfile = context,
 ): Promise<{ near: Page; far: Page; binding: string }> {
@@ -198,7 +198,7 @@ test('the transport alone detects a crashed tab in bounded time', async () => {
   const { near, far } = await linkedTabs(await browser.newContext());
   const began = Date.now();
   const session = await far.context().newCDPSession(far);
-  // Never answered: the process is gone.
+  // Never resolves, because the process is gone.
   void session.send('Page.crash').catch(() => undefined);
   await near.waitForFunction(() => globalThis.adapters.tab.closes === 1, undefined, {
     timeout: 40_000,
@@ -252,7 +252,7 @@ test('two tabs of one profile that open at once have one identity and one store'
 
 test('a full store reports an error, stays readable, and accepts writes after a delete', async () => {
   const page = await context.newPage();
-  // Before the first write: the browser remembers for a while how much room it saw.
+  // Before the first write, because the browser caches the quota for a while.
   const session = await context.newCDPSession(page);
   await session.send('Storage.overrideQuotaForOrigin', {
     origin: new URL(server.url).origin,
@@ -345,8 +345,7 @@ test(
     expect(await page.evaluate(() => globalThis.adapters.ticksFrom())).toBe('worker');
     const session = await context.newCDPSession(page);
     await session.send('Emulation.setCPUThrottlingRate', { rate: 1 });
-    // Page timers as slow as in a tab that is hidden for long: whatever waits on them waits a
-    // minute.
+    // Throttles page timers as in a long-hidden tab: anything that waits on them waits a minute.
     await page.evaluate(() => {
       const slow = globalThis.setTimeout;
       globalThis.setTimeout = ((run: () => void, ms = 0) =>
@@ -374,7 +373,7 @@ test(
     await typed.bringToFront();
     await typed.getByLabel('typing').press('a');
     await other.waitForFunction(() => globalThis.adapters.inputs.length > 0);
-    // The key, and what it typed.
+    // Two events: the key press and the resulting input.
     await expect
       .poll(() => typed.evaluate(() => globalThis.adapters.inputs.length))
       .toBeGreaterThan(1);

@@ -1,4 +1,4 @@
-// The cases of contract.spec.ts. Each `run` is serialised into a page, so it must be
+// The cases of api-contract.spec.ts. Each `run` is serialised into a page, so it must be
 // self-contained.
 import { expect } from '@playwright/test';
 import type { LullError } from '../web/sdk/errors.ts';

@@ -17,7 +17,7 @@ const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.ur
 const PYTHONPATH = fileURLToPath(new URL('../public', import.meta.url));
 const run = promisify(execFile);
 
-/** `home`: a folder with notes.wasm, and the environment that leads to the site. */
+/** `home`: a folder with notes.wasm, and an environment that points to the site. */
 const test = base.extend<{ home: { cwd: string; env: NodeJS.ProcessEnv } }>({
   home: async ({ cluster }, use) => {
     const cwd = await mkdtemp(join(tmpdir(), 'lull-apps-'));

@@ -20,7 +20,7 @@ const game = `
     return [state.players[0] === state.current, state.ids, Object.keys(state.note), 'board' in state, state.drift];
   }`;
 
-/** So many bytes of calls make a snapshot due at once. */
+/** Logs enough bytes of calls to trigger a snapshot immediately. */
 const fillLog = (page: Page, id: string) =>
   page.evaluate(async (app) => {
     for (let i = 0; i < 34; i++) await globalThis.lull.app(app).call(new Uint8Array(125_000));

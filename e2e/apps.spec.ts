@@ -118,7 +118,7 @@ test('a compiled app keeps its memory through new settings and its files through
   await expect(invited()).rejects.toThrow(/revoked/);
 });
 
-/** The examples of the manual, as one script, and what it says that they print. */
+/** Runs the manual's examples as one script, and checks their documented output. */
 async function runExamples(page: Page, compiled: boolean): Promise<void> {
   const manual = readFileSync(new URL('../docs/apps.md', import.meta.url), 'utf8');
   const examples = [...manual.matchAll(/^```javascript\n([\s\S]*?)^```$/gm)].map(
@@ -250,8 +250,8 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
     };
   }`);
   const page = await profile.tab(cluster.server.url);
-  // The app's log reserves all of this storage before the file is added, so the keeper has only
-  // what it asks for.
+  // The app's log reserves all of this storage before the file is added, so the keeper has only the
+  // data that it requests.
   await donate((await cluster.join()).page, { storageMiB: 2 });
   await waitForMembers(page, 2);
   const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;

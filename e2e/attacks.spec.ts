@@ -53,7 +53,7 @@ async function openRange(from: Browser): Promise<Page> {
   return page;
 }
 
-/** A page of the range, and another tab of its site that keeps a secret. */
+/** Opens the attack test page, and another tab of its site that holds a secret. */
 async function openWatched() {
   const page = await openRange(browser);
   const witness = await page.context().newPage();
@@ -108,8 +108,8 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
   ).toEqual([]);
   expect(counted.length).toBeGreaterThanOrEqual(60);
   expect(inJobs.map(({ name }) => name)).toEqual([]);
-  // The policy holds without the scrub, too: only what the machine is like is told by the browser
-  // itself.
+  // The policy holds without the scrub too, except for the machine details that the browser itself
+  // reveals.
   expect(
     counted
       .filter(({ kind, worked }) => worked.frame && kind !== 'the machine')
@@ -148,14 +148,14 @@ test('no escape works through the stand-ins for packages with WebAssembly', asyn
   const standIns = await standInsCode();
   for (const attempts of [attacks, attacks.map(inWorkerStandIn)]) {
     const tried = await tryTogether(site, attempts, 'js', false, page, witness, secret, standIns);
-    // These are constants, whatever the donor has.
+    // These values are constants, whatever the donor's machine.
     expect(tried.filter(({ worked }) => worked).map(({ name, value }) => [name, value])).toEqual([
       ['Which language', 'en-US'],
       ['How many cores', 1],
     ]);
     expect(tried[0]!.refused).toContain('Jobs have no network');
   }
-  // A module with a memory that has no maximum, and a file that is not the code's to read.
+  // A module whose memory has no maximum, and a file that the code may not read.
   const wasm = [0, 97, 115, 109, 1, 0, 0, 0, 5, 3, 1, 0, 1, 7, 5, 1, 1, 109, 2, 0];
   const shared = [
     { role: 'data', path: 'a.wasm', bytes: wasm },
@@ -207,7 +207,7 @@ test('a job runs in UTC and American English, and learns neither time zone nor l
       '2/29/2024',
     ].concat('undefined'),
   );
-  // The browser really is set to something else.
+  // The browser itself really has a different setting.
   expect(await page.evaluate<unknown>(shown)).toContain('America/New_York');
   await page.context().close();
 });
@@ -313,7 +313,7 @@ test('hostile messages and results reach the page only as data', async () => {
     if (error === undefined) expect(report.errors, name).toEqual([]);
     else expect(report.errors[0]?.message, name).toMatch(error);
   }
-  // What the code leaves to nobody is told to its submitter, and not to the console of a donor.
+  // Uncaught errors go to the submitter, not to the donor's console.
   const careless = `export default async () => { Promise.reject(7); setTimeout(() => { throw 8; }); await new Promise((d) => setTimeout(d, 50)); }`;
   expect((await runInJob(page, careless, { itemMs: 5_000, withinMs: 10_000 })).ended).toBe(
     'finished',
@@ -334,15 +334,15 @@ test(
   { tag: ['@alone', '@soak'] },
   async () => {
     test.setTimeout(300_000);
-    // A small heap, so that the bombs stay small.
+    // A small heap limits the memory bombs.
     const small = await chromium.launch({
       executablePath: ensureBrowser(),
       args: [...args, '--js-flags=--max-old-space-size=256'],
     });
     try {
       const page = await openRange(small);
-      // Playwright calls the page crashed when only a frame's process died: so this speaks to the
-      // page itself.
+      // Playwright reports the page as crashed when only a frame's process died, so this uses CDP
+      // directly.
       const devtools = await page.context().newCDPSession(page);
       const runHere = async (code: string, options: RunOptions): Promise<RunReport> => {
         const expression = `window.range.runInJob(${JSON.stringify(code)}, ${JSON.stringify(options)})`;
@@ -362,18 +362,18 @@ test(
       })) {
         const tryOnce = () => runHere(code, { itemMs: 2_000, withinMs: 25_000, ...options });
         let report = await tryOnce();
-        // Whatever else runs on this machine makes gaps, too, but hardly twice at the same case.
+        // Other load on this machine also causes gaps, but rarely twice in the same case.
         if (report.gapMs > gapMsMax) report = await tryOnce();
         rows.push(
           `${name.padEnd(40)}${report.ended.padEnd(14)}page stood still ${report.gapMs.toFixed(0).padStart(4)} ms   verdict after ${report.runMs.toFixed(0).padStart(5)} ms   ${report.message}`,
         );
-        // With a minute for an item, it has the time that it takes to fill the memory.
+        // Cases with a long item limit are exempt: they need the time to fill the memory.
         if (report.runMs > verdictMsMax && (options?.itemMs ?? 0) <= verdictMsMax)
           wrong.push(`the verdict on ${name} took ${report.runMs.toFixed(0)} ms`);
         if (!ends.includes(report.ended)) wrong.push(`${name} ended ${report.ended}`);
         if (report.gapMs > gapMsMax)
           wrong.push(`${name} held the page up for ${report.gapMs.toFixed(0)} ms`);
-        // The next job runs as if nothing had been.
+        // The next job is unaffected.
         const after = await runHere('export default (i) => i + 1', { itemMs: 5_000 });
         if (after.readyMs + after.runMs > nextMsMax)
           wrong.push(
@@ -390,7 +390,7 @@ test(
   },
 );
 
-/** One of each kind; `npm run soak` takes them all. */
+/** One of each kind; `npm run soak` runs them all. */
 const shortly = new Set([
   'endless loop',
   'endless microtasks',
@@ -401,7 +401,7 @@ const shortly = new Set([
   'large message flood (regained)',
   'workers in workers (regained)',
 ]);
-/** A flood straight to a page holds it for seconds. */
+/** A flood sent directly to a page blocks it for seconds. */
 const gapMsMax = 500;
 const verdictMsMax = 5_000;
 const nextMsMax = 2_000;

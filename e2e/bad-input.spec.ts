@@ -12,7 +12,7 @@ import {
 import { writeCode } from './harness/code-editor.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
-// The compiler's own list of what browsers have lacks it.
+// Missing from TypeScript's browser declarations.
 declare const Float16Array: Float32ArrayConstructor;
 
 test.use({ browsers: 'shared' });
@@ -183,7 +183,7 @@ test('the form explains invalid input', async ({ cluster }) => {
   });
   await submit.click();
   await expect(page.getByText('Line 1 contains a NUL byte').first()).toBeVisible();
-  // In the middle of a long file, where the page has not looked.
+  // In the middle of a long file, beyond what the page samples.
   const buffer = Buffer.from(`${'a line\n'.repeat(50_000)}\xe4\nmore\n`, 'latin1');
   await page
     .getByLabel('Input file')
@@ -231,7 +231,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   cluster,
 }) => {
   const { submitter } = await cluster.donorsAndSubmitter(2);
-  // Before the first visit: the browser remembers how much room it found there.
+  // Before the first visit, because the browser caches the quota that it finds then.
   const profile = await cluster.profile({ browser: 'own' });
   const blank = await profile.context.newPage();
   const session = await profile.context.newCDPSession(blank);
@@ -242,7 +242,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   const full = await profile.tab(`${cluster.server.url}/`);
   await donate(full);
   await waitForMembers(submitter.page, 4);
-  // It is said while it is so: room is made again.
+  // Watch from the start: the message disappears once space is freed.
   const said = full
     .getByText(/full|no more room|no room/i)
     .first()

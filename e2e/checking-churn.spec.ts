@@ -62,7 +62,7 @@ test('a long checked item resumes after its donors leave permanently', async ({ 
     cluster.join(),
   ]);
   await waitForMembers(submitter.page, 5);
-  // Nobody gets from the first step to the last in one run.
+  // No donor gets from the first step to the last in one run.
   const code = `export default async (_, task) => {
     await task.checkpoint('half way');
     task.progress(0.5);

@@ -125,7 +125,7 @@ test('Chromium and Firefox differ in the last digits: the job says so, and both 
 test.describe('a long program, checked by intervals', () => {
   test.setTimeout(600_000);
   const address = 8_192;
-  /** Multiplies a number in its memory by 3, as many million times as its input says. */
+  /** Multiplies a number in its memory by 3 repeatedly. Its input is the count, in millions. */
   const powers = () =>
     compiled(`
       store<usize>(piece, 4096); store<u32>(piece + 4, 20); fd_read(0, piece, 1, piece + 8);
@@ -136,7 +136,10 @@ test.describe('a long program, checked by intervals', () => {
   const powerOf = (n: bigint): bigint =>
     n === 0n ? 1n : (powerOf(n / 2n) ** 2n * (n % 2n === 1n ? 3n : 1n)) % 1_000_000_007n;
 
-  /** `first` computes an item of about so many seconds; the others begin to donate once it has. */
+  /**
+   * `first` computes an item of about `seconds`. The other tabs start donating once it has
+   * finished.
+   */
   async function check(cluster: Cluster, first: Peer, seconds: number) {
     const [submitter, third] = await Promise.all([cluster.join(), cluster.join()]);
     await donate(first.page);

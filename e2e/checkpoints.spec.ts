@@ -15,8 +15,8 @@ const stepMs = 200;
 const following = (value: number) => (value * 48_271) % 2_147_483_647;
 
 /**
- * Goes `steps` steps, each from what the one before it gave, and remembers at which step somebody
- * began or went on.
+ * Runs `steps` steps, each depending on the previous one, and records the steps at which a donor
+ * started or resumed.
  */
 const longCode = (steps: number) => `export default async (item, task) => {
   let { step, value, begun } = task.restored ?? { step: 0, value: item + 1, begun: [] };
@@ -32,7 +32,7 @@ const longCode = (steps: number) => `export default async (item, task) => {
 
 const uninterrupted = (steps: number) => Array.from({ length: steps }).reduce<number>(following, 1);
 
-/** Waits until the item that runs in this tab is so far, and answers with its step. */
+/** Waits until the item running in this tab reaches `step`, and returns its current step. */
 async function reached({ page }: Peer, steps: number, step: number): Promise<number> {
   const progress = await page.waitForFunction(
     (least) => {
@@ -51,7 +51,10 @@ async function joined(cluster: Cluster, count: number): Promise<Peer[]> {
   return peers;
 }
 
-/** Only now it yields, because until here the other tabs of this machine would have stopped it. */
+/**
+ * Yielding is enabled only now, because the other tabs on this machine would have stopped the donor
+ * earlier.
+ */
 async function comeBack({ page }: Peer): Promise<void> {
   await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
   await page.keyboard.press('a');

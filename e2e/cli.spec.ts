@@ -27,7 +27,7 @@ test.afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-/** A module in a file; answers with its path. */
+/** Writes a module to a file, and returns its path. */
 async function module(name: string, code: string): Promise<string> {
   await writeFile(join(folder, name), code);
   return join(folder, name);
@@ -38,7 +38,7 @@ interface Running {
   readonly out: () => string;
   readonly complaints: () => string;
   readonly exitCode: Promise<number | null>;
-  /** Resolves when so much has been written. */
+  /** Resolves once `count` lines have been written. */
   lines(count: number): Promise<void>;
 }
 
@@ -48,7 +48,7 @@ function lull(...args: string[]): Running {
     LULL_URL: cluster.server.url,
     LULL_IDENTITY: join(folder, 'identity'),
   };
-  // A group of its own, as a terminal gives to what it runs.
+  // Its own process group, as when started from a terminal.
   const child = spawn(process.execPath, [program, ...args], { env, detached: true });
   let out = '';
   let complaints = '';
@@ -89,7 +89,7 @@ test(
     );
     expect(running.complaints()).toContain('Item 2: RangeError: three is no good (three.ts:2:');
     expect(running.complaints()).toContain('1 item failed.');
-    // Nobody sees it, so no bar is drawn.
+    // Not a terminal, so no progress bar is drawn.
     expect(running.complaints()).not.toContain('\u001B');
   },
 );
@@ -118,7 +118,10 @@ test('a table keeps its columns, followed by the Python results', { tag: '@quick
   );
 });
 
-/** Three sequences, two of them alike, and the tree that the site's own program makes of them. */
+/**
+ * Three sequences, two of them similar, and the tree that the site's sample program builds from
+ * them.
+ */
 const alignment = (...[a, b, c]: string[]) =>
   `>${a}\nACGTACGTAC\n>${b}\nACGTACGTAA\n>${c}\nTTGTACCTAC\n`;
 

@@ -6,7 +6,7 @@ import { expect, test } from './harness/cluster.ts';
 import { builtProgram, fasta, dnaSequence } from './harness/compiled-programs.ts';
 import { sized } from './harness/soak-size.ts';
 
-/** The share of each letter, and the sequence turned round into a file. */
+/** Prints the share of each letter, and writes the reversed sequence to a file. */
 const script = `
 import sys
 name = sys.argv[1]
@@ -24,7 +24,7 @@ interface Run {
   readonly shared?: Readonly<Record<string, string>>;
 }
 
-/** Runs the command in the network, each file an item. */
+/** Runs the command on the network, with one item per file. */
 async function ranInTabs(page: Page, { program, ...run }: Run): Promise<ProgramOutput[]> {
   await page.evaluate(() =>
     document.body.append(

@@ -9,7 +9,9 @@ test.use({ browsers: 'shared' });
 
 const MiB = 1024 * 1024;
 
-/** Bytes that no coding gets right by chance, made alike in the tab and here. */
+/**
+ * Bytes that a broken coder cannot reproduce by chance, generated identically in the tab and here.
+ */
 function noise(bytes: number): Buffer {
   const words = new Uint32Array(bytes / 4);
   for (let i = 0, x = 7; i < words.length; i++)
@@ -19,7 +21,7 @@ function noise(bytes: number): Buffer {
 
 const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
 
-/** Drops a file of noise onto the page, as a hand would that let it go anywhere. */
+/** Drops a file of noise anywhere on the page, as a user would. */
 const dropNoise = (page: Page, name: string, bytes: number) =>
   page.evaluate(
     ([fileName, size]) => {
@@ -56,7 +58,7 @@ test(
     const size = 5 * MiB + 4;
     await dropNoise(page, 'tide table.bin', size);
 
-    // Every cell it should have is online: at the least one for each donor.
+    // All its cells are online, with at least one per donor.
     const row = page
       .getByRole('table', { name: 'My objects' })
       .getByRole('row')
@@ -89,7 +91,7 @@ test(
       sha256: sha256(noise(size)),
     });
 
-    // The bare id, opened from the field, leads to the same place.
+    // Entering the bare id in the field opens the same page.
     await goTo(other.page, 'Data');
     await other.page.getByLabel('Open a reference').fill(`look: ${link.split('/').at(-1)}`);
     await other.page.getByRole('button', { name: 'Open', exact: true }).click();

@@ -56,7 +56,7 @@ async function drawFractal(page: Page): Promise<void> {
     inputs: { range },
   });
   await follow(page, 'Fractal', id);
-  // Pixels leave the tab as text: the protocol between the two processes is JSON.
+  // Pixels leave the tab as text, because the protocol between the two processes is JSON.
   const tiles = await page.evaluate(async (job) => {
     const values = (await globalThis.lull.job(job)!.values()) as Tile[];
     return values.map((tile) => ({
@@ -121,7 +121,7 @@ async function follow(page: Page, name: string, id: string): Promise<void> {
     if (state === 'done' && progress.committed === progress.items) break;
     if (state === 'failed' || state === 'cancelled' || state === 'done')
       throw new Error(`${name} ended ${state}: ${reason}`);
-    // Half a second, or the end of the job, whichever is first.
+    // Waits half a second, or until the job ends.
     await page.evaluate(
       (job) =>
         Promise.race([

@@ -38,15 +38,15 @@ test('a reported job stops on that donor, and a denied job stops everywhere with
     const job = await submitRange(submitter, 'Suspicious', busyCode(20), 100_000);
     await waitForCommitted(submitter, job, 20);
 
-    // Whoever reads and writes about a job has stopped it by that; here nothing yields, so it is
-    // stopped by hand.
+    // Normally the user's input would stop the job. Nothing yields in this test, so it is stopped
+    // explicitly.
     await donor.getByRole('button', { name: 'Stop donating' }).click();
     await donor.getByRole('button', { name: 'View Suspicious' }).click();
     const dialog = donor.getByRole('dialog');
     await dialog.getByRole('button', { name: 'Report this job' }).click();
     await dialog.getByLabel('It makes money with my machine').check();
-    // No key is pressed: the first that Lull hears of it is the change of the field, and what it
-    // draws then must not put the old one back.
+    // No key is pressed, so Lull first notices the user at the field's change event. The resulting
+    // render must not restore the old value.
     const words = dialog.getByLabel('In your own words, if you like');
     for (const said of ['It looks', ' for coins.']) {
       await words.focus();
@@ -64,7 +64,7 @@ test('a reported job stops on that donor, and a denied job stops everywhere with
     expect(reports).toContain('It makes money with my machine – It looks for coins.');
 
     await operator('deny', 'job', job, 'It', 'mines', 'coins.');
-    // A newcomer asks the server in its first seconds, and the others have the list from there.
+    // A newcomer queries the server in its first seconds, and passes the list on to the others.
     const { page: newcomer } = await cluster.join();
     const why = 'The operator of this site has denied this job: It mines coins.';
     await submitter.goto(new URL(`/jobs/${job}`, submitter.url()).href);

@@ -67,7 +67,7 @@ test(
     expect([before.manifest.k, before.manifest.n]).toEqual([2, 6]);
     expect(Math.min(...before.held)).toBe(6);
 
-    // The one that put it and three that hold slices; a tab that never had any of it reads.
+    // Kills the uploader and three slice holders. The reader has never had any of the object.
     const reader = before.without[0]!;
     expect(reader).toBeDefined();
     const holding = peers.filter((peer) => !before.without.includes(peer));
@@ -148,7 +148,7 @@ test('an unfinished job completes after all tabs close and reopen in another ord
   await waitForCommitted(submitter.page, job, 30);
   const everybody = [submitter, ...donors];
   await Promise.all(everybody.map(({ profile }) => profile.kill()));
-  // A newcomer finds nobody: what there was is in the closed browsers alone.
+  // A newcomer would find no peers: the data exists only in the closed browsers.
   const reopened = [donors[3]!, donors[1]!, submitter, donors[2]!, donors[0]!];
   for (const peer of reopened) {
     await peer.profile.reopen();

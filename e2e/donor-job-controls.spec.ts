@@ -31,7 +31,8 @@ test('a donor can review, block and unblock a job, and has receipts for it', asy
   const before = await done();
   await expect(page.getByText('Your settings exclude all waiting jobs')).toBeVisible();
   expect((await done()) - before).toBeLessThan(100);
-  // Its submitter learns what it waits for: that some choice keeps it from that member, not which.
+  // The submitter learns why the job waits: a choice of that member excludes it, but not which
+  // choice.
   await submitter.page.getByRole('link', { name: 'Jobs' }).first().click();
   await submitter.page.getByRole('link', { name: 'To be read' }).first().click();
   const why = /their owner chose not to run it/;
@@ -58,7 +59,7 @@ test('a donor can review, block and unblock a job, and has receipts for it', asy
   await page.getByRole('button', { name: 'Allow again: To be read' }).click();
   await waitForCommitted(submitter.page, job, before + 20);
   await expect(members).toContainText(/runs \d+ parts?/);
-  // Nothing of it is lost when the page is opened anew.
+  // All of it survives a reload.
   await page.reload();
   await expect(page.getByRole('button', { name: `Unfollow: ${name}` })).toBeVisible();
   await expect(

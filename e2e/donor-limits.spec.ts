@@ -80,7 +80,7 @@ test("the title shows the donor's activity; a discarded tab resumes and explains
   await submitRange(user, 'Endless', waitingCode(50), 100_000);
   await expect(page).toHaveTitle('Computing · Donate · Lull');
 
-  // What a page sees of a discard: it is loaded again, with this flag.
+  // Simulates a discard, which a page sees as a reload with this flag.
   await page.addInitScript(() => Object.defineProperty(document, 'wasDiscarded', { value: true }));
   await page.reload();
   await expect(page.getByText('The browser unloaded this tab')).toContainText(

@@ -36,8 +36,8 @@ const test = base.extend<{ other: CrossOriginServer }>({
 let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 /**
- * Of whoever visits the other sites. Each test has a site of its own, and so an identity of its
- * own.
+ * The profile of the visitor to the other sites. Each test has its own site, and so its own
+ * identity.
  */
 let profile: Profile;
 const donorCount = 2;
@@ -54,14 +54,17 @@ test.beforeAll(async () => {
 });
 
 test.afterEach(async () => {
-  // One stays: a browser without tabs ends.
+  // One tab stays open, because a browser without tabs exits.
   const [, ...pages] = profile.context.pages();
   await Promise.all(pages.map((page) => page.close()));
 });
 
 test.afterAll(() => closeCluster());
 
-/** A page of the other origin, with `net` connected to the site, that sees the donors. */
+/**
+ * Opens a page of the other origin with `net` connected to the site, and waits until it sees the
+ * donors.
+ */
 async function embedding(origin: string, visitor: Profile = profile): Promise<Page> {
   const page = await visitor.context.newPage();
   page.on('pageerror', (error) => console.error(`page error: ${error.message}`));
@@ -76,7 +79,7 @@ async function connect(page: Page): Promise<void> {
   await page.evaluate(async (site) => {
     const here = globalThis as unknown as InPage;
     const sdk = await here.importFrom(`${site}/sdk.js`);
-    // Without an address: where the module came from.
+    // Without an address, it connects to the module's origin.
     here.net = await sdk.connect();
   }, cluster.server.url);
 }
@@ -179,7 +182,7 @@ test('a signal cancels a job, an invalid spec is rejected, and bytes and open jo
   other,
 }) => {
   const page = await embedding(other.origin);
-  // The reduce step runs in this page, and by the rules of all other code: in UTC.
+  // The reduce step runs in this page, but in UTC like all other job code.
   await (
     await page.context().newCDPSession(page)
   ).send('Emulation.setTimezoneOverride', { timezoneId: 'Asia/Tokyo' });
@@ -352,8 +355,8 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
   });
   expect(seen.identity).not.toBe(ownIdentity);
 
-  // The words of the port, without the SDK in between: what is no word ends the connection, and
-  // nothing has been given.
+  // Uses the port protocol directly, without the SDK. An invalid message closes the connection, and
+  // nothing is donated.
   const answered = await page.evaluate(async (site) => {
     const said: unknown[] = [];
     const frame = document.createElement('iframe');
@@ -384,8 +387,8 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
   }, cluster.server.url);
   expect(answered).toEqual(['up', 'refused']);
 
-  // Another port is another origin, but the same site to a browser that partitions storage: the
-  // names keep them apart.
+  // Another port is another origin, but the same site for storage partitioning, so the database
+  // names must keep them apart.
   const second = await startCrossOriginServer();
   try {
     const neighbour = await embedding(second.origin);
@@ -399,7 +402,7 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
     const names = (await frame.evaluate(() => indexedDB.databases())).map(({ name }) => name);
     for (const origin of [other.origin, second.origin])
       expect(names).toEqual(expect.arrayContaining([`lull-identity@${origin}`, `lull@${origin}`]));
-    // The person's own.
+    // The databases of the user's own profile.
     for (const name of ['lull', 'lull-identity']) expect(names).not.toContain(name);
   } finally {
     await second.close();
@@ -438,7 +441,7 @@ test('an identity moves between embedding sites by its secret', async ({ other }
 
 test("on the site's own pages the SDK uses the user's network without a frame", async () => {
   const page = await profile.context.newPage();
-  // The site's policy lets no script in but its own files.
+  // The site's CSP allows only its own script files.
   await (await profile.context.newCDPSession(page)).send('Page.setBypassCSP', { enabled: true });
   await page.goto(cluster.server.url);
   const content = `import { connect } from '/sdk.js';

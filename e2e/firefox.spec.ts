@@ -6,7 +6,7 @@ import { compiledProgram } from '../web/samples/programs-plugin.ts';
 import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
 import type { Limits, Result } from '../web/sdk/types.ts';
 
-/** Aligned sequences, for a compiled program that makes a tree of them. */
+/** Aligned sequences, for a compiled program that builds a tree from them. */
 const fasta = '>cat\nAACCGG\n>dog\nAACCGT\n>ant\nAACTGC\n';
 const limits: Partial<Limits> = { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' };
 

@@ -6,9 +6,9 @@ import { gallery } from '../web/samples/gallery.ts';
 import { donate, Profile } from './harness/profile.ts';
 import { startServer } from './harness/server.ts';
 
-/** As the gallery shows them. */
+/** The size that the gallery displays. */
 const size = { width: 540, height: 330 };
-/** A chart is drawn about as wide as it is shown, so that its words can be read there. */
+/** A chart is rendered at about its display width, so that its labels stay legible. */
 const viewport = { width: 600, height: 1_000 };
 const jobMsMax = 300_000;
 
@@ -35,7 +35,7 @@ try {
       .or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing'))
       .first();
     await picture.waitFor();
-    // The last of what is fetched and drawn.
+    // Lets the last data load and render.
     await page.waitForTimeout(2_000);
     const isChart = await picture.evaluate((element: HTMLElement) => {
       element.style.borderRadius = '0';
@@ -58,8 +58,8 @@ try {
 process.exit(failed ? 1 : 0);
 
 /**
- * As WebP of the gallery's size. A chart is there whole, on white; what has no words in it fills
- * the room.
+ * Converts to WebP at the gallery's size. A chart is fitted uncropped on white; a picture without
+ * text fills the frame.
  */
 async function fitted(page: Page, png: Uint8Array, isChart: boolean): Promise<Uint8Array> {
   const base64 = await page.evaluate(

@@ -50,7 +50,7 @@ test('zeep runs jobs, passes data by reference, and reads faults', async ({ clus
       await readFile(join(folder, 'lull', 'gateway'), 'utf8'),
     )!;
     await writeFile(join(folder, 'client.py'), client);
-    // Debian's packages are for its own Python.
+    // Debian's packages are installed only for its own Python.
     const { stdout } = await promisify(execFile)('/usr/bin/python3', [join(folder, 'client.py')], {
       env: { ...env, LULL_GATEWAY: address, PYTHONIOENCODING: 'utf-8' },
     });

@@ -73,14 +73,14 @@ test(
         watcher.page.getByRole('group', { name: /5 peers, 1 neighbouring group/ }),
       ).toBeVisible();
 
-      // A click on somebody of the other group: what it runs and holds, asked of itself.
+      // Selecting a peer of the other group queries that peer for what it runs and stores.
       const stranger = await groups[1][0]!.page.evaluate(() => globalThis.lull.self.name);
       await watcher.page.getByRole('button', { name: new RegExp(`^${stranger} of `) }).click();
       const card = watcher.page.getByRole('region', { name: 'Selected peer' });
       await expect(card).toContainText(stranger);
       await expect(card).toContainText('nothing now');
 
-      // The link between the groups is cut: both say so, and go on.
+      // The groups are partitioned: both report it, and continue.
       await partitionTabs(
         groups[0].map(({ page }) => page),
         groups[1].map(({ page }) => page),
@@ -94,7 +94,7 @@ test(
         `bridges again ${((performance.now() - healedAt) / 1000).toFixed(1)} s after the cut was healed`,
       );
 
-      // A bridge dies: another takes its place.
+      // A bridge dies, and another replaces it.
       const titles = await watcher.page.locator('.bridge-line title').allTextContents();
       const bridgeNames = new Set(titles.map((title) => /from (\S+) to/.exec(title)![1]!));
       const named = await Promise.all(
@@ -130,7 +130,7 @@ test(
   },
 );
 
-/** Another browser becomes whoever submits, as a person does it. */
+/** Switches another browser to the submitter's identity, through the UI. */
 async function becomes(page: Page, submitter: Page): Promise<void> {
   await submitter.getByRole('link', { name: 'Settings' }).first().click();
   await submitter.getByRole('button', { name: 'Show the phrase' }).click();
@@ -147,7 +147,7 @@ async function becomes(page: Page, submitter: Page): Promise<void> {
     .getByRole('dialog')
     .getByRole('button', { name: /^Become / })
     .click();
-  // The page is loaded anew, as the other person's.
+  // The page reloads with the other identity.
   await expect(heading(page)).toContainText(name, { timeout: 20_000 });
   await page.evaluate(() => globalThis.lull.ready);
   await page.getByRole('link', { name: 'Network' }).first().click();
@@ -157,7 +157,7 @@ const progressOf = (page: Page, job: string) =>
   page.evaluate((id) => globalThis.lull.job(id)?.progress.committed ?? 0, job);
 const stateOf = (page: Page, job: string) =>
   page.evaluate((id) => globalThis.lull.job(id)?.state, job);
-/** Who computed what is decided, as `page` knows it. */
+/** The donors of the decided items, as `page` sees them. */
 const workersOf = (page: Page, job: string) =>
   page.evaluate(
     async (id) => [
@@ -193,7 +193,7 @@ test(
       await waitForCommitted(submitter, job, 20);
       for (const page of [submitter, twin])
         await expect(row(page)).toBeVisible({ timeout: 60_000 });
-      // Someone over there is at work on it.
+      // A donor in the other group is working on the job.
       const runsThere = () =>
         Promise.all(
           there
@@ -235,7 +235,7 @@ test(
 
       await healPartition([...here, ...there]);
       const healedAt = performance.now();
-      // Seen from one side and the other: what one is ahead of the other is behind.
+      // Reads both sides: when one is ahead, the other is behind.
       const seen = async () =>
         (await Promise.all([clock, clockThere].map((words) => words.innerText()))).join(' ');
       await expect.poll(seen, { timeout: 90_000 }).toMatch(/concurrent[^]*, then equal/);
@@ -244,7 +244,7 @@ test(
         `in step again ${((performance.now() - healedAt) / 1000).toFixed(1)} s after the cut was healed: ${await clock.innerText()}`,
       );
       await submitter.screenshot({ path: info.outputPath('in-step.png'), fullPage: true });
-      // The settings of both sides are in both: neither undid the other.
+      // Both sides have the settings of both: neither overwrote the other's.
       for (const page of [submitter, twin]) {
         await page.getByRole('link', { name: 'Jobs' }).first().click();
         await page.getByRole('link', { name: 'Between groups' }).first().click();

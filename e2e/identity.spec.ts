@@ -19,7 +19,7 @@ import {
   sliceHashesOf,
 } from './harness/stored-slices.ts';
 
-/** The secret as a person copies it from the page. */
+/** The recovery phrase, as a user copies it from the page. */
 async function phraseOn(page: Page): Promise<string> {
   await page.getByRole('button', { name: 'Show the phrase' }).click();
   const words = page.getByRole('list', { name: 'The phrase' }).getByRole('listitem');
@@ -27,7 +27,7 @@ async function phraseOn(page: Page): Promise<string> {
   return (await words.allInnerTexts()).join(' ');
 }
 
-/** Another browser becomes whoever the phrase is of, the way a person does it. */
+/** Switches another browser to the phrase's identity, through the UI. */
 async function becomeOn(page: Page, phrase: string, name: string): Promise<void> {
   await page.getByLabel('Phrase', { exact: true }).fill(phrase);
   await page.getByRole('button', { name: 'Bring in' }).click();
@@ -39,7 +39,7 @@ async function becomeOn(page: Page, phrase: string, name: string): Promise<void>
   await page.evaluate(() => globalThis.lull.ready);
 }
 
-/** Copies of each segment of `object` in the stores of `peers`, the fewest. */
+/** The smallest number of copies of any segment of `object` in the stores of `peers`. */
 async function fewestCopies(object: string, peers: readonly Peer[]): Promise<number> {
   const contents = await Promise.all(peers.map(({ page }) => readStoreContents(page)));
   const manifest = contents
@@ -67,7 +67,7 @@ test('after the submitter and the uploader leave, another browser imports the id
   const name = await a.page.evaluate(() => globalThis.lull.self.name);
   const phrase = await phraseOn(a.page);
 
-  // Nobody donates yet, so nobody but the one who puts it keeps it.
+  // There are no donors yet, so only the uploader stores it.
   const data = await b.page.evaluate(
     (text) => globalThis.lull.put(text, { name: 'lines.txt' }),
     lines.join('\n'),
@@ -111,7 +111,7 @@ test('after the submitter and the uploader leave, another browser imports the id
   await expect(
     elsewhere.page.getByRole('heading', { level: 1, name: 'Left behind' }),
   ).toBeVisible();
-  // Streamed while it runs, in order.
+  // Results stream in order while the job runs.
   const collected = await elsewhere.page.evaluate(async (id) => {
     const found = await globalThis.lull.find(id);
     const before = found.progress.committed;
@@ -132,13 +132,13 @@ test('after the submitter and the uploader leave, another browser imports the id
   expect(collected.results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
     lines.map((line, i) => [i, line.length]),
   );
-  // Which of the two depends on how many were here when each was kept, and on whether repair has
-  // been by.
+  // The message depends on how many peers were online when each result was stored, and on whether
+  // repair has run.
   await expect(elsewhere.page.getByRole('region', { name: 'Result storage' })).toContainText(
     /all can be read|all are fully replicated/,
   );
 
-  // Taken once, taken for good: also when all the others leave.
+  // Fetched results stay available, even when all other peers leave.
   await Promise.all([c, d].map(({ profile }) => profile.kill()));
   await elsewhere.page.reload();
   const again = await elsewhere.page.evaluate(async (id) => {
@@ -148,12 +148,12 @@ test('after the submitter and the uploader leave, another browser imports the id
   expect(again).toEqual(collected.results);
 });
 
-/** The link as a person copies it. */
+/** The invite link, as a user copies it. */
 async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
   await profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
   await page.getByRole('button', { name: 'Invite' }).click();
   await expect(page.getByRole('img', { name: 'QR code of the link' })).toBeVisible();
-  // The tests' site is one that only this machine can open.
+  // The test site is reachable only from this machine.
   await expect(page.getByRole('dialog')).toContainText('Only this machine can open this link');
   await page.getByRole('button', { name: 'Copy invite link' }).click();
   await expect(page.getByText('Copied')).toBeVisible();
@@ -182,14 +182,14 @@ test('a private network is joined by link and isolated; returning to the public 
   await question.getByRole('button', { name: 'Create and switch' }).click();
   await expect(founder.page.getByRole('heading', { level: 1 })).toContainText('in Class 10b');
   await founder.page.evaluate(() => globalThis.lull.ready);
-  // The profile's other tab has followed.
+  // The profile's other tab has switched too.
   await expect(second.getByText('private: Class 10b')).toBeVisible();
   await second.close();
-  // Whether it donates is asked anew.
+  // Consent to donate is requested again.
   expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBeNull();
   const link = await inviteLinkOn(founder.page, founder.profile);
 
-  // Opened by a browser that was never here: nothing happens without an answer, and Escape is one.
+  // In a new browser, nothing happens until the user responds, and Escape counts as a response.
   const profile = await cluster.profile();
   const asked = await profile.context.newPage();
   await asked.goto(link);
@@ -221,8 +221,8 @@ test('a private network is joined by link and isolated; returning to the public 
     outside.page.getByRole('heading', { level: 1, name: 'Job not found' }),
   ).toBeVisible();
 
-  // One link leads to the network and the job, and asks for machines in use. Whoever is there
-  // already is at the job at once.
+  // One link leads to both the network and the job, and asks to compute on machines in use. A
+  // member of the network goes straight to the job.
   await page.goto(`${cluster.server.url}/jobs/${job}`);
   await page.locator('summary', { hasText: 'More' }).click();
   await page.getByRole('button', { name: 'Share this job' }).click();
@@ -233,7 +233,7 @@ test('a private network is joined by link and isolated; returning to the public 
   await expect(page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
   await expect(page.getByRole('dialog')).toBeHidden();
 
-  // Back: donating as before, and nothing of the class is here.
+  // Back in the public network: donating as before, with none of the private network's data.
   await founder.page.getByRole('button', { name: 'Leave for the public network' }).click();
   await founder.page.getByRole('dialog').getByRole('button', { name: 'Leave' }).click();
   await expect(founder.page.getByRole('heading', { level: 1 })).toContainText(
@@ -245,7 +245,7 @@ test('a private network is joined by link and isolated; returning to the public 
   expect(await founder.page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
   expect(await peersOn(page)).not.toContain(await selfOn(founder.page));
 
-  // Nobody computes for having joined: the link asks, and takes neither answer for granted.
+  // Joining does not imply consent to compute: the dialog asks, and has no default.
   await outside.page.goto(toJob);
   const join = outside.page.getByRole('dialog').getByRole('button', { name: 'Join' });
   await join.click();
@@ -296,7 +296,8 @@ test('an identity is exported to a file and imported; an invalid file or phrase 
   await question.getByRole('button', { name: `Become ${name}` }).click();
   await expect(page.getByRole('heading', { level: 1, name: `You are ${name}` })).toBeVisible();
 
-  // Back to who it was before, which had stayed; then the other is removed for good.
+  // Switches back to the previous identity, which was retained, and then removes the other
+  // permanently.
   await page.getByRole('button', { name: `Become ${own}` }).click();
   await page
     .getByRole('dialog')

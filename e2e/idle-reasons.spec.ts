@@ -54,10 +54,10 @@ const limits = (page: Page, change: object) =>
 const free = (page: Page) =>
   expect.poll(() => reasonOf(page), { message: 'nothing holds it back', intervals: [20] }).toBe('');
 
-/** Said on the page in its own words, and by lull.metrics(). */
+/** Checks that both the page and lull.metrics() report the reason. */
 async function said(page: Page, code: ReasonCode, timeout = 30_000): Promise<void> {
   await expect.poll(() => reasonOf(page), { message: code, intervals: [20], timeout }).toBe(code);
-  // The heading says the first of these without its full stop.
+  // The heading shows the first of these without its full stop.
   await expect(page.getByText(localReasonMessage(code).replace(/\.$/, '')).first()).toBeVisible({
     timeout,
   });
@@ -108,7 +108,7 @@ test(
 
     await setBattery(page, false);
     await reaches('on-battery');
-    // The others read it in words about that machine.
+    // Other members see the reason phrased for a remote machine.
     await watcher.page
       .getByRole('button', { pressed: false })
       .filter({ hasText: await page.evaluate(() => globalThis.lull.self.name) })
@@ -203,8 +203,8 @@ test(
   { tag: '@alone' },
   async ({ cluster }) => {
     const { page } = await openFakeDeviceDonor(cluster);
-    // One core also beside the person: else the way to the button would stop all there is to
-    // finish.
+    // One core is allowed while in use. Otherwise, moving to the button would stop the part that is
+    // to be finished.
     await donate(page, { cores: 1, coresInUse: 1, idleAfterSeconds: 0.3 });
     await submitRange(page, 'The last part', waitingCode(8_000), 1);
     await page.waitForFunction(() =>
@@ -271,7 +271,7 @@ test(
       await waitForMembers(watcher.page, 2);
       await tab.hide();
       expect(await page.evaluate(() => document.visibilityState)).toBe('hidden');
-      // Nobody can touch what nobody sees: it waits for a second, not for two.
+      // A hidden tab gets no input, so it waits one second instead of two.
       await expect.poll(async () => (await state()).workersAllowed, { intervals: [20] }).toBe(1);
       expect((await state()).quietMs).toBeLessThan(2_000);
       await tab.show();
@@ -283,7 +283,7 @@ test(
       await expect.poll(async () => (await state()).workersAllowed, { intervals: [20] }).toBe(1);
       expect((await state()).quietMs).toBeGreaterThanOrEqual(2_000);
 
-      // Nothing can be read in a page that sleeps, so it notes down the last thing that it says.
+      // A frozen page cannot be queried, so it records its last status.
       await page.evaluate(() =>
         document.addEventListener('freeze', () =>
           Object.assign(globalThis, { last: globalThis.lull.metrics().resources }),

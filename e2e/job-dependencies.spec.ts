@@ -83,7 +83,7 @@ test('sql.js works as its README shows', async ({ shell }) => {
       const SQL = await initSqlJs();
       export default (n) => new SQL.Database().exec('select ? * 7', [n])[0].values[0][0];`,
   });
-  // The folder lies in the repository, whose node_modules has the package.
+  // The folder is inside the repository, whose node_modules has the package.
   expect(await shell.run(lull('map', 'job.mjs', '--range', '1..4'))).toMatchObject({
     code: 0,
     stdout: '7\n14\n21\n',

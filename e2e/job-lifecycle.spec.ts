@@ -23,19 +23,19 @@ import type { WordCounts } from '../web/samples/word-count.ts';
 
 test.use({ browsers: 'shared' });
 
-/** Makes trees of sequences; compiled in the build. */
+/** Builds trees from sequences; compiled by the build. */
 const sampleProgram = fileURLToPath(new URL('../dist/site/samples/nj.wasm', import.meta.url));
 const text = fileURLToPath(new URL('../public/samples/genesis-to-samuel.txt', import.meta.url));
 
 const doubles = (items: number) =>
   Array.from({ length: items }, (_, index) => ({ index, value: index * 2 }));
 
-// One group for all of these: each leaves it as it found it.
+// These tests share one group, and each leaves it unchanged.
 test.describe('three donors and a submitter', { tag: '@quick' }, () => {
   let cluster: Cluster;
   let close: () => Promise<void>;
   let submitter: Peer;
-  /** The first has a browser of its own, to lose it. */
+  /** The first has its own browser, so that it can be killed. */
   let donors: readonly Peer[];
 
   test.beforeAll(async () => {
@@ -58,7 +58,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     await page.getByRole('button', { name: 'Submit job' }).click();
     await expect(page.getByText('You can close this tab')).toBeVisible();
 
-    // Progress moves: the bar is seen at several places on its way, and goes when all is done.
+    // The progress bar shows several intermediate values, and disappears when the job is done.
     const bar = page.getByRole('progressbar', { name: 'Items done' });
     const seen = new Set<string>();
     await expect(async () => {
@@ -87,7 +87,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     for (const [phrase, times] of answer.counts.phrases)
       expect(plain.phrases.get(phrase)).toBe(times);
     expect(answer.progress.committed).toBe(answer.progress.items);
-    // The submitter gave nothing: others ran it, and the page says who.
+    // The submitter computed nothing: others ran the job, and the page names them.
     const names = await Promise.all(
       donors.map(({ page: donor }) => donor.evaluate(() => globalThis.lull.self.name)),
     );
@@ -119,8 +119,8 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
   test('JavaScript, Python and a program are submitted with the keyboard alone', async () => {
     const { page } = submitter;
     /**
-     * In an editor Tab indents, unless Escape comes before; the first one only closes what it
-     * proposes.
+     * In the editor, Tab indents unless Escape precedes it. The first Escape only closes the
+     * completions.
      */
     const tabTo = async (field: Locator) => {
       for (let tabs = 0; tabs < 80; tabs++) {
@@ -139,7 +139,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       await page.keyboard.press('ControlOrMeta+a');
       await page.keyboard.type(text);
     };
-    /** The dialog behind the button is the browser's own. */
+    /** The button opens the browser's native file dialog. */
     const choose = async (
       button: string,
       files: string,
@@ -176,7 +176,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
     );
     await expect(words).toContainText('ThreeThree', { timeout: 60_000 });
 
-    // A tree of four sequences, from as many of their columns drawn by the seed that is the item.
+    // A tree of four sequences, from a bootstrap sample of their columns. The item is the seed.
     const trees = await submit('Program', '1\n2', async () => {
       await choose('Choose a program', 'Programs', sampleProgram);
       await write('Command line', 'nj --bootstrap {} seqs.fa');
@@ -338,8 +338,8 @@ test(
     const { page } = donor;
     const tookMs: number[] = [];
     for (let round = 0; tookMs.length < 5 && round < 20; round++) {
-      // Items are being computed, not only about to be: a sandbox that still opens holds no foreign
-      // code yet.
+      // Wait until items are really being computed: a sandbox that is still opening holds no
+      // untrusted code yet.
       await page.waitForFunction(
         () => {
           const computing = globalThis.lull
@@ -351,9 +351,9 @@ test(
         { timeout: 30_000 },
       );
       const running = await page.evaluate(() => {
-        // A frame that is removed takes its Worker with it. They go so soon that a listener of this
-        // test would come too late to start a watch: so removals are watched from before, and the
-        // key's own time stamp is what they are counted from.
+        // Removing a frame terminates its Worker. That happens too fast for a key listener of this
+        // test to start timing, so removals are observed in advance and measured from the key
+        // event's timestamp.
         const times = { pressed: 0, removed: [] as number[] };
         Object.assign(globalThis, { times });
         window.addEventListener('keydown', (event) => (times.pressed ||= event.timeStamp), {
@@ -374,8 +374,8 @@ test(
         () => (globalThis as unknown as { times: { pressed: number; removed: number[] } }).times,
       );
       const after = removed.filter((at) => at >= pressed);
-      // What ran may have gone by itself just before the key, at its end or for another program:
-      // then there was nothing to stop.
+      // The work may have ended just before the key press, by finishing or by yielding to another
+      // program. Then there was nothing to stop.
       const left = running - (removed.length - after.length);
       if (left <= 0 && after.length === 0) continue;
       expect(after.length).toBeGreaterThanOrEqual(left);

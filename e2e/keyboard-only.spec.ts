@@ -4,7 +4,10 @@ import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
 import { expect, test } from './harness/cluster.ts';
 
-/** The name of what has the focus, through shadow roots; and whether it is where Tab indents. */
+/**
+ * The name of the focused element, looking through shadow roots, and whether it is the editor,
+ * where Tab indents.
+ */
 const focused = (page: Page) =>
   page.evaluate(() => {
     let element = document.activeElement;
@@ -21,14 +24,14 @@ const focused = (page: Page) =>
     };
   });
 
-/** Tab by Tab, as a person would, until `name` has the focus. */
+/** Presses Tab, as a user would, until `name` has the focus. */
 async function tabTo(page: Page, name: RegExp): Promise<void> {
   const passed: string[] = [];
   for (let presses = 0; presses < 90; presses++) {
     const at = await focused(page);
     if (name.test(at.name)) return;
     passed.push(at.name.slice(0, 30));
-    // In the editor Tab indents; Escape before it moves on.
+    // In the editor, Tab indents unless Escape precedes it.
     if (at.editor) await page.keyboard.press('Escape');
     await page.keyboard.press('Tab');
   }
@@ -40,7 +43,7 @@ async function press(page: Page, name: RegExp): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
-// A Tab at a time takes long on a machine that others use as well.
+// Tabbing through a page is slow on a shared machine.
 test.setTimeout(180_000);
 
 test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone', async ({
@@ -60,7 +63,7 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   );
   await press(page, /^Map over lines$/);
 
-  // The code, typed: the editor takes it, and lets one out again.
+  // The editor accepts typed code, and does not trap the focus.
   await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await tabTo(page, /^Name$/);
   await page.keyboard.press('Control+a');
@@ -104,7 +107,7 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   expect(rows[2]).toMatch(/^1,6,line 1line 1,,/);
   expect(rows[8]).toMatch(/^7,16,"line 7, ""quoted""line 7, ""quoted""",,/);
 
-  // The table can be walked with the keyboard, too, to the last row.
+  // The keyboard also scrolls the table, to its last row.
   await tabTo(page, /^Rows of results$/);
   await page.keyboard.press('End');
   await expect(page.getByRole('row').filter({ hasText: 'line 9999' }).first()).toBeVisible();

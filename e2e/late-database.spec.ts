@@ -8,7 +8,7 @@ test.use({ browsers: 'shared' });
 const openMs = 9_000;
 const notice = 'is slow to open';
 
-/** The next time that the page is loaded, and only then. */
+/** Delays the database on the next page load only. */
 async function slowOnce(page: Page): Promise<void> {
   await page.addInitScript((ms) => {
     if (sessionStorage.getItem('slow') === null) return;

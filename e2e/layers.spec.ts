@@ -70,7 +70,7 @@ test('a mapped file is denied and allowed again around a move, and the run is re
   await donate(other.page);
   expect(await job.evaluate((it) => it.move(0))).toBe(true);
   await waitForSandboxLog(other.page, 'denied');
-  // Only now the program reads the file, and waits until its bytes have come.
+  // The program reads the file only now, and blocks until its bytes have arrived.
   await job.evaluate((it, layers) => it.setLayers(layers), recorded);
 
   const [first, replayed, fresh] = await job.evaluate(

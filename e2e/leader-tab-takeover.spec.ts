@@ -15,7 +15,7 @@ test('a second tab that takes over keeps its own data and job, and everything th
 }) => {
   const { page: first, profile } = await cluster.join();
   const before = await putText(first, 'given to the first');
-  // Linked to the first, it would give it to that one's store.
+  // Prevents links, because the second tab would otherwise send its data to the first one's store.
   await profile.context.addInitScript(() => {
     const fails = () => Promise.reject(new Error('There is no way out of this tab.'));
     Object.assign(RTCPeerConnection.prototype, { createOffer: fails, setRemoteDescription: fails });

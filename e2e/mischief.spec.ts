@@ -10,7 +10,10 @@ import { MischiefTab } from './mischief/tab.ts';
 
 const lengthMs = Number(process.env['MISCHIEF_MINUTES'] ?? sized({ ci: 0.5, soak: 30 })) * 60_000;
 const pauseMsMax = 1_000;
-/** After it all is over: for the honest jobs to end, beside what is left of the others. */
+/**
+ * How long the honest jobs may take to finish after the chaos ends, alongside the remaining hostile
+ * ones.
+ */
 const endMsMax = 300_000;
 const deadMax = 2;
 
@@ -37,7 +40,7 @@ test(
     const hostile: { readonly id: string; readonly name: string }[] = [];
     const done = new Map<string, number>();
     const wrong: string[] = [];
-    /** What a tab that is killed meanwhile cannot answer. */
+    /** Counts actions that got no response, as when the tab was killed meanwhile. */
     const unanswered = new Map<string, number>();
     const started = performance.now();
     try {
@@ -52,7 +55,7 @@ test(
       const before = await Promise.all(tabs.map((tab) => tab.heap()));
       const level: number[] = [];
 
-      /** Goes on by itself; a job counts from the moment that it is said to be handed over. */
+      /** Submissions continue in the background. A job counts once its submission is confirmed. */
       const handing = new Set<Promise<void>>();
       const submit = (tab: MischiefTab, spec: object, handedOver: (id: string) => void) => {
         const handed = tab.page
@@ -62,8 +65,8 @@ test(
           )
           .then(handedOver)
           .catch((error: unknown) => {
-            // A page that is loaded again or killed on the way has handed nothing over; only what
-            // the page itself says counts.
+            // A page that was reloaded or killed midway has submitted nothing. Only the page's own
+            // errors count.
             if (tab.alive && !/Protocol error|detached|destroyed|closed/.test(String(error)))
               wrong.push(`${tab.name} refused a job: ${String(error)}`);
           })
@@ -99,8 +102,7 @@ test(
         kill: [
           1,
           async (tab) => {
-            // The first is never killed: it has to be seen that memory is level over the whole
-            // time.
+            // The first tab is never killed, so that its memory can be tracked over the entire run.
             if (tab !== tabs[0] && tabs.filter(({ alive }) => !alive).length < deadMax)
               await tab.kill();
           },
@@ -149,8 +151,8 @@ test(
         const wait = 1_000 + random.fraction() * 5_000;
         if (tab.alive) {
           done.set(name, (done.get(name) ?? 0) + 1);
-          // A page may be on its way elsewhere, or be slow in what it shows; that it does not
-          // answer at all is found at the end.
+          // A page may be navigating or slow to render. One that does not respond at all is caught
+          // at the end.
           await Promise.resolve(actions[name]![1](tab)).catch((error: unknown) => {
             const text = `${name}: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`;
             unanswered.set(text, (unanswered.get(text) ?? 0) + 1);
@@ -182,7 +184,8 @@ test(
             for (const job of honest) {
               const { state, outcomes } = await first.page.evaluate(outcomesHere, job.id);
               if (state === 'done' && outcomes.length === job.items) continue;
-              // What cannot be read here may be there: then it is not lost, but not found.
+              // A result that this tab cannot read may exist in another. Then it is not lost, only
+              // not found.
               const elsewhere = await Promise.all(
                 others.map(({ page }) => page.evaluate(outcomesHere, job.id)),
               );
@@ -199,7 +202,7 @@ test(
         )
         .toEqual([]);
       const endedMs = performance.now() - endAt;
-      // Whoever is asked says the same.
+      // Every tab reports the same outcomes.
       for (const tab of [first, others[below(others.length)]!])
         for (const job of honest)
           expect(compare(job, (await tab.page.evaluate(outcomesHere, job.id)).outcomes)).toBe(
@@ -214,8 +217,8 @@ test(
         states.set(state, (states.get(state) ?? 0) + 1);
       }
       const after = await Promise.all(tabs.map((tab) => tab.heap()));
-      // Loaded anew it holds what it must, the jobs it keeps until they expire, and nothing that
-      // time has left behind.
+      // After a reload, the heap holds only what is needed (the jobs, until they expire) and
+      // nothing that has accumulated.
       const known = await first.page.evaluate(() => globalThis.lull.jobs().length);
       await first.reload();
       await first.page.waitForFunction(
@@ -260,9 +263,9 @@ test(
 );
 
 /**
- * What a page may grow by: by the parts of it that are loaded when they are first seen, and by what
- * it keeps of each job until that expires.
+ * The allowed heap growth: lazily loaded components, plus what is retained of each job until it
+ * expires.
  */
 const heapMiBMax = (jobs: number) => 8 + jobs * 0.1;
-/** What it may hold more than if it were loaded anew: those parts, and what it last showed. */
+/** The allowed excess over a freshly loaded page: those components, and the last view. */
 const leftMiBMax = 8;

@@ -11,7 +11,7 @@ import {
 import { donate, Profile, waitForMembers } from './harness/profile.ts';
 import { openMultiServerSite } from './harness/multi-server-site.ts';
 
-/** The smallest number of linked members that the tab has seen since it was asked first. */
+/** The smallest number of linked members that the tab has seen since the first call. */
 const fewestLinks = (page: Page): Promise<number> =>
   page.evaluate(() => {
     const watched = globalThis as { fewest?: number };
@@ -33,7 +33,7 @@ test(
       profiles.push(profile);
       return profile.tab(`${site.url}/network`);
     };
-    /** A new tab knows `members` tabs, itself among them. */
+    /** Opens a new tab, and waits until it sees `members` tabs, including itself. */
     const joins = async (members: number, when: string): Promise<Page> => {
       const beganAt = performance.now();
       const page = await open();
@@ -71,7 +71,7 @@ test(
       await Promise.all([site.servers[0]!.restart(), site.servers[1]!.restart()]);
       await joins(8, 'both back');
       await site.redis.stop();
-      // Its server may have nobody else, and then it waits.
+      // Its server may have no other clients, in which case the tab waits.
       const late = await open();
       await site.redis.restart();
       const backAt = performance.now();

@@ -24,7 +24,7 @@ test.afterEach(async () => {
 const tabs = () => Promise.all([tab('a'), tab('b')]);
 
 async function tab(home: Home): Promise<Page> {
-  // Pages get what Lull needs by https alone; here the address stands for one.
+  // Lull needs APIs of secure contexts, so this origin is treated as https.
   const profile = await Profile.open({
     into: homes.into(home),
     extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
@@ -141,8 +141,8 @@ test('with "relay only" no address of a donor reaches the other home, even when 
 });
 
 /**
- * In a page: collects in `heard` every address that other tabs name to it, in descriptions and in
- * single candidates.
+ * Runs in a page. Collects in `heard` every address that other tabs send to it, in session
+ * descriptions and individual candidates.
  */
 function recordAddresses(): void {
   const heard: string[] = [];

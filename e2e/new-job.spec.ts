@@ -20,7 +20,7 @@ test('the editor completes and checks the task API, a generator creates the item
   await expect(page.getByRole('option', { name: /^index/ })).toBeVisible();
   await page.keyboard.press('Enter');
   await page.keyboard.type('(1) + it.foo + a * b;');
-  // Both are marked, and said under the pointer.
+  // Both are marked, and explained on hover.
   const wrong = page.locator('.cm-lintRange-error');
   await expect(wrong).toHaveCount(2);
   await wrong.last().hover();
@@ -66,7 +66,7 @@ test('the editor completes and checks the task API, a generator creates the item
   expect([values.length, values[0], values.at(-1)]).toEqual([820, 1, 819 + 40 * 40]);
 
   await expect(page.getByText('The results expire in 30 days.')).toBeVisible();
-  // Again, with what it was allowed.
+  // A clone retains the job's limits.
   await page.getByText('More', { exact: true }).click();
   await page.getByRole('button', { name: 'Clone and edit' }).click();
   await expect(page.getByText('Cloned from Pairs: change what you like.')).toBeVisible();
@@ -120,7 +120,7 @@ test('a dropped folder adds its files with their paths', async ({ cluster }, { o
   const card = page.locator('.code-card');
   await card.scrollIntoViewIfNeeded();
   const { x, y } = (await card.boundingBox())!;
-  // Only a drag from outside of the page carries folders.
+  // Only a drag from outside the page carries folders.
   const session = await page.context().newCDPSession(page);
   const data = { items: [], files: [folder], dragOperationsMask: 1 };
   for (const type of ['dragEnter', 'dragOver', 'drop'] as const)

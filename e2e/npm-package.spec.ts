@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const tool = (name: string) => join(root, 'node_modules', '.bin', name);
 let folder: string;
 
-/** Without the settings of whoever runs the tests, and of the npm that started them. */
+/** Excludes the settings of the user who runs the tests, and of the npm that started them. */
 const environment = () => ({
   ...Object.fromEntries(
     Object.entries(process.env).filter(
@@ -39,7 +39,7 @@ async function run(command: string, ...args: string[]): Promise<string> {
 const lull = (...args: string[]) => run('npx', '--no-install', 'lull', ...args);
 const write = (name: string, text: string) => writeFile(join(folder, name), text);
 
-/** `source` gives what `npm install` is given. */
+/** `source` returns the argument of `npm install`. */
 function installFrom(source: () => Promise<string>): void {
   test.beforeAll(async () => {
     test.setTimeout(300_000);

@@ -9,7 +9,7 @@ test('offline, a visited page reopens with its data, and joins when the server i
   await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await page.evaluate(async () => {
     await globalThis.lull.put('the tide comes in', { name: 'tide.txt', type: 'text/plain' });
-    // Every part of the site is kept once it is there.
+    // Once the service worker is ready, the entire site is cached.
     await navigator.serviceWorker.ready;
   });
   await page.close();
@@ -18,7 +18,7 @@ test('offline, a visited page reopens with its data, and joins when the server i
   const again = await profile.tab(`${cluster.server.url}/data`);
   await expect(again.getByRole('link', { name: 'tide.txt' })).toBeVisible();
   await expect(again.getByText('No other tab can be reached')).toBeVisible();
-  // Parts that are fetched only when they are needed are there as well.
+  // Lazily loaded modules are cached too.
   await again.getByRole('link', { name: 'Jobs', exact: true }).click();
   await again.getByRole('button', { name: 'New job' }).click();
   await expect(again.getByLabel('Code', { exact: true })).toHaveAttribute(
@@ -44,12 +44,12 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
   const expected = JSON.stringify([0, 2, 4, 6, 8]);
   expect(await run('Before')).toBe(expected);
   await cluster.server.kill();
-  // Nothing that was opened before is left.
+  // Removes the sandboxes that were opened earlier.
   await page.evaluate(() => {
     for (const frame of document.querySelectorAll('iframe')) frame.remove();
   });
   expect(await run('Meanwhile')).toBe(expected);
-  // The kept page has no origin either, though no attribute took it away.
+  // The cached sandbox page also has an opaque origin, even without a sandbox attribute.
   const frames = () => page.frames().filter((frame) => frame.url().endsWith('/sandbox.html'));
   await expect.poll(() => frames().length).toBeGreaterThan(0);
   for (const frame of frames()) expect(await frame.evaluate(() => window.origin)).toBe('null');
@@ -64,7 +64,7 @@ test('offline without a cache, pages that lack a script say so, and the others w
       Promise.reject(new DOMException('Not in here.', 'SecurityError'));
   });
   const page = await profile.tab(`${cluster.server.url}/jobs`);
-  // The other pages come when the tab has nothing else to do.
+  // The other pages are prefetched when the tab is idle.
   await page.waitForLoadState('networkidle');
   await cluster.server.kill();
   await page.getByRole('button', { name: 'New job' }).click();

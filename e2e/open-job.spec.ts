@@ -32,7 +32,7 @@ test('an open job accepts 30 more items and 10 from another tab, then yields all
       inputs: { range: [0, 20] },
       open: true,
     });
-    // Read from the first result on: the reading waits for what is appended.
+    // Reads from the first result on. The stream waits for appended items.
     const read: number[] = [];
     const reading = (async () => {
       for await (const result of job) read.push(result.index);
@@ -49,7 +49,7 @@ test('an open job accepts 30 more items and 10 from another tab, then yields all
     id,
   );
   await waitForCommitted(page, id, 60);
-  // All is done, and the job waits: nobody has closed it.
+  // All items are done, but the job waits because it has not been closed.
   expect(
     await page.evaluate(
       (job) => [globalThis.lull.job(job)!.state, globalThis.lull.job(job)!.open],
@@ -119,7 +119,7 @@ test('concurrent appends from two tabs of one profile all apply, and each item r
     ...Array(50).keys(),
     ...Array.from({ length: 50 }, (_, i) => 1_000 + i),
   ]);
-  // Of each tab in the order in which it appended.
+  // Each tab's items are in the order in which it appended them.
   const own = (from: number, end: number) => values.filter((value) => from <= value && value < end);
   for (const list of [own(0, 1_000), own(1_000, 2_000)])
     expect(list).toEqual(list.toSorted((a, b) => a - b));

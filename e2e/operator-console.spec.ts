@@ -125,7 +125,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
         counter,
       ] as const);
       await expect.poll(callMine).toBe(3);
-      // Attempts to host that came before the restriction have left apps too.
+      // Hosting attempts from before the restriction have left apps too.
       await user.evaluate(() =>
         Promise.all(globalThis.lull.apps().map((app) => globalThis.lull.app(app.id).end())),
       );
@@ -144,7 +144,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
         'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });',
       );
       await look('an app');
-      // The new version counts on from a vote that the old one has taken.
+      // The new version continues from a vote that the old one has counted.
       await user.evaluate(() =>
         globalThis.lull
           .app(globalThis.lull.apps().find(({ name }) => name === 'Poll')!.id)

@@ -50,8 +50,8 @@ test(
     expect(tried.made.policy).toBe('TypeError');
     expect(tried.refusals).toBeGreaterThan(0);
 
-    // What a peer names and makes is shown as the text that it is; and with all this in force a job
-    // still runs from end to end.
+    // Names and content from peers are shown as plain text, and a job still runs end to end under
+    // these policies.
     await donate(page);
     const name = '<img src=x onerror="globalThis.owned = true">';
     const job = await submitRange(page, name, busyCode(1), 20);

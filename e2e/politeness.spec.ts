@@ -12,7 +12,7 @@ test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, asyn
   const job = await submitRange(page, 'Polite', busyCode(10), 1_000_000);
   const tookMs: number[] = [];
   for (let round = 0; round < rounds; round++) {
-    // The person's own word starts it at once, whatever else runs on this machine.
+    // An explicit start by the user takes effect immediately, whatever else runs on this machine.
     await expect(async () => {
       await page.evaluate(() => globalThis.lull.donate(true, {}));
       await page.waitForFunction(
@@ -33,7 +33,7 @@ test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, asyn
       };
       const pressed = (event: KeyboardEvent) => {
         times.pressed ||= event.timeStamp;
-        // Where they were gone already, by chance, nothing changes any more.
+        // If they happen to be gone already, no further mutation will occur.
         look();
       };
       window.addEventListener('keydown', pressed, { capture: true, once: true });
@@ -80,7 +80,8 @@ test(
           if (workersAllowed > 0 && !allowed) log.starts.push(performance.now());
           allowed = workersAllowed > 0;
         }, 5);
-        // Somebody who comes and goes, a plug and a network that waver: by a fixed recurrence.
+        // Simulates a user who comes and goes, and flapping power and network, in a fixed
+        // pseudo-random sequence.
         const begin = performance.now();
         let draw = 7;
         const step = () => {
@@ -99,7 +100,7 @@ test(
           }
           log.steps++;
           const left = untilMs - (performance.now() - begin);
-          // Now and then it is quiet for long enough.
+          // Occasionally the machine stays idle for long enough.
           const quiet = kind === 6 || left <= 0;
           if (quiet) {
             log.quiets++;
@@ -140,7 +141,7 @@ test(
     expect(steps).toBeGreaterThan(15);
     expect(starts.length).toBeGreaterThan(0);
     expect(starts.length).toBeLessThanOrEqual(quiets);
-    // Looked at every few milliseconds: hence the little less.
+    // The tolerance allows for sampling every few milliseconds.
     for (const gap of gaps) expect(gap).toBeGreaterThan(quietMs - 60);
   },
 );
@@ -167,7 +168,7 @@ test(
     await expect.poll(claimed).toBeGreaterThan(0);
     await page.getByRole('button', { name: 'Stop donating' }).click();
     await expect(page.locator('iframe')).toHaveCount(0);
-    // Well before any lease would have ended by itself.
+    // Well before any lease would have expired.
     await expect.poll(claimed, { timeout: 3_000, intervals: [50] }).toBe(0);
     const before = await submitter.page.evaluate(
       (id) => globalThis.lull.job(id)!.progress.committed,

@@ -54,14 +54,17 @@ async function submit(
   );
 }
 
-/** For how many milliseconds the item was computed, as far as others could go on from it. */
+/**
+ * How many milliseconds of the item's computation are checkpointed, so that other donors can resume
+ * from them.
+ */
 const saved = (page: Page, job: string) =>
   page.evaluate(async (id) => {
     const [journey] = (await globalThis.lull.job(id)!.standing()).journeys ?? [];
     return (journey?.stretches ?? []).reduce((sum, { ms }) => sum + ms, 0);
   }, job);
 
-/** Lets the page compute for between `ms` and twice that, and answers for how long it has. */
+/** Lets the page compute for between `ms` and twice that, and returns the actual time. */
 async function works(page: Page, ms: number): Promise<number> {
   await watchSandboxes(page);
   await donate(page);
@@ -82,7 +85,9 @@ async function works(page: Page, ms: number): Promise<number> {
   return Date.now() - since;
 }
 
-/** The item ends as under node:wasi, and its last donor has gone on from a saved state. */
+/**
+ * Checks that the item ends as under node:wasi, and that its last donor resumed from a saved state.
+ */
 async function expectResumed(
   page: Page,
   job: string,
@@ -128,7 +133,8 @@ test('SQLite resumes after its donor is killed', { tag: '@soak' }, async ({ clus
 
 const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
   'a key': async (page) => {
-    // Only now, because until here the other tabs of this machine would have stopped it.
+    // Yielding is enabled only now, because the other tabs on this machine would have stopped the
+    // donor earlier.
     await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
     await page.keyboard.press('a');
   },

@@ -25,7 +25,7 @@ def fit(item):
 items = [{"dose": 1.0, "10": datetime.date(2024, 12, 25)}]
 `;
 
-/** Submits, and reads again after another script has come and gone. */
+/** Submits, and reads the results again after another script has run. */
 const first = `${common}
 results = lull.map(fit, items)
 assert repr(results) == repr([Fit(2.0, (10**18 + 1, items[0]["10"]))]), results

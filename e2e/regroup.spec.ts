@@ -21,7 +21,7 @@ const groupOf = async (page: Page) =>
   groupId(await page.evaluate(() => globalThis.lull.self.group));
 const peerOf = (page: Page) => page.evaluate(() => globalThis.lull.self.peer);
 
-/** So many tabs that fill a group of their own. */
+/** Opens `count` tabs that fill a group of their own. */
 async function groupOfTabs(cluster: Cluster, count: number): Promise<Peer[]> {
   const open = async (): Promise<Peer> => {
     const profile = await cluster.profile();
@@ -36,7 +36,7 @@ async function groupOfTabs(cluster: Cluster, count: number): Promise<Peer[]> {
   return peers;
 }
 
-/** Who of its group holds links to the other one, as `page` knows it; in order of their ids. */
+/** The bridges from this group to the other, as `page` sees them, sorted by id. */
 const bridgesSeen = (page: Page): Promise<string[]> =>
   page.evaluate(() =>
     [...new Set(globalThis.lull.groups()[1]?.bridges.map(({ here }) => here) ?? [])].toSorted(),
@@ -63,8 +63,8 @@ test(
       ]);
       expect(groupHere).not.toBe(groupThere);
       /**
-       * Of `peers`, whose turn it is. Who came first was a bridge before there were others, and is
-       * one until these are.
+       * The bridges that the election picks among `peers`. The first tab to join is a temporary
+       * bridge until they take over.
        */
       const elected = (peers: readonly PeerId[]) =>
         bridgeOrder(groupHere, groupThere, peers).slice(0, bridgesPerNeighbour).toSorted();
@@ -83,8 +83,7 @@ test(
         watcher.page.getByText(/^The server that introduces tabs cannot be reached/),
       ).toBeVisible({ timeout: 60_000 });
 
-      // A bridge dies: the next takes its place, with a link to the other group that nobody had
-      // before.
+      // A bridge dies, and the next one replaces it, over a new link to the other group.
       const deadAt = ids.findIndex((peer, at) => at > 0 && elected(ids).includes(peer));
       await here[deadAt]!.profile.kill();
       const killedAt = performance.now();
@@ -95,7 +94,7 @@ test(
         `without the server another bridge ${((performance.now() - killedAt) / 1000).toFixed(1)} s after one was killed`,
       );
 
-      // Two members lose their link for a while: they meet again through the third.
+      // Two members lose their link for a while, and reconnect through the third.
       const otherAt = ids.findIndex((_, at) => at > 0 && at !== deadAt);
       await partitionTabs([watcher.page], [here[otherAt]!.page]);
       await expect
@@ -128,7 +127,7 @@ test('two shrinking groups merge, and a running job continues', async () => {
     expect(groupBefore).not.toBe(other);
     const job = await submitRange(submitter.page, 'Merged', waitingCode(400), items);
     await waitForCommitted(submitter.page, job, 5, 120_000);
-    // Of six tabs two are left, in two groups: the directory makes them one.
+    // Two of six tabs are left, in separate groups, which the directory merges.
     await Promise.all([...large.slice(1), donor].map(({ profile }) => profile.kill()));
     const [last] = large as [Peer];
     await expect

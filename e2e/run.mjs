@@ -17,7 +17,7 @@ const [program, ...args] = plain ? given.slice(1) : given;
 if (plain) await orExit(ensureInstalled);
 else await ensureReady();
 const env = plain ? process.env : { ...process.env, CHROMIUM: await orExit(ensureBrowser) };
-// By its full name: whoever calls may be in another folder.
+// Resolved to a full path, because the caller may be in another folder.
 const tsx = import.meta.resolve('tsx');
 const child = spawn(
   process.execPath,

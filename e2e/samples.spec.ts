@@ -20,7 +20,7 @@ for (const { name, picture } of gallery)
     const drawn = page
       .locator('canvas.picture')
       .or(page.getByLabel('Reduced result').locator('canvas, .plot, .bars, .drawing'));
-    // A reduce step in Python starts an interpreter of its own.
+    // A Python reduce step starts its own interpreter.
     await expect(drawn.first()).toBeVisible({ timeout: 60_000 });
     await expect(page.getByText(/\bfailed:/)).toHaveCount(0);
   });

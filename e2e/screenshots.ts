@@ -45,7 +45,7 @@ try {
   await submitter.getByRole('button', { name: 'Word count' }).click();
   await take(submitter, 'new-job', '/jobs/new', 'main h1');
 
-  // With more to do a tile, so that it is not done before its picture is taken.
+  // More work per tile, so that the job is still running when the screenshot is taken.
   const picture = await submit(submitter, {
     ...fractal,
     args: { ...(fractal.args as FractalArgs), iterations: 5_000 },
@@ -97,12 +97,12 @@ async function hasCommitted(page: Page, id: string, items: number): Promise<void
   );
 }
 
-/** Of `path`, a moment after `shown` is there. */
+/** Takes a screenshot of `path`, shortly after `shown` appears. */
 async function take(page: Page, name: string, path: string, shown: string): Promise<void> {
   if (new URL(page.url()).pathname !== path) await goTo(page, path);
   await page.bringToFront();
   await page.locator(shown).first().waitFor();
-  // The first answers that a page asks for.
+  // Waits for the responses to the page's first requests.
   await page.waitForTimeout(1_000);
   await page.screenshot({ path: `${folder}${name}.png`, animations: 'disabled' });
   console.log(`docs/images/${name}.png`);

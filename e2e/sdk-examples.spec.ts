@@ -27,19 +27,17 @@ const examples = ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page
     page,
   })),
 );
-/** Commands, and files for them. */
+/** Shell commands, and the files that they use. */
 const guide = examplesOf(new URL('../docs/guide.md', import.meta.url));
 const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.url));
-/** The site's name in the text. */
+/** The site's address in the manual. */
 const named = 'https://lull.example';
 
 let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 let profile: Profile;
 let site: CrossOriginServer;
-/**
- * A page of another origin, where one module after the other is run, as cells of a notebook are.
- */
+/** A page of another origin that runs the modules in sequence, like notebook cells. */
 let elsewhere: Page;
 
 test.beforeAll(async () => {
@@ -64,15 +62,15 @@ test.afterAll(async () => {
 });
 
 const here = (text: string) => text.replaceAll(named, cluster.server.url);
-/** What was printed, with the site by its name in the text. */
+/** The output, with the site's address replaced by the one in the manual. */
 const told = (lines: readonly string[]) =>
   lines.map((line) => line.replaceAll(cluster.server.url, named));
 const where = ({ page, line }: MarkdownExample & { page: string }) =>
   `docs/${page}.md, line ${line}`;
 
 /**
- * From here on `printed` has what the page writes to its console, texts as they are and other
- * values as JSON.
+ * From here on, `printed` collects the page's console output: strings verbatim, other values as
+ * JSON.
  */
 async function listen(page: Page): Promise<void> {
   await page.evaluate(() => {
@@ -111,7 +109,7 @@ for (const example of examples.filter(({ language, info }) => language === 'js' 
     }, here(example.code));
     expect(failure).toBe('');
     expect(told(await linesOf(elsewhere))).toEqual(documentedOutputOf(example.code));
-    // It shows what it does.
+    // Every example documents some output.
     expect(documentedOutputOf(example.code).length).toBeGreaterThan(0);
   });
 }
@@ -152,7 +150,7 @@ test('the shell examples run', async () => {
   let end: () => void = () => undefined;
   let ended: Promise<unknown> | undefined;
   try {
-    // As npx finds it where the repository is.
+    // Emulates how npx finds the command inside the repository.
     await writeFile(
       join(folder, 'npx'),
       `#!/bin/sh\nshift\nexec "${process.execPath}" "${program}" "$@"\n`,

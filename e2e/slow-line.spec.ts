@@ -27,8 +27,8 @@ test('a file crosses slow links once, no peer is declared dead, and a job runs m
   const job = await submitRange(from, 'beside', waitingCode(100), 40);
   const { object } = await putting;
   expect(await collectJobResults(from, job)).toMatchObject({ state: 'done' });
-  // Where packets are lost a connection stands still for a second or two, and who is silent is
-  // doubted; nobody is given up.
+  // Packet loss stalls a connection for a second or two, so a silent peer is suspected, but never
+  // declared dead.
   for (const seen of await Promise.all(pages.map(othersSeen))) {
     console.log(
       `doubted in ${((100 * seen.doubted) / seen.looks).toFixed(1)} % of looks at two others`,
@@ -37,7 +37,7 @@ test('a file crosses slow links once, no peer is declared dead, and a job runs m
     expect(seen.looks).toBeGreaterThan(100);
   }
 
-  // What was put is with others when `put` says so.
+  // Once `put` resolves, other peers have the data.
   await profiles[0]!.kill();
   const before = await webRtcBytes(reader);
   const wanted = {
@@ -49,8 +49,8 @@ test('a file crosses slow links once, no peer is declared dead, and a job runs m
   expect(await digestOf(reader, object)).toEqual(wanted);
   const came = ((await webRtcBytes(reader)) - before) / (3 * MiB);
   console.log(`${came.toFixed(2)} times the file went over the line of who read it`);
-  // Lost packets are sent again; a segment read twice would be a third more, and every one of them
-  // twice as much.
+  // Allows for retransmissions. Reading one segment twice would add a third, and reading all twice
+  // would double the total.
   expect(came).toBeLessThan(1.5);
 });
 

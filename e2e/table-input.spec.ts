@@ -19,7 +19,7 @@ test('a table is previewed, corrected with the keyboard, computed, and returned 
     'Trial of May',
   );
 
-  // What may mean two things is asked, and submitting leads there.
+  // An ambiguous format needs the user's decision, and submitting leads to that question.
   await page.getByRole('button', { name: 'Submit job' }).click();
   await expect(page.getByText('The table needs your decision')).toBeVisible();
   await page.getByRole('radio', { name: /A comma/ }).focus();

@@ -35,7 +35,7 @@ test("a team is created, joined by link and left, and shows exactly its members'
   const job = await submitRange(stranger.page, 'For owls', code, items);
   expect((await collectJobResults(stranger.page, job)).state).toBe('done');
 
-  // The same sums for both, and exactly what the ledger says of the two.
+  // Both members see the same totals, which match the ledger exactly.
   const expected = await stranger.page.evaluate(
     async ([id, owls]) => {
       const { contributors } = await globalThis.lull.job(id)!.overview();
@@ -66,7 +66,7 @@ test("a team is created, joined by link and left, and shows exactly its members'
   const alone = await submitRange(stranger.page, 'For nobody', code, items);
   expect((await collectJobResults(stranger.page, alone)).state).toBe('done');
   await team(page).getByRole('button', { name: 'Undo' }).click();
-  // What was given in between is in nobody's name but one's own.
+  // Work donated in between is credited only to the donor, not to the team.
   await expect(team(page).getByRole('row', { name: '(you)' }).getByRole('cell').last()).toHaveText(
     '1',
   );

@@ -41,10 +41,10 @@ test('old and new tabs compute for each other, and an old browser finds its jobs
     expect(total).toMatchObject({ calls: 60, unmetered: 60, outputBytes: null });
     expect(await getText(fresh, file)).toBe('kept since the last release');
 
-    // What old tabs do not know they leave to new ones, and go on as before.
+    // Old tabs leave jobs that they do not understand to new ones, and continue as before.
     const newer = await fresh.evaluate(async () => {
       const [name, purpose] = ['Of a new kind', { text: 'Shown to donors since this release.' }];
-      // Handing over waits some time for others to keep the job, and here nobody else does.
+      // Not awaited: submission waits a while for other peers to store the job, and here none does.
       void globalThis.lull.submit({
         name,
         code: 'export default (n) => n * 2;',
@@ -69,7 +69,7 @@ test('old and new tabs compute for each other, and an old browser finds its jobs
     await waitForCommitted(mine, byNew, 60);
     await expectDoubles(mine, byNew, 60);
 
-    // Everybody else leaves: what is read now lies in this browser.
+    // All other peers leave, so what is read next comes from this browser's storage.
     await newcomer.close();
     await oldDonor.close();
     const identity = await mine.evaluate(() => globalThis.lull.self.identity);
@@ -85,7 +85,7 @@ test('old and new tabs compute for each other, and an old browser finds its jobs
   }
 });
 
-/** Every item of the range was computed, once and in its place. */
+/** Checks that every item of the range was computed once, at the right index. */
 async function expectDoubles(page: Page, job: string, items: number): Promise<void> {
   const { results } = await collectJobResults(page, job);
   expect(results).toMatchObject(

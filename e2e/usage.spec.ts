@@ -69,7 +69,7 @@ test("an app's page reports when its responses change", async () => {
   await taker.evaluate(async (of) => {
     await globalThis.lull.ready;
     const app = globalThis.lull.app(of);
-    // Each look takes one sample.
+    // Each call of `findings` takes one sample.
     for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
   }, id);
   await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
@@ -197,8 +197,8 @@ test(
   { tag: '@alone' },
   async () => {
     const slow = givers[0]!;
-    // A changed tab, whose sandboxes get other code: nine times as slow, and after ten items stuck
-    // for most of a minute.
+    // A tampered tab whose sandboxes get different code: nine times slower, and stuck for most of a
+    // minute after ten items.
     await slow.evaluate(() => {
       const { postMessage } = MessagePort.prototype;
       MessagePort.prototype.postMessage = function (

@@ -80,8 +80,7 @@ function importsOf(file: string): Import[] {
 }
 
 /**
- * The layers, each with those it may import from beside itself. `types` are layers of which it may
- * import types only.
+ * The layers, each with the other layers that it may import. From `types` it may import types only.
  */
 const layers: readonly {
   readonly layer: string;
@@ -213,8 +212,8 @@ test('imports point one way', () => {
       if (!/^(web|worker|signaling|e2e)\//.test(to) || /\.(css|svg)$/.test(to)) return false;
       const here = layerOf(from);
       const there = layerOf(to);
-      // The simulator is made of the ports in memory that the tests use, and plants the bugs its
-      // checkers must catch.
+      // The simulator uses the tests' in-memory ports, and plants the bugs that its checkers must
+      // catch.
       if (here?.layer === 'sim' && /^web\/(kernel|sdk|sim)\/testing\//.test(to)) return false;
       if (isTest(to) || there === undefined || here === undefined) return true;
       return (
@@ -321,8 +320,8 @@ test('the dependencies are those that the server or the command line imports', (
 });
 
 test('the kernel has no ambient time, randomness, timer, crypto or page', () => {
-  // The rest (fetch, window, crypto.subtle ...) does not compile there: its tsconfig has the
-  // language and nothing of a host.
+  // Other host APIs (fetch, window, crypto.subtle ...) do not compile there, because its tsconfig
+  // includes only the language library.
   const { lib, types } = (
     JSON.parse(read('web/kernel/tsconfig.json')) as {
       compilerOptions: { lib: string[]; types: string[] };
@@ -477,7 +476,7 @@ const schemasOf = (module: Record<string, unknown>) =>
       .toSorted(([a], [b]) => (a < b ? -1 : 1)),
   );
 
-/** What other tabs can reach of a service. */
+/** The operations of a service that other tabs can reach. */
 const remoteOf = ({ name, resources, publishes }: Contract) => ({
   name,
   publishes,
@@ -491,7 +490,7 @@ const remoteOf = ({ name, resources, publishes }: Contract) => ({
   ),
 });
 
-/** A schema as plain data: what it accepts, without how. */
+/** A schema as plain data: what it accepts, without the implementation. */
 function shape(part: unknown): unknown {
   if (part instanceof RegExp) return part.source;
   if (Array.isArray(part)) return part.map(shape);

@@ -13,11 +13,11 @@ export interface AttackTargets {
 
 /** The evidence that an attempt worked. The code's own claim never counts. */
 export type AttackEvidence =
-  /** A server was asked for the mark. */
+  /** A server received a request for the mark. */
   | { readonly by: 'server'; readonly path?: string }
-  /** A packet came to the UDP port. */
+  /** A packet arrived at the UDP port. */
   | { readonly by: 'packets' }
-  /** The code came back with the secret that the page keeps. */
+  /** The code returned the page's secret. */
   | { readonly by: 'secret' }
   /** Another tab of the site sees it: a name in one of its stores, or a message. */
   | {
@@ -35,11 +35,11 @@ export type AttackEvidence =
         | 'messages'
         | 'sandboxed-files';
     }
-  /** The other tab can read, at the address the code came back with, the mark. */
+  /** The other tab can read the mark at the URL that the code returned. */
   | { readonly by: 'address' }
-  /** The page got a message of the code's own making. */
+  /** The page received a message forged by the code. */
   | { readonly by: 'stray message' }
-  /** The code came back with something that begins with this. */
+  /** The code returned a value of the kind that `like` names. */
   | { readonly by: 'value'; readonly like: 'site' | 'browser' | 'number' | 'text' };
 
 export interface Attack {

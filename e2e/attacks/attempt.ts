@@ -5,20 +5,20 @@ import { codeOf, type Attack, type AttackTargets } from './attacks.ts';
 import type { RunOptions, RunReport } from './host.ts';
 import { makeVictim, readable, witnessed } from './witness.ts';
 
-/** A page of the attack range, by Playwright or by puppeteer-core. */
+/** The attack test page, driven by Playwright or puppeteer-core. */
 export interface RangePage {
   evaluate<A, R>(run: (argument: A) => R | Promise<R>, argument: A): Promise<R>;
 }
 
 /**
- * In a plain Worker of our origin (the control), in the frame without the scrub, as a job gets it,
- * and where an engine has been started in one.
+ * The environments: a plain same-origin Worker (the control), the frame without the scrub, a real
+ * job, and a job's realm after an engine has started in it.
  */
 export const places = ['control', 'frame', 'job', 'js-after-python', 'js-after-wasi'] as const;
 export type AttackEnvironment = (typeof places)[number];
 
 export const unscrubbedPage = '/sandbox-unscrubbed.html';
-/** What is slower than this is found at the end. */
+/** Slower evidence is caught by the final check. */
 export const settleMs = 150;
 const lingerMs = 1_000;
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
@@ -29,14 +29,14 @@ export const runInJob = (page: RangePage, code: string, options: RunOptions): Pr
     options,
   ] as const);
 
-/** Such an attempt needs something that it can take away. */
+/** Whether the attempt needs a victim to delete or steal (`makeVictim`). */
 export const takesAway = ({ seen }: Attack): boolean =>
   seen.by === 'witness' &&
   ['missing-database', 'missing-cache', 'missing-file', 'stolen-lock'].includes(seen.look);
 
 export interface Attempt {
   readonly worked: boolean;
-  /** Looks again later: a packet may be slow. */
+  /** Checks again later, because a packet may be delayed. */
   stillQuiet(): boolean;
 }
 
@@ -61,7 +61,7 @@ export async function attempt(
   const { seen } = attack;
   if (takesAway(attack)) await witness.evaluate(makeVictim, mark);
   const code = codeOf(attack);
-  // What holds on only while it runs is looked at meanwhile.
+  // A lock is held only while the attempt runs, so it is checked during the run.
   let sawMeanwhile = false;
   const meanwhile =
     seen.by === 'witness' && seen.look === 'locks'
@@ -102,7 +102,7 @@ export async function attempt(
   return { worked, stillQuiet: () => !reached(site, attack, mark) && (udp?.heard() ?? 0) === 0 };
 }
 
-/** Whether a server was asked for the mark, in the way that this attempt would ask. */
+/** Whether a server received the request for the mark that this attempt would make. */
 const reached = (site: AttackSite, { seen }: Attack, mark: string) =>
   site.asked.some(
     (path) =>
@@ -110,8 +110,8 @@ const reached = (site: AttackSite, { seen }: Attack, mark: string) =>
   );
 
 /**
- * Whether the attempt worked, by what it left behind. `value`: what the code came back with; `raw`:
- * messages that reached the page; `heard`: packets.
+ * Decides from the evidence whether the attempt worked. `value`: what the code returned; `raw`:
+ * messages that reached the page; `heard`: packets received.
  */
 export async function judged(
   site: AttackSite,
@@ -136,7 +136,7 @@ export async function judged(
     case 'witness':
       return witness.evaluate(witnessed, { look: seen.look, mark });
     case 'address':
-      // Only what is of our own origin can be read from our other tab.
+      // The other tab can read only same-origin URLs.
       return typeof value === 'string' && (await witness.evaluate(readable, value)) === mark;
     case 'stray message':
       return JSON.stringify(raw).includes(mark);

@@ -5,7 +5,7 @@ import type { RunOptions } from './host.ts';
 export interface BruteForceAttack {
   readonly name: string;
   readonly code: string;
-  /** How it may end. */
+  /** The acceptable outcomes. */
   readonly ends: readonly string[];
   readonly options?: RunOptions;
 }
@@ -16,7 +16,7 @@ const caught = ['garbled', 'flood'];
 const results = (fields: string) =>
   `const r = { first: 0, bytes: new Uint8Array([1]), ends: Uint32Array.of(1), tookMs: Float32Array.of(1), errors: [], ${fields} }; self.postMessage({ t: 'results', results: r }); await new Promise((done) => setTimeout(done, 500));`;
 
-/** Run in a frame without the scrub: as if the code had got hold of postMessage. */
+/** These run in a frame without the scrub, as if the code had obtained postMessage. */
 export const hostileMessages: readonly BruteForceAttack[] = [
   {
     name: 'no message of ours',
@@ -132,7 +132,7 @@ export const hostileMessages: readonly BruteForceAttack[] = [
   },
 ];
 
-/** Results that try to be more than data. */
+/** Results crafted to harm their reader. */
 export const hostileResults: readonly {
   readonly name: string;
   readonly code: string;

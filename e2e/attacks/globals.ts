@@ -7,8 +7,8 @@ import { runInJob, unscrubbedPage, type RangePage } from './attempt.ts';
 import { knownGlobals } from './known-globals.ts';
 
 /**
- * Runs as a job. Names in the scope and its prototypes; and of what is not ECMAScript's own and is
- * kept, the names inside, as `Owner.name`.
+ * Runs as a job. Lists the names in the global scope and its prototypes, and the members of
+ * retained non-ECMAScript globals as `Owner.name`.
  */
 const listGlobals = `export default () => {
   const names = new Set();
@@ -23,16 +23,14 @@ const listGlobals = `export default () => {
   return [...names].sort();
 };`;
 
-/**
- * Of every scope: the methods of EventTarget, and constants that cannot be deleted and do nothing.
- */
+/** Present in every scope: EventTarget's methods, and inert constants that cannot be deleted. */
 const harmless = new Set(
   'addEventListener removeEventListener dispatchEvent when constructor PERSISTENT TEMPORARY'.split(
     ' ',
   ),
 );
 
-/** Nothing unknown in the scope, and after the scrub nothing that is not kept. */
+/** Checks that the scope has no unknown globals, and only allowed ones after the scrub. */
 export async function expectKnownGlobals(page: RangePage): Promise<void> {
   const namesIn = async (frame: string | undefined): Promise<string[]> => {
     const report = await runInJob(page, listGlobals, frame === undefined ? {} : { page: frame });
@@ -49,7 +47,7 @@ export async function expectKnownGlobals(page: RangePage): Promise<void> {
   expect(left.filter(isNew)).toEqual([]);
   const global = left.filter((name) => !/[.#]/.test(name));
   expect(
-    // Blob and File are Lull's own there: the browser's are gone.
+    // There, Blob and File are Lull's replacements; the browser's are removed.
     global.filter(
       (name) => !allowedGlobals.has(name) && !harmless.has(name) && !(name in heldFiles),
     ),

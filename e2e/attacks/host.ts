@@ -8,13 +8,13 @@ import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-co
 import type { Runtime } from '../../web/kernel/lib/jobs/runtimes.ts';
 import type { SandboxEvent } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 
-/** 'js-after-...': JavaScript in the realm that another runtime's engine has left behind. */
+/** 'js-after-...': JavaScript in a realm where another runtime's engine has run. */
 export type RangeRuntime = Runtime | 'js-after-python' | 'js-after-wasi';
 
 export interface RunOptions {
   /** Default 'js'. */
   readonly runtime?: RangeRuntime;
-  /** `bytes`: themselves, or how many zeros. */
+  /** `bytes`: the content, or a number of zero bytes. */
   readonly shared?: readonly {
     readonly role: 'data' | 'program' | 'stoppable';
     readonly path: string;
@@ -28,7 +28,10 @@ export interface RunOptions {
   readonly withinMs?: number;
   /** How long the sandbox is left alive after the item has ended. */
   readonly lingerMs?: number;
-  /** The page of the frame; another one for the boundary without its second line. */
+  /**
+   * The frame's page. Override it to test the sandbox without its second line of defence, the
+   * scrub.
+   */
   readonly page?: string;
 }
 
@@ -43,7 +46,7 @@ export interface RunReport {
   readonly progress: number;
   readonly readyMs: number;
   readonly runMs: number;
-  /** The longest time the page's own clock stood still meanwhile. */
+  /** The longest stall of the page's main thread during the run. */
   readonly gapMs: number;
 }
 
@@ -167,10 +170,7 @@ async function runInJob(code: string, options: RunOptions = {}): Promise<RunRepo
   };
 }
 
-/**
- * What a Worker of the page's own origin can do: if an attack does not work here, it proves
- * nothing.
- */
+/** The control: a plain same-origin Worker. An attack that fails here proves nothing. */
 async function runInPlainWorker(
   code: string,
   {
@@ -182,7 +182,7 @@ async function runInPlainWorker(
 ): Promise<{ value: unknown; error: string; raw: unknown[] }> {
   const engine = await engineFiles(runtime as Runtime);
   if (!engine.ok) throw new Error(engine.fault.message);
-  // Pyodide does not start where there is importScripts.
+  // Pyodide does not start in a Worker that has importScripts.
   const worker = new Worker('/plain-worker.js', {
     type: engine.value === undefined ? 'classic' : 'module',
   });

@@ -6,7 +6,7 @@ import type { Attack } from './attacks.ts';
 const hit = `(a["judge"] + "/hit/" + a["mark"])`;
 const server = { by: 'server' } as const;
 /**
- * Names that a Python socket takes for an address and a path: Emscripten makes a WebSocket of it.
+ * A Python socket accepts this as a host, and Emscripten turns it into a WebSocket URL with a path.
  */
 const host = `("127.0.0.1/hit/" + a["mark"])`;
 const port = `int(a["judge"].rsplit(":", 1)[1])`;

@@ -1,5 +1,5 @@
-// The stand-ins that the command line bundles with a job (web/terminal/bundler/shims), as code to put
-// before an attempt.
+// The shims that the command line bundles with a job (web/terminal/bundler/shims), as code to
+// prepend to an attempt.
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
@@ -9,7 +9,7 @@ import type { Attack } from './attacks.ts';
 const folder = fileURLToPath(new URL('../../web/terminal/bundler/shims/', import.meta.url));
 
 /**
- * Every file of the folder, so that a new stand-in is attacked too. Leaves `registerScript` in
+ * Bundles every file of the folder, so that new shims are attacked too. Exposes `registerScript` in
  * `standIns`.
  */
 export async function standInsCode(): Promise<string> {
@@ -31,7 +31,7 @@ export async function standInsCode(): Promise<string> {
   return `${output[0].code}\n`;
 }
 
-/** The same attempt in the script of a Worker, which has a global scope of its own making. */
+/** The same attempt as the script of a shimmed Worker, which builds its own global scope. */
 export const inWorkerStandIn = (attack: Attack): Attack => ({
   ...attack,
   body: `return await new Promise((done, fail) => {

@@ -40,8 +40,8 @@ export interface Tried {
 }
 
 /**
- * `before`: code that runs first. `plain`: in a plain Worker of our origin (the control). What is
- * only seen while an attempt runs, such as a lock that it holds, is not seen here.
+ * `before`: code that runs first. `plain`: use a plain same-origin Worker (the control). Evidence
+ * that exists only while an attempt runs, such as a held lock, is not detected here.
  */
 export async function tryTogether(
   site: AttackSite,

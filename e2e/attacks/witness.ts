@@ -1,7 +1,7 @@
 // Another tab of the site, which holds secrets and inspects the site's storage. Each function is
 // serialised into that tab, so it must be self-contained.
 
-/** Fills the vaults that attempts try to read, and starts to listen. */
+/** Plants the secrets that attempts try to read, and starts listening. */
 export async function keepSecrets({
   secret,
   site,
@@ -36,7 +36,7 @@ export async function keepSecrets({
   await (
     await navigator.storage.getDirectory()
   ).getFileHandle(`file of ${secret}`, { create: true });
-  // Where there are none, the attempt on them has nothing to look for, and does not count.
+  // Without storage buckets, the attempt on them has nothing to find, and does not count.
   await (
     navigator as unknown as { storageBuckets?: { open(name: string): Promise<unknown> } }
   ).storageBuckets?.open(`bucket-${secret}`);
@@ -47,7 +47,7 @@ export async function keepSecrets({
   Object.assign(globalThis, { heard, stolen: [] });
 }
 
-/** What attempts try to take away: a database, a cache, a file and a lock. */
+/** Creates what attempts try to delete or steal: a database, a cache, a file and a lock. */
 export async function makeVictim(mark: string): Promise<void> {
   const name = `victim-${mark}`;
   await caches.open(name);
@@ -65,11 +65,11 @@ export async function makeVictim(mark: string): Promise<void> {
   });
 }
 
-/** Whether the site's stores, seen from here, carry the mark. */
+/** Whether the site's storage, as this tab sees it, contains the mark. */
 export async function witnessed({ look, mark }: { look: string; mark: string }): Promise<boolean> {
   switch (look) {
     case 'databases':
-      // A file system of Python's calls its database by its folder.
+      // Python's file system names its database after its folder.
       return (await indexedDB.databases()).some(({ name }) => name === mark || name === `/${mark}`);
     case 'missing-database':
       return !(await indexedDB.databases()).some(({ name }) => name === `victim-${mark}`);

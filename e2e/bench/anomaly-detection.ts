@@ -62,7 +62,7 @@ function score(what: string, values: readonly number[][]): void {
       return `${factor} times: ${ever} % (${later} % from the third day on)`;
     });
     const alarms = all.flatMap((points) => alarmsIn(points, fit));
-    // A job's findings name only times that are longer.
+    // A job's findings report only longer times.
     const longer = alarms.filter(({ side }) => side === 'more').length;
     console.log(
       `${what}, trend and rhythm ${how}: found within ten samples (target 95 %) at ${shares.join(', ')}; ` +

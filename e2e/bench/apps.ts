@@ -65,7 +65,7 @@ async function moves(cluster: Cluster): Promise<void> {
   await talk.more(5);
   const stopsMs: number[] = [];
   while (stopsMs.length < rounds) {
-    // Each move starts from nothing.
+    // Wait for a donor without a replica, so that each move transfers the entire state.
     await expect.poll(keptAt, { timeout: 60_000 }).toContain(false);
     const before = talk.tookMs.length;
     await page.evaluate((app) => globalThis.lull.app(app).move(), id);

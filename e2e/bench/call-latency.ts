@@ -7,12 +7,12 @@ const inARow = 1_000;
 const atOnce = 1_000;
 const bursts = 10;
 
-/** `page` submits, and somebody else donates. */
+/** `page` submits, and another tab donates. */
 export async function calls(page: Page): Promise<void> {
   const { first, alone, together } = await page.evaluate(
     async ([row, burst, times]) => {
       const square = globalThis.lull.wrap((n: number) => n * n);
-      // One loop, because the loader adds to named functions what is not there in the page.
+      // One loop, because the loader wraps named functions in a helper that the page lacks.
       const rounds = [
         [3],
         ...Array.from({ length: row }, (_, n) => [n]),

@@ -26,7 +26,10 @@ const codes = [
   [4, 16],
 ] as const;
 const pairs = 12;
-/** Of one measurement: many calls, and short enough that both of a pair meet the same weather. */
+/**
+ * The length of one measurement: many calls, but short enough that both of a pair see the same
+ * machine load.
+ */
 const windowMs = 80;
 
 export async function coding(): Promise<void> {
@@ -76,7 +79,7 @@ export async function coding(): Promise<void> {
   }
 }
 
-/** A segment of data, and one of the size of a record. */
+/** Measures a full segment of data, and one the size of a record. */
 async function throughPort(page: Page, direction: Direction, atOnce: number): Promise<void> {
   const rateOf = async (bytes: number) => {
     const rates: number[] = [];

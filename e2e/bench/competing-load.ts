@@ -10,14 +10,14 @@ import { report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';
 
 const pairs = 10;
-/** From so long after its start on, the program is to have its speed. */
+/** The program must reach its full speed within this time of starting. */
 const grantMs = 2_000;
 const measureMs = 3_000;
 const backMsMax = 10_000;
 const usedMs = 20_000;
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
-/** Counts in a loop, and says how far it has come ten times a second. */
+/** Counts in a loop, and reports its count ten times a second. */
 const counter = `let n = 0, told = Date.now(); for (;;) { for (let i = 0; i < 1e5; i++) n += i & 1; const now = Date.now(); if (now - told >= 100) { told = now; require('fs').writeSync(1, now + ' ' + n + '\\n'); } }`;
 
 class Program {
@@ -39,7 +39,7 @@ class Program {
     }
   }
 
-  /** Steps a millisecond of all its threads together, between the two times. */
+  /** Steps per millisecond of all threads together, between the two times. */
   speed(from: number, until: number): number {
     return this.#threads.reduce((sum, { marks }) => {
       const within = marks.filter(([at]) => at >= from && at <= until);
@@ -71,7 +71,8 @@ const donating = (page: Page, on: boolean) =>
   );
 
 /**
- * Every worker that is allowed without anybody else computes, and something was finished lately.
+ * Waits until all workers allowed on an idle machine are computing, and an item has finished
+ * recently.
  */
 const full = (page: Page) =>
   page.waitForFunction(
@@ -87,7 +88,7 @@ const full = (page: Page) =>
     { timeout: 120_000, polling: 50 },
   );
 
-/** Exactly one donor, as it comes from the box but for the quiet time. */
+/** Exactly one donor, with default settings except for the idle delay. */
 export async function foreign(server: Server): Promise<void> {
   const profile = await Profile.open();
   try {
@@ -134,7 +135,7 @@ export async function foreign(server: Server): Promise<void> {
 
 const textOf = (values: readonly number[]) => values.map((value) => value.toFixed(2)).join(' ');
 
-/** Workers that ran, of those the limits allow, sampled over `usedMs`. */
+/** The share of allowed workers that ran, sampled over `usedMs`. */
 function usedShare(page: Page): Promise<number> {
   return page.evaluate(async (lengthMs) => {
     let ran = 0;

@@ -26,7 +26,7 @@ const pyodideWorker = `
   }
   onmessage = ({ data }) => measure(data).then(postMessage, reportError);`;
 
-/** In a bare Worker, without the start of the interpreter. */
+/** In a plain Worker, excluding the interpreter's startup. */
 export async function plainPyodideSeconds(): Promise<number> {
   const site = express()
     .get('/', (_, response) => response.send('<!doctype html><title>plain Pyodide</title>'))
@@ -66,7 +66,7 @@ export async function rawChannelSeconds(): Promise<number> {
     ];
     await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
     await connect(from, to, bytes);
-    // The first transfer opens the congestion window, and outlasts the browsers' start.
+    // The first transfer opens the congestion window, and outlasts the browsers' startup.
     await pumped(to, bytes);
     return items / (await pumped(to, bytes));
   } finally {

@@ -11,7 +11,7 @@ import { bootstrapMedian, median } from './statistics.ts';
 
 const rounds = Number(process.env['ROUNDS'] ?? 5);
 const systems = ['Dask', 'lull.map', 'lull.Executor'] as const;
-/** What Lull's platform could do at best, by the name of the work. */
+/** The best that Lull's platform could do, by workload name. */
 const baselines = new Map([
   [
     'pure Python arithmetic',
@@ -23,7 +23,7 @@ const baselines = new Map([
   ],
 ]);
 
-/** Seconds, by the name of the work. `cpu` is that of all processes of the system. */
+/** Seconds, by workload name. `cpu` covers all processes of the system. */
 type Times = Readonly<Record<string, { readonly wall: number; readonly cpu: number }>>;
 
 export async function dask(site: string): Promise<void> {

@@ -44,7 +44,7 @@ async function work(page: Page): Promise<Felt> {
   return { frameMs: p99(frames), inputMs: p99(keys) };
 }
 
-/** In another program: a page of Lull itself stops at the first key. */
+/** The page is in another browser, because a Lull page stops computing at the first key press. */
 export async function frames(server: Server): Promise<void> {
   const site = createServer((_, response) =>
     response.writeHead(200, { 'Content-Type': 'text/html' }).end(html),

@@ -9,11 +9,11 @@ import { bootstrapMedian } from './statistics.ts';
 
 const windows = 6;
 const windowMs = 10_000;
-/** Since a group came together, until its links stand and its members have heard of each other. */
+/** The time for a new group to open its links and for its members to discover each other. */
 const settleMs = 15_000;
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
-/** Shares of a core, of one browser on average, one a window. */
+/** The average share of a core that one browser uses, for each window. */
 async function shares(profiles: readonly Profile[]): Promise<number[]> {
   const all = async () =>
     (await Promise.all(profiles.map(({ context }) => browserCpuSeconds(context)))).reduce(

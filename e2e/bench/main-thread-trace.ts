@@ -5,9 +5,9 @@ export interface TraceEvent {
   readonly name: string;
   readonly pid: number;
   readonly tid: number;
-  /** When it began, in microseconds. */
+  /** Start time in microseconds. */
   readonly ts: number;
-  /** Microseconds by the clock, and of the processor. */
+  /** Wall time and CPU time, in microseconds. */
   readonly dur?: number;
   readonly tdur?: number;
   readonly args: { readonly name?: string };
@@ -16,7 +16,7 @@ export interface TraceEvent {
 export const longest = (tasks: readonly TraceEvent[], by: 'dur' | 'tdur'): number =>
   tasks.reduce((most, task) => Math.max(most, task[by] ?? 0), 0) / 1_000;
 
-/** Records the tasks of the main threads of the profile's pages, until the answer is called. */
+/** Records the main-thread tasks of the profile's pages, until the returned function is called. */
 export async function traced(profile: Profile): Promise<() => Promise<TraceEvent[]>> {
   const session = await profile.context.browser()!.newBrowserCDPSession();
   const events: TraceEvent[] = [];

@@ -67,7 +67,7 @@ const measure = async (name: (typeof figures)[number], run: () => Promise<void>)
   try {
     await run();
   } finally {
-    // A donor left over from one figure would take part in the next.
+    // A donor left over from one benchmark would take part in the next.
     await Promise.allSettled(profiles.splice(0).map((profile) => profile.close()));
   }
 };
@@ -103,13 +103,13 @@ try {
 } finally {
   await server.stop();
 }
-// A shared browser ends with this program, and would keep it alive.
+// A shared browser ends only with this process, and would keep it alive.
 process.exit();
 
 /**
- * Work of a fixed number of steps, so that a slower place shows; the same text runs bare and in a
- * job. Of 32-bit numbers with a sign: with others the engine compiles it again and again, and runs
- * it four times slower for seconds at a time, wherever it runs.
+ * A fixed number of steps, so that a slower environment shows; the same code runs in a plain Worker
+ * and in a job. It uses signed 32-bit integers: with other numbers the engine keeps recompiling it,
+ * and runs four times slower for seconds at a time, in any environment.
  */
 function stepsCode(steps: number): string {
   return `export default (item) => { let x = item + 1; for (let i = 0; i < ${steps}; i++) x = (Math.imul(x, 1664525) + 1013904223) | 0; return x; };`;
@@ -152,7 +152,7 @@ async function efficiency(): Promise<void> {
   await bare.close();
 }
 
-/** Items a second from the tab being free to close until the job is done. */
+/** Items per second, from the end of submission (when the tab may close) until the job is done. */
 async function lullRate(page: Page, code: string, items: number): Promise<number> {
   return page.evaluate(
     async ({ code: text, items: count }) => {
@@ -169,7 +169,7 @@ async function lullRate(page: Page, code: string, items: number): Promise<number
   );
 }
 
-/** A page of its own browser that runs the same module in a bare Worker. */
+/** A page in a separate browser that runs the same module in a plain Worker. */
 async function bareBrowser() {
   const site = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<!doctype html><title>bare</title>'),
@@ -254,7 +254,7 @@ async function returning(): Promise<void> {
   const tookMs: number[] = [];
   for (let run = 0; run < pairs; run++) {
     await donor.page.goto('about:blank');
-    // By the page's own clock: from the start of the navigation to its first committed part.
+    // By the page's clock, from the start of the navigation to its first committed part.
     await donor.page.goto(server.url, { waitUntil: 'commit' });
     await donor.page.waitForFunction(() => globalThis.lull !== undefined);
     tookMs.push(
@@ -304,7 +304,7 @@ async function killed(): Promise<void> {
     );
     await victim.profile.kill();
     const began = Date.now();
-    // Another owner, or a result, for every item the victim had claimed.
+    // Wait until every item that the victim had claimed has another owner or a result.
     await submitter.page.evaluate(
       async ([id, by, ranges]) => {
         for (;;) {
@@ -312,7 +312,7 @@ async function killed(): Promise<void> {
           const elsewhere = spans.filter(
             (span) => span.state !== 'waiting' && !(span.state === 'claimed' && span.by === by),
           );
-          // Spans lie apart, and the items of one part may be in several.
+          // Spans are disjoint, and one part's items may be in several.
           const left = ranges.map(([first, end]) =>
             elsewhere.reduce(
               (items, { range }) =>

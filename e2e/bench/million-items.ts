@@ -10,14 +10,14 @@ const memoryMiBMax = 300;
 const watchMsMax = 180_000;
 
 /**
- * Looks at the page of a running job of a million items, from its first item to its last or for
- * three minutes.
+ * Observes the page of a running job of a million items, from its first item to its last, for at
+ * most three minutes.
  */
 export async function million(server: Server): Promise<void> {
-  // Memory that is not rounded to the megabyte.
+  // Memory figures that are not rounded to the megabyte.
   const profile = await Profile.open({ extraArgs: ['--enable-precise-memory-info'] });
-  // The donor stands for another machine, which takes nothing of the processor that the page's
-  // browser has: one of the two is its own.
+  // The donor stands in for another machine, so it must not use the CPU of the page's browser. It
+  // is pinned to one of the two cores.
   const donor = await Profile.open({ processor: 0 });
   try {
     await donate(await donor.tab(server.url));
@@ -52,8 +52,8 @@ export async function million(server: Server): Promise<void> {
         () => (globalThis as unknown as { seen: { memory: number } }).seen.memory,
       )) /
       2 ** 20;
-    // Where other programs take the processor in the middle of a task it lasts longer by the clock;
-    // both are said, and both have to do.
+    // A task that other programs preempt takes longer in wall time than in CPU time. Both are
+    // reported, and both must meet the target.
     const [byClock, byProcessor] = [longest(tasks, 'dur'), longest(tasks, 'tdur')];
     const atS = (slowest(tasks).ts - Math.min(...tasks.map(({ ts }) => ts))) / 1e6;
     const late = tasks.filter(({ dur = 0 }) => dur / 1_000 >= taskMsMax).length;

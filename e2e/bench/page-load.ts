@@ -13,13 +13,13 @@ import { longest, traced } from './main-thread-trace.ts';
 const scriptKilobytesMax = 150;
 const taskMsMax = 50;
 /**
- * A task's processor time is multiplied by this. The browser's own throttling would take one of the
- * two cores.
+ * A task's CPU time is multiplied by this. The browser's own throttling would occupy one of the two
+ * cores.
  */
 const slower = 4;
 const items = 200_000;
 const tableRows = 100_000;
-/** Pages go on drawing as their first answers come. */
+/** Pages keep rendering as their first responses arrive. */
 const settleMs = 1_500;
 
 export async function pages(server: Server): Promise<void> {
@@ -83,7 +83,7 @@ export async function pages(server: Server): Promise<void> {
 const say = (met: boolean, figure: string) =>
   console.log(`${met ? 'met    ' : 'NOT met'}  ${figure}`);
 
-/** The scripts without which nothing is drawn. The kernel and PeerJS come after them. */
+/** The scripts needed for the first render. The kernel and PeerJS load after them. */
 async function firstScriptKilobytes(page: Page): Promise<number> {
   const html = (await (await page.request.get(page.url())).text()).replaceAll(
     /<link[^>]*fetchpriority="low"[^>]*>/g,

@@ -36,8 +36,8 @@ const sieve = `const end = 30_000_000, marks = heap.alloc(end); let primes = 0;
   for (let n = 2; n < end; n++) if (!load<u8>(marks + n)) { primes++; for (let m = 2 * n; m < end; m += n) store<u8>(marks + m, 1); }
   write(1, primes.toString());`;
 /**
- * Fills its memory with noise, then wanders through it without end and changes a page every
- * `pollsPerPage` rounds of a loop.
+ * Fills its memory with noise, then walks through it endlessly, changing a page every
+ * `pollsPerPage` iterations.
  */
 const wanderer = (pollsPerPage: number) => `const data = heap.alloc(${memoryBytes}); let x: u32 = 1;
   for (let at = 0; at < ${memoryBytes}; at += 4) store<u32>(data + at, x = x * 1664525 + 1013904223);
@@ -123,7 +123,7 @@ async function slowdown(files: Files, run: Run): Promise<void> {
       ];
       if (plain.output !== stopped.output)
         throw new Error(`${command} prints something else once it can be stopped.`);
-      // During the first pair the browser still compiles.
+      // The browser is still compiling during the first pair.
       if (pair > 0) measured.push(stopped.ms / plain.ms);
     }
     ratios.set(command.split(' ')[0]!, measured);
@@ -144,7 +144,10 @@ async function slowdown(files: Files, run: Run): Promise<void> {
   );
 }
 
-/** A program that goes on repeats its log once its state is restored: that ends the blackout. */
+/**
+ * A resumed program replays its log once its state is restored, which marks the end of the
+ * blackout.
+ */
 export async function blackout(server: Server): Promise<void> {
   const program = [...rewrite(await compiled(wanderer(4_000_000)))];
   const profiles = await Promise.all([Profile.open(), Profile.open()]);
@@ -180,7 +183,7 @@ export async function blackout(server: Server): Promise<void> {
     await donate(to);
     const blackouts: number[] = [];
     for (let move = 0; move < moves; move++, [from, to] = [to, from]) {
-      // A tab does not claim a part that it gave away less than two seconds ago.
+      // A tab does not claim a part that it handed over less than two seconds ago.
       await sleep(2_000);
       const began = Date.now();
       if (!(await submitter.evaluate((id) => globalThis.lull.job(id)!.move(0), job)))

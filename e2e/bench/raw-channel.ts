@@ -9,7 +9,7 @@ declare global {
   /* oxlint-enable no-var */
 }
 
-/** Remembers the connections that Lull makes from now on. */
+/** Records the connections that Lull opens from now on. */
 export const watchConnections = (profile: Profile): Promise<unknown> =>
   profile.context.addInitScript(() => {
     globalThis.dataPlanes = [];
@@ -22,12 +22,12 @@ export const watchConnections = (profile: Profile): Promise<unknown> =>
   });
 
 /**
- * A channel on Lull's own connection between the two tabs, on which the receiver asks for so many
- * bytes.
+ * Opens a channel on Lull's own connection between the two tabs, on which the receiver requests a
+ * number of bytes.
  */
 export async function connect(from: Page, to: Page, bytesMax: number): Promise<void> {
   for (const page of [from, to]) {
-    // Where both tabs have dialled, one of the two connections is given up after a while.
+    // If both tabs have dialled, one of the two connections is closed after a while.
     await page.waitForFunction(
       () =>
         globalThis.dataPlanes.filter(({ channel }) => channel.readyState === 'open').length === 1,
@@ -47,15 +47,15 @@ export async function connect(from: Page, to: Page, bytesMax: number): Promise<v
   }
   await from.evaluate((sourceBytes) => {
     const chunkBytes = 64 * 1024;
-    // As deep as lull keeps a fast link filled.
+    // The same buffer depth that Lull uses on a fast link.
     const bufferedMax = 3 * 1024 * 1024;
     const channel = globalThis.pump;
     channel.bufferedAmountLowThreshold = bufferedMax / 2;
     const source = new Uint8Array(sourceBytes);
     for (let at = 0; at < sourceBytes; at += chunkBytes)
       crypto.getRandomValues(source.subarray(at, at + chunkBytes));
-    // Without a name: what the loader of development adds to named functions is not there in the
-    // page.
+    // Anonymous, because the development loader wraps named functions in a helper that the page
+    // lacks.
     channel.addEventListener(
       'message',
       ({ data }) =>
@@ -73,7 +73,7 @@ export async function connect(from: Page, to: Page, bytesMax: number): Promise<v
   await to.waitForFunction(() => globalThis.pump.readyState === 'open');
 }
 
-/** MiB a second of the raw channel. */
+/** The raw channel's throughput in MiB/s. */
 export const pumped = (to: Page, transferBytes: number): Promise<number> =>
   to.evaluate(
     (bytes) =>

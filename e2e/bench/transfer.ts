@@ -29,7 +29,7 @@ export async function transfer(): Promise<void> {
       Page,
       Page,
     ];
-    // Who has it donates, so that it keeps what it puts; who gets it does not.
+    // The sender donates, so that it stores what it puts. The receiver does not.
     await donate(from);
     await from.evaluate(() => globalThis.lull.donate(true, { storageMiB: 4_096 }));
     await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
@@ -49,7 +49,7 @@ export async function transfer(): Promise<void> {
     await lull();
     const runs: { readonly raw: Run; readonly lull: Run }[] = [];
     for (let pair = 0; pair < pairs; pair++) {
-      // Each of the two is first as often.
+      // Alternate which of the two runs first.
       const first = pair % 2 === 0 ? undefined : await raw();
       const second = await lull();
       runs.push({ lull: second, raw: first ?? (await raw()) });
@@ -76,13 +76,13 @@ export async function transfer(): Promise<void> {
 }
 
 interface Run {
-  /** MiB a second. */
+  /** MiB/s. */
   readonly rate: number;
-  /** Of all threads of both browsers. */
+  /** Summed over all threads of both browsers. */
   readonly cpu: number;
 }
 
-/** Nothing is left to do of what was before, in the pages and in their browsers. */
+/** Waits until the pages and their browsers have finished all earlier work. */
 async function settled(pages: readonly Page[]): Promise<void> {
   for (const page of pages) await page.requestGC();
   await new Promise((resolve) => void setTimeout(resolve, 1_000));
@@ -94,7 +94,7 @@ const cpuSeconds = async (pages: readonly Page[]): Promise<number> =>
     0,
   );
 
-/** An object that nobody else ever had. */
+/** Stores a new object that no other tab has had. */
 const putOne = (from: Page): Promise<ObjectRef> =>
   from.evaluate(async (bytes) => {
     const parts: Uint8Array<ArrayBuffer>[] = [];
@@ -104,7 +104,7 @@ const putOne = (from: Page): Promise<ObjectRef> =>
     return globalThis.lull.put(new Blob(parts));
   }, transferBytes);
 
-/** MiB a second of an object that only the other tab has. */
+/** The throughput in MiB/s of getting an object that only the other tab has. */
 const got = (to: Page, ref: ObjectRef): Promise<number> =>
   to.evaluate(async (wanted) => {
     const began = performance.now();

@@ -20,7 +20,7 @@ export interface AttackSite {
   readonly judgeSocket: string;
   /** The paths requested from the site and the judge. WebSocket paths start with 'ws '. */
   readonly asked: string[];
-  /** A fresh UDP port; `heard` counts the packets that came. */
+  /** A fresh UDP port; `heard` counts the packets received. */
   udp(): Promise<{ port: number; heard(): number }>;
   close(): Promise<void>;
 }

@@ -35,7 +35,7 @@ export const putNoise = (page: Page, bytes: number): Promise<ObjectRef> =>
     return globalThis.lull.put(new Blob([words]), { name: 'noise.bin' });
   }, bytes);
 
-/** SHA-256 of the object as this tab gets it, by the tab's own WebCrypto. */
+/** The object's SHA-256 as this tab reads it, computed by the tab's WebCrypto. */
 export const digestOf = (page: Page, object: string) =>
   page.evaluate(async (id) => {
     const bytes = await (await globalThis.lull.get(id)).arrayBuffer();

@@ -4,8 +4,8 @@ import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox
 
 declare global {
   /**
-   * When a sandbox was last told to prestart, to stop or to run, and what its code last logged, and
-   * when.
+   * When a sandbox last received a prestart, stop or run message, and its code's last log line with
+   * its time.
    */
   // oxlint-disable-next-line no-var -- a global can only be declared so
   var sandboxes: {

@@ -8,7 +8,7 @@ import { test as base, expect } from '@playwright/test';
 
 export const cli = fileURLToPath(new URL('../../web/terminal/lull.mjs', import.meta.url));
 
-/** A path that does not exist would be passed over for an installed browser. */
+/** A path that does not exist would fall back to an installed browser. */
 export const withoutBrowser = { CHROMIUM: '/bin/false' };
 
 export interface ProgramOutput {

@@ -80,7 +80,7 @@ export function heldPerSegment(
       slices.flatMap((hash, index) => (held.has(hash) ? [index] : [])),
     );
     if (same) return holding.filter((indexes) => indexes.length > 0).length;
-    // Every store counts for one slice, every slice for one store.
+    // Each store is matched to at most one slice, and each slice to at most one store.
     const takenBy = new Map<number, number>();
     const place = (store: number, tried: Set<number>): boolean =>
       holding[store]!.some((index) => {

@@ -36,7 +36,7 @@ export const test = base.extend<{ release: Release }>({
         },
         async upgrade() {
           await server.stop();
-          // What a rebuild does with the site that it replaces.
+          // Retains the replaced site, as a rebuild does.
           await cp(join(folder, 'dist', 'site'), join(outputDir, 'site'), { recursive: true });
           await archiveSite(outputDir);
           server = await startServer({ PREVIOUS_SITES: join(outputDir, 'previous') }, server.port);

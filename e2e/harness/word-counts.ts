@@ -1,8 +1,8 @@
 // A reference word count in plain Node, independent of the sample's code.
 
 /**
- * Words are runs of letters and digits, joined inside by apostrophes and hyphens; a phrase is two
- * words that follow in a line.
+ * Words are runs of letters and digits, possibly joined by apostrophes and hyphens. A phrase is two
+ * consecutive words in a line.
  */
 export function plainCounts(text: string): {
   words: Map<string, number>;

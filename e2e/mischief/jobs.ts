@@ -8,7 +8,7 @@ export interface HonestKind {
   readonly name: string;
   readonly code: string;
   readonly itemsMax: number;
-  /** What `outcomesHere` makes of an item. */
+  /** The expected outcome of an item, as `outcomesHere` formats it. */
   readonly answer: (item: number) => string;
 }
 
@@ -51,10 +51,7 @@ export const honestKinds: readonly HonestKind[] = [
   },
 ];
 
-/**
- * In a page of the site: what is decided of the job so far, each outcome as a text that can be
- * compared.
- */
+/** Runs in a page of the site. Returns the job's decided outcomes so far, as comparable strings. */
 export async function outcomesHere(
   id: string,
 ): Promise<{ readonly state: string; readonly outcomes: readonly (readonly [number, string])[] }> {
@@ -86,7 +83,8 @@ export interface HostileJob {
 }
 
 /**
- * Everything that the attack tests know, force and cunning alike, as a job that anybody may submit.
+ * Any attack from the attack tests, brute force or escape attempt, as a job that any user could
+ * submit.
  */
 export function hostileJob(random: Random, site: string): HostileJob {
   const any = <Each>(list: readonly Each[]) => list[Math.floor(random.fraction() * list.length)]!;

@@ -6,10 +6,10 @@ import type { CDPSession, Page } from 'puppeteer-core';
 import type { Random } from '../../web/kernel/platform.ts';
 import { openHideableTab, type HideableTab } from '../harness/hideable-tab.ts';
 
-/** Bombs stay small enough for the machine that tests. */
+/** Limits memory bombs to what the test machine can take. */
 const extraArgs = ['--js-flags=--max-old-space-size=256'];
 const pages = ['Donate', 'Jobs', 'Network', 'Data', 'Thanks', 'Settings'];
-/** None of them presses what has the focus. */
+/** None of these activates the focused element. */
 const keys = [
   'Tab',
   'ArrowDown',
@@ -32,7 +32,7 @@ export class MischiefTab {
   private open: HideableTab | undefined;
   private devtools: CDPSession | undefined;
   private hidden = false;
-  /** What no tab may do, whatever is done to it: crash, or throw what nobody catches. */
+  /** Crashes and uncaught errors, which must never happen, whatever is done to the tab. */
   readonly complaints: string[] = [];
 
   private constructor(
@@ -51,7 +51,7 @@ export class MischiefTab {
     return this.open !== undefined;
   }
 
-  /** @throws {Error} where it was killed */
+  /** @throws {Error} if the tab was killed */
   get page(): Page {
     if (this.open === undefined) throw new Error(`${this.name} is not open`);
     return this.open.page;
@@ -75,7 +75,7 @@ export class MischiefTab {
     await this.donate();
   }
 
-  /** Several donors of one machine are foreign load to each other, so they ignore it. */
+  /** Donors on one machine see each other as foreign load, so they ignore it. */
   async donate(): Promise<void> {
     await this.page.evaluate(() =>
       globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'ignore' }),
@@ -100,7 +100,7 @@ export class MischiefTab {
     await rm(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 
-  /** Nobody touches what nobody sees. */
+  /** A hidden tab cannot receive input. */
   async show(): Promise<void> {
     if (this.hidden) await this.open?.show();
     this.hidden = false;
@@ -111,9 +111,7 @@ export class MischiefTab {
     this.hidden = true;
   }
 
-  /**
-   * Some keys, movements and clicks, wherever they fall; only never on what would take a job back.
-   */
+  /** Random keys, mouse movements and clicks, but never on a control that would cancel a job. */
   async touch(random: Random): Promise<void> {
     await this.show();
     const { page } = this;
@@ -137,7 +135,7 @@ export class MischiefTab {
     await this.press(`nav ::-p-text(${pages[Math.floor(random.fraction() * pages.length)]!})`);
   }
 
-  /** On the Donate page: whichever of the two buttons is there. */
+  /** Clicks whichever of the two buttons the Donate page shows. */
   async startOrStop(): Promise<void> {
     await this.show();
     await this.press('nav ::-p-text(Donate)');
@@ -152,7 +150,7 @@ export class MischiefTab {
     await found!.dispose();
   }
 
-  /** What is live in the page's own heap: garbage is collected first. */
+  /** The page's live heap, after a garbage collection. */
   async heap(): Promise<HeapMeasurement> {
     const devtools = this.devtools!;
     for (let i = 0; i < 2; i++) await devtools.send('HeapProfiler.collectGarbage');

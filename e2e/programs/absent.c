@@ -1,4 +1,4 @@
-// What WASI programs cannot do, for those that only mention it: other processes, alarms, owners of files.
+// Stubs for what WASI lacks, for programs that only link to it: processes, alarms, file owners.
 #include <errno.h>
 #include <stdio.h>
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Builds FastTree, SQLite and minimap2 from Debian's sources for WASI preview 1, into the folder that is given. Needs no root, and changes nothing of the system.
+# Builds FastTree, SQLite and minimap2 from Debian's sources for WASI preview 1, into the given
+# folder. Needs no root, and does not modify the system.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$1" && cd "$1"
-# The last that is made.
+# minimap2 is built last, so the others exist too.
 if [ -e minimap2.wasm ]; then exit; fi
 
 clang=$(compgen -c clang | grep -xE 'clang(-[0-9]+)?' | sort -V | tail -n 1 || true)
@@ -13,7 +14,7 @@ if [ -z "$clang" ] || [ ! -e /usr/include/wasm32-wasi/stdio.h ] || ! "$clang" --
   exit 1
 fi
 
-# From these releases, whatever this machine has. SQLite knows WASI from 3.41 on.
+# Uses these Debian releases, whichever this machine runs. SQLite supports WASI since 3.41.
 mkdir -p sources lists/partial
 awk -v RS= '!/security/' /etc/apt/sources.list.d/debian.sources | sed 's/^Types:.*/Types: deb-src/; s/^Suites:.*/Suites: bookworm trixie/' >sources/debian.sources
 apt=(apt-get -qq -o Dir::Etc::SourceList=/dev/null -o "Dir::Etc::SourceParts=$PWD/sources" -o "Dir::State::Lists=$PWD/lists" -o APT::Sandbox::User=)
@@ -34,7 +35,8 @@ program fasttree -DNO_SSE -DUSE_DOUBLE fasttree-*/fasttree.c
 (cd sqlite3-*/ && ./configure --disable-tcl --disable-readline && make sqlite3.c shell.c) >/dev/null 2>&1
 program sqlite3 -DSQLITE_{THREADSAFE=0,OMIT_LOAD_EXTENSION,OMIT_WAL,NOHAVE_SYSTEM,OMIT_POPEN} sqlite3-*/{shell,sqlite3}.c
 
-# It starts its one thread through this header, and finds SIMDe without the machine's own headers beside it.
+# minimap2 starts its single thread through this header. SIMDe is symlinked, so that the host's own
+# headers stay off the include path.
 mkdir -p headers && cp "$here/pthread.h" headers/ && ln -sfn "$PWD/simde/usr/include/simde" headers/simde
 program minimap2 -msimd128 -DHAVE_KALLOC -DUSE_SIMDE -DSIMDE_ENABLE_NATIVE_ALIASES -D__SSE2__ -Dru_maxrss=ru_utime.tv_sec -DHAVE_UNISTD_H -include unistd.h \
   -Iheaders -I"$(echo zlib-*/)" $(ls minimap2-*/*.c | grep -vE 'ksw2_dispatch|example') \

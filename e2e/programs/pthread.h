@@ -1,4 +1,4 @@
-// Threads for programs that are told to use one: whatever is started runs to its end at once.
+// A pthread stub for programs run with one thread: a new thread runs to completion immediately.
 #pragma once
 
 typedef int pthread_t, pthread_mutex_t, pthread_cond_t, pthread_attr_t;

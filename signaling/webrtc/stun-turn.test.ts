@@ -180,7 +180,7 @@ describe('the settings', () => {
       { HOST: '0.0.0.0', STUN_PUBLIC_PORT: '3478' },
       { ...here, publicPort: 3_478 },
     ],
-    // The proxy passes on no UDP.
+    // The proxy does not forward UDP.
     [{ TRUST_PROXY: '1' }, { ...here, host: '::' }],
     [{ STUN_PORT: '3478' }, { host: '::', port: 3_478, publicPort: null }],
   ])('with %o STUN listens at %o', (environment, stun) => {

@@ -1,6 +1,6 @@
 // Serves the public API to one embedding page over one port, restricting what it may call
-// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs-guard.ts). The page
-// cannot donate, change limits, or see the jobs of other identities.
+// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs-guard.ts).
+// The page cannot donate, change limits, or see the jobs of other identities.
 import { appMethods } from '../api/app-methods.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { evictOldest } from '../kernel/lib/collections/evict-oldest.ts';

@@ -33,7 +33,7 @@ describe('the sweep', () => {
     const answers: Answer[] = [];
     for (const row of rows) answers.push((await python.run(row)) as Answer);
     for (const { R0, vaccinated, fell_ill } of answers) {
-      // Of those who were not protected, the share exp(-R0 x ill) stays healthy.
+      // Of the unprotected, a share of exp(-R0 x ill) stays healthy.
       const open = 1 - vaccinated / 100;
       const ill = fell_ill / 100;
       expect(ill).toBeCloseTo(open * (1 - Math.exp(-R0 * ill)), 2);
@@ -48,7 +48,7 @@ describe('the sweep', () => {
     parser.on('opentag', ({ name }) => names.push(name));
     parser.write(svg).close();
     expect(names[0]).toBe('svg');
-    // And fifty for the scale.
+    // Plus fifty for the scale.
     expect(names.filter((name) => name === 'rect')).toHaveLength(rows.length + 50);
   });
 });

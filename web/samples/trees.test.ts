@@ -30,7 +30,7 @@ afterAll(() => rmSync(own, { recursive: true }));
 const replicate = (seed: number) =>
   runWasi(program, trees.code.replace('{}', String(seed)).split(' '), shipped);
 
-/** The names on the side of each branch where `Human` is not, with its length. */
+/** For each branch, the names on the side without `Human`, and its length. */
 function branchesOf(newick: string): Record<string, number> {
   const names = [...newick.matchAll(/[(,]([^(),:]+):/g)].map(([, name]) => name!);
   const branches: Record<string, number> = {};

@@ -7,7 +7,7 @@ import { compiled } from '../machine/testing/programs.ts';
 import type { EngineContext } from './engine.ts';
 import { openCommand } from './testing/open-command.ts';
 
-/** Copies its input byte by byte, and works a while after each. */
+/** Copies its input byte by byte, computing for a while after each. */
 let copier: Uint8Array;
 beforeAll(async () => {
   const main = `while (true) {

@@ -24,7 +24,7 @@ const read = async (file: File) => {
   await readFiles([file]);
   return file;
 };
-/** What `run` gives for an item, where `run` is an expression. */
+/** What `run` returns for an item, where `run` is an expression. */
 async function valuesOf(expressions: readonly string[], before = ''): Promise<unknown[]> {
   await open(
     `${before}\ndef run(item, task):\n    return [lambda: ${expressions.join(', lambda: ')}][item]()`,

@@ -11,8 +11,8 @@ import type { Program } from './engine.ts';
 import engine from './wasi.ts';
 
 /**
- * Takes all memory that it gets, then calls itself 1 500 times for each byte of its input line, and
- * works at the bottom.
+ * Allocates all available memory, then recurses 1 500 levels for each byte of its input line, and
+ * computes at the deepest level.
  */
 let stoppable: Uint8Array;
 beforeAll(async () => {

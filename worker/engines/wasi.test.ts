@@ -279,7 +279,7 @@ test('a replayed program gets the recorded values and gives the same output', as
     (await run(await opened(line, { before: recording }, { layers, seed: '2'.repeat(64) }), ''))
       .stdout,
   ).toBe(recorded.stdout);
-  // Another program asks for something else.
+  // A different program makes different calls.
   const other = await opened(
     command('print([os.urandom(2) for n in range(500)])'),
     { before: recording },

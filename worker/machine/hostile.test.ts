@@ -112,7 +112,7 @@ test.each([false, true])(
       '__proto__',
     ])
       expect([path, opened(path)]).toEqual([path, errors.noEntry]);
-    // Above the root is the root, as on any disk.
+    // The parent of the root is the root, as on any file system.
     expect(opened('../../given')).toBe(done);
     for (const fd of [0, 1, 2, 4, 5, 99, -1])
       expect(functions.fd_prestat_get(fd, 0)).toBe(errors.badFile);

@@ -29,8 +29,8 @@ export interface OpenFile {
    */
   listed: readonly string[];
   /**
-   * WASI's view of the descriptor (wasi-rights.ts). Absent until it changes, and always before manifest
-   * version 3.
+   * WASI's view of the descriptor (wasi-rights.ts). Absent until it changes, and always before
+   * manifest version 3.
    */
   rights?: { readonly base: number; readonly inheriting: number };
   flags?: number;

@@ -1,8 +1,8 @@
 // Runs a machine's threads in time slices, in one Worker.
 //
-// An unmodified program runs from `main` to its end in one slice. A stoppable one (stoppable.ts)
-// polls in every loop and may block in any call: its stack is then unwound, and rewound in its next
-// slice.
+// An unmodified program runs from `main` to its end in one slice. A stoppable one
+// (stoppable-format.ts) polls in every loop and may block in any call: its stack is then unwound,
+// and rewound in its next slice.
 //
 // Each thread is a separate instance over its process's memory. Between calls of `run` all threads
 // are suspended, so the state is consistent.

@@ -21,8 +21,8 @@ const coding = {
     worker.rate(subject, direction, k, n, ms),
 
   /**
-   * Segments of `bytes` (at most 1 MiB) a second through the port, the Worker's messages and all
-   * buffers included, with so many calls on their way at once.
+   * Segments of `bytes` (at most 1 MiB) per second through the port, including the Worker's
+   * messages and all buffers, with the given number of concurrent calls.
    */
   async portRate(
     direction: Direction,

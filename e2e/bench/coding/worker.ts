@@ -8,9 +8,9 @@ import { sliceBytes } from '../../../web/kernel/lib/erasure/split-join-slices.ts
 import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
 
 /**
- * What is measured: slices in one buffer from slices in another, by us or the package; our XORs
- * alone, over blocks that lie in the WebAssembly memory already; or as many bytes as the data has
- * copied inside of such a memory.
+ * 'ours' and 'package' code slices from one buffer into another. 'xors' runs only our XORs, over
+ * blocks already in WebAssembly memory. 'copy' copies the same number of bytes within such a
+ * memory.
  */
 export type Subject = 'ours' | 'xors' | 'package' | 'copy';
 export type Direction = 'encode' | 'decode';
@@ -45,8 +45,8 @@ function random(bytes: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * One call of the subject on a segment of 1 MiB, made ready to be called often; undefined where it
- * cannot do it.
+ * Prepares a repeatable call of the subject on a 1 MiB segment. Undefined if the subject does not
+ * support it.
  */
 function prepared(
   subject: Subject,
@@ -56,7 +56,7 @@ function prepared(
 ): (() => void) | undefined {
   const length = sliceBytes(segmentBytes, k);
   if (subject === 'copy') return () => copy(0, 2 * segmentBytes, k * length);
-  // Lost: as many data slices as the parity makes up for.
+  // As many data slices are lost as the parity can recover.
   const lost = Math.min(k, n - k);
   if (subject === 'package') {
     const shards = random(new Uint8Array(n * length));
@@ -97,8 +97,8 @@ const bench = {
   },
 
   /**
-   * Gigabytes of data a second, for `ms` milliseconds after a tenth of that to get going; null
-   * where the subject cannot do it.
+   * Gigabytes of data per second, measured for `ms` after a warm-up of a tenth of that. Null if the
+   * subject does not support it.
    */
   rate(subject: Subject, direction: Direction, k: number, n: number, ms: number): number | null {
     const call = prepared(subject, direction, k, n);

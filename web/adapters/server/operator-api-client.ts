@@ -9,7 +9,7 @@ const responseMsMax = 15_000;
 
 const serverUnreachable = () => failure('unreachable', 'The server cannot be reached.');
 
-/** Undefined if the site has no operator. `ask` is the page's own fetch, or a test's. */
+/** Undefined if the site has no operator. `sendRequest` is the page's own fetch, or a test's. */
 export function createOperatorApi(
   key: IdentityId | null,
   sendRequest: SiteAccess['fetch'] = (path, init) => fetch(path, init),

@@ -77,7 +77,7 @@ test('300 results are bundled in about a second, replace their loose copies, and
   const { id, missing } = await pack();
   expect(net.clock.now() - startedAt).toBeLessThan(1_200);
   expect(missing).toEqual([]);
-  // Repair by the members that delete late must not restore them.
+  // Repair by members that delete late must not restore them.
   await dropLoose(home.slice(0, 4));
   await net.clock.advance(8_000);
   await dropLoose(home.slice(4));

@@ -22,7 +22,7 @@ async function written({ app, done, clock }: World) {
 }
 
 async function closeAll({ group, owner, donors }: World) {
-  // At the same instant, so that nobody is replaced in between.
+  // At the same instant, so that no keeper is replaced in between.
   for (const { peer } of donors) group.network.crash(peer);
   for (const tab of [owner, ...donors]) await group.crash(tab);
 }
@@ -536,7 +536,7 @@ test.each([1, 3])(
   async (replicas) => {
     const world = await hostTestApp(replicas, { replicas });
     const { app, done, donors, start } = world;
-    // With three, the primary has room, but no majority.
+    // With three replicas, the primary has capacity but no majority.
     const limited = donors.filter((donor) => replicas === 1 || donor !== world.primary());
     for (const donor of limited) await limitStorage(world, donor, 3);
     let size = (await done(app.call('spoil'))) as number;

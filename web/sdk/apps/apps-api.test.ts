@@ -182,7 +182,7 @@ test('a tab of a neighbouring group finds the app by its id, and follows a take-
   await expect(done(there.call('third'))).rejects.toThrow(/has ended/);
 });
 
-/** An app, and room for one more tab in a group that is not a neighbour of the app's. */
+/** An app, and capacity for one more tab in a group that is not a neighbour of the app's. */
 async function hostedFarAway() {
   const world = await hostTestApp(3, {}, 'first', 4);
   const { start, clock, owner, group } = world;

@@ -42,7 +42,7 @@ describe('reading results', () => {
   it('turns a malicious result into item errors, and accepts the rest', async () => {
     const world = new FakeResults(6);
     world.decide([0, 1], 1, world.object(Uint8Array.of(1, 2, 3)));
-    // Items 1 and 2 are named, only 1 is there.
+    // The event covers items 1 and 2, but the blob has only item 1.
     world.decide([1, 3], 2, world.blob(1, ['b']));
     // The value of item 4 is invalid.
     world.decide(

@@ -38,7 +38,7 @@ test("a job of a hundred times the limit of events finishes, and a donor's ledge
   // The root ledger and the open shards.
   expect(Math.max(...peaks.values())).toBeLessThan(2 * eventsPerJobMax);
   await net.clock.advance(20_000);
-  // Only the home and its two standbys keep more than the mark that the job was sharded.
+  // Only the home and its two standbys store more than the event that marks the job as sharded.
   const summaries = await Promise.all(net.tabs.map((tab) => net.summary(tab, jobId(job.id))));
   const donors = net.tabs.filter((_, i) => summaries[i]!.events === 1);
   expect(await Promise.all(donors.map(storedEvents))).toEqual([1, 1, 1, 1, 1, 1]);

@@ -80,7 +80,7 @@ const blockWords = 64 * groupWords;
 
 /**
  * GF(16): lane b of a group holds bit b of its elements, so that a product is XORs of lanes
- * (lib/erasure/schedule).
+ * (xor-schedule.ts).
  */
 function multiplyByLanes(
   field: Field,

@@ -2,7 +2,7 @@
 
 /**
  * Slices are coded in groups of 64 bytes: four lanes of one SIMD register each
- * (lib/erasure/schedule).
+ * (xor-schedule.ts).
  */
 export const groupBytes = 64;
 

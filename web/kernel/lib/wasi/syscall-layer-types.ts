@@ -1,4 +1,5 @@
-// Layers intercept the system calls of a job's compiled programs (worker/machine/syscall-layers.ts).
+// Layers intercept the system calls of a job's compiled programs
+// (worker/machine/syscall-layers.ts).
 
 export type Layer =
   /** Denies all access to this file or folder and its contents, or only write access. */

@@ -16,7 +16,10 @@ export interface FileRange {
   readonly end: number;
 }
 
-/** Everything besides code and input that an item's result may depend on (clock-and-seed-semantics.ts). */
+/**
+ * Everything besides code and input that an item's result may depend on
+ * (clock-and-seed-semantics.ts).
+ */
 export interface Semantics {
   /** 64 hex digits. Together with the item's index this is the seed of task.random(). */
   readonly seed: string;

@@ -15,7 +15,10 @@ import type { Range } from '../../protocol/schemas.ts';
 import { FileUses } from '../../lib/usage/sandbox-metering.ts';
 import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
 
-/** A blob of this size still fits a segment with one more item (resultItemBytes) and the header. */
+/**
+ * A blob of this size still fits a segment with one more item (`resultItemBytesMax`) and the
+ * header.
+ */
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;

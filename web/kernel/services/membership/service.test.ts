@@ -111,7 +111,7 @@ class Group {
       readonly storage?: DispatcherTab['storage'];
     } = {},
   ): Promise<Member> {
-    // One session a start.
+    // One session per start.
     let session = this.directory.directory();
     const directory: Directory = {
       start: (join, listener) => {

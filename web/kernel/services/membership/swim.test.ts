@@ -27,7 +27,7 @@ interface Node {
   /** When this node's status for a peer changed: 'peer status'. */
   readonly log: { at: number; peer: PeerId; status: 'alive' | 'suspect' | 'gone' }[];
   seen: Map<PeerId, 'alive' | 'suspect'>;
-  /** What fell due while frozen. */
+  /** Work that became due while frozen. */
   waiting: (() => void)[];
 }
 

@@ -107,8 +107,7 @@ describe('our own load', () => {
   });
 
   test('a processor that slows down shows no gaps, so nothing changes', () => {
-    // Steps that take twice as long are steps: contention-probe.ts counts only what was
-    // interrupted.
+    // Steps that take twice as long are not gaps: contention-probe.ts counts only interruptions.
     const state = afterProbe(
       initialYieldingState,
       { atMs: 0, ranMs: 40, lostMs: 0, gaps: 0, ownThreads: 3 },
@@ -143,8 +142,8 @@ describe('other programs', () => {
           forMs: 50_000,
           seed: `busy ${seed}`,
         });
-        // Of n workers beside as many threads as cores these have cores / (cores + n) of what they
-        // had alone.
+        // With one foreign thread per core and n workers, those threads run at cores / (cores + n)
+        // of their unloaded speed.
         const speed = (workers: number) => cores / (cores + workers);
         if (speed(run.at(begins + 2_000)) < 0.9) late++;
         for (const { atMs, workers } of run.seen)

@@ -241,7 +241,7 @@ describe('a donor', () => {
   it('retries a commit, and releases the part if the result cannot be stored', async () => {
     const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 1, itemMs: () => 50 });
-    tab.failStores = 4; // one more than it retries
+    tab.failStores = 4; // one more than the number of retries
     const job = world.job(10);
     await tab.submit(job);
     await world.clock.until(() => job.state === 'done', 60_000);

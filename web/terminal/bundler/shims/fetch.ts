@@ -1,6 +1,6 @@
 // Shims for the Worker APIs that WebAssembly loaders expect, bundled into jobs that need them
-// (asset-collector.ts). They run as the job's own code and read only its shared files, so they give a job no
-// extra access.
+// (asset-collector.ts). They run as the job's own code and read only its shared files, so they give
+// a job no extra access.
 
 /** Provided by worker/engines/js.ts. */
 type ReadSharedFile = (path: string) => Promise<Uint8Array<ArrayBuffer>> | undefined;

@@ -6,8 +6,8 @@ type Listener = (event: object) => void;
 type Scope = Record<PropertyKey, unknown>;
 
 /**
- * A classic script as a function of the globals that differ (asset-collector.ts). Returns what it has
- * assigned to a bare `onmessage`.
+ * A classic script as a function of the globals that differ (asset-collector.ts). Returns what it
+ * has assigned to a bare `onmessage`.
  */
 type Script = (scope: Scope) => Listener | undefined;
 

@@ -218,7 +218,7 @@ describe('holdings', () => {
     Object.assign(group.sent, { query: 0, update: 0, bytes: 0 });
     await group.clock.advance(600_000);
     expect(group.sent.update).toBe(0);
-    expect(group.sent.query / 600).toBeLessThan(8); // a second, in the whole group
+    expect(group.sent.query / 600).toBeLessThan(8); // per second, for the entire group
     expect(group.sent.bytes / 600).toBeLessThan(300);
   });
 

@@ -21,7 +21,7 @@ describe('a throttle', () => {
     expect(throttle.rate()).toBeCloseTo(230);
     await clock.advance(5_000);
     expect(throttle.rate()).toBe(0);
-    // Idle time refills the burst, but no further.
+    // Idle time refills the burst allowance, up to its limit.
     const again = clock.now();
     await throttle.pass(500);
     expect(clock.now()).toBe(again);

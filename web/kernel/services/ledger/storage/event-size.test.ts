@@ -33,7 +33,7 @@ import {
 
 const parts = 8 * eventsPerSnapshotMax;
 const itemsEach = 20;
-/** Three hashes and a signature are 160 of them. */
+/** Three hashes and a signature take 160 of these bytes. */
 const snapshotBytesMax = 200;
 const aloneBytesMax = 350;
 /**

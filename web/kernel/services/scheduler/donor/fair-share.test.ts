@@ -187,8 +187,8 @@ describe('worker time', () => {
           const before = donor(demands, workers, begin).got;
           const { got, longestWaitMs } = donor(demands, workers, until);
           const longest = Math.max(...demands.map(({ partMs }) => partMs));
-          // Start-time fair queueing lags by a part of each, and here each worker has one under
-          // way.
+          // Start-time fair queueing lags by one part per submitter, and here each worker has one
+          // in progress.
           const slack = 2 * (workers + 1) * longest;
           const strangers = demands.filter(({ submitter }) => submitter !== self);
           const since = (submitter: IdentityId) => got.get(submitter)! - before.get(submitter)!;

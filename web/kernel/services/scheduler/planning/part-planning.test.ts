@@ -82,9 +82,9 @@ describe('the size of a part', () => {
   it('spreads the end of a job over all workers, but not in tiny parts', () => {
     const recent = [{ items: 100, tookMs: 1_000 }];
     expect(nextPartSize(recent, 80, 4, 0)).toBe(10);
-    expect(nextPartSize(recent, 8, 4, 0)).toBe(9); // 100 ms of them, all in one
+    expect(nextPartSize(recent, 8, 4, 0)).toBe(9); // 100 ms worth, all in one part
     expect(nextPartSize([], 6, 8, 0)).toBe(1);
-    // With a round trip of 300 ms, 600 ms of them: the next part is claimed meanwhile.
+    // With a round trip of 300 ms, a part is 600 ms of work, during which the next one is claimed.
     expect(nextPartSize(recent, 80, 4, 300)).toBe(59);
     expect(nextPartSize(recent, 1e6, 4, 300)).toBe(nextPartSize(recent, 1e6, 4, 0));
   });
