@@ -22,7 +22,7 @@ import { MembersCard } from './status/members-card.tsx';
 import { AppendInputCard } from './actions/append-input-card.tsx';
 import { ReduceCard, usePictureSize } from './results/reduce-card.tsx';
 import { ThroughputChart, useThroughputHistory } from './progress/throughput-chart.tsx';
-import { PartsGrid } from './progress/parts-grid.tsx';
+import { ItemsGrid } from './progress/items-grid.tsx';
 import { TiledPicture } from './results/tiled-picture.tsx';
 import { ProgressCard } from './progress/progress-card.tsx';
 import { ResultsCard } from './results/results-card.tsx';
@@ -140,7 +140,7 @@ function FoundJob({ job }: { job: Job }) {
       {overview === null ? (
         <Skeleton lines={5} />
       ) : (
-        <PartsGrid items={job.progress.items} spans={spans} />
+        <ItemsGrid items={job.progress.items} spans={spans} />
       )}
     </section>
   );

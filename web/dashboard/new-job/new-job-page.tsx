@@ -26,7 +26,7 @@ import { InputField } from './input/input-field.tsx';
 import { DraftActions } from './form/draft-actions.tsx';
 import { CheckingField, type Trial } from './checking/checking-field.tsx';
 import { OptionFields } from './form/option-fields.tsx';
-import { waitForJobSummary } from './draft/wait-for-job.ts';
+import { waitForJobSummary } from './draft/wait-for-job-summary.ts';
 import { reduceEditorOf } from './form/runtime-forms.ts';
 import { draftOfJob, draftOfSample } from './draft/prefill.ts';
 import { PurposeField } from './form/purpose-field.tsx';

@@ -1,5 +1,5 @@
 // Collects invariant violations. The run continues after one; the first is the one to investigate.
-import type { SimEventLog } from '../world/event-log.ts';
+import type { SimEventHash } from '../world/event-hash.ts';
 
 /** Defined in docs/architecture.md, "Invariants". */
 export type Invariant =
@@ -32,7 +32,7 @@ export class Violations {
   readonly list: Violation[] = [];
 
   constructor(
-    private readonly log: SimEventLog,
+    private readonly log: SimEventHash,
     private readonly now: () => number,
   ) {}
 

@@ -12,7 +12,7 @@ import { testCoder } from '../../kernel/testing/test-coder.ts';
 import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
 import { bootDocument as bootDocumentOfTabs } from '../boot-document.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { SimEventLog } from '../world/event-log.ts';
+import { SimEventHash } from '../world/event-hash.ts';
 import { Violations } from '../checkers/violations.ts';
 import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleDirectory, type DirectoryChange } from './network/directory.ts';
@@ -67,7 +67,7 @@ export interface ScaleTab {
 export class ScaleWorld {
   readonly clock = new WheelClock();
   readonly traffic: TrafficMeter;
-  readonly log = new SimEventLog();
+  readonly log = new SimEventHash();
   readonly violations: Violations;
   readonly network: ScaleNetwork;
   readonly directory: ScaleDirectory;

@@ -22,7 +22,7 @@ import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { bootDocument } from '../boot-document.ts';
 import { CheckpointChecker } from '../checkers/checkpoint-checker.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { SimEventLog } from './event-log.ts';
+import { SimEventHash } from './event-hash.ts';
 import { withForgedSlices } from '../scenario/slice-forger.ts';
 import { ForgeryChecker } from '../checkers/forgery-checker.ts';
 import { LedgerDurabilityChecker } from '../checkers/ledger-durability-checker.ts';
@@ -91,7 +91,7 @@ const noStorageFaults: StorageFaults = { refuse: 0, full: false, writeMsMax: 0 }
 
 export class SimWorld {
   readonly clock = new VirtualClock(undefined, 'microtasks');
-  readonly log: SimEventLog;
+  readonly log: SimEventHash;
   readonly violations: Violations;
   readonly network: MemoryNetwork;
   readonly directory: MemoryDirectory;
@@ -113,7 +113,7 @@ export class SimWorld {
     /** Scripts item `index` of a span. */
     private readonly script: (index: number, span: SandboxSpan, tab: number) => Scripted,
   ) {
-    this.log = new SimEventLog(options.trace);
+    this.log = new SimEventHash(options.trace);
     this.violations = new Violations(this.log, () => this.clock.now());
     const draw = new SeededRng(`${seed} network`);
     const bytes = seededRandom(`${seed} bindings`);

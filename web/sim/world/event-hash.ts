@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 
 const bufferBytes = 64 * 1024;
 
-export class SimEventLog {
+export class SimEventHash {
   readonly #hash = createHash('sha1');
   /** Input is buffered, because hashing a large chunk costs about as much as a small one. */
   readonly #buffer = Buffer.allocUnsafe(bufferBytes);

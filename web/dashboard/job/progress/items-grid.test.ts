@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { layoutOf } from './parts-grid.tsx';
+import { layoutOf } from './items-grid.tsx';
 
 describe('the parts grid', () => {
   it('uses the largest cells that fit, for any item count and width', () => {

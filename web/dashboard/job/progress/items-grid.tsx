@@ -51,7 +51,7 @@ export function layoutOf(items: number, width: number): Layout {
  * A grid of all items in order, one per cell or, in large jobs, a range per cell. The pointer or
  * arrow keys select a cell; a click or Enter zooms into a cell of several items.
  */
-export const PartsGrid = memo(function PartsGrid({
+export const ItemsGrid = memo(function ItemsGrid({
   items,
   spans,
 }: {
