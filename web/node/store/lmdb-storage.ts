@@ -173,7 +173,10 @@ class LmdbStorage implements Storage {
     try {
       return success(work());
     } catch (error) {
-      return failure('storage', `The store node's database failed: ${(error as Error).message}. Check the disk space and the permissions of its folder.`);
+      return failure(
+        'storage',
+        `The store node's database failed: ${(error as Error).message}. Check the disk space and the permissions of its folder.`,
+      );
     }
   }
 }

@@ -72,7 +72,8 @@ codec.register({
   encode: (value) => (typeof value === 'bigint' ? encodeNested(value.toString()) : null),
   decode: (data) => {
     // The time to parse a bigint grows with the square of its digits.
-    if (data.length > bigintDigitsMax) throw new RangeError('a bigint of over 10 000 digits; send it as a string');
+    if (data.length > bigintDigitsMax)
+      throw new RangeError('a bigint of over 10 000 digits; send it as a string');
     return BigInt(String(decodeNested(data)));
   },
 });

@@ -146,7 +146,10 @@ export class Auditor {
         : await this.#resultsOf(job.id, sample, authorsOf(mismatches));
     for (const body of concludeAudit(sample, job.manifest.submitter, mismatches, suspect))
       if ((await this.committer.announce(job.id, body)) === undefined)
-        throw new FaultError('storage', 'The audit’s verdict could not be written to the ledger, and will be retried.');
+        throw new FaultError(
+          'storage',
+          'The audit’s verdict could not be written to the ledger, and will be retried.',
+        );
   }
 
   /** Records the verdicts that can be reached now. */
