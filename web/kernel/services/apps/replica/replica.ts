@@ -591,6 +591,8 @@ export class AppReplica {
       .then(async ([captured, hash, usage]): Promise<SnapshotOutcome | undefined> => {
         const { app, saved, variables } = captured;
         if (this.#instance !== instance) return undefined;
+        // The last periodic check may have been put off, and the app may sleep before the next.
+        this.#variables.record(app.manifest, variables);
         await this.#hiddenState.run(captured, log);
         if (
           this.snapshotSchedule.mayPostpone &&

@@ -1,6 +1,7 @@
 // Warns the owner when a JavaScript app's calls change variables outside `state`, soon after the
 // first change.
 import type { Clock } from '../../../platform.ts';
+import type { AppManifest, Variables } from '../../../protocol/app-schemas.ts';
 import type { AppInstance } from '../replica/app-instance.ts';
 
 const intervalMsMin = 1_000;
@@ -31,11 +32,13 @@ export class VariableMonitor {
   async check(instance: AppInstance, index: number): Promise<void> {
     const startedAt = this.clock.now();
     [this.#checkedIndex, this.#notBefore] = [index, startedAt + retryMs];
-    const variables = await instance.variables();
-    if (variables.kind === 'changed')
-      this.#changed = { name: variables.name, version: instance.app.manifest.version ?? 1 };
+    this.record(instance.app.manifest, await instance.variables());
     const now = this.clock.now();
     this.#notBefore = now + Math.max(intervalMsMin, restFactor * (now - startedAt));
+  }
+
+  record({ version = 1 }: AppManifest, variables: Variables): void {
+    if (variables.kind === 'changed') this.#changed = { name: variables.name, version };
   }
 
   /** '' if there is none. It stays for one upgrade, which may have come before the owner saw it. */
