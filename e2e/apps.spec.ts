@@ -233,6 +233,10 @@ test('in a partitioned group, one side responds and the other explains why it ca
   await expect
     .poll(() => appMembersOf(others[0]!, id), { timeout: 120_000 })
     .toContain(await peerOf(alone));
+  // An absent keeper is still listed, so only its own view shows that the links are back.
+  await expect
+    .poll(() => infoOf(alone.page, id), { timeout: 120_000 })
+    .toMatchObject({ problem: '' });
   expect(await callApp(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
 });
 
