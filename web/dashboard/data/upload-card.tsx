@@ -234,7 +234,7 @@ export function OpenReference() {
           id={id}
           type="text"
           value={text}
-          placeholder="a link or ID that someone sent you"
+          placeholder="a link or ID"
           autoComplete="off"
           spellCheck={false}
           aria-invalid={problem !== ''}

@@ -34,7 +34,7 @@ const steps: Record<
   'new-job': {
     step: 1,
     title: 'This is a complete job',
-    text: 'The code on the left paints one tile of a picture; the range says that there are 96 of them. Try it on three items if you like, then press “Submit job”.',
+    text: 'The sample’s code paints one tile of a picture; the range says that there are 96 of them. Try it on three items if you like, then press “Submit job”.',
   },
   waiting: {
     step: 2,

@@ -82,7 +82,7 @@ function CreateTeam() {
   return (
     <CreateForm
       label="Create a team"
-      placeholder="an office, a school, two friends"
+      placeholder="such as a school"
       hint="Its name stays in this browser and in the link. Strangers see neither the team nor who is in it."
       maxLength={teamTitleCharsMax}
       isName={(name) => name.trim() !== ''}

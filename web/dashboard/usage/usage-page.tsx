@@ -131,7 +131,7 @@ function headingOf({ jobs, helped, cpuMs, forOthers }: MachineContribution): str
   if (jobs === 0) return 'Thank you for stopping by';
   return helped === 0
     ? `This machine contributed ${duration(cpuMs)} to your own jobs`
-    : `Thank you for donating ${duration(forOthers.cpuMs)} to ${plural(helped, 'job')} of other people`;
+    : `Thank you for donating ${duration(forOthers.cpuMs).replaceAll(' ', '\u00a0')} to other people’s jobs`;
 }
 
 const Tile = ({ label, value, below }: { label: string; value: string; below: string }) => (

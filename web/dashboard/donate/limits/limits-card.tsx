@@ -86,7 +86,11 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
             min={0}
             max={coresOfMachine}
             format={(value) =>
-              value === 0 ? 'none: everything stops' : `${value} of ${coresOfMachine}`
+              limits.whenBusy === 'ignore'
+                ? 'overridden above'
+                : value === 0
+                  ? 'none: everything stops'
+                  : `${value} of ${coresOfMachine}`
             }
             onChange={(coresInUse) => change({ coresInUse })}
           />

@@ -110,7 +110,10 @@ export function StatusNotice({
               >
                 Compute it in this tab
               </button>
-              <span> while this machine is idle.</span>
+              <span>
+                {' '}
+                while this machine is idle. This starts donating, also to other people’s jobs.
+              </span>
             </>
           ) : waiting.remedy === 'anyway' ? (
             <ComputeAnywayButton job={job.id} />

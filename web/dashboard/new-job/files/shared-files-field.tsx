@@ -82,7 +82,7 @@ export function SharedFilesField({
           type="text"
           value={reference}
           aria-label="Object link or id"
-          placeholder="paste a link from the Data page"
+          placeholder="a link from Data"
           autoComplete="off"
           spellCheck={false}
           aria-invalid={refused !== ''}
