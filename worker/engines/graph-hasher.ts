@@ -1,5 +1,6 @@
 // Hashes everything that is reachable from a value, to detect changes. Objects count with their
 // identity, so a replaced function or an equal copy is a change.
+import { writesTo } from './weak-collection-writes.ts';
 
 export class GraphHasher {
   readonly #ids = new WeakMap<object, number>();
@@ -61,6 +62,7 @@ export class GraphHasher {
     if (value instanceof Set || Array.isArray(value)) return value as Iterable<unknown>;
     if (value instanceof Date) return [value.getTime()];
     if (value instanceof URL || value instanceof URLSearchParams) return [String(value)];
+    if (value instanceof WeakMap || value instanceof WeakSet) return [writesTo(value)];
     if (value instanceof WeakRef) return [value.deref()];
     if (value instanceof Promise) return [this.#valueOf(value)];
     // `lastIndex` is not data.

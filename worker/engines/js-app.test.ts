@@ -244,6 +244,13 @@ test.each([
     changed('`db`'),
   ],
   ['const ready = Promise.resolve([Promise.resolve(1)]);', 'ready', { kind: 'unchanged' }],
+  ['const notes = new WeakMap(), key = {};', 'void notes.set(key, 1)', changed('`notes`')],
+  ['const marks = new WeakSet();', 'void marks.add(state)', changed('`marks`')],
+  [
+    'const unused = new WeakMap();',
+    'new WeakMap().set(state, 1).has(unused)',
+    { kind: 'unchanged' },
+  ],
   ['', '(globalThis.leaked = 1)', changed('`leaked`')],
   ['let n = 0; export const save = () => n;', 'n++', { kind: 'custom' }],
 ])(

@@ -15,6 +15,7 @@ import { decodeState, flattened, inspectState, type Inspection } from './app-sta
 import type { Program } from './engine.ts';
 import { hideInstrumentation } from './instrument-scopes.ts';
 import { ModuleVariables } from './module-variable-watcher.ts';
+import { countWeakCollectionWrites } from './weak-collection-writes.ts';
 
 export interface AppModule {
   readonly onCall?: (call: unknown, state: unknown, task: object) => unknown;
@@ -40,6 +41,7 @@ export async function appOf(
   const sources = { now: () => current.now(), random: () => current.random() };
   replaceGlobals(sources);
   hideInstrumentation();
+  countWeakCollectionWrites();
   const recorded = new ModuleVariables();
   const { onCall, save, restore } = await recorded.record(load);
   if (typeof onCall !== 'function')
