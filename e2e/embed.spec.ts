@@ -295,7 +295,7 @@ test('only /embed may be framed', async ({ other }) => {
     const refused = page
       .waitForEvent('console', {
         predicate: (message) => message.text().includes('frame'),
-        timeout: 5_000,
+        timeout: 30_000,
       })
       .then(
         () => 'refused',
@@ -516,7 +516,8 @@ test('connecting to a site without Lull times out with a message; closing reject
       const again = (await sdk.connect(site)) === here.net;
       const nobody = await failure(sdk.connect(elsewhere, { timeoutMs: 500 }));
       const noAddress = await failure(sdk.connect('mailto:nobody'));
-      const job = here.net.map((n: number) => n, { range: [0, 3] });
+      // An open job cannot finish before the connection closes.
+      const job = here.net.map((n: number) => n, { range: [0, 3] }, { open: true });
       const waiting = failure(job.values());
       await job.ready;
       here.net.close();

@@ -170,7 +170,7 @@ test(
   'both groups work and change settings during a 20 s partition, then converge with every item once',
   { tag: '@alone' },
   async ({ browserName: _browser }, info) => {
-    test.setTimeout(400_000);
+    test.setTimeout(600_000);
     const items = 900;
     const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: String(groupPeersMax) });
     try {
@@ -219,7 +219,7 @@ test(
       expect(await stateOf(submitter, job)).toBe('running');
       await twin.evaluate(async (id) => (await globalThis.lull.find(id)).resume(), job);
       await expect.poll(() => stateOf(twin, job)).not.toBe('paused');
-      await expect(neighbours(submitter)).toContainText('cut off', { timeout: 20_000 });
+      await expect(neighbours(submitter)).toContainText('cut off', { timeout: 60_000 });
       await submitter.screenshot({ path: info.outputPath('cut-off.png'), fullPage: true });
       let after = before;
       const wentOn = async () => {

@@ -53,7 +53,6 @@ async function fewestCopies(object: string, peers: readonly Peer[]): Promise<num
 test('after the submitter and the uploader leave, another browser imports the identity and collects all results in order', async ({
   cluster,
 }) => {
-  test.setTimeout(120_000);
   const lines = Array.from({ length: 450 }, (_, i) => `${i} ${'abcdefgh'.repeat(700 + (i % 7))}`);
   const code = `export default (line) => {
     const end = performance.now() + 40;
@@ -167,7 +166,6 @@ const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as 
 test('a private network is joined by link and isolated; returning to the public one restores its state', async ({
   cluster,
 }) => {
-  test.setTimeout(120_000);
   const [founder, outside, another] = (await Promise.all(
     ['/settings', '/', '/'].map((path) => cluster.join(path)),
   )) as [Peer, Peer, Peer];
@@ -211,7 +209,11 @@ test('a private network is joined by link and isolated; returning to the public 
   await waitForCommitted(page, job, 100);
   const inside = [await selfOn(founder.page), await selfOn(page)].toSorted();
   const publicOnes = [await selfOn(outside.page), await selfOn(another.page)].toSorted();
-  for (const each of [founder.page, page]) expect((await peersOn(each)).toSorted()).toEqual(inside);
+  for (const each of [founder.page, page]) {
+    for (const peer of publicOnes) expect(await peersOn(each)).not.toContain(peer);
+    // The founder's closed second tab is listed until its departure is noticed.
+    await expect.poll(async () => (await peersOn(each)).toSorted()).toEqual(inside);
+  }
   for (const each of [outside.page, another.page]) {
     await expect.poll(async () => (await peersOn(each)).toSorted()).toEqual(publicOnes);
     expect(await each.evaluate((id) => globalThis.lull.job(id) ?? null, job)).toBeNull();

@@ -97,10 +97,15 @@ test(
     await donate(page, { whenBusy: 'yield', idleAfterSeconds: 0.8 });
     await free(page);
 
-    await page.keyboard.press('a');
-    await reaches('in-use');
+    // The reason lasts only 0.8 s after a key, so the user types until it has been seen everywhere.
+    const seenInUse = new AbortController();
+    const type = async () => {
+      while (!seenInUse.signal.aborted) await page.keyboard.press('a', { delay: 100 });
+    };
+    await Promise.all([type(), reaches('in-use').finally(() => seenInUse.abort())]);
     await free(page);
-    await limits(page, { idleAfterSeconds: 4 });
+    // Cooling lasts until the limit is lowered again.
+    await limits(page, { idleAfterSeconds: 120 });
     await page.keyboard.press('a');
     await reaches('cooling');
     await limits(page, { idleAfterSeconds: 0.8 });
@@ -274,12 +279,26 @@ test(
       // A hidden tab gets no input, so it waits one second instead of two.
       await expect.poll(async () => (await state()).workersAllowed, { intervals: [20] }).toBe(1);
       expect((await state()).quietMs).toBeLessThan(2_000);
-      await tab.show();
-      await expect.poll(async () => (await state()).reason.code, { intervals: [10] }).toBe('shown');
-      expect((await state()).workersAllowed).toBe(0);
-      expect(await page.evaluate(() => document.body.innerText)).toContain(
+      // The reason lasts only a second, so the page itself watches for it.
+      const whileShown = await page.evaluateHandle(
+        (message) => {
+          const seen = { workersAllowed: -1, onPage: false };
+          const look = setInterval(() => {
+            const { reason, workersAllowed } = globalThis.lull.metrics().resources;
+            if (reason.code === 'shown')
+              seen.workersAllowed = Math.max(seen.workersAllowed, workersAllowed);
+            if (seen.workersAllowed < 0) return;
+            seen.onPage = document.body.innerText.includes(message);
+            if (seen.onPage) clearInterval(look);
+          }, 10);
+          return seen;
+        },
         localReasonMessage('shown').replace(/\.$/, ''),
       );
+      await tab.show();
+      await expect
+        .poll(() => whileShown.jsonValue(), { intervals: [20] })
+        .toEqual({ workersAllowed: 0, onPage: true });
       await expect.poll(async () => (await state()).workersAllowed, { intervals: [20] }).toBe(1);
       expect((await state()).quietMs).toBeGreaterThanOrEqual(2_000);
 

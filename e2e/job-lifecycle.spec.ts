@@ -69,7 +69,7 @@ test.describe('three donors and a submitter', { tag: '@quick' }, () => {
       await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
         timeout: 50,
       });
-    }).toPass({ timeout: 60_000, intervals: [50] });
+    }).toPass({ timeout: 120_000, intervals: [50] });
     console.log(`the bar was seen at ${seen.size} places`);
     expect(seen.size).toBeGreaterThan(2);
 

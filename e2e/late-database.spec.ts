@@ -5,14 +5,16 @@ import { getText, putText } from './harness/objects.ts';
 
 test.use({ browsers: 'shared' });
 
-const openMs = 9_000;
 const notice = 'is slow to open';
 
-/** Delays the database on the next page load only. */
+/** Holds the database back until `releaseDatabase`, on the next page load only. */
 async function slowOnce(page: Page): Promise<void> {
-  await page.addInitScript((ms) => {
+  await page.addInitScript(() => {
     if (sessionStorage.getItem('slow') === null) return;
     sessionStorage.removeItem('slow');
+    const released = new Promise((release) =>
+      addEventListener('release-database', release, { once: true }),
+    );
     const open = indexedDB.open.bind(indexedDB);
     indexedDB.open = (name, version) => {
       const request = open(name, version);
@@ -22,15 +24,18 @@ async function slowOnce(page: Page): Promise<void> {
         listen(type, (event) => {
           const tell = () =>
             typeof heard === 'function' ? heard.call(request, event) : heard.handleEvent(event);
-          if (type === 'success') setTimeout(tell, ms);
+          if (type === 'success') void released.then(tell);
           else tell();
         });
       };
       return request;
     };
-  }, openMs);
+  });
   await page.evaluate(() => sessionStorage.setItem('slow', 'yes'));
 }
+
+const releaseDatabase = (page: Page) =>
+  page.evaluate(() => dispatchEvent(new Event('release-database')));
 
 test('a tab adopts a late database without a reload, and keeps the data received meanwhile', async ({
   cluster,
@@ -46,7 +51,8 @@ test('a tab adopts a late database without a reload, and keeps the data received
     'not here',
     'meanwhile',
   ]);
-  await expect(page.getByText(notice)).toBeHidden({ timeout: 2 * openMs });
+  await releaseDatabase(page);
+  await expect(page.getByText(notice)).toBeHidden({ timeout: 30_000 });
   await expect.poll(() => getText(page, before)).toBe('from before');
   expect(await getText(page, meanwhile)).toBe('meanwhile');
   await page.reload();

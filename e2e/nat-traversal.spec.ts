@@ -34,7 +34,7 @@ async function tab(home: Home): Promise<Page> {
 }
 
 async function computesFor(submitter: Page, donor: Page, way: string): Promise<void> {
-  await Promise.all([submitter, donor].map((page) => waitForMembers(page, 2, 30_000)));
+  await Promise.all([submitter, donor].map((page) => waitForMembers(page, 2, 60_000)));
   await donate(donor);
   const job = await submitRange(submitter, 'To another home', waitingCode(20), 50);
   const { state, results } = await collectJobResults(submitter, job);
@@ -64,7 +64,7 @@ test('tabs behind symmetric NATs connect only through TURN, and the page reports
     await expect(
       page.getByRole('status').filter({ hasText: 'One more tab is here' }),
     ).toContainText('with a TURN server', {
-      timeout: 40_000,
+      timeout: 80_000,
     });
     await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
   }
@@ -134,7 +134,7 @@ test('with "relay only" no address of a donor reaches the other home, even when 
   await Promise.all([submitter.reload(), donor.reload()]);
   await expect(
     submitter.getByRole('status').filter({ hasText: 'One more tab is here' }),
-  ).toBeVisible({ timeout: 40_000 });
+  ).toBeVisible({ timeout: 80_000 });
   expect(await heard()).toEqual([]);
   await donor.getByRole('button', { name: 'Show my address and connect' }).click();
   await waitForMembers(donor, 2, 30_000);

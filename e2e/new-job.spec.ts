@@ -76,8 +76,9 @@ test('the editor completes and checks the task API, a generator creates the item
 
 test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
   const { page, profile } = await cluster.join('/jobs/new');
-  await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
+  // The name comes last, so a saved draft that has it has the input too.
   await page.getByLabel('Input', { exact: true }).fill('a\nb');
+  await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
   await page.waitForFunction(() =>
     localStorage.getItem('lull-draft-left')?.includes('Written yesterday'),
   );

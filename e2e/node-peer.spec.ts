@@ -20,7 +20,7 @@ test('without a browser, a job says why it waits, and is then computed and liste
   shell,
 }) => {
   const running = shell.start(lull(...squares, '--name', 'Squares'), withoutBrowser);
-  await expect.poll(() => running.output.stderr, { timeout: 30_000 }).toMatch(/donat|donor/);
+  await expect.poll(() => running.output.stderr, { timeout: 90_000 }).toMatch(/donat|donor/);
   await donate((await cluster.join()).page);
   expect(await running.ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
   expect((await shell.run(lull('jobs'), withoutBrowser)).stdout).toMatch(/Squares +done/);

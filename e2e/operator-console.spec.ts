@@ -144,6 +144,9 @@ test('the operator denies a reported job, upgrades an app under load, and decide
         'export const onCall = (vote, votes) => ({ tea: ++votes[vote], upgraded: true });',
       );
       await look('an app');
+      await expect
+        .poll(() => user.evaluate(() => globalThis.lull.apps().map(({ name }) => name)))
+        .toContain('Poll');
       // The new version continues from a vote that the old one has counted.
       await user.evaluate(() =>
         globalThis.lull

@@ -36,6 +36,8 @@ test(what, async ({ cluster }) => {
   });
   const [heardSecond, heardOther] = looking as [(typeof looking)[0], (typeof looking)[0]];
   await expect.poll(() => heardSecond.jsonValue()).toEqual(['hello']);
+  // Local storage reaches another process asynchronously, in no order with the channel.
+  await expect.poll(() => second.evaluate(() => localStorage.getItem('test'))).toBe('kept');
   const seen = (page: typeof second) =>
     page.evaluate(async () => ({
       free: await navigator.locks.request('test', { ifAvailable: true }, (lock) => lock !== null),

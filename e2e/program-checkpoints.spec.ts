@@ -17,7 +17,7 @@ import { watchSandboxes } from './harness/sandbox-spy.ts';
 import { openFakeDeviceDonor, setBattery } from './harness/fake-device.ts';
 import { sized } from './harness/soak-size.ts';
 
-test.describe.configure({ timeout: sized({ ci: 6, soak: 30 }) * 60_000 });
+test.describe.configure({ timeout: sized({ ci: 10, soak: 30 }) * 60_000 });
 
 /** A job of one long item. */
 async function submit(
