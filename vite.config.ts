@@ -3,6 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
 import { recordPackages } from './web/build/bundled-packages.ts';
+import { chunkGroups } from './web/build/chunk-groups.ts';
 import { siteNotices, thirdPartyNotices } from './web/build/third-party-notices.ts';
 import { pythonClient, pythonTerminal } from './web/python/client-plugin.ts';
 import { samplePrograms } from './web/samples/programs-plugin.ts';
@@ -14,6 +15,7 @@ import { sandboxPage } from './web/build/sandbox-page-plugin.ts';
 import { serviceWorker } from './web/build/service-worker-plugin.ts';
 
 const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.url));
+const entries = { main: page('index.html'), embed: page('embed.html') };
 
 /** Set by `npm run dev`. */
 const devServer = process.env['LULL_DEV_SERVER'];
@@ -71,7 +73,7 @@ export default defineConfig({
     target: 'es2022',
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
-    rollupOptions: { input: { main: page('index.html'), embed: page('embed.html') } },
+    rollupOptions: { input: entries, output: { codeSplitting: { groups: chunkGroups(entries) } } },
   },
   test: {
     root: '.',
