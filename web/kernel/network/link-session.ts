@@ -51,10 +51,14 @@ import { progressBytesPerMsMin } from './stall-timeout.ts';
  */
 const dataProvesLivenessMs = 6_000;
 
-/** Why a link closed: the remote peer's bye, or a local error; neither if it simply closed. */
+/** Why a link closed. It is empty if this tab chose to close the link. */
 export interface LinkEnd {
+  /** The remote peer's bye. */
   readonly bye?: Bye;
+  /** A local error. */
   readonly broken?: string;
+  /** The connection closed without a bye. */
+  readonly lost?: true;
 }
 
 /** What a session needs from the manager. */
@@ -137,7 +141,7 @@ export class LinkSession implements FrameCarrier {
       garbage,
     });
     this.#inbound = new InboundData(host.budget, garbage);
-    link.onClose(() => this.#end({}));
+    link.onClose(() => this.#end({ lost: true }));
   }
 
   /** Starts receiving, beginning with the messages buffered since the handshake. */

@@ -278,6 +278,28 @@ test('pending calls fail as unreachable as soon as their link closes', async () 
   });
 });
 
+test('a peer whose links keep dropping is redialled with backoff, until a link is stable', async () => {
+  const { clock, kernels, net } = await tabs(['ada', 'bob']);
+  const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
+  const peer = bob.self.peer;
+  const call = async () =>
+    (await clock.finish(ada.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer }))).ok;
+  /** Drops the link, and returns the whole seconds until a call gets through again. */
+  const dropAndRedial = async () => {
+    net.drop(ada.self.peer, peer);
+    const droppedAt = clock.now();
+    do await clock.advance(100);
+    while (!(await call()));
+    return Math.floor((clock.now() - droppedAt) / 1_000);
+  };
+  expect(await call()).toBe(true);
+  const waited: number[] = [];
+  for (let drops = 0; drops < 6; drops++) waited.push(await dropAndRedial());
+  expect(waited).toEqual([0, 1, 2, 4, 8, 8]);
+  await clock.advance(5_000);
+  expect([await dropAndRedial(), await dropAndRedial()]).toEqual([0, 0]);
+});
+
 test('a leaving tab sends a bye, and causes no warning', async () => {
   const { clock, kernels, linksOf, link } = await tabs(['ada', 'bob']);
   await link('ada', 'bob');

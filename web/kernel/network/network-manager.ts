@@ -22,6 +22,7 @@ import type { SecurityManager } from '../security-manager.ts';
 import type { Self } from '../service.ts';
 import type { Binding } from './binding.ts';
 import { RpcCalls, totalLengthOf, type FrameCarrier } from './rpc-calls.ts';
+import { FlapDamping } from './flap-damping.ts';
 import { handshake, formatByeReason, sendBye, type AuthenticatedLink } from './handshake.ts';
 import { InboundBudget } from './inbound-data.ts';
 import { InboundRate } from './inbound-rate.ts';
@@ -88,6 +89,7 @@ export class NetworkManager implements RemoteSender {
   readonly #calls: RpcCalls;
   readonly #relay: Relay;
   readonly #inboundRate: InboundRate;
+  readonly #flapDamping: FlapDamping;
   readonly #host: LinkSessionHost;
   /** The link in use to each peer. `#all` also has those that are about to close. */
   readonly #sessions = new Map<PeerId, LinkSession>();
@@ -115,6 +117,7 @@ export class NetworkManager implements RemoteSender {
       this.#sessions.get(peer),
     );
     this.#inboundRate = new InboundRate(options.platform.clock);
+    this.#flapDamping = new FlapDamping(options.platform.clock);
     this.#host = {
       platform: options.platform,
       calls: this.#calls,
@@ -327,6 +330,10 @@ export class NetworkManager implements RemoteSender {
       return Promise.resolve(unreachableFault('This tab has left the network.'));
     const inFlight = this.#dials.get(peer);
     if (inFlight !== undefined) return inFlight;
+    if (this.#flapDamping.suppresses(peer))
+      return Promise.resolve(
+        unreachableFault('Links to the other tab keep closing right after they open.'),
+      );
     if (this.#isFull())
       return Promise.resolve(
         failure('overloaded', `This tab already has ${this.#all.size} links.`),
@@ -467,6 +474,9 @@ export class NetworkManager implements RemoteSender {
       why.broken ?? (why.bye === undefined || expected ? undefined : formatByeReason(why.bye));
     if (reason !== undefined)
       this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
+    const failed = why.lost === true || reason !== undefined;
+    if (!this.#sessions.has(session.peer))
+      this.#flapDamping.onClosed(session.peer, session.openedAt, failed);
     this.#changed();
   }
 

@@ -89,6 +89,11 @@ export class MemoryNetwork {
       if (pair.joins(a, b)) this.#closeWhenNoticed(pair, () => this.#isCut(a, b));
   }
 
+  /** Closes the links between `a` and `b` without a bye. They can dial each other again. */
+  drop(a: PeerId, b: PeerId): void {
+    for (const pair of this.#links) if (pair.joins(a, b)) pair.vanish();
+  }
+
   /** Cuts every pair with one end on each side. */
   partition(left: readonly PeerId[], right: readonly PeerId[]): void {
     for (const a of left) for (const b of right) this.cut(a, b);
