@@ -48,13 +48,30 @@ async function holdersAmong(peers: readonly Peer[], object: string) {
   return { manifest, held, without };
 }
 
+/** Waits until `count` of the peers hold distinct slices of every segment. */
+const waitForHolders = (peers: readonly Peer[], object: string, count: number) =>
+  expect
+    .poll(async () => Math.min(...(await holdersAmong(peers, object)).held), {
+      timeout: 60_000,
+      intervals: [500],
+    })
+    .toBe(count);
+
 test(
   '20 MiB survive the loss of four of nine tabs and then two more, and are repaired automatically',
   { tag: '@alone' },
   async ({ cluster }) => {
     const peers = await Promise.all(Array.from({ length: 9 }, () => cluster.join('/data')));
-    await Promise.all(peers.map(({ page }) => donate(page)));
+    // The reader donates only after the put, so that it gets none of the object.
+    const reader = peers[8]!;
+    await Promise.all(peers.slice(0, 8).map(({ page }) => donate(page)));
     await Promise.all(peers.map(({ page }) => waitForMembers(page, 9, 40_000)));
+    // Nine tabs that are still caching the site would compete with the put for the processor.
+    await Promise.all(
+      peers.map(({ page }) =>
+        page.evaluate(async () => void (await navigator.serviceWorker.ready)),
+      ),
+    );
     const size = 20 * MiB;
     const expected = { size, sha256: createHash('sha256').update(noise(size)).digest('hex') };
 
@@ -63,13 +80,16 @@ test(
     console.log(
       `put of 20 MiB among nine tabs: ${((performance.now() - putAt) / 1000).toFixed(1)} s`,
     );
+    const { manifest, held } = await holdersAmong(peers, object);
+    expect([manifest.k, manifest.n]).toEqual([2, 6]);
+    expect(Math.min(...held)).toBeGreaterThanOrEqual(manifest.holders.length);
+    // A put gives up on holders that stall, and repair then fills their slots.
+    await waitForHolders(peers, object, 6);
     const before = await holdersAmong(peers, object);
-    expect([before.manifest.k, before.manifest.n]).toEqual([2, 6]);
-    expect(Math.min(...before.held)).toBe(6);
+    expect(before.without).toContain(reader);
+    await donate(reader.page);
 
-    // Kills the uploader and three slice holders. The reader has never had any of the object.
-    const reader = before.without[0]!;
-    expect(reader).toBeDefined();
+    // Kills the uploader and three slice holders.
     const holding = peers.filter((peer) => !before.without.includes(peer));
     const killed = holding.slice(0, 4);
     await Promise.all(killed.map(({ profile }) => profile.kill()));
@@ -80,12 +100,7 @@ test(
     );
 
     const living = peers.filter((peer) => !killed.includes(peer));
-    await expect
-      .poll(async () => Math.min(...(await holdersAmong(living, object)).held), {
-        timeout: 60_000,
-        intervals: [500],
-      })
-      .toBe(Math.min(before.manifest.n, living.length));
+    await waitForHolders(living, object, living.length);
     const repairedSeconds = (performance.now() - killedAt) / 1000;
     console.log(
       `every segment on each of the five living ${repairedSeconds.toFixed(1)} s after the kill`,

@@ -63,9 +63,13 @@ test('offline without a cache, pages that lack a script say so, and the others w
     ServiceWorkerContainer.prototype.register = () =>
       Promise.reject(new DOMException('Not in here.', 'SecurityError'));
   });
+  // The other pages are prefetched one by one when the tab is idle, and this one is the last.
+  const prefetched = profile.context.waitForEvent('requestfinished', {
+    predicate: (request) => request.url().includes('/assets/operator-page-'),
+    timeout: 120_000,
+  });
   const page = await profile.tab(`${cluster.server.url}/jobs`);
-  // The other pages are prefetched when the tab is idle.
-  await page.waitForLoadState('networkidle');
+  await prefetched;
   await cluster.server.kill();
   await page.getByRole('button', { name: 'New job' }).click();
   const code = page.getByLabel('Code', { exact: true });
