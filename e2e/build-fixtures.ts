@@ -3,6 +3,14 @@
 import { preparedProgram } from './harness/compiled-programs.ts';
 import { builtRelease, releases } from './harness/past-releases.ts';
 
-await preparedProgram('fasttree');
-await preparedProgram('sqlite3');
-for (const commit of Object.values(releases)) await builtRelease(commit);
+async function preparePrograms(): Promise<void> {
+  await preparedProgram('fasttree');
+  await preparedProgram('sqlite3');
+}
+
+async function buildReleases(): Promise<void> {
+  for (const commit of Object.values(releases)) await builtRelease(commit);
+}
+
+// Each takes about one core.
+await Promise.all([preparePrograms(), buildReleases()]);

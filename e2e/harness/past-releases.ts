@@ -1,9 +1,10 @@
 // Builds the server and site of a past release from its commit.
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -32,10 +33,11 @@ export async function builtRelease(commit: string): Promise<string> {
   const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
   const configs = ['vite.config.ts', 'signaling/vite.config.ts', 'web/terminal/vite.config.ts'];
   for (const config of configs.filter((path) => existsSync(join(building, path))))
-    execFileSync(process.execPath, [vite, 'build', '-c', config, '--logLevel', 'error'], {
-      cwd: building,
-      stdio: ['ignore', 'inherit', 'inherit'],
-    });
+    await promisify(execFile)(
+      process.execPath,
+      [vite, 'build', '-c', config, '--logLevel', 'error'],
+      { cwd: building },
+    );
   await rename(building, folder).catch((error: unknown) => {
     // A parallel test may have built it first, and be using it.
     if (!existsSync(folder)) throw error;
