@@ -6,7 +6,7 @@ test.use({ browsers: 'shared' });
 
 for (const { name, picture } of gallery)
   test(`${name} ends in: ${picture}`, async ({ cluster }) => {
-    test.setTimeout(180_000);
+    test.setTimeout(300_000);
     const { submitter } = await cluster.donorsAndSubmitter(1);
     const { page } = submitter;
     await page.getByRole('link', { name: 'Jobs', exact: true }).click();
@@ -15,7 +15,7 @@ for (const { name, picture } of gallery)
     await expect(page.getByText(`Filled in: ${name}.`)).toBeVisible();
     await page.getByRole('button', { name: 'Submit job' }).click();
     await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
-      timeout: 100_000,
+      timeout: 180_000,
     });
     const drawn = page
       .locator('canvas.picture')

@@ -91,7 +91,8 @@ test('the standalone page example runs', async () => {
   try {
     const page = await profile.context.newPage();
     await page.goto(`${alone.origin}/`);
-    await expect(page.locator('#squares')).toHaveText('1 4 9 16');
+    // Covers a cold start: loading the SDK, joining the network and the donors' first job.
+    await expect(page.locator('#squares')).toHaveText('1 4 9 16', { timeout: 60_000 });
   } finally {
     await alone.close();
   }

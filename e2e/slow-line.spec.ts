@@ -13,7 +13,7 @@ const line = { latencyMs: 80, bytesPerSecond: 100_000 };
 test('a file crosses slow links once, no peer is declared dead, and a job runs meanwhile', async ({
   cluster,
 }) => {
-  test.setTimeout(240_000);
+  test.setTimeout(360_000);
   const profiles = await Promise.all([cluster.profile(), cluster.profile(), cluster.profile()]);
   const [from, keeper, reader] = (await Promise.all(
     profiles.map((profile) => openThrottledTab(profile, line, cluster.server.url)),

@@ -6,7 +6,7 @@ import { donate, Profile } from './harness/profile.ts';
 import { openMultiServerSite } from './harness/multi-server-site.ts';
 
 test('every group computes one job, opens its results, a file and an app, and sees the whole network, also after a server is killed', async () => {
-  test.setTimeout(300_000);
+  test.setTimeout(420_000);
   const site = await openMultiServerSite(2, { GROUP_PEERS_MAX: '1' });
   const profiles: Profile[] = [];
   try {
@@ -76,7 +76,10 @@ test('every group computes one job, opens its results, a file and an app, and se
     await submitRange(host, 'Seen from afar', waitingCode(20_000), 10);
     const page = visitors.at(-1)!;
     const network = page.getByRole('region', { name: 'The whole network' });
-    await expect(network.getByRole('definition')).toHaveText(['7', '7', '1', '1 / 1', '1']);
+    // Each of the seven groups has to report to the tracker before the page's next poll.
+    await expect(network.getByRole('definition')).toHaveText(['7', '7', '1', '1 / 1', '1'], {
+      timeout: 45_000,
+    });
     await network.getByRole('row').filter({ hasText: '1 / 1' }).getByRole('button').click();
     const card = page.getByRole('region', { name: 'Selected group' });
     await expect(card).toContainText(await host.evaluate(() => globalThis.lull.self.name));

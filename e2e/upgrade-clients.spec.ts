@@ -105,9 +105,12 @@ test('a gateway and a donor run through the upgrade, and the donor leaves versio
   expect(plain.results).toMatchObject([{ value: 0 }, { value: 2 }]);
   expect(await seeded.evaluate((job) => job.progress)).toMatchObject({ committed: 0, failed: 0 });
   await expect.poll(() => seeded.evaluate((job) => job.reason)).toContain('older version of Lull');
-  expect((await seeded.evaluate((job) => job.standing())).sentence).toContain(
-    'an older version of Lull',
-  );
+  // `standing` asks the members anew, and reports a stalled donor as not responding.
+  await expect
+    .poll(async () => (await seeded.evaluate((job) => job.standing())).sentence, {
+      timeout: 30_000,
+    })
+    .toContain('an older version of Lull');
   await donate(page);
   const by = [await page.evaluate(() => globalThis.lull.self.identity)];
   expect(await seeded.evaluate((job) => job.results())).toMatchObject(

@@ -188,7 +188,10 @@ test('lull usage prints only the usage of its own identity', async () => {
   await lull('map', module, '--range', '0..12');
   const { rows, total } = JSON.parse(await lull('usage', '--json')) as Usage;
   expect(rows).toMatchObject([{ calls: 12, cost: 6 }]);
-  expect((await usageAt(givers[0]!, { of: rows[0]!.id })).total).toEqual(total);
+  // The other donor's last commit may reach the submitter before it reaches this donor.
+  await expect
+    .poll(async () => (await usageAt(givers[0]!, { of: rows[0]!.id })).total, { timeout: 30_000 })
+    .toEqual(total);
   expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });
 
