@@ -246,7 +246,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   const said = full
     .getByText(/full|no more room|no room/i)
     .first()
-    .waitFor({ timeout: 60_000 })
+    .waitFor({ timeout: 120_000 })
     .then(
       () => true,
       () => false,

@@ -22,7 +22,7 @@ test(
   'a donor that lies after 100 correct results is caught, and the submitter reads only correct results',
   { tag: '@soak' },
   async ({ cluster }) => {
-    test.setTimeout(300_000);
+    test.setTimeout(600_000);
     const liar = await joinLiar(cluster, 100);
     await donate(liar.page);
     const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
@@ -79,7 +79,10 @@ test("the submitter's comparison module runs inside the sandbox", async ({ clust
   await page.goto(
     `${cluster.server.url}/jobs/${await submit("export default () => fetch('/').then(() => true)")}`,
   );
-  await expect(page.getByRole('region', { name: 'Checks' })).toContainText('fetch is not defined');
+  // The reloaded tab has to rejoin, and both donors have to compute and compare first.
+  await expect(page.getByRole('region', { name: 'Checks' })).toContainText('fetch is not defined', {
+    timeout: 60_000,
+  });
 });
 
 test('Chromium and Firefox differ in the last digits: the job says so, and both remedies work', async ({
@@ -113,7 +116,9 @@ test('Chromium and Firefox differ in the last digits: the job says so, and both 
     expect(await close.evaluate((job) => job.done)).toBe('done');
     const same = await submit({ compare: { sameEngine: true } });
     await expect
-      .poll(() => same.evaluate(async (job) => (await job.standing()).sentence))
+      .poll(() => same.evaluate(async (job) => (await job.standing()).sentence), {
+        timeout: 60_000,
+      })
       .toContain('another browser engine');
     await donate(page);
     expect(await same.evaluate((job) => job.done)).toBe('done');

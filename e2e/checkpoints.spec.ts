@@ -16,15 +16,18 @@ const following = (value: number) => (value * 48_271) % 2_147_483_647;
 
 /**
  * Runs `steps` steps, each depending on the previous one, and records the steps at which a donor
- * started or resumed.
+ * started or resumed. The first donor stays at the middle step, so that it cannot finish before a
+ * slow test interrupts it.
  */
 const longCode = (steps: number) => `export default async (item, task) => {
   let { step, value, begun } = task.restored ?? { step: 0, value: item + 1, begun: [] };
   begun = [...begun, step];
   for (; step < ${steps}; step++) {
-    await task.checkpoint({ step, value, begun });
-    task.progress(step / ${steps});
-    await new Promise((passed) => setTimeout(passed, ${stepMs}));
+    do {
+      await task.checkpoint({ step, value, begun });
+      task.progress(step / ${steps});
+      await new Promise((passed) => setTimeout(passed, ${stepMs}));
+    } while (begun.length === 1 && step === ${steps / 2});
     value = (value * 48_271) % 2_147_483_647;
   }
   return { value, begun };

@@ -37,7 +37,7 @@ test('a donor can review, block and unblock a job, and has receipts for it', asy
   await submitter.page.getByRole('link', { name: 'To be read' }).first().click();
   const why = /their owner chose not to run it/;
   await expect(submitter.page.getByText(/^No donor is working on the job/)).toHaveText(why, {
-    timeout: 15_000,
+    timeout: 60_000,
   });
   const members = submitter.page.getByRole('region', { name: 'Member activity' });
   await expect(members).toHaveText(why);

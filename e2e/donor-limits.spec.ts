@@ -48,10 +48,13 @@ test('calls, timers and items share one core and respect its duty cycle', async 
   );
   await callApp(user, app, 'spin');
   await expect(donor).toHaveTitle(/^Running an app/);
-  const job = await submit(user, `export default () => ${spin(3_000)}`, 1);
-  await donor.waitForFunction(() =>
-    globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'),
-  );
+  // Watch from the start: the item may run, and even end, before the submission returns.
+  const [, job] = await Promise.all([
+    donor.waitForFunction(() =>
+      globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'),
+    ),
+    submit(user, `export default () => ${spin(3_000)}`, 1),
+  ]);
   const call = (await callApp(user, app, 'spin')) as Interval;
   const [from, until] = (await intervalsOf(user, job))[0]!;
   expect(Math.min(call[1], until)).toBeLessThanOrEqual(Math.max(call[0], from));
