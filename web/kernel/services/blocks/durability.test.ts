@@ -1,6 +1,6 @@
 // Edge cases in which acknowledged data could be lost, or stay under-replicated until the next
 // change.
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { unwrap, failure } from '../../lib/outcome.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Storage } from '../../platform.ts';
@@ -48,6 +48,20 @@ it('an object uploaded by a lone tab is replicated as soon as a member joins', a
   await world.add('two');
   world.view();
   // Without the three-second delay that applies to other tabs' new objects.
+  await world.clock.advance(200);
+  expect(await world.copies(one, ref.id)).toBe(1);
+});
+
+it('repair runs although the clock advances between two readings, as it does in Node', async () => {
+  world = new World('fine clock');
+  const now = world.clock.now.bind(world.clock);
+  let readings = 0;
+  vi.spyOn(world.clock, 'now').mockImplementation(() => now() + ++readings / 1_000);
+  const one = await world.add('one', { donating: false });
+  world.view();
+  const ref = await world.put(one, [bytesOf(900)]);
+  await world.add('two');
+  world.view();
   await world.clock.advance(200);
   expect(await world.copies(one, ref.id)).toBe(1);
 });

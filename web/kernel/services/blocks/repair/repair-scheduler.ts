@@ -386,7 +386,7 @@ export class RepairScheduler {
       if (plan.lacking > 0 && this.#refusing.size > 0) this.#checkIn(id, retryEveryMs);
       return;
     }
-    const at = this.#mayActAt(facts, plan);
+    const at = this.#mayActAt(facts, plan, now);
     if (at > now) {
       this.#dequeue(id);
       this.#checkIn(id, at - now);
@@ -410,8 +410,11 @@ export class RepairScheduler {
    * When this tab may act. Each steward waits one delay longer than the previous one, and acts only
    * if there was no progress.
    */
-  #mayActAt({ id, size }: TrackedObject, { rank, held, lacking, job }: RepairPlan): number {
-    const now = this.platform.clock.now();
+  #mayActAt(
+    { id, size }: TrackedObject,
+    { rank, held, lacking, job }: RepairPlan,
+    now: number,
+  ): number {
     let waiting = this.#lacking.get(id);
     if (waiting === undefined || held > waiting.held || lacking < waiting.lacking)
       this.#lacking.set(id, (waiting = { since: now, held, lacking }));
@@ -484,7 +487,8 @@ export class RepairScheduler {
     const facts = this.#factsOf(id);
     if (facts === undefined) return undefined;
     const plan = this.#planOf(facts);
-    if (plan.job !== undefined && this.#mayActAt(facts, plan) <= this.platform.clock.now())
+    const now = this.platform.clock.now();
+    if (plan.job !== undefined && this.#mayActAt(facts, plan, now) <= now)
       return { facts, job: plan.job };
     this.#consider(id);
     return undefined;
