@@ -20,15 +20,20 @@ const offline = (command: readonly string[]) => [
   ...command,
 ];
 
+/** Empty if the process has exited meanwhile. */
+function readProcessFile(pid: string, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
 /** The processes that have inherited a test's environment. */
 const survivors = (folder: string) =>
-  readdirSync('/proc').filter((pid) => {
-    try {
-      return readFileSync(`/proc/${pid}/environ`, 'utf8').includes(`XDG_CACHE_HOME=${folder}\0`);
-    } catch {
-      return false;
-    }
-  });
+  readdirSync('/proc').filter((pid) =>
+    readProcessFile(pid, 'environ').includes(`XDG_CACHE_HOME=${folder}\0`),
+  );
 
 test.afterEach(({ shell }) => expect.poll(() => survivors(shell.folder)).toEqual([]));
 
@@ -72,7 +77,7 @@ test('a job outlives a crash of the browser that computes it', async ({ shell })
   const program = shell.start(offline([process.execPath, 'main.mjs']));
   await program.prints('first 4');
   const isBrowser = (pid: string) =>
-    /^(?!.*--type=).*--user-data-dir=/s.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+    /^(?!.*--type=).*--user-data-dir=/s.test(readProcessFile(pid, 'cmdline'));
   for (const pid of survivors(shell.folder).filter(isBrowser)) process.kill(Number(pid), 'SIGKILL');
   await program.prints('has crashed');
   program.child.stdin.end();

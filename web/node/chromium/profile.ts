@@ -255,7 +255,7 @@ export async function donate(page: Page, limits: Partial<Limits> = {}): Promise<
 }
 
 /** Waits until `page` sees `count` members, including itself. */
-export async function waitForMembers(page: Page, count: number, timeout = 20_000): Promise<void> {
+export async function waitForMembers(page: Page, count: number, timeout = 60_000): Promise<void> {
   await page.waitForFunction((wanted) => globalThis.lull.peers().length >= wanted, count, {
     timeout,
     polling: 100,
