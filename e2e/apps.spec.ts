@@ -301,7 +301,9 @@ test('tabs of the first release with apps keep and call apps alongside current t
     await waitForMembers(fresh, 3, 60_000);
     const ids = [ofOld, await hostListApp(fresh)] as const;
     for (const id of ids) {
-      await expect.poll(() => appMembersOf(old, id), { timeout: 60_000 }).toHaveLength(3);
+      // The old release invites no keepers while an app sleeps, so calls keep it awake.
+      const members = () => callApp(old, id, 'all').then(() => appMembersOf(old, id));
+      await expect.poll(members, { timeout: 120_000 }).toHaveLength(3);
       expect([await callApp(old, id, 'old'), await callApp(fresh, id, 'new')]).toEqual([1, 2]);
     }
     const rename = () =>
