@@ -16,21 +16,17 @@ import { fetchClockSkewMs } from './adapters/browser/clock-skew.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
-import { objectSource } from './dashboard/data/object-source.ts';
-import { donorSource } from './dashboard/donate/donor-source.ts';
-import { resultHealthSource } from './dashboard/job/details/result-health.ts';
 import { mountDashboard, renderProblem } from './dashboard/mount.tsx';
-import { timelineSource } from './dashboard/timeline/source.ts';
-import { networkSource } from './dashboard/network/network-source.ts';
-import { trialSource } from './dashboard/new-job/trial/trial-source.ts';
 import { inUseLimits } from './dashboard/settings/in-use-limits.ts';
 import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
+import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
 import { createLull } from './sdk/lull.ts';
 import { profileSettings } from './startup/profile-settings.ts';
 import { PageKernel } from './sdk/host/page-kernel.ts';
+import { kernelSources } from './startup/kernel-sources.ts';
 import { nameSettings } from './startup/name-settings.ts';
 import { teamSettings } from './startup/team-settings.ts';
 
@@ -75,12 +71,8 @@ async function run(): Promise<void> {
   mountDashboard(root, {
     lull,
     snapshots,
-    objects: objectSource(() => host.bus()),
+    ...kernelSources(() => host.bus()),
     durable: durableStorage(),
-    donor: donorSource(() => host.bus()),
-    keeping: resultHealthSource(() => host.bus()),
-    timelines: timelineSource(() => host.bus()),
-    network: networkSource(() => host.bus()),
     profile,
     openOperator: async (...key) =>
       (await import('./startup/operator-session.ts')).operatorSession(
@@ -89,7 +81,6 @@ async function run(): Promise<void> {
       )(...key),
     name,
     team,
-    trials: trialSource(() => host.bus()),
     packages: async (...asked) =>
       (await import('./sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
     summarizeTable: codec.summarizeTable,
@@ -180,7 +171,9 @@ async function run(): Promise<void> {
     onElected: () => void startAsLeader(),
     onWaiting: startAsFollower,
   });
-  if (import.meta.env.PROD) registerServiceWorker();
+  // The service worker caches every page. Without one, this tab has to load them itself.
+  if (import.meta.env.PROD)
+    void registerServiceWorker().then((registered) => (registered ? undefined : prefetchPages()));
   reloadOnNewerSite(snapshots, {
     clock,
     random,

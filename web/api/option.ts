@@ -38,7 +38,8 @@ export type Options = Readonly<Record<string, Option | OptionGroup>>;
 /** Has exactly the properties of `T`, so that the compiler keeps a table and its type in step. */
 export type OptionsOf<T> = { readonly [Name in keyof T]-?: Option | OptionGroup };
 
-const formatBound = (bound: number) => bound.toLocaleString('en');
+/** Not `toLocaleString`: this runs as the page loads, and would load the locale data first. */
+const formatBound = (bound: number) => String(bound).replaceAll(/\B(?=(?:\d{3})+$)/g, ',');
 
 export const integer = (min: number, max: number): OptionDomain => ({
   schema: v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max)),

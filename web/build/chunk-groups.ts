@@ -1,6 +1,7 @@
 // Groups shared modules into a few chunks. By default the bundler makes a chunk for each combination
 // of importers, which costs dozens of requests before the first render.
-import type { Rolldown } from 'vite';
+import { fileURLToPath } from 'node:url';
+import { normalizePath, type Rolldown } from 'vite';
 
 /** The paths of the site's two HTML entry points. */
 interface Entries {
@@ -8,35 +9,50 @@ interface Entries {
   readonly embed: string;
 }
 
+const source = (path: string) =>
+  normalizePath(fileURLToPath(new URL(`../${path}`, import.meta.url)));
+
 export function chunkGroups(entries: Entries): Rolldown.CodeSplittingGroup[] {
-  let main: ReadonlySet<string> | undefined;
-  let embed: ReadonlySet<string> | undefined;
-  return [
+  const [isInMain, isInEmbed] = [importedBy(entries.main), importedBy(entries.embed)];
+  const isInKernel = importedBy(source('startup/kernel-starter.ts'));
+  const isInDonatePage = importedBy(source('dashboard/donate/donate-page.tsx'));
+  const groups: Rolldown.CodeSplittingGroup[] = [
     // The main page loads these anyway. They are split so that the embed does not load React.
     {
       name(id, context) {
-        main ??= staticImportsOf(entries.main, context);
-        embed ??= staticImportsOf(entries.embed, context);
-        if (!main.has(id)) return null;
-        return embed.has(id) ? 'core' : 'dashboard';
+        if (!isInMain(id, context)) return null;
+        return isInEmbed(id, context) ? 'core' : 'dashboard';
       },
       minShareCount: 2,
-      includeDependenciesRecursively: false,
     },
-    // Components that several of the lazily loaded pages use.
+    // Every visitor loads these two next.
+    {
+      name(id, context) {
+        if (isInMain(id, context)) return null;
+        if (isInKernel(id, context)) return 'kernel';
+        return isInDonatePage(id, context) ? 'donate' : null;
+      },
+    },
+    // Components that several of the other pages use. The editor's would bring CodeMirror.
     {
       name: 'components',
-      test: /[\\/]web[\\/]dashboard[\\/]/,
-      minShareCount: 3,
-      includeDependenciesRecursively: false,
+      test: /[\\/]web[\\/]dashboard[\\/](?!new-job[\\/]editor)/,
+      minShareCount: 2,
     },
   ];
+  return groups.map((group) => ({ ...group, includeDependenciesRecursively: false }));
 }
 
-/** `entry` and every module that it imports statically, directly or not. */
-function staticImportsOf(entry: string, context: Rolldown.ChunkingContext): ReadonlySet<string> {
-  const found = new Set([entry]);
-  for (const id of found)
-    for (const imported of context.getModuleInfo(id)?.importedIds ?? []) found.add(imported);
-  return found;
+/** A test for `entry` and every module that it imports statically, directly or not. */
+function importedBy(entry: string): (id: string, context: Rolldown.ChunkingContext) => boolean {
+  let found: Set<string> | undefined;
+  return (id, context) => {
+    if (found === undefined) {
+      found = new Set([entry]);
+      for (const importer of found)
+        for (const imported of context.getModuleInfo(importer)?.importedIds ?? [])
+          found.add(imported);
+    }
+    return found.has(id);
+  };
 }

@@ -1,12 +1,12 @@
 // Mounts the dashboard and maps each route to its page.
 import { StrictMode, useDeferredValue } from 'react';
-import { createRoot } from 'react-dom/client';
+import { createRoot, type Root } from 'react-dom/client';
 import { confirmCloseDuringHandover } from './donate/handover-notice.tsx';
 import { HomePage } from './donate/home-page.tsx';
 import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
 import { notifyWhenDone } from './job/actions/notify-when-done.ts';
-import { prefetchPages, lazyPage } from './shell/lazy-page.tsx';
+import { lazyPage, PageLoader } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
 import { ProblemPage } from './problem-page.tsx';
@@ -17,7 +17,7 @@ import { TeamInvitePrompt } from './usage/team-invite-prompt.tsx';
 
 export { renderProblem } from './problem-page.tsx';
 
-// A first-time visitor waits for one page only; the others are prefetched when the browser is idle.
+// A visitor loads only the pages that they open.
 const DataPage = lazyPage(() => import('./data/data-page.tsx').then((module) => module.DataPage));
 const ObjectPage = lazyPage(() =>
   import('./data/object-page.tsx').then((module) => module.ObjectPage),
@@ -52,21 +52,22 @@ const OperatorPage = lazyPage(() =>
 );
 
 /**
- * Renders the pages into `root`. They read `snapshots` and send commands through the other deps,
+ * Renders the pages into `container`. They read `snapshots` and send commands through the other deps,
  * none of which has to be ready yet.
  */
-export function mountDashboard(root: HTMLElement, deps: DashboardDeps): void {
+export function mountDashboard(container: HTMLElement, deps: DashboardDeps): Root {
   notifyWhenDone(deps.snapshots, navigate);
   confirmCloseDuringHandover(deps.snapshots);
   showStateInTitle(deps.snapshots);
-  void deps.lull.ready.then(prefetchPages, prefetchPages);
-  createRoot(root).render(
+  const root = createRoot(container);
+  root.render(
     <StrictMode>
       <DepsContext value={deps}>
         <Dashboard />
       </DepsContext>
     </StrictMode>,
   );
+  return root;
 }
 
 function Dashboard() {
@@ -85,9 +86,11 @@ function Dashboard() {
       <InvitePrompt />
       <TeamInvitePrompt />
       <DiscardNotice />
-      <PageBoundary key={path}>
-        <Page route={route} />
-      </PageBoundary>
+      <PageLoader>
+        <PageBoundary key={path}>
+          <Page route={route} />
+        </PageBoundary>
+      </PageLoader>
     </Shell>
   );
 }

@@ -5,12 +5,16 @@ import { serviceWorkers } from '../storage/site-data.ts';
 /** Delayed so that it does not slow down joining and the first render. */
 const delayMs = 4_000;
 
-export function registerServiceWorker(): void {
-  setTimeout(() => {
-    // Refused in private windows and if site data is blocked. The page then needs the server to
-    // load, but otherwise works.
-    serviceWorkers()
-      ?.register('/sw.js')
-      .catch(() => undefined);
-  }, delayMs);
+/**
+ * Resolves with false if the browser refuses, as it does in some private windows and if site data
+ * is blocked.
+ */
+export async function registerServiceWorker(): Promise<boolean> {
+  await new Promise((resolve) => setTimeout(resolve, delayMs));
+  const container = serviceWorkers();
+  if (container === undefined) return false;
+  return container.register('/sw.js').then(
+    () => true,
+    () => false,
+  );
 }

@@ -1,13 +1,12 @@
-// Lazily loaded pages. Once a page's script has loaded, it renders immediately, without a flash of
-// the fallback.
-import { lazy, Suspense, useState, type ComponentType } from 'react';
+// Lazily loaded pages.
+import { lazy, Suspense, type ComponentType, type ReactNode } from 'react';
 import { Skeleton } from '../components/widgets.tsx';
 
 const loaders: (() => Promise<unknown>)[] = [];
 
 /**
- * Prefetches the pages one by one, so that navigation is instant. A page that fails now is fetched
- * again when it is opened.
+ * Fetches the pages one by one, so that they open without the server. A page that fails now is
+ * fetched again when it is opened.
  */
 export async function prefetchPages(): Promise<void> {
   for (const fetch of loaders) {
@@ -24,26 +23,23 @@ const idle = () =>
     else setTimeout(resolve, 500);
   });
 
+/** Must be rendered inside `PageLoader`. */
 export function lazyPage<P extends object>(
   load: () => Promise<ComponentType<P>>,
 ): ComponentType<P> {
-  let loaded: ComponentType<P> | undefined;
-  const fetch = async () => ({ default: (loaded ??= await load()) });
-  const LazyComponent = lazy(fetch);
-  loaders.push(fetch);
-  return function LazyPage(props: P) {
-    // Fixed while the page is open: switching components would reset its state.
-    const [Page] = useState(() => loaded ?? LazyComponent);
-    return (
-      <Suspense fallback={<Loading />}>
-        <Page {...props} />
-      </Suspense>
-    );
-  };
+  loaders.push(load);
+  return lazy(async () => ({ default: await load() }));
 }
 
-const Loading = () => (
-  <div className="card">
-    <Skeleton lines={6} label="The page is being fetched" />
-  </div>
+/** One boundary for all pages, so that a deferred navigation shows the old page until the next one has loaded. */
+export const PageLoader = ({ children }: { readonly children: ReactNode }) => (
+  <Suspense
+    fallback={
+      <div className="card">
+        <Skeleton lines={6} label="The page is being fetched" />
+      </div>
+    }
+  >
+    {children}
+  </Suspense>
 );
