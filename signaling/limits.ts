@@ -1,5 +1,5 @@
 // Every limit of the server, in one place; the unit is the last word of each name. Tests pass
-// others to `startServer`; operators set the first three in the environment.
+// others to `startServer`; operators set the first four in the environment.
 import { reportBytesMax } from '../web/kernel/limits.ts';
 import type { Rate } from '../web/kernel/lib/async/token-bucket.ts';
 

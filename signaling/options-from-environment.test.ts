@@ -31,6 +31,13 @@ describe('the environment', () => {
     expect(() => optionsFromEnvironment(environment)).toThrow(sentence);
   });
 
+  test('set how long small groups wait for their merge', () => {
+    expect(optionsFromEnvironment({}).limits).toMatchObject({ mergeAfterMs: 60_000 });
+    expect(optionsFromEnvironment({ MERGE_AFTER_SECONDS: '3' }).limits).toMatchObject({
+      mergeAfterMs: 3_000,
+    });
+  });
+
   test('passes ICE servers on unchanged', () => {
     const servers = [
       {

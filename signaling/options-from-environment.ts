@@ -1,8 +1,8 @@
 // Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX,
-// SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX, TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES,
-// PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and those in ice-settings.ts. (serve.ts
-// reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting aborts startup with a one-line
-// message.
+// MERGE_AFTER_SECONDS, SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX, TRUST_PROXY, ORIGINS,
+// OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and
+// those in ice-settings.ts. (serve.ts reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting
+// aborts startup with a one-line message.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -40,6 +40,13 @@ export function optionsFromEnvironment(
     1,
     1_000_000,
   );
+  const mergeAfterSeconds = integer(
+    environment,
+    'MERGE_AFTER_SECONDS',
+    defaultServerLimits.mergeAfterMs / 1_000,
+    1,
+    86_400,
+  );
   return {
     port: integer(environment, 'PORT', 8787, 0, 65_535),
     host,
@@ -60,6 +67,7 @@ export function optionsFromEnvironment(
     rates: rates(environment),
     limits: {
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
+      mergeAfterMs: mergeAfterSeconds * 1_000,
       socketsMax,
       socketsPerAddressMax,
       trackerKeysPerAddressMax:
