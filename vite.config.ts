@@ -25,8 +25,13 @@ const sources = '{web,worker,signaling,e2e}';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [
   `${sources}/**/*.full.test.ts`,
-  'web/sim/**/*.test.ts',
-  'web/kernel/integration/{erasure-coded-storage,groups}.test.ts',
+  // Networks of whole kernels.
+  'web/{sim,kernel/integration}/**/*.test.ts',
+  'web/sdk/{apps,results,scenarios,status,storage}/**/*.test.ts',
+  // Python, compilers and compiled programs.
+  '{web/rewriter,web/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
+  'signaling/process.test.ts',
+  'web/kernel/services/{resources/aimd-worker-limit,scheduler/donor/fair-share,usage/anomalies/anomaly-detection}.test.ts',
 ];
 /**
  * Tests of the full suite that mock a shared module, which has no effect once another file has
@@ -81,16 +86,27 @@ export default defineConfig({
       {
         extends: true,
         root: '.',
-        test: { name: 'quick', include: [`${sources}/**/*.test.{ts,tsx}`], exclude: fullSuite },
+        test: { name: 'quick', include: [`${sources}/**/*.test.ts`], exclude: fullSuite },
+      },
+      {
+        extends: true,
+        root: '.',
+        test: {
+          name: 'pages',
+          include: ['web/**/*.test.tsx'],
+          environment: './web/dashboard/testing/dom-environment.ts',
+        },
       },
       { extends: true, root: '.', test: { name: 'full', include: fullSuite, exclude: isolated } },
       { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
     ],
-    reporters: ['default', './e2e/failure-reporter.ts'],
+    reporters: ['default', './e2e/summary-reporter.ts'],
     environment: 'node',
+    setupFiles: ['./e2e/unit-setup.ts'],
     // No test may download from the internet.
     env: { PYTHON_MIRROR: 'off' },
-    testTimeout: 60_000,
+    // Only against hangs: tests have their deadlines in virtual time.
+    testTimeout: 180_000,
     // No test file changes what another reads, and a process for each file was a fifth of all their
     // time.
     pool: 'threads',

@@ -9,16 +9,22 @@ process.env['PYTHON_MIRROR'] = 'off';
 export default defineConfig({
   testDir: '.',
   testMatch: '*.spec.ts',
-  // Every test is in exactly one project. Parallel tests load the machine, so those that measure
-  // time run alone.
+  // Every test is in exactly one project. Parallel tests load the machine, so those of a donor who
+  // yields to load run alone.
   projects: [
-    { name: 'quick', grep: /@quick/, grepInvert: /@alone/, outputDir: '../test-results/quick' },
-    { name: 'together', grepInvert: /@quick|@alone/, outputDir: '../test-results/together' },
+    { name: 'quick', grep: /@quick/, outputDir: '../test-results/quick' },
+    {
+      name: 'together',
+      grepInvert: /@quick|@alone|@soak-only/,
+      outputDir: '../test-results/together',
+    },
     { name: 'alone', grep: /@alone/, outputDir: '../test-results/alone' },
+    { name: 'soak-only', grep: /@soak-only/, outputDir: '../test-results/soak-only' },
   ],
   fullyParallel: false,
   timeout: 180_000,
-  expect: { timeout: 15_000 },
+  // A deadline only ends a hang. Speed is for `npm run bench`.
+  expect: { timeout: 30_000 },
   forbidOnly: true,
-  reporter: [['list'], ['./failure-reporter.ts']],
+  reporter: [['list'], ['./summary-reporter.ts']],
 });

@@ -14,30 +14,47 @@ const files = ['web', 'worker', 'signaling', 'e2e']
   )
   .toSorted();
 
-const commandsOf = (runner: string) =>
-  [...quick, ...full].map(({ command }) => command).filter((command) => command.includes(runner));
 const outputOf = ([program, ...args]: readonly string[]) =>
   execFileSync(program!, args, { cwd: root, encoding: 'utf8', stdio: 'pipe' });
 
-/** Lines of the form "file:line:column › title". */
-const browserTestsOf = (command: readonly string[]) =>
-  outputOf([...command, '--list']).match(/\S+\.spec\.ts:\d+:\d+ › .*/g) ?? [];
+/** The projects that CI's steps select from a runner, once for each time that they run. */
+function projectsInCi(runner: string): string[] {
+  const commands = [...quick, ...full]
+    .map(({ command }) => command)
+    .filter((command) => command.includes(runner));
+  const options = commands.flatMap((command) => command.slice(command.indexOf(runner) + 2));
+  const valuesOf = (...names: string[]) =>
+    options.filter((_, at) => names.includes(options[at - 1] ?? ''));
+  // Any other option might filter tests.
+  expect(2 * valuesOf('--project', '--config', '--workers', '--maxWorkers').length).toBe(
+    options.length,
+  );
+  return valuesOf('--project').toSorted();
+}
 
-test('CI runs every browser test of every spec file once', () => {
-  const selected = commandsOf('playwright').flatMap(browserTestsOf).toSorted();
-  expect(selected).toEqual([...new Set(browserTestsOf(playwright))].toSorted());
-  const covered = new Set(selected.map((line) => join(root, 'e2e', line.split(':')[0]!)));
-  expect([...covered].toSorted()).toEqual(files.filter((file) => /\.spec\.\w+$/.test(file)));
-}, 180_000);
+test('CI runs every browser test once, except those for the soak alone', () => {
+  const listed = [
+    ...outputOf([...playwright, '--list']).matchAll(/\[(\S+)\] › ((\S+\.spec\.ts):.*)/g),
+  ];
+  const distinct = (group: number) => [...new Set(listed.map((match) => match[group]!))].toSorted();
+  expect(distinct(1).filter((project) => project !== 'soak-only')).toEqual(
+    projectsInCi('playwright'),
+  );
+  expect(distinct(2)).toHaveLength(listed.length);
+  expect(distinct(3).map((file) => join(root, 'e2e', file))).toEqual(
+    files.filter((file) => /\.spec\.\w+$/.test(file)),
+  );
+});
 
 test('CI runs every unit test file once', () => {
-  const selected = commandsOf('vitest').flatMap((command) => {
-    const options = command.slice(command.indexOf('run') + 1);
-    return JSON.parse(outputOf([...vitest, 'list', ...options, '--filesOnly', '--json'])) as {
-      file: string;
-    }[];
-  });
-  expect(selected.map(({ file }) => resolve(file)).toSorted()).toEqual(
+  const listed = JSON.parse(outputOf([...vitest, 'list', '--filesOnly', '--json'])) as {
+    file: string;
+    projectName: string;
+  }[];
+  expect([...new Set(listed.map(({ projectName }) => projectName))].toSorted()).toEqual(
+    projectsInCi('vitest'),
+  );
+  expect(listed.map(({ file }) => resolve(file)).toSorted()).toEqual(
     files.filter((file) => /\.test\.\w+$/.test(file)),
   );
 });

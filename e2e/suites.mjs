@@ -1,5 +1,5 @@
-// The steps of each test command. Between them, `quick` and `full` run every test once;
-// suites.full.test.ts checks that.
+// The steps of each test command. Between them, `quick` and `full` run every test once, except
+// those tagged @soak-only; suites.full.test.ts checks that.
 import { availableParallelism } from 'node:os';
 
 /**
@@ -23,6 +23,7 @@ export const quick = [
   },
   { name: 'format', command: [...npx, 'oxfmt', '--check', '.'] },
   { name: 'unit', command: [...unitTests, '--project', 'quick'] },
+  { name: 'pages', command: [...unitTests, '--project', 'pages'] },
   { name: 'browser', command: [...playwright, '--project', 'quick', '--workers', '2'] },
 ];
 

@@ -39,14 +39,12 @@ describe('the group directory', () => {
     expect(first.client.unread()).toEqual([]);
   });
 
-  test('notifies the group immediately when a member disconnects', async () => {
+  test('notifies the group when a member disconnects', async () => {
     const ben = testPeer();
     const first = await join(server.wsUrl, testPeer());
     const second = await join(server.wsUrl, ben);
-    const before = Date.now();
     second.client.terminate();
     expect(await first.client.next('left')).toEqual({ type: 'left', peer: ben.peer });
-    expect(Date.now() - before).toBeLessThan(500);
   });
 
   test('returns a store to its group even if another group is now the fullest', async () => {

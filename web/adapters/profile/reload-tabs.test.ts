@@ -3,7 +3,7 @@ import { createProfileReloader } from './reload-tabs.ts';
 
 test('a change in one tab reloads every tab of the profile once', async () => {
   const loads: string[] = [];
-  const name = `moves ${Math.random()}`;
+  const name = 'one profile';
   const channels = ['a', 'b', 'c'].map((tab) => ({ tab, channel: new BroadcastChannel(name) }));
   const heard = new Promise<void>((resolve) => {
     const [first] = channels.map(({ tab, channel }) =>

@@ -1,5 +1,6 @@
 // Jobs against a ledger whose limits are scaled down a thousandfold.
 import { expect, test, vi } from 'vitest';
+import { sized } from '../../../e2e/harness/soak-size.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { actorsPerJobMax, eventsPerJobMax } from '../../kernel/limits.ts';
@@ -22,8 +23,8 @@ async function reload(net: TestNetwork, tab: Tab): Promise<void> {
   await net.join(tab.name, true);
 }
 
-test("a job of a hundred times the limit of events finishes, and a donor's ledger does not grow with it", async () => {
-  const items = 100 * eventsPerJobMax;
+test("a job of many times the limit of events finishes, and a donor's ledger does not grow with it", async () => {
+  const items = sized({ ci: 15, soak: 100 }) * eventsPerJobMax;
   const net = await TestNetwork.open('hundredfold', { groups: 5, script: tripleIn(1_000) });
   const job = await net.map(items);
   const values = job.values();

@@ -1,6 +1,7 @@
 // Creates the public API on the kernel of a test peer.
+import { countLines } from '../../../worker/codec/count-lines.ts';
 import { packTable } from '../../../worker/codec/pack-table-pages.ts';
-import { initialLineScan } from '../../kernel/lib/encoding/line-count.ts';
+import type { LineScanState } from '../../kernel/lib/encoding/line-count.ts';
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
 import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
@@ -14,7 +15,8 @@ import type { Lull } from '../types.ts';
 
 /** Packs values in-process, in place of the page's Worker. */
 const codec = {
-  countLines: () => Promise.resolve({ ...initialLineScan, begun: 0, plain: true }),
+  countLines: (bytes: Uint8Array, before: LineScanState) =>
+    Promise.resolve(countLines(bytes, before)),
   packTable,
   packPage: async (values: readonly unknown[]) => {
     await readFiles(filesIn(values));

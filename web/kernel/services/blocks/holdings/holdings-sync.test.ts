@@ -336,18 +336,15 @@ describe('holdings', () => {
     expect(one.holdings.of(slot().object)).toEqual([]);
   });
 
-  it('of thousands of objects synchronise quickly', async () => {
+  it('of thousands of objects synchronise in a few messages', async () => {
     const group = new Group();
     const many = Array.from({ length: 20_000 }, () => slot());
-    const one = group.add(1, many);
+    group.add(1, many);
     const two = group.add(2);
     await group.clock.advance(1_000);
     expect(holders(two, many[19_999]!.object)).toEqual(['1:1.0']);
     expect(group.sent.query).toBeLessThan(12);
     expect(group.sent.bytes).toBeLessThan(20_000 * 36);
-    const began = performance.now();
-    for (const { object } of many) two.holdings.of(object);
-    expect(performance.now() - began).toBeLessThan(1_000);
-    void one;
+    expect(many.filter(({ object }) => two.holdings.of(object).length !== 1)).toEqual([]);
   });
 });

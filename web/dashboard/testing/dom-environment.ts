@@ -1,0 +1,15 @@
+// The Vitest environment of the pages' tests: Node with a simulated DOM.
+import { builtinEnvironments, type Environment } from 'vitest/runtime';
+
+export default {
+  name: 'pages',
+  // The kernels behind the pages read files, which a build for the browser would turn into assets.
+  viteEnvironment: 'ssr',
+  async setup(global, options) {
+    // Node's own are closer to a browser's than happy-dom's.
+    const native = { Blob, File, URL, AbortController, AbortSignal };
+    const environment = await builtinEnvironments['happy-dom'].setup(global, options);
+    Object.assign(global, native);
+    return environment;
+  },
+} satisfies Environment;

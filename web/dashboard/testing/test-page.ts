@@ -1,0 +1,175 @@
+// The dashboard in a simulated DOM, on a tab of a network of full kernels in virtual time. It has no
+// layout, styles, Workers or real sandbox: what needs those is tested in e2e.
+import { fireEvent, within, type ByRoleMatcher } from '@testing-library/dom';
+import { expect, onTestFinished, vi } from 'vitest';
+import { seededRandom } from '../../kernel/testing/seeded-random.ts';
+import type { Tab, TestNetwork } from '../../sdk/testing/test-network.ts';
+import { kernelSources } from '../../startup/kernel-sources.ts';
+import { nameSettings } from '../../startup/name-settings.ts';
+import { teamSettings } from '../../startup/team-settings.ts';
+import { summarizeTable } from '../../text/table/summary.ts';
+import { mountDashboard } from '../mount.tsx';
+import type { ProfileSource } from '../settings/profile-source.ts';
+import { connectSnapshots } from '../snapshot-store.ts';
+
+type Text = string | RegExp;
+
+const stepMs = 250;
+const waitMsMax = 180_000;
+
+const needsBrowser = () => Promise.reject(new Error('This needs a real browser.'));
+const noChanges = () => () => undefined;
+
+const publicProfile = ({ lull }: Tab): ProfileSource => ({
+  network: null,
+  networks: () => [],
+  linkOf: () => '',
+  invite: { state: () => null, subscribe: noChanges, refuse: () => undefined },
+  identity: () => Promise.resolve({ identity: lull.self.identity, kept: true, others: [] }),
+  make: needsBrowser,
+  moveTo: needsBrowser,
+  forget: needsBrowser,
+  secret: needsBrowser,
+  identityOf: needsBrowser,
+  bringIn: needsBrowser,
+  become: needsBrowser,
+  remove: needsBrowser,
+});
+
+let closeOpenPage: (() => void) | undefined;
+
+/**
+ * There is one document, so this closes the page that was open, and starts with empty web storage.
+ * The tab's kernel keeps running.
+ */
+export function openPage(net: TestNetwork, tab: Tab, path: string): TestPage {
+  closeOpenPage?.();
+  vi.useFakeTimers({
+    now: net.clock.wall(),
+    toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
+  });
+  history.replaceState(null, '', path);
+  const { bus } = tab.kernel;
+  const { store: snapshots, disconnect } = connectSnapshots(bus);
+  const [name, team] = [nameSettings(), teamSettings(seededRandom(tab.name), 'public')];
+  name.serve(bus);
+  team.serve(bus);
+  const container = document.body.appendChild(document.createElement('div'));
+  const root = mountDashboard(container, {
+    ...kernelSources(() => bus),
+    lull: tab.lull,
+    snapshots,
+    name,
+    team,
+    summarizeTable,
+    profile: publicProfile(tab),
+    durable: { state: () => 'kept', subscribe: noChanges, ask: () => Promise.resolve() },
+    packages: needsBrowser,
+    openOperator: needsBrowser,
+    chooseRelayOnly: () => undefined,
+  });
+  closeOpenPage = () => {
+    closeOpenPage = undefined;
+    root.unmount();
+    container.remove();
+    disconnect();
+    localStorage.clear();
+    sessionStorage.clear();
+    vi.useRealTimers();
+  };
+  onTestFinished(() => closeOpenPage?.());
+  return new TestPage(net);
+}
+
+/** Every method advances virtual time until it can do its work. */
+export class TestPage {
+  constructor(
+    private readonly net: TestNetwork,
+    private readonly root: () => HTMLElement = () => document.body,
+  ) {}
+
+  /** The part of the page that has this role and name. */
+  part(role: ByRoleMatcher, name?: Text): TestPage {
+    return new TestPage(this.net, () => this.#byRole(role, name));
+  }
+
+  /** Resolves with the first result of `attempt` that is not an exception. */
+  async eventually<T>(attempt: () => T): Promise<T> {
+    for (let waitedMs = 0; ; waitedMs += stepMs) {
+      // Pages load, and React renders, in real time.
+      await vi.dynamicImportSettled();
+      try {
+        return attempt();
+      } catch (error) {
+        if (waitedMs >= waitMsMax)
+          throw new Error(`${String(error)}\nThe page says: ${document.body.textContent}`, {
+            cause: error,
+          });
+      }
+      await this.net.clock.advance(stepMs);
+      await vi.advanceTimersByTimeAsync(stepMs);
+    }
+  }
+
+  get text(): string {
+    return this.root().textContent;
+  }
+
+  shows(text: Text): Promise<void> {
+    return this.eventually(() => expect(this.text).toMatch(text));
+  }
+
+  stopsShowing(text: Text): Promise<void> {
+    return this.eventually(() => expect(this.text).not.toMatch(text));
+  }
+
+  find(role: ByRoleMatcher, name?: Text): Promise<HTMLElement> {
+    return this.eventually(() => this.#byRole(role, name));
+  }
+
+  async click(name: Text, role: ByRoleMatcher = 'button'): Promise<void> {
+    const target = await this.eventually(() => {
+      const found = this.#byRole(role, name);
+      expect(found).not.toHaveProperty('disabled', true);
+      return found;
+    });
+    fireEvent.click(target);
+  }
+
+  field(label: Text): Promise<HTMLInputElement> {
+    return this.eventually(() => within(this.root()).getByLabelText<HTMLInputElement>(label));
+  }
+
+  /** Types into a field, or chooses an option by its value. */
+  async fill(label: Text, value: string): Promise<void> {
+    fireEvent.change(await this.field(label), { target: { value } });
+  }
+
+  /** Types a line into the only text box, and presses Enter. */
+  async enter(value: string): Promise<void> {
+    const box = await this.find('textbox');
+    fireEvent.change(box, { target: { value } });
+    fireEvent.keyDown(box, { key: 'Enter' });
+  }
+
+  async chooseFiles(label: Text, ...files: File[]): Promise<void> {
+    fireEvent.change(await this.field(label), { target: { files } });
+  }
+
+  /** Presses a button, and resolves with the text of the file that it saves. */
+  async download(button: Text): Promise<string> {
+    using saved = vi.spyOn(URL, 'createObjectURL');
+    using _navigation = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockReturnValue();
+    await this.click(button);
+    await this.eventually(() => expect(saved).toHaveBeenCalled());
+    return (saved.mock.calls[0]![0] as Blob).text();
+  }
+
+  #byRole(role: ByRoleMatcher, name?: Text): HTMLElement {
+    // Without styles nothing is hidden, and the check for that is most of a query's cost.
+    const options = { hidden: true, ...(name !== undefined && { name }) };
+    const [first] = within(this.root()).queryAllByRole(role, options);
+    if (first === undefined) throw new Error(`There is no ${role} named ${String(name)}.`);
+    return first;
+  }
+}
