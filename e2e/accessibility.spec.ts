@@ -1,11 +1,9 @@
 // Every page passes axe in light and dark mode, and fits a phone screen.
-import type { Page } from 'playwright';
 import { createAccessibilityChecker } from './harness/accessibility.ts';
 import { hostSample, typeCall } from './harness/app-pages.ts';
 import { expect, test } from './harness/cluster.ts';
+import { goTo } from './harness/navigation.ts';
 import { donate } from './harness/profile.ts';
-
-test.use({ browsers: 'shared' });
 
 const code = `export default (n, task) => {
   if (n === 3) { task.log('about to fail'); throw new RangeError('No room at ' + n); }
@@ -16,16 +14,6 @@ const reduce = `export default (values) => ({
   heatmap: { x: [0, 1], y: [0, 1], values: [[0, 1], [1, 0]], xLabel: 'across', yLabel: 'up' },
   lines: { x: values.map((v) => v.n), series: [{ name: 'root', y: values.map((v) => v.root) }], xLabel: 'n', yLabel: 'root' },
 });`;
-
-/** Client-side navigation, like following a link. */
-const goTo = (page: Page, path: string) =>
-  page.evaluate((to) => {
-    history.pushState(null, '', to);
-    dispatchEvent(new PopStateEvent('popstate'));
-  }, path);
-
-// axe inspects every element of every page, which takes long on slow machines.
-test.setTimeout(180_000);
 
 test('every page passes axe in light and dark mode, and fits a phone', async ({ cluster }) => {
   const { page } = await cluster.join();

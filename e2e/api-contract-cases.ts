@@ -71,10 +71,10 @@ export const cases: readonly ApiContractCase[] = [
     expected: ['1180591620717411303424', 5, true, 'Float32Array', '0.5,NaN'],
   },
   {
-    name: 'a failed item has its error, and can be retried',
+    name: 'a failed item has its error with the donor’s stack, and can be retried',
     async run(net) {
       const job = net.map(
-        (n: number) => {
+        function picky(n: number) {
           if (n === 1) throw new RangeError('One is no good.');
           return n;
         },
@@ -83,7 +83,7 @@ export const cases: readonly ApiContractCase[] = [
       );
       const errors: unknown[] = [];
       for await (const result of job) {
-        if ('error' in result) errors.push([result.index, result.error.name, result.error.message]);
+        if ('error' in result) errors.push({ ...result.error, index: result.index });
         if (result.index === 2) break;
       }
       await job.retry();
@@ -92,10 +92,26 @@ export const cases: readonly ApiContractCase[] = [
         errors,
         values: await job
           .values()
-          .catch((error: AggregateError) => [error.name, error.errors.length]),
+          .catch((error: AggregateError) => [
+            error.name,
+            ...error.errors.map(({ index, message, stack }) => ({ index, message, stack })),
+          ]),
       };
     },
-    expected: { errors: [[1, 'RangeError', 'One is no good.']], values: ['AggregateError', 1] },
+    expected: {
+      errors: [
+        expect.objectContaining({
+          index: 1,
+          input: 1,
+          name: 'RangeError',
+          message: 'One is no good.',
+        }),
+      ],
+      values: [
+        'AggregateError',
+        { index: 1, message: 'Item 1: One is no good.', stack: expect.stringContaining('picky') },
+      ],
+    },
   },
   {
     name: 'bad input is refused with a code',
@@ -119,12 +135,22 @@ export const cases: readonly ApiContractCase[] = [
       const at = await job.append([2, 3]);
       await job.close();
       const late = await job.append([4]).catch((error: LullError) => error.code);
-      const add = net.wrap((a: number, b: number) => a + b);
-      const sums = await Promise.all([add(1, 2), add(3, 4)]);
+      const add = net.wrap((a: number, b: number) => {
+        if (a < 0) throw new RangeError('Negative.');
+        return a + b;
+      });
+      const sums = await Promise.all(Array.from({ length: 300 }, (_, n) => add(n, 2)));
+      const failed = await add(-1, 2).catch((error: Error) => error.message);
       await add.close();
-      return { at, late, values: await job.values(), sums };
+      return { at, late, values: await job.values(), sums, failed };
     },
-    expected: { at: 1, late: 'job-ended', values: [2, 3, 4], sums: [3, 7] },
+    expected: {
+      at: 1,
+      late: 'job-ended',
+      values: [2, 3, 4],
+      sums: Array.from({ length: 300 }, (_, n) => n + 2),
+      failed: 'Negative.',
+    },
   },
   {
     name: 'a job is paused, resumed, reprioritised and cancelled',

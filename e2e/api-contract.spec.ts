@@ -19,7 +19,7 @@ let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 
 test.beforeAll(async () => {
-  ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
+  ({ cluster, close: closeCluster } = await openCluster());
   const donors = await Promise.all([cluster.join(), cluster.join()]);
   await Promise.all(donors.map(({ page }) => donate(page)));
   await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
@@ -64,7 +64,7 @@ const clients: Record<string, () => Promise<Client>> = {
 };
 
 for (const [where, open] of Object.entries(clients))
-  test.describe(where, () => {
+  test.describe(where, { tag: where === 'in a page' ? '@quick' : [] }, () => {
     let client: Client;
     test.beforeAll(async () => {
       client = await open();

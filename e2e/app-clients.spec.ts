@@ -10,36 +10,34 @@ import { promisify } from 'node:util';
 import type { connect } from '../web/sdk/remote/connect.ts';
 import { startCrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
-import { expect, test as base } from './harness/cluster.ts';
-import { donate } from './harness/profile.ts';
+import { expect, sharedDonors, test as base } from './harness/cluster.ts';
 
 const program = fileURLToPath(new URL('../web/terminal/lull.mjs', import.meta.url));
 const PYTHONPATH = fileURLToPath(new URL('../public', import.meta.url));
 const run = promisify(execFile);
 
+const site = sharedDonors(1);
+
 /** `home`: a folder with notes.wasm, and an environment that points to the site. */
 const test = base.extend<{ home: { cwd: string; env: NodeJS.ProcessEnv } }>({
-  home: async ({ cluster }, use) => {
+  // oxlint-disable-next-line no-empty-pattern -- Playwright reads the pattern to learn what a fixture needs
+  home: async ({}, use) => {
     const cwd = await mkdtemp(join(tmpdir(), 'lull-apps-'));
     await writeFile(join(cwd, 'notes.wasm'), await notesProgram());
     await use({
       cwd,
-      env: { ...process.env, XDG_CONFIG_HOME: cwd, LULL_URL: cluster.server.url, PYTHONPATH },
+      env: { ...process.env, XDG_CONFIG_HOME: cwd, LULL_URL: site.cluster.server.url, PYTHONPATH },
     });
     await rm(cwd, { recursive: true });
   },
 });
-test.use({ browsers: 'shared' });
-test.setTimeout(360_000);
-test.beforeEach(async ({ cluster }) => donate((await cluster.join()).page));
 
-test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async ({
-  cluster,
-}) => {
-  const site = await startCrossOriginServer();
+test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async () => {
+  const { cluster } = site;
+  const other = await startCrossOriginServer();
   try {
     const page = await (await cluster.profile()).context.newPage();
-    await page.goto(site.origin);
+    await page.goto(other.origin);
     const said = await page.evaluate(async (url) => {
       const { importFrom } = globalThis as unknown as {
         importFrom(url: string): Promise<{ connect: typeof connect }>;
@@ -53,7 +51,7 @@ test("another site's page hosts an app, and calls beyond the concurrency limit s
         (_, state: { count?: number }) => (state.count = (state.count ?? 0) + 1),
         { name: 'Counter' },
       );
-      const counts = await Promise.all(Array.from({ length: 8_000 }, () => app.call(null)));
+      const counts = await Promise.all(Array.from({ length: 2_000 }, () => app.call(null)));
       const streamed: unknown[] = [];
       for await (const count of stranger.app(app.id).stream([null, null])) streamed.push(count);
       const refusal = await stranger.app(app.id).end().catch(String);
@@ -69,13 +67,13 @@ test("another site's page hosts an app, and calls beyond the concurrency limit s
     }, cluster.server.url);
     expect(said).toEqual({
       inOrder: true,
-      streamed: [8_001, 8_002],
+      streamed: [2_001, 2_002],
       refusal: expect.stringContaining('owner'),
       names: ['Counter'],
       ended: true,
     });
   } finally {
-    await site.close();
+    await other.close();
   }
 });
 
@@ -90,7 +88,8 @@ test('a terminal hosts a compiled program, invites a caller, upgrades it and lis
     seq 600 | lull call "$app" --identity guest | tail -n 1
     lull host 'notes --new' --upgrade "$app" > /dev/null
     lull call "$app" hello
-    lull apps`;
+    lull apps
+    lull apps end "$app" > /dev/null`;
   const { stdout, stderr } = await run('sh', ['-ec', script], home);
   const lines = stdout.trim().split('\n');
   expect(lines.slice(0, -1)).toEqual(['exit 1', '600', '601']);

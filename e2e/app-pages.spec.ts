@@ -3,14 +3,11 @@ import { notesProgram } from '../worker/engines/testing/line-programs.ts';
 import { createAccessibilityChecker } from './harness/accessibility.ts';
 import { writeWhileKilling } from './harness/app-load.ts';
 import { hostSample, pressHost, typeCall } from './harness/app-pages.ts';
-import { expect, openCluster, test } from './harness/cluster.ts';
+import { expect, test } from './harness/cluster.ts';
 import { writeCode } from './harness/code-editor.ts';
-import { sized } from './harness/soak-size.ts';
 import { donate } from './harness/profile.ts';
 
-test.use({ browsers: 'shared' });
-
-test('two users share the SQL sample and the whiteboard, and the donor sees which apps it keeps', async ({
+test('two users share the SQL sample and the whiteboard, the donor sees which apps it keeps, and a compiled program is hosted from its file', async ({
   cluster,
 }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
@@ -38,6 +35,17 @@ test('two users share the SQL sample and the whiteboard, and the donor sees whic
   await other.getByRole('link', { name: 'Whiteboard' }).click();
   await owner.getByRole('img', { name: 'A board' }).click();
   await expect(other.getByRole('img', { name: 'A board with 1 stroke' })).toBeVisible();
+
+  await owner.getByRole('navigation').getByRole('link', { name: 'Apps' }).click();
+  await owner.getByRole('button', { name: 'A compiled program' }).click();
+  await owner.getByLabel('Programs').setInputFiles({
+    name: 'notes.wasm',
+    mimeType: 'application/wasm',
+    buffer: Buffer.from(await notesProgram()),
+  });
+  await owner.getByLabel('Name').fill('Notes');
+  await pressHost(owner);
+  for (const count of ['1', '2']) await expect(await typeCall(owner, '42')).toHaveText(count);
 });
 
 test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({
@@ -91,24 +99,9 @@ test('a single user hosts their own code, upgrades it, invites a guest and revok
   expect([...owners.wrong, ...guests.wrong]).toEqual([]);
 });
 
-test('a compiled program is hosted from its file, and answers lines', async ({ cluster }) => {
-  test.setTimeout(180_000);
-  const { page } = (await cluster.donorsAndSubmitter(1)).submitter;
-  await page.getByRole('link', { name: 'Apps' }).click();
-  await page.getByRole('button', { name: 'A compiled program' }).click();
-  await page.getByLabel('Programs').setInputFiles({
-    name: 'notes.wasm',
-    mimeType: 'application/wasm',
-    buffer: Buffer.from(await notesProgram()),
-  });
-  await page.getByLabel('Name').fill('Notes');
-  await pressHost(page);
-  for (const count of ['1', '2']) await expect(await typeCall(page, '42')).toHaveText(count);
-});
-
 test(
   'the SQL sample loses no write of three users when its primary is killed repeatedly',
-  { tag: '@soak' },
+  { tag: '@soak-only' },
   async ({ cluster }) => {
     test.setTimeout(15 * 60_000);
     await writeWhileKilling(cluster, {
@@ -120,22 +113,7 @@ test(
       write: (text) => ({ sql: 'insert into notes values (?)', bind: [text] }),
       read: 'select json_group_array(text order by rowid) from notes',
       rows: (answer) => JSON.parse((answer as { rows: [[string]] }).rows[0][0]) as string[],
-      kills: sized({ ci: 2, soak: 10 }),
+      kills: 10,
     });
   },
 );
-
-test('the link to an app works for a visitor in the neighbouring group', async () => {
-  const { cluster, close } = await openCluster({ GROUP_PEERS_MAX: '2' }, 'shared');
-  try {
-    const id = await hostSample(
-      (await cluster.donorsAndSubmitter(1)).submitter.page,
-      'SQL database',
-    );
-    const { page } = await cluster.join(`/apps/${id}`);
-    await expect((await typeCall(page, 'select 6 * 7')).getByRole('cell')).toHaveText('42');
-    await expect(page.getByRole('region', { name: 'Keepers' })).toContainText('in another group');
-  } finally {
-    await close();
-  }
-});

@@ -1,4 +1,4 @@
-// After all browsers close and reopen, apps restart from their keepers' disks with their state
+// After all tabs close and reopen, apps restart from their keepers' databases with their state
 // intact.
 import type { Page } from '@playwright/test';
 import { hostListApp } from './harness/test-apps.ts';
@@ -35,8 +35,8 @@ test('apps restart without their owner, with their state and every acknowledged 
   cluster,
 }) => {
   test.setTimeout(5 * 60_000);
-  const owner = await cluster.join('/', { browser: 'own' });
-  const keepers = await Promise.all([1, 2, 3].map(() => cluster.join('/', { browser: 'own' })));
+  const owner = await cluster.join();
+  const keepers = await Promise.all([1, 2, 3].map(() => cluster.join()));
   for (const { page } of keepers) await donate(page);
   await waitForMembers(owner.page, 4);
   const list = await hostListApp(owner.page);

@@ -1,27 +1,19 @@
 // Replicated apps in real tabs: callers see one history, whatever happens to the keepers.
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { contendersProgram, notesProgram } from '../worker/engines/testing/line-programs.ts';
 import {
   callApp,
   startAppLoad,
   appMembersOf,
-  peerOf,
   primaryAmong,
   writeWhileKilling,
 } from './harness/app-load.ts';
-import { hostCommandApp, hostListApp } from './harness/test-apps.ts';
-import { expect, test } from './harness/cluster.ts';
-import { partitionTabs, healPartition, enablePartitioning } from './harness/network-partition.ts';
+import { hostCommandApp } from './harness/test-apps.ts';
+import { expect, sharedGroup, test } from './harness/cluster.ts';
+import { builtProgram, preparedProgram } from './harness/compiled-programs.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
-import { releasedServer, releases } from './harness/past-releases.ts';
-import { startServer } from './harness/server.ts';
 import { sized } from './harness/soak-size.ts';
-
-test.use({ browsers: 'shared' });
 
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 const infoOf = (page: Page, id: string) =>
@@ -34,89 +26,6 @@ const hashesOf = (page: Page, id: string) =>
 const keptBy = (page: Page, id: string, count: number) =>
   expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
 const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]');
-
-test('every call applies exactly once across an upgrade and the loss of the primary', async ({
-  cluster,
-}) => {
-  const { donors, submitter } = await cluster.donorsAndSubmitter(3);
-  const { page } = submitter;
-  const id = await hostListApp(page);
-  const calls = startAppLoad(page, id, (n) => n);
-  await calls.more(10);
-  await page.evaluate(
-    (app) =>
-      globalThis.lull.app(app).upgrade(`
-        export const restore = ({ calls, rows }) => ({ rows: rows ?? calls.map((call) => ({ call })) });
-        export const onCall = (call, { rows }) =>
-          call === 'rows' ? rows.map((row) => row.call) : rows.push({ call, at: new Date(), ms: Date.now(), lot: Math.random() });`),
-    id,
-  );
-  await keptBy(page, id, 3);
-  await (await primaryAmong(donors, page, id)).profile.close();
-  await calls.more(10);
-  await calls.stop();
-  expect(calls.answers).toEqual(upTo(calls.answers.length));
-  expect(await callApp(page, id, 'rows')).toEqual(calls.answers);
-  const hashes = await hashesOf(page, id);
-  expect(hashes).toEqual([hashes[0], hashes[0]]);
-});
-
-test('concurrent calls all succeed, except one that never returns', async ({ cluster }) => {
-  const { submitter } = await cluster.donorsAndSubmitter(3);
-  const said = await submitter.page.evaluate(async () => {
-    const app = await globalThis.lull.host(
-      (call: number, state: { sum?: number }) => {
-        while (call < 0);
-        return (state.sum = (state.sum ?? 0) + call);
-      },
-      { name: 'A sum', callMs: 1_000 },
-    );
-    const many = await Promise.all(Array.from({ length: 3_000 }, () => app.call(1)));
-    const mixed = await Promise.allSettled([1, 1, -1, 1].map((call) => app.call(call)));
-    return {
-      last: many.at(-1),
-      mixed: mixed.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason))),
-    };
-  });
-  expect(said).toEqual({
-    last: 3_000,
-    mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003],
-  });
-});
-
-test('a compiled app keeps its memory through new settings and its files through an upgrade, and answers only those invited', async ({
-  cluster,
-}) => {
-  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
-  const { page } = submitter;
-  const id = await hostCommandApp(page, 'notes', { notes: await notesProgram() });
-  expect(await callApp(page, id, 'first')).toBe('1');
-  await page.evaluate(
-    (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }),
-    id,
-  );
-  expect(await callApp(page, id, 'session')).toBe('1');
-
-  const calls = startAppLoad(page, id, (n) => `note ${n}`);
-  expect(await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id)).toEqual(
-    { version: 2, from: 'files' },
-  );
-  await calls.more(5);
-  await calls.stop();
-  expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
-
-  const guest = donors[0]!.page;
-  await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
-  const given = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
-  const invited = () =>
-    guest.evaluate(
-      ([app, credential]) => globalThis.lull.app(app, { credential }).call('session'),
-      [id, given] as const,
-    );
-  expect(Number(await invited())).toBeLessThanOrEqual(calls.answers.length);
-  await page.evaluate((app) => globalThis.lull.app(app).revoke('guest'), id);
-  await expect(invited()).rejects.toThrow(/revoked/);
-});
 
 /** Runs the manual's examples as one script, and checks their documented output. */
 async function runExamples(page: Page, compiled: boolean): Promise<void> {
@@ -140,30 +49,92 @@ test(
   },
 );
 
-test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async ({
-  cluster,
-}) => {
-  test.setTimeout(5 * 60_000);
-  const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
-  const id = await hostCommandApp(page, 'notes | contenders', {
-    notes: await notesProgram(),
-    contenders: contendersProgram(),
+test.describe('on three donors', () => {
+  const group = sharedGroup(3);
+
+  test('concurrent calls all succeed, except one that never returns', async () => {
+    const { submitter } = group;
+    const said = await submitter.page.evaluate(async () => {
+      const app = await globalThis.lull.host(
+        (call: number, state: { sum?: number }) => {
+          while (call < 0);
+          return (state.sum = (state.sum ?? 0) + call);
+        },
+        { name: 'A sum', callMs: 1_000 },
+      );
+      const many = await Promise.all(Array.from({ length: 3_000 }, () => app.call(1)));
+      const mixed = await Promise.allSettled([1, 1, -1, 1].map((call) => app.call(call)));
+      await app.end();
+      return {
+        last: many.at(-1),
+        mixed: mixed.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason))),
+      };
+    });
+    expect(said).toEqual({
+      last: 3_000,
+      mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003],
+    });
   });
-  await keptBy(page, id, 3);
-  const states = new Set<unknown>();
-  for (const n of upTo(100)) {
-    expect(await callApp(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
-    const hashes = await hashesOf(page, id);
-    expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
-    states.add(hashes[0]);
-  }
-  expect(states.size).toBe(100);
+
+  test('a compiled app keeps its memory through new settings and its files through an upgrade, and answers only those invited', async () => {
+    const { donors, submitter } = group;
+    const { page } = submitter;
+    const id = await hostCommandApp(
+      page,
+      'notes',
+      { notes: await notesProgram() },
+      { replicas: 1 },
+    );
+    expect(await callApp(page, id, 'first')).toBe('1');
+    await page.evaluate(
+      (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }),
+      id,
+    );
+    expect(await callApp(page, id, 'session')).toBe('1');
+
+    const calls = startAppLoad(page, id, (n) => `note ${n}`);
+    expect(
+      await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id),
+    ).toEqual({ version: 2, from: 'files' });
+    await calls.more(5);
+    await calls.stop();
+    expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
+
+    const guest = donors[0]!.page;
+    await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
+    const given = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
+    const invited = () =>
+      guest.evaluate(
+        ([app, credential]) => globalThis.lull.app(app, { credential }).call('session'),
+        [id, given] as const,
+      );
+    expect(Number(await invited())).toBeLessThanOrEqual(calls.answers.length);
+    await page.evaluate((app) => globalThis.lull.app(app).revoke('guest'), id);
+    await expect(invited()).rejects.toThrow(/revoked/);
+    await page.evaluate((app) => globalThis.lull.app(app).end(), id);
+  });
+
+  test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async () => {
+    const { page } = group.submitter;
+    const id = await hostCommandApp(page, 'notes | contenders', {
+      notes: await notesProgram(),
+      contenders: contendersProgram(),
+    });
+    await keptBy(page, id, 3);
+    const states = new Set<unknown>();
+    for (const n of upTo(100)) {
+      expect(await callApp(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
+      const hashes = await hashesOf(page, id);
+      expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
+      states.add(hashes[0]);
+    }
+    expect(states.size).toBe(100);
+  });
 });
 
-test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose user returns', async ({
+test('a 64 MiB program moves under load, and leaves a donor whose user returns', async ({
   cluster,
 }) => {
-  test.setTimeout(7 * 60_000);
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   const { page } = submitter;
   const id = await hostCommandApp(
@@ -185,65 +156,18 @@ test('a 64 MiB program moves under load, sleeps, wakes, and leaves a donor whose
   console.log(`blackout of the move: ${Math.round(Math.max(...calls.tookMs.slice(10)))} ms`);
 
   const keeper = await primaryAmong(donors, page, id);
-  const awake = await sandboxesIn(keeper.page).count();
-  await expect
-    .poll(() => infoOf(page, id), { timeout: 180_000 })
-    .toMatchObject({ asleep: true, problem: '' });
-  expect(await sandboxesIn(keeper.page).count()).toBeLessThan(awake);
-  const began = Date.now();
-  expect(await callApp(page, id, 'session')).toBe(String(count));
-  console.log(`woken in ${Date.now() - began} ms`);
-
   await donate(keeper.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
   await keeper.page.keyboard.press('a');
-  await expect(sandboxesIn(keeper.page)).toHaveCount(0, { timeout: 1_000 });
+  await expect(sandboxesIn(keeper.page)).toHaveCount(0);
   expect(await callApp(page, id, 'session')).toBe(String(count));
   await expect
     .poll(() => infoOf(keeper.page, id), { timeout: 20_000 })
     .toMatchObject({ here: false, members: [before] });
 });
 
-test('in a partitioned group, one side responds and the other explains why it cannot', async ({
-  cluster,
-}) => {
-  test.setTimeout(4 * 60_000);
-  const donors = await Promise.all(
-    upTo(3).map(async () => {
-      const profile = await cluster.profile();
-      await enablePartitioning(profile);
-      const page = await profile.tab(cluster.server.url);
-      await donate(page);
-      await waitForMembers(page, 3);
-      return { profile, page };
-    }),
-  );
-  const id = await hostListApp(donors[0]!.page);
-  await callApp(donors[0]!.page, id, 'before');
-  await keptBy(donors[0]!.page, id, 3);
-  const alone = await primaryAmong(donors, donors[0]!.page, id);
-  const others = donors.filter((donor) => donor !== alone).map(({ page }) => page);
-  await partitionTabs([alone.page], others);
-  await Promise.all([
-    expect(callApp(alone.page, id, 'lost')).rejects.toThrow(
-      /majority of the app's keepers is unreachable/,
-    ),
-    expect(callApp(others[0]!, id, 'meanwhile')).resolves.toBe(2),
-  ]);
-  await healPartition([alone.page, ...others]);
-  await expect
-    .poll(() => appMembersOf(others[0]!, id), { timeout: 120_000 })
-    .toContain(await peerOf(alone));
-  // An absent keeper is still listed, so only its own view shows that the links are back.
-  await expect
-    .poll(() => infoOf(alone.page, id), { timeout: 120_000 })
-    .toMatchObject({ problem: '' });
-  expect(await callApp(alone.page, id, 'all')).toEqual(['before', 'meanwhile']);
-});
-
 test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({
   cluster,
 }) => {
-  test.setTimeout(3 * 60_000);
   const profile = await cluster.profile();
   await profile.context.addInitScript(`{
     globalThis.line = { sent: 0, tampers: false };
@@ -282,55 +206,16 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
   expect(await callApp(page, id, 13)).toBe(13);
 });
 
-test('tabs of the first release with apps keep and call apps alongside current tabs', async ({
-  cluster,
-}) => {
-  test.setTimeout(6 * 60_000);
-  const before = await startServer({}, undefined, await releasedServer(releases.firstWithApps));
-  const joined = async (): Promise<Page> => {
-    const page = await (await cluster.profile()).tab(before.url);
-    await donate(page);
-    return page;
-  };
-  const old = await joined();
-  await before.stop();
-  const after = await startServer({}, before.port);
-  try {
-    const ofOld = await hostListApp(old);
-    const [fresh] = await Promise.all([joined(), joined()]);
-    await waitForMembers(fresh, 3, 60_000);
-    const ids = [ofOld, await hostListApp(fresh)] as const;
-    for (const id of ids) {
-      // The old release invites no keepers while an app sleeps, so calls keep it awake.
-      const members = () => callApp(old, id, 'all').then(() => appMembersOf(old, id));
-      await expect.poll(members, { timeout: 120_000 }).toHaveLength(3);
-      expect([await callApp(old, id, 'old'), await callApp(fresh, id, 'new')]).toEqual([1, 2]);
-    }
-    const rename = () =>
-      fresh.evaluate((id) => globalThis.lull.app(id).configure({ name: 'Renamed' }), ids[1]);
-    await expect(rename()).rejects.toThrow(/older version of Lull, and has to reload/);
-    await old.close();
-    await rename();
-    for (const id of ids) expect(await callApp(fresh, id, 'all')).toEqual(['old', 'new']);
-  } finally {
-    await after.stop();
-  }
-});
-
 test(
   'the SQLite shell loses no write of three users when its primary is killed repeatedly',
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(20 * 60_000);
-    const folder = fileURLToPath(new URL('../node_modules/.cache/programs', import.meta.url));
-    await promisify(execFile)(
-      fileURLToPath(new URL('programs/build.sh', import.meta.url)),
-      [folder],
-      { maxBuffer: 2 ** 26 },
-    );
     await writeWhileKilling(cluster, {
       async host(page) {
-        const program = readFileSync(`${folder}/sqlite3.wasm`).toString('base64');
+        // Rewriting an unprepared SQLite in the browser takes minutes.
+        const path = await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3');
+        const program = readFileSync(path).toString('base64');
         await page.evaluate(
           `void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`,
         );
@@ -340,7 +225,7 @@ test(
       write: (text) => `INSERT INTO notes VALUES ('${text}');`,
       read: 'SELECT text FROM notes ORDER BY rowid;',
       rows: (answer) => String(answer).split('\n'),
-      kills: sized({ ci: 2, soak: 10 }),
+      kills: sized({ ci: 1, soak: 10 }),
     });
   },
 );

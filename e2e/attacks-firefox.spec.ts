@@ -4,7 +4,7 @@ import type { Page } from 'puppeteer-core';
 import { attacks } from './attacks/attacks.ts';
 import { attempt, type RangePage } from './attacks/attempt.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
-import { keepSecrets } from './attacks/witness.ts';
+import { keepSecrets, secret } from './attacks/witness.ts';
 import { startAttackSite, type AttackSite } from './harness/attack-site.ts';
 import { startFirefox, type Firefox } from './harness/firefox.ts';
 
@@ -35,7 +35,6 @@ async function openRange(): Promise<Page> {
 test('in Firefox no escape that works in a plain Worker works in a job', async () => {
   test.setTimeout(300_000);
   const [page, witness] = [rangePage(await openRange()), rangePage(await openRange())];
-  const secret = Math.random().toString(36).slice(2).padEnd(12, 'x');
   await witness.evaluate(keepSecrets, { secret, site: site.origin });
   const rows: { name: string; control: boolean; job: boolean }[] = [];
   const quiet: (() => boolean)[] = [];

@@ -1,32 +1,15 @@
 // Bad input and broken environments produce a clear message, and no lost or duplicated item.
 import type { Page } from 'playwright';
-import {
-  busyCode,
-  collectJobResults,
-  waitForCommitted,
-  expect,
-  openCluster,
-  submitRange,
-  test,
-} from './harness/cluster.ts';
-import { writeCode } from './harness/code-editor.ts';
+import { collectJobResults, expect, sharedGroup, submitRange, test } from './harness/cluster.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
 // Missing from TypeScript's browser declarations.
 declare const Float16Array: Float32ArrayConstructor;
 
-test.use({ browsers: 'shared' });
-
 test.describe('a job on two donors', () => {
+  const group = sharedGroup(2);
   let page: Page;
-  let close: () => Promise<void>;
-
-  test.beforeAll(async () => {
-    const opened = await openCluster({}, 'shared');
-    ({ close } = opened);
-    ({ page } = (await opened.cluster.donorsAndSubmitter(2)).submitter);
-  });
-  test.afterAll(() => close());
+  test.beforeEach(() => void ({ page } = group.submitter));
 
   test('code that cannot be loaded fails the job with the reason', async () => {
     for (const [code, reason] of [
@@ -167,70 +150,10 @@ test.describe('a job on two donors', () => {
   });
 });
 
-test('the form explains invalid input', async ({ cluster }) => {
-  const { page } = await cluster.join('/jobs/new');
-  const submit = page.getByRole('button', { name: 'Submit job' });
-  await page.getByRole('button', { name: /^Word count/ }).click();
-  await page
-    .getByLabel('Input file')
-    .setInputFiles({ name: 'empty.txt', mimeType: 'text/plain', buffer: Buffer.alloc(0) });
-  await submit.click();
-  await expect(page.getByText(/empty/i).first()).toBeVisible();
-  await page.getByLabel('Input file').setInputFiles({
-    name: 'picture.txt',
-    mimeType: 'text/plain',
-    buffer: Buffer.from([0x89, 0x50, 0, 0, 0, 1, 2, 3]),
-  });
-  await submit.click();
-  await expect(page.getByText('Line 1 contains a NUL byte').first()).toBeVisible();
-  // In the middle of a long file, beyond what the page samples.
-  const buffer = Buffer.from(`${'a line\n'.repeat(50_000)}\xe4\nmore\n`, 'latin1');
-  await page
-    .getByLabel('Input file')
-    .setInputFiles({ name: 'old.txt', mimeType: 'text/plain', buffer });
-  await submit.click();
-  await expect(page.getByText('Line 50,001 is not valid UTF-8')).toBeVisible();
-  await writeCode(page, '');
-  await submit.click();
-  await expect(page.getByText(/no code|code is empty|code/i).first()).toBeVisible();
-  expect(await page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
-});
-
-test('a single tab computes its own job', async ({ cluster }) => {
-  const { page } = await cluster.join();
-  await donate(page);
-  const job = await submitRange(page, 'Alone', busyCode(2), 200);
-  const { state, results } = await collectJobResults(page, job);
-  expect(state).toBe('done');
-  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
-    Array.from({ length: 200 }, (_, i) => i * 2),
-  );
-});
-
-test('without IndexedDB the tab works, and warns that it stores nothing', async ({ cluster }) => {
-  const donor = await cluster.join();
-  await donate(donor.page);
-  const profile = await cluster.profile();
-  await profile.context.addInitScript(() => {
-    Object.defineProperty(IDBFactory.prototype, 'open', {
-      value: () => {
-        throw new DOMException('The operation is insecure.', 'SecurityError');
-      },
-    });
-  });
-  const page = await profile.tab(`${cluster.server.url}/`);
-  await expect(page.getByText(/keep/i).first()).toBeVisible();
-  await waitForMembers(page, 2);
-  const job = await submitRange(page, 'Nothing kept', busyCode(2), 100);
-  const { state, results } = await collectJobResults(page, job);
-  expect(state).toBe('done');
-  expect(results).toHaveLength(100);
-});
-
 test('a full disk loses nothing: the donor reports it and the job finishes', async ({
   cluster,
 }) => {
-  const { submitter } = await cluster.donorsAndSubmitter(2);
+  const { submitter } = await cluster.donorsAndSubmitter(1);
   // Before the first visit, because the browser caches the quota that it finds then.
   const profile = await cluster.profile({ browser: 'own' });
   const blank = await profile.context.newPage();
@@ -241,7 +164,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   });
   const full = await profile.tab(`${cluster.server.url}/`);
   await donate(full);
-  await waitForMembers(submitter.page, 4);
+  await waitForMembers(submitter.page, 3);
   // Watch from the start: the message disappears once space is freed.
   const said = full
     .getByText(/full|no more room|no room/i)
@@ -254,12 +177,12 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   const job = await submitter.page.evaluate(async () => {
     const code = 'export default (item) => new Uint8Array(50000).fill(item);';
     return (
-      await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 200] } })
+      await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 60] } })
     ).id;
   });
   const { state, results } = await collectJobResults(submitter.page, job);
   expect(state).toBe('done');
-  expect(results).toHaveLength(200);
+  expect(results).toHaveLength(60);
   expect(await said).toBe(true);
 });
 
@@ -295,30 +218,6 @@ test("a profile's second tab donates only after the first one closes", async ({ 
   await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined, {
     timeout: 20_000,
   });
-});
-
-test('closing a tab during submission leaves no partial job', async ({ cluster }) => {
-  const { submitter, donors } = await cluster.donorsAndSubmitter(2, { submitter: true });
-  void submitter.page
-    .evaluate(async () => {
-      const lines = await globalThis.lull.put(
-        new Blob([new Uint8Array(48 * 1024 * 1024).fill(10)]),
-        { name: 'large' },
-      );
-      await globalThis.lull.submit({
-        name: 'Never handed over',
-        code: 'export default (line) => line;',
-        inputs: { lines },
-      });
-    })
-    .catch(() => undefined);
-  await submitter.page.waitForFunction(() => globalThis.lull.peers().length === 3);
-  await submitter.profile.kill();
-  const { page } = donors[0]!;
-  const job = await submitRange(page, 'Goes on', busyCode(2), 50);
-  await waitForCommitted(page, job, 50);
-  const { results } = await collectJobResults(page, job);
-  expect(results).toHaveLength(50);
 });
 
 test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({

@@ -3,8 +3,6 @@ import { busyCode, collectJobResults, expect, submitRange, test } from './harnes
 import { donate } from './harness/profile.ts';
 import { readFile } from 'node:fs/promises';
 
-test.use({ browsers: 'shared' });
-
 const boot = new URL('../public/boot.xml', import.meta.url);
 
 test('without a binding the tab runs alone, and everything works locally', async ({ cluster }) => {

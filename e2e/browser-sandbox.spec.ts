@@ -14,7 +14,6 @@ const nobody = 65_534;
 /** Holds a copy of the command line, because the checkout may be unreadable to other users. */
 let home: string;
 
-test.use({ browsers: 'shared' });
 test.beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'lull-sandbox-'));
   const { packages } = JSON.parse(await readFile(join(root, 'package-lock.json'), 'utf8')) as {

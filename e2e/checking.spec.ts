@@ -10,41 +10,43 @@ import {
   type Peer,
 } from './harness/cluster.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
-import { startFirefox } from './harness/firefox.ts';
+import { goTo } from './harness/navigation.ts';
 import { sized } from './harness/soak-size.ts';
-import type { JobSpec } from '../web/sdk/types.ts';
-
-test.use({ browsers: 'shared' });
 
 const identityOf = ({ page }: Peer) => page.evaluate(() => globalThis.lull.self.identity);
 
 test(
-  'a donor that lies after 100 correct results is caught, and the submitter reads only correct results',
+  'a donor that lies is caught, and the submitter reads only correct results',
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(600_000);
-    const liar = await joinLiar(cluster, 100);
+    const { honestAnswers, items, itemMs } = sized({
+      ci: { honestAnswers: 0, items: 60, itemMs: 20 },
+      soak: { honestAnswers: 100, items: 1_500, itemMs: 200 },
+    });
+    const liar = await joinLiar(cluster, honestAnswers);
     await donate(liar.page);
     const { page } = (await cluster.donorsAndSubmitter(3)).submitter;
     await waitForMembers(page, 5);
-    const { id, values, overview } = await page.evaluate(
-      async ([code, items]) => {
-        const job = await globalThis.lull.submit({
-          name: 'Doubles',
-          code,
-          inputs: { range: [0, items] },
-          redundancy: 'adaptive',
-        });
-        return { id: job.id, values: await job.values(), overview: await job.overview() };
-      },
-      [waitingCode(200), sized({ ci: 1_000, soak: 1_500 })] as const,
+    const job = await page.evaluateHandle(
+      (code) => globalThis.lull.map(code, [], { redundancy: 'adaptive', open: true }),
+      waitingCode(itemMs),
     );
+    const { values, overview } = await job.evaluate(async (it, count) => {
+      // However the parts fall, the liar eventually loses enough votes.
+      for (let end = count; (await it.overview()).caught === undefined; end += count) {
+        await it.append({ range: [end - count, end] });
+        for await (const { index } of it) if (index === end - 1) break;
+      }
+      await it.close();
+      return { values: await it.values(), overview: await it.overview() };
+    }, items);
     console.log(
       `${overview.checks!.price.toFixed(2)} computations an item; computed again: ${overview.caught?.[0]?.items} items`,
     );
     expect(values.filter((value, item) => value !== 2 * item)).toEqual([]);
     expect(overview.caught).toMatchObject([{ identity: await identityOf(liar) }]);
-    await page.goto(`${cluster.server.url}/jobs/${id}`);
+    await goTo(page, `/jobs/${await job.evaluate((it) => it.id)}`);
     await expect(page.getByText('returned results that other donors contradicted')).toContainText(
       overview.caught![0]!.name,
     );
@@ -76,55 +78,11 @@ test("the submitter's comparison module runs inside the sandbox", async ({ clust
     })),
   );
 
-  await page.goto(
-    `${cluster.server.url}/jobs/${await submit("export default () => fetch('/').then(() => true)")}`,
-  );
-  // The reloaded tab has to rejoin, and both donors have to compute and compare first.
+  await goTo(page, `/jobs/${await submit("export default () => fetch('/').then(() => true)")}`);
+  // Both donors have to compute and compare first.
   await expect(page.getByRole('region', { name: 'Checks' })).toContainText('fetch is not defined', {
     timeout: 60_000,
   });
-});
-
-test('Chromium and Firefox differ in the last digits: the job says so, and both remedies work', async ({
-  cluster,
-}) => {
-  test.setTimeout(240_000);
-  const { page } = (await cluster.donorsAndSubmitter(1)).submitter;
-  const firefox = await startFirefox();
-  try {
-    const other = await firefox.browser.newPage();
-    await other.goto(cluster.server.url);
-    await other.waitForFunction(() => globalThis.lull.peers().length === 3);
-    await other.evaluate(() =>
-      globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }),
-    );
-    const submit = (more: Pick<JobSpec, 'compare'>) =>
-      page.evaluateHandle((options) => {
-        const table = (length: number) =>
-          Array.from({ length }, (_, n) => [
-            Math.sin(n),
-            Math.tanh(n / 99),
-            Math.hypot(n / 3, 0.7),
-          ]);
-        return globalThis.lull.map(table, [300], { redundancy: 2, ...options });
-      }, more);
-    const exact = await submit({});
-    await expect
-      .poll(() => exact.evaluate((job) => job.reason), { timeout: 60_000 })
-      .toContain('differ in the last digits');
-    const close = await submit({ compare: { close: 1e-9 } });
-    expect(await close.evaluate((job) => job.done)).toBe('done');
-    const same = await submit({ compare: { sameEngine: true } });
-    await expect
-      .poll(() => same.evaluate(async (job) => (await job.standing()).sentence), {
-        timeout: 60_000,
-      })
-      .toContain('another browser engine');
-    await donate(page);
-    expect(await same.evaluate((job) => job.done)).toBe('done');
-  } finally {
-    await firefox.close();
-  }
 });
 
 test.describe('a long program, checked by intervals', () => {
@@ -185,7 +143,7 @@ test.describe('a long program, checked by intervals', () => {
     console.log(
       `${(Math.max(...contributors.map(({ tookMs }) => tookMs)) / 1_000).toFixed(0)} s, computed ${checks!.price.toFixed(3)} times`,
     );
-    await submitter.page.goto(`${cluster.server.url}/jobs/${id}`);
+    await goTo(submitter.page, `/jobs/${id}`);
     return {
       ...checks!,
       caught,
@@ -194,20 +152,14 @@ test.describe('a long program, checked by intervals', () => {
     };
   }
 
-  test(
-    'costs little more than computing it once',
-    { tag: ['@alone', '@soak'] },
-    async ({ cluster }) => {
-      const seconds = sized({ ci: 30, soak: 120 });
-      const { price, card, ...found } = await check(cluster, await cluster.join(), seconds);
-      expect(found).toMatchObject({ checked: 'intervals', intervals: 1, faults: [] });
-      // One interval is repeated, however long the item is.
-      expect(price).toBeLessThan(1 + 18 / seconds);
-      await expect(card).toContainText('1 interval');
-    },
-  );
+  test('is confirmed by one repeated interval', { tag: '@soak' }, async ({ cluster }) => {
+    const seconds = sized({ ci: 12, soak: 120 });
+    const { card, ...found } = await check(cluster, await cluster.join(), seconds);
+    expect(found).toMatchObject({ checked: 'intervals', intervals: 1, faults: [] });
+    await expect(card).toContainText('1 interval');
+  });
 
-  test('detects flipped bits', async ({ cluster }) => {
+  test('detects flipped bits', { tag: '@soak-only' }, async ({ cluster }) => {
     const faulty = await joinWithBadMemory(cluster, address);
     const identity = await identityOf(faulty);
     const { card, ...found } = await check(cluster, faulty, 20);

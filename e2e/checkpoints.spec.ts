@@ -1,5 +1,4 @@
-// A long item in real tabs: whatever happens to its donor, the result is the same and little is
-// recomputed.
+// A long item in real tabs: it is handed over when its donor stops, with the same result.
 import {
   collectJobResults,
   expect,
@@ -8,10 +7,9 @@ import {
   type Cluster,
   type Peer,
 } from './harness/cluster.ts';
-import { writeCode } from './harness/code-editor.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 
-const stepMs = 200;
+const stepMs = 50;
 const following = (value: number) => (value * 48_271) % 2_147_483_647;
 
 /**
@@ -83,56 +81,6 @@ test('an item loses no progress when its donor presses a key', async ({ cluster 
   expect(begun[1]).toBeGreaterThanOrEqual(before);
 });
 
-test('an item resumes on another donor when its submitter moves it', async ({ cluster }) => {
-  const steps = 40;
-  const [submitter, first, second] = await joined(cluster, 3);
-  await donate(first!.page);
-  const job = await submitRange(submitter!.page, 'Long', longCode(steps), 1);
-  await reached(first!, steps, 10);
-  await donate(second!.page);
-  expect(await submitter!.page.evaluate((id) => globalThis.lull.job(id)!.move(0), job)).toBe(true);
-  await reached(second!, steps, 10);
-  const { value, begun } = await resultOf(submitter!, job);
-  expect(value).toBe(uninterrupted(steps));
-  expect(begun).toHaveLength(2);
-  const usageAt = ({ page }: Peer) => page.evaluate((of) => globalThis.lull.usage({ of }), job);
-  const taken = await usageAt(submitter!);
-  expect(taken.rows).toHaveLength(2);
-  expect(taken.total.cpuMs).toBeGreaterThan(0.95 * steps * stepMs);
-  await expect.poll(() => usageAt(first!)).toEqual(taken);
-});
-
-test('an item survives the loss of the browsers that compute it', async ({ cluster }) => {
-  test.setTimeout(240_000);
-  const steps = 200;
-  const [submitter, ...donors] = await joined(cluster, 5);
-  const ends = [
-    [60, 'killed'],
-    [100, 'a key'],
-    [160, 'killed'],
-  ] as const;
-  await donate(donors[0]!.page);
-  const job = await submitRange(submitter!.page, 'Very long', longCode(steps), 1);
-  const beganAt = Date.now();
-  const left: number[] = [];
-  for (const [i, [at, how]] of ends.entries()) {
-    const donor = donors[i]!;
-    left.push(await reached(donor, steps, at));
-    if (how === 'killed') await donor.profile.kill();
-    else await comeBack(donor);
-    await donate(donors[i + 1]!.page);
-  }
-  const { value, begun } = await resultOf(submitter!, job);
-  const lost = left.map((step, i) => Math.max(0, (step - begun[i + 1]!) * stepMs) / 1_000);
-  const took = (Date.now() - beganAt) / 1_000;
-  console.log(
-    `${(steps * stepMs) / 1_000} s of work took ${took.toFixed(0)} s; lost with each donor: ${lost.join(', ')} s`,
-  );
-  expect(value).toBe(uninterrupted(steps));
-  expect(Math.max(...lost)).toBeLessThan(13);
-  expect(lost[1]).toBe(0);
-});
-
 test('the browser confirms closing a tab during a handover, but not afterwards', async ({
   cluster,
 }) => {
@@ -156,20 +104,6 @@ test('the browser confirms closing a tab during a handover, but not afterwards',
   await expect(page.getByText('was handed over in')).toBeVisible({ timeout: 60_000 });
   page.on('dialog', (again) => void again.dismiss());
   await Promise.all([page.waitForEvent('close'), page.close({ runBeforeUnload: true })]);
-});
-
-test('the New job page suggests checkpoints after a trial with a long item', async ({
-  cluster,
-}) => {
-  const { page } = await cluster.join('/jobs/new');
-  await writeCode(page, 'export default () => new Promise((done) => setTimeout(done, 10_500));');
-  await page.getByLabel('Input', { exact: true }).fill('one');
-  await page.getByRole('button', { name: 'Try on three items here' }).click();
-  await expect(page.getByLabel('Trial run')).toContainText('await task.checkpoint(state)', {
-    timeout: 40_000,
-  });
-  await writeCode(page, 'export default (item, task) => task.checkpoint(item);');
-  await expect(page.getByLabel('Trial run')).not.toContainText('task.checkpoint');
 });
 
 test('with a seed, Math.random and crypto repeat, also across a checkpoint', async ({

@@ -18,7 +18,7 @@ let folder: string;
 
 test.beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lull-terminal-'));
-  ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
+  ({ cluster, close: closeCluster } = await openCluster());
   await donate((await cluster.join()).page);
 });
 

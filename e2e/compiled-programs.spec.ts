@@ -2,9 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { runInNodeWasi, type ProgramOutput } from '../worker/machine/testing/node-run.ts';
-import { expect, test } from './harness/cluster.ts';
+import { expect, sharedGroup, test } from './harness/cluster.ts';
 import { builtProgram, fasta, dnaSequence } from './harness/compiled-programs.ts';
 import { sized } from './harness/soak-size.ts';
+
+const group = sharedGroup(sized({ ci: 1, soak: 3 }));
 
 /** Prints the share of each letter, and writes the reversed sequence to a file. */
 const script = `
@@ -64,38 +66,34 @@ async function ranInTabs(page: Page, { program, ...run }: Run): Promise<ProgramO
   );
 }
 
-test(
-  'CPython runs over files in other tabs as under node:wasi',
-  { tag: '@soak' },
-  async ({ cluster }) => {
-    test.setTimeout(15 * 60_000);
-    const python = await builtProgram('python');
-    const count = sized({ ci: 6, soak: 100 });
-    const files = Object.fromEntries(
-      Array.from({ length: count }, (_, n) => [`s${n}.fa`, fasta([dnaSequence(n + 1, 2_000)])]),
-    );
-    const { submitter } = await cluster.donorsAndSubmitter(3);
-    const there = await ranInTabs(submitter.page, {
-      program: python,
-      command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`,
-      files,
-      checkpoints: false,
+test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' }, async () => {
+  test.setTimeout(15 * 60_000);
+  const python = await builtProgram('python');
+  const count = sized({ ci: 6, soak: 100 });
+  const files = Object.fromEntries(
+    Array.from({ length: count }, (_, n) => [`s${n}.fa`, fasta([dnaSequence(n + 1, 2_000)])]),
+  );
+  const { submitter } = group;
+  const there = await ranInTabs(submitter.page, {
+    program: python,
+    command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`,
+    files,
+    checkpoints: false,
+  });
+  const module = await WebAssembly.compile(await readFile(python));
+  for (const [at, [name, text]] of Object.entries(files).entries()) {
+    const here = await runInNodeWasi(module, ['tool', '-S', '-c', script, name], {
+      files: { [name]: text },
+      env: { PYTHONHASHSEED: '0' },
     });
-    const module = await WebAssembly.compile(await readFile(python));
-    for (const [at, [name, text]] of Object.entries(files).entries()) {
-      const here = await runInNodeWasi(module, ['tool', '-S', '-c', script, name], {
-        files: { [name]: text },
-        env: { PYTHONHASHSEED: '0' },
-      });
-      expect(there[at]).toEqual(here);
-    }
-  },
-);
+    expect(there[at]).toEqual(here);
+  }
+});
 
 test(
   'FastTree, SQLite and minimap2, built from source, run as under node:wasi',
   { tag: '@soak' },
-  async ({ cluster }) => {
+  async () => {
     test.setTimeout(15 * 60_000);
     const genome = dnaSequence(7, 60_000);
     const reads = fasta(
@@ -110,7 +108,7 @@ test(
     );
     const sql =
       'create table t(x); insert into t select value from generate_series(1, 20000); select count(*), sum(x) from t;';
-    const { submitter } = await cluster.donorsAndSubmitter(3);
+    const { submitter } = group;
     for (const [name, args, files, shared] of [
       ['fasttree', ['-nt', '-quiet', '{}'], { 'relatives.fa': relatives }, {}],
       ['sqlite3', ['out/table.db'], { 'table.sql': sql }, {}],

@@ -5,8 +5,6 @@ import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
 import { expect, test } from './harness/cluster.ts';
 
-test.use({ browsers: 'shared' });
-
 const MiB = 1024 * 1024;
 
 /**
@@ -99,49 +97,6 @@ test(
   },
 );
 
-test('a small text is previewed, an empty file is a valid object, and a missing object is reported', async ({
-  cluster,
-}) => {
-  const { page } = await cluster.join('/data');
-  await page.getByLabel('Upload a file').setInputFiles([
-    {
-      name: 'hello.txt',
-      mimeType: 'text/plain',
-      buffer: Buffer.from('The tide came in at six. <b>Not bold.</b>'),
-    },
-    { name: 'empty.dat', mimeType: '', buffer: Buffer.alloc(0) },
-  ]);
-  const table = page.getByRole('table', { name: 'My objects' });
-  const row = (name: string) => table.getByRole('row').filter({ hasText: name });
-  await expect(row('hello.txt')).toBeVisible({ timeout: 20_000 });
-  for (const [name, size] of [
-    ['hello.txt', 41],
-    ['empty.dat', 0],
-  ] as const) {
-    const download = page.waitForEvent('download');
-    await row(name).getByRole('button', { name: 'Save' }).click();
-    expect((await readFile((await (await download).path())!)).length).toBe(size);
-    if (name === 'hello.txt')
-      await expect(page.getByRole('figure', { name: /hello/ })).toContainText('<b>Not bold.</b>');
-  }
-  await page.getByLabel('Open a reference').fill('ab'.repeat(32));
-  await page.getByRole('button', { name: 'Open', exact: true }).click();
-  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Object not found', {
-    timeout: 30_000,
-  });
-});
-
-test('a file over the storage limit is rejected before anything is sent', async ({ cluster }) => {
-  const { page } = await cluster.join('/data');
-  await page.evaluate(() => globalThis.lull.donate(false, { storageMiB: 4 }));
-  await expect(page.getByText('of 4 MB allowed')).toBeVisible();
-  await dropNoise(page, 'too much.bin', 6 * MiB);
-  await expect(page.getByRole('alert')).toHaveText(
-    'too much.bin is 6 MB, more than the 4 MB this browser is allowed to use: allow more on the Donate page, or upload a smaller file.',
-  );
-  await expect(page.getByRole('table', { name: 'My objects' })).toHaveCount(0);
-});
-
 test('persistent storage is requested on the first upload or donation, not before', async ({
   cluster,
 }) => {
@@ -172,7 +127,7 @@ test('persistent storage is requested on the first upload or donation, not befor
   await expect.poll(() => times(donor)).toBe(1);
 });
 
-test('a full disk, a private window and cleared storage each show a message, and the page keeps working', async ({
+test('a full disk and cleared storage each show a message, and the page keeps working', async ({
   cluster,
 }) => {
   const files = [{ name: 'a.bin', mimeType: '', buffer: noise(256 * 1024) }];
@@ -195,21 +150,6 @@ test('a full disk, a private window and cleared storage each show a message, and
   await expect(fullPage.getByRole('alert')).toContainText(
     /quota for this site is full|Storage is full/,
   );
-
-  const secret = await cluster.profile();
-  await secret.context.addInitScript(() => {
-    IDBFactory.prototype.open = () => {
-      throw new DOMException('', 'SecurityError');
-    };
-  });
-  const secretPage = await secret.tab(`${cluster.server.url}/data`);
-  await expect(
-    secretPage.getByText(
-      'This browser keeps no data for this site, so you get a new identity each time you open it.',
-    ),
-  ).toBeVisible();
-  await secretPage.getByLabel('Upload a file').setInputFiles(files);
-  await expect(secretPage.getByRole('table', { name: 'My objects' })).toContainText('a.bin');
 
   const { page } = await cluster.join('/data');
   const session = await page.context().newCDPSession(page);

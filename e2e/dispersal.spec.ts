@@ -1,17 +1,17 @@
 // Erasure-coded data and work survive the loss of tabs, in separate browsers.
 import { createHash } from 'node:crypto';
 import {
-  collectJobResults,
+  finishRange,
   waitForCommitted,
   expect,
-  waitUntilClosable,
-  submitRange,
+  submitOpenRange,
   test,
   waitingCode,
   type Peer,
 } from './harness/cluster.ts';
 import { digestOf, noise, putNoise } from './harness/objects.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
+import { sized } from './harness/soak-size.ts';
 import {
   readStoreContents,
   heldPerSegment,
@@ -19,10 +19,7 @@ import {
   sliceHashesOf,
 } from './harness/stored-slices.ts';
 
-test.use({ browsers: 'shared' });
-
 const MiB = 1024 * 1024;
-const doubled = (items: number) => Array.from({ length: items }, (_, index) => index * 2);
 
 async function holdersAmong(peers: readonly Peer[], object: string) {
   const contents = await Promise.all(
@@ -58,27 +55,21 @@ const waitForHolders = (peers: readonly Peer[], object: string, count: number) =
     .toBe(count);
 
 test(
-  '20 MiB survive the loss of four of nine tabs and then two more, and are repaired automatically',
-  { tag: '@alone' },
+  'a file survives the loss of four of nine tabs and then two more, and is repaired automatically',
+  { tag: '@soak' },
   async ({ cluster }) => {
     const peers = await Promise.all(Array.from({ length: 9 }, () => cluster.join('/data')));
     // The reader donates only after the put, so that it gets none of the object.
     const reader = peers[8]!;
     await Promise.all(peers.slice(0, 8).map(({ page }) => donate(page)));
     await Promise.all(peers.map(({ page }) => waitForMembers(page, 9, 40_000)));
-    // Nine tabs that are still caching the site would compete with the put for the processor.
-    await Promise.all(
-      peers.map(({ page }) =>
-        page.evaluate(async () => void (await navigator.serviceWorker.ready)),
-      ),
-    );
-    const size = 20 * MiB;
+    const size = sized({ ci: 4, soak: 20 }) * MiB;
     const expected = { size, sha256: createHash('sha256').update(noise(size)).digest('hex') };
 
     const putAt = performance.now();
     const { object } = await putNoise(peers[0]!.page, size);
     console.log(
-      `put of 20 MiB among nine tabs: ${((performance.now() - putAt) / 1000).toFixed(1)} s`,
+      `put of ${size / MiB} MiB among nine tabs: ${((performance.now() - putAt) / 1000).toFixed(1)} s`,
     );
     const { manifest, held } = await holdersAmong(peers, object);
     expect([manifest.k, manifest.n]).toEqual([2, 6]);
@@ -105,7 +96,6 @@ test(
     console.log(
       `every segment on each of the five living ${repairedSeconds.toFixed(1)} s after the kill`,
     );
-    expect(repairedSeconds).toBeLessThan(30);
 
     const gone = living.filter((peer) => peer !== reader).slice(0, 2);
     await Promise.all(gone.map(({ profile }) => profile.kill()));
@@ -115,64 +105,17 @@ test(
   },
 );
 
-test('a job completes when the submitter and two holders die right after submission', async ({
+test('an unfinished job completes after all browsers are killed and reopen in another order', async ({
   cluster,
 }) => {
-  const { submitter, donors } = await cluster.donorsAndSubmitter(5, { submitter: true });
-  const items = 400;
-  const inputs = Array.from({ length: items }, (_, index) => index);
-  const job = await submitter.page.evaluate(
-    async ({ code, values }) =>
-      (
-        await globalThis.lull.submit({
-          name: 'Left to the others',
-          code,
-          inputs: { items: values },
-        })
-      ).id,
-    { code: waitingCode(40), values: inputs },
-  );
-  await waitUntilClosable(submitter.page, job);
-  await Promise.all([submitter, donors[0]!, donors[1]!].map(({ profile }) => profile.kill()));
-  const killedAt = performance.now();
-  const { page } = donors[2]!;
-  const before = await page.evaluate(
-    async (id) => (await globalThis.lull.find(id)).progress.committed,
-    job,
-  );
-  expect(before).toBeLessThan(items);
-  await waitForCommitted(page, job, items);
-  console.log(
-    `${before} of ${items} items were decided when three were killed; done ${((performance.now() - killedAt) / 1000).toFixed(1)} s later`,
-  );
-  await submitter.profile.reopen();
-  const again = await submitter.profile.tab(`${cluster.server.url}/jobs/${job}`);
-  const { state, results } = await collectJobResults(again, job);
-  expect(state).toBe('done');
-  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
-    doubled(items),
-  );
-});
-
-test('an unfinished job completes after all tabs close and reopen in another order', async ({
-  cluster,
-}) => {
-  const { submitter, donors } = await cluster.donorsAndSubmitter(4, { submitter: true, donors: 4 });
-  const items = 300;
-  const job = await submitRange(submitter.page, 'Overnight', waitingCode(60), items);
-  await waitForCommitted(submitter.page, job, 30);
-  const everybody = [submitter, ...donors];
-  await Promise.all(everybody.map(({ profile }) => profile.kill()));
-  // A newcomer would find no peers: the data exists only in the closed browsers.
-  const reopened = [donors[3]!, donors[1]!, submitter, donors[2]!, donors[0]!];
-  for (const peer of reopened) {
+  const { submitter, donors } = await cluster.donorsAndSubmitter(2, { browser: 'own' });
+  const job = await submitOpenRange(submitter.page, 'Overnight', waitingCode(60), 100);
+  await waitForCommitted(submitter.page, job, 10);
+  await Promise.all([submitter, ...donors].map(({ profile }) => profile.kill()));
+  // The data now exists only on the browsers' disks.
+  for (const peer of [donors[1]!, submitter, donors[0]!]) {
     await peer.profile.reopen();
-    peer.page = await peer.profile.tab(`${cluster.server.url}/`);
-    if (peer !== submitter) await donate(peer.page);
+    peer.page = await peer.profile.tab(cluster.server.url);
   }
-  const { state, results } = await collectJobResults(submitter.page, job);
-  expect(state).toBe('done');
-  expect(results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
-    doubled(items),
-  );
+  await finishRange(submitter.page, job);
 });

@@ -6,8 +6,6 @@ import { callApp } from './harness/app-load.ts';
 import { expect, submitRange, test, waitingCode } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test.use({ browsers: 'shared' });
-
 type Interval = [from: number, until: number];
 
 const now = '(performance.timeOrigin + performance.now())';

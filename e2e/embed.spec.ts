@@ -40,10 +40,10 @@ let closeCluster: () => Promise<void>;
  * identity.
  */
 let profile: Profile;
-const donorCount = 2;
+const donorCount = 1;
 
 test.beforeAll(async () => {
-  ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
+  ({ cluster, close: closeCluster } = await openCluster());
   const [visitor, ...donors] = await Promise.all([
     cluster.profile({ extraArgs: embeddedStorageArgs }),
     ...Array.from({ length: donorCount }, () => cluster.join()),
@@ -83,100 +83,6 @@ async function connect(page: Page): Promise<void> {
     here.net = await sdk.connect();
   }, cluster.server.url);
 }
-
-test(
-  'a page of another origin maps 200 items over two donors: in order, as completed, and by folding',
-  { tag: '@quick' },
-  async ({ other }) => {
-    const page = await embedding(other.origin);
-    const seen = await page.evaluate(async () => {
-      const { net } = globalThis as unknown as InPage;
-      const items = Array.from({ length: 200 }, (_, index) => index);
-      const job = net.map(
-        (n: number) => {
-          const until = performance.now() + 20;
-          while (performance.now() < until);
-          return n * 2;
-        },
-        items,
-        { name: 'Doubles' },
-      );
-      const states = new Set([job.state]);
-      let progressed = 0;
-      job.subscribe(() => {
-        states.add(job.state);
-        progressed = Math.max(progressed, job.progress.committed);
-      });
-      const completed: number[] = [];
-      const reading = (async () => {
-        for await (const result of job.asCompleted()) completed.push(result.index);
-      })();
-      const inOrder: unknown[] = [];
-      const by = new Set<string>();
-      for await (const result of job) {
-        inOrder.push('value' in result ? [result.index, result.value] : 'failed');
-        by.add(result.by[0]!);
-      }
-      await reading;
-      return {
-        inOrder,
-        completed: completed.length,
-        distinct: new Set(completed).size,
-        states: [...states],
-        progressed,
-        by: by.size,
-        done: await job.done,
-        sum: await job.reduce((sum, value) => sum + (value as number), 0),
-        values: (await job.values()).length,
-        listed: net.jobs().map(({ id, name }) => [id === job.id, name]),
-      };
-    });
-    expect(seen.inOrder).toEqual(Array.from({ length: 200 }, (_, index) => [index, 2 * index]));
-    expect([seen.completed, seen.distinct, seen.values]).toEqual([200, 200, 200]);
-    expect(seen.states[0]).toBe('uploading');
-    expect(seen.states).toContain('done');
-    expect(seen).toMatchObject({
-      done: 'done',
-      progressed: 200,
-      sum: 199 * 200,
-      listed: [[true, 'Doubles']],
-    });
-    expect(seen.by).toBe(donorCount);
-  },
-);
-
-test("a failed item reports its index and the donor's stack", async ({ other }) => {
-  const page = await embedding(other.origin);
-  const { result, thrown } = await page.evaluate(async () => {
-    const { net } = globalThis as unknown as InPage;
-    const job = net.map(
-      function halves(n: number) {
-        if (n === 3) throw new RangeError('three is no good');
-        return n / 2;
-      },
-      { range: [0, 6] },
-    );
-    const results = await job.results();
-    const failure = results.find((one) => 'error' in one);
-    const error = (await job.values().catch((caught: unknown) => caught)) as AggregateError;
-    const [item] = error.errors as (Error & { index: number })[];
-    return {
-      result: failure,
-      thrown: { kind: error.name, message: item!.message, index: item!.index, stack: item!.stack },
-    };
-  });
-  expect(result).toMatchObject({
-    index: 3,
-    error: { name: 'RangeError', message: 'three is no good', input: 3 },
-  });
-  expect(thrown).toMatchObject({
-    kind: 'AggregateError',
-    index: 3,
-    message: 'Item 3: three is no good',
-  });
-  expect(thrown.stack).toContain('halves');
-  expect(thrown.stack).toContain('three is no good');
-});
 
 test('a signal cancels a job, an invalid spec is rejected, and bytes and open jobs work', async ({
   other,

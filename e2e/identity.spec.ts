@@ -53,12 +53,8 @@ async function fewestCopies(object: string, peers: readonly Peer[]): Promise<num
 test('after the submitter and the uploader leave, another browser imports the identity and collects all results in order', async ({
   cluster,
 }) => {
-  const lines = Array.from({ length: 450 }, (_, i) => `${i} ${'abcdefgh'.repeat(700 + (i % 7))}`);
-  const code = `export default (line) => {
-    const end = performance.now() + 40;
-    while (performance.now() < end);
-    return [Number(line.split(' ')[0]), line.length];
-  }`;
+  const lines = Array.from({ length: 150 }, (_, i) => `${i} ${'abcdefgh'.repeat(2_100 + (i % 7))}`);
+  const code = `export default (line) => [Number(line.split(' ')[0]), line.length]`;
   const [a, b, c, d] = (await Promise.all(
     ['/settings', '/', '/', '/'].map((path) => cluster.join(path)),
   )) as [Peer, Peer, Peer, Peer];
@@ -74,7 +70,8 @@ test('after the submitter and the uploader leave, another browser imports the id
   expect(await fewestCopies(data.object, [b])).toBe(1);
   expect(await fewestCopies(data.object, [a, c, d])).toBe(0);
 
-  await Promise.all([c, d].map(({ page }) => donate(page)));
+  // The donors store data, but compute nothing until the submitter and the uploader have gone.
+  await Promise.all([c, d].map(({ page }) => donate(page, { jobs: 'followed' })));
   const job = await a.page.evaluate(
     async (spec) =>
       (
@@ -88,17 +85,14 @@ test('after the submitter and the uploader leave, another browser imports the id
   );
   await waitUntilClosable(a.page, job);
   await a.profile.kill();
-  const at = performance.now();
   await expect.poll(() => fewestCopies(data.object, [c, d]), { timeout: 60_000 }).toBe(2);
   await b.profile.kill();
-  console.log(
-    `the data was spread ${((performance.now() - at) / 1000).toFixed(1)} s after the submitter had gone`,
-  );
   const decided = await c.page.evaluate(
     async (id) => (await globalThis.lull.find(id)).progress.committed,
     job,
   );
-  expect(decided).toBeLessThan(lines.length);
+  expect(decided).toBe(0);
+  await Promise.all([c, d].map(({ page }) => donate(page, { jobs: 'all' })));
 
   const elsewhere = await cluster.join('/settings');
   await becomeOn(elsewhere.page, phrase, name);
@@ -110,22 +104,16 @@ test('after the submitter and the uploader leave, another browser imports the id
   await expect(
     elsewhere.page.getByRole('heading', { level: 1, name: 'Left behind' }),
   ).toBeVisible();
-  // Results stream in order while the job runs.
   const collected = await elsewhere.page.evaluate(async (id) => {
     const found = await globalThis.lull.find(id);
-    const before = found.progress.committed;
     const results = [];
     for await (const result of found) results.push(result);
     return {
-      before,
       state: await found.done,
       results,
       mine: globalThis.lull.jobs().map((each) => each.id),
     };
   }, job);
-  console.log(
-    `${decided} of ${lines.length} items were decided when both were gone, ${collected.before} when their submitter was back`,
-  );
   expect(collected.state).toBe('done');
   expect(collected.mine).toEqual([job]);
   expect(collected.results.map((result) => ('value' in result ? result.value : 'failed'))).toEqual(
@@ -268,7 +256,7 @@ test('an identity is exported to a file and imported; an invalid file or phrase 
   cluster,
 }) => {
   const [from, to] = (await Promise.all(
-    ['/settings', '/settings'].map((path) => cluster.join(path, { browser: 'shared' })),
+    ['/settings', '/settings'].map((path) => cluster.join(path)),
   )) as [Peer, Peer];
   const [name, own] = await Promise.all(
     [from, to].map(({ page }) => page.evaluate(() => globalThis.lull.self.name)),

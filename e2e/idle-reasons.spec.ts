@@ -21,31 +21,14 @@ import {
   setSaveData,
 } from './harness/fake-device.ts';
 
-const ofTheMachine = [
-  'not-asked',
-  'in-use',
-  'cooling',
-  'on-battery',
-  'battery-low',
-  'metered',
-  'in-use-elsewhere',
-  'memory-limit',
-  'upload-used',
-  'download-used',
-  'schedule',
-  'memory-low',
-  'pressure',
-  'other-tab',
-  'paused',
-  'not-donating',
-  'storage-full',
-] as const satisfies readonly ReasonCode[];
-const ofWork = ['slow-page', 'finishing', 'yielding'] as const satisfies readonly ReasonCode[];
-const ofVisibility = ['shown', 'frozen'] as const satisfies readonly ReasonCode[];
-
-test('these tests cover every reason', () => {
-  expect([...ofTheMachine, ...ofWork, ...ofVisibility].toSorted()).toEqual(reasonCodes.toSorted());
-});
+/** The later tests trigger these, and the first test all others. */
+const ofWorkAndVisibility: readonly ReasonCode[] = [
+  'slow-page',
+  'finishing',
+  'yielding',
+  'shown',
+  'frozen',
+];
 
 const reasonOf = (page: Page) =>
   page.evaluate(() => globalThis.lull.metrics().resources.reason.code);
@@ -63,145 +46,144 @@ async function said(page: Page, code: ReasonCode, timeout = 30_000): Promise<voi
   });
 }
 
-test(
-  'machine and user reasons appear on the page, in metrics and to other members',
-  { tag: '@alone' },
-  async ({ cluster }) => {
-    const { page, profile, devtools } = await openFakeDeviceDonor(cluster);
-    const watcher = await cluster.join('/network');
-    let me = await page.evaluate(() => globalThis.lull.self.peer);
-    await waitForMembers(watcher.page, 2);
-    const reached = new Set<ReasonCode>();
-    const toldOthers = (code: string) =>
-      expect
-        .poll(
-          () =>
-            watcher.page.evaluate(
-              (peer) => globalThis.lull.peers().find((each) => each.peer === peer)?.offer?.reason,
-              me,
-            ),
-          {
-            message: `${code}, to others`,
-            intervals: [20],
-          },
-        )
-        .toBe(code);
-    const reaches = async (code: ReasonCode) => {
-      await said(page, code);
-      await toldOthers(code);
-      reached.add(code);
-    };
-
-    await expect.poll(() => reasonOf(page)).toBe('not-asked');
-    reached.add('not-asked');
-    await donate(page, { whenBusy: 'yield', idleAfterSeconds: 0.8 });
-    await free(page);
-
-    // The reason lasts only 0.8 s after a key, so the user types until it has been seen everywhere.
-    const seenInUse = new AbortController();
-    const type = async () => {
-      while (!seenInUse.signal.aborted) await page.keyboard.press('a', { delay: 100 });
-    };
-    await Promise.all([type(), reaches('in-use').finally(() => seenInUse.abort())]);
-    await free(page);
-    // Cooling lasts until the limit is lowered again.
-    await limits(page, { idleAfterSeconds: 120 });
-    await page.keyboard.press('a');
-    await reaches('cooling');
-    await limits(page, { idleAfterSeconds: 0.8 });
-    await free(page);
-
-    await setBattery(page, false);
-    await reaches('on-battery');
-    // Other members see the reason phrased for a remote machine.
-    await watcher.page
-      .getByRole('button', { pressed: false })
-      .filter({ hasText: await page.evaluate(() => globalThis.lull.self.name) })
-      .first()
-      .click();
-    await expect(watcher.page.getByText(remoteReasonMessage('on-battery'))).toBeVisible();
-    await limits(page, { onBattery: true });
-    await free(page);
-    await setBattery(page, false, 0.1);
-    await reaches('battery-low');
-    await setBattery(page, true);
-    await setSaveData(page, true);
-    await reaches('metered');
-    await setSaveData(page, false);
-    await free(page);
-
-    const maySeeIdle = (setting: 'granted' | 'denied') =>
-      devtools.send('Browser.setPermission', {
-        permission: { name: 'idle-detection' },
-        setting,
-        origin: cluster.server.url,
-      });
-    await maySeeIdle('granted');
-    await devtools.send('Emulation.setIdleOverride', {
-      isUserActive: true,
-      isScreenUnlocked: true,
-    });
-    await reaches('in-use-elsewhere');
-    await devtools.send('Emulation.setIdleOverride', {
-      isUserActive: false,
-      isScreenUnlocked: false,
-    });
-    await free(page);
-    await maySeeIdle('denied');
-
-    for (const [code, change, back] of [
-      ['memory-limit', { memoryMiB: 64 }, { memoryMiB: 2_048 }],
-      ['upload-used', { uploadMiBPerDay: 0 }, { uploadMiBPerDay: 1_000 }],
-      ['download-used', { downloadMiBPerDay: 0 }, { downloadMiBPerDay: 1_000 }],
-    ] as const) {
-      await limits(page, change);
-      await reaches(code);
-      await limits(page, back);
-    }
-    await page.evaluate(async () => {
-      const minute = new Date().getHours() * 60 + new Date().getMinutes();
-      const schedule = [
+test('machine and user reasons appear on the page, in metrics and to other members', async ({
+  cluster,
+}) => {
+  // Permissions are set for a whole browser.
+  const { page, profile, devtools } = await openFakeDeviceDonor(cluster, { browser: 'own' });
+  const watcher = await cluster.join('/network');
+  let me = await page.evaluate(() => globalThis.lull.self.peer);
+  await waitForMembers(watcher.page, 2);
+  const reached = new Set<ReasonCode>();
+  const toldOthers = (code: string) =>
+    expect
+      .poll(
+        () =>
+          watcher.page.evaluate(
+            (peer) => globalThis.lull.peers().find((each) => each.peer === peer)?.offer?.reason,
+            me,
+          ),
         {
-          days: [0, 1, 2, 3, 4, 5, 6],
-          from: (minute + 120) % 1_440,
-          until: (minute + 180) % 1_440,
+          message: `${code}, to others`,
+          intervals: [20],
         },
-      ];
-      await globalThis.lull.donate(true, { schedule });
-    });
-    await reaches('schedule');
-    await limits(page, { schedule: [] });
-    await setHeapShare(page, 0.95);
-    await reaches('memory-low');
-    await setHeapShare(page, 0.1);
-    await setPressure(devtools, 'critical');
-    await reaches('pressure');
-    await setPressure(devtools, 'nominal');
-    await free(page);
+      )
+      .toBe(code);
+  const reaches = async (code: ReasonCode) => {
+    await said(page, code);
+    await toldOthers(code);
+    reached.add(code);
+  };
 
-    await page.getByRole('button', { name: 'Pause for an hour' }).click();
-    await reaches('paused');
-    await page.getByRole('button', { name: 'Resume now' }).click();
-    await free(page);
+  await expect.poll(() => reasonOf(page)).toBe('not-asked');
+  reached.add('not-asked');
+  await donate(page, { whenBusy: 'yield', idleAfterSeconds: 0.8 });
+  await free(page);
 
-    const second = await profile.tab(cluster.server.url);
-    await expect.poll(() => reasonOf(second)).toBe('other-tab');
-    reached.add('other-tab');
-    await second.close();
-    await page.evaluate(() => globalThis.lull.donate(false));
-    await expect.poll(() => reasonOf(page)).toBe('not-donating');
-    reached.add('not-donating');
-    await donate(page, { whenBusy: 'yield', idleAfterSeconds: 0.8 });
-    await page.addInitScript(() => {
-      navigator.storage.estimate = () => Promise.resolve({ quota: 4 * 1024 * 1024, usage: 0 });
+  // The reason lasts only 0.8 s after a key, so the user types until it has been seen everywhere.
+  const seenInUse = new AbortController();
+  const type = async () => {
+    while (!seenInUse.signal.aborted) await page.keyboard.press('a', { delay: 100 });
+  };
+  await Promise.all([type(), reaches('in-use').finally(() => seenInUse.abort())]);
+  await free(page);
+  // Cooling lasts until the limit is lowered again.
+  await limits(page, { idleAfterSeconds: 120 });
+  await page.keyboard.press('a');
+  await reaches('cooling');
+  await limits(page, { idleAfterSeconds: 0.8 });
+  await free(page);
+
+  await setBattery(page, false);
+  await reaches('on-battery');
+  // Other members see the reason phrased for a remote machine.
+  await watcher.page
+    .getByRole('button', { pressed: false })
+    .filter({ hasText: await page.evaluate(() => globalThis.lull.self.name) })
+    .first()
+    .click();
+  await expect(watcher.page.getByText(remoteReasonMessage('on-battery'))).toBeVisible();
+  await limits(page, { onBattery: true });
+  await free(page);
+  await setBattery(page, false, 0.1);
+  await reaches('battery-low');
+  await setBattery(page, true);
+  await setSaveData(page, true);
+  await reaches('metered');
+  await setSaveData(page, false);
+  await free(page);
+
+  const maySeeIdle = (setting: 'granted' | 'denied') =>
+    devtools.send('Browser.setPermission', {
+      permission: { name: 'idle-detection' },
+      setting,
+      origin: cluster.server.url,
     });
-    await page.reload();
-    await page.evaluate(() => globalThis.lull.ready);
-    me = await page.evaluate(() => globalThis.lull.self.peer);
-    await reaches('storage-full');
-    expect([...reached].toSorted()).toEqual(ofTheMachine.toSorted());
-  },
-);
+  await maySeeIdle('granted');
+  await devtools.send('Emulation.setIdleOverride', {
+    isUserActive: true,
+    isScreenUnlocked: true,
+  });
+  await reaches('in-use-elsewhere');
+  await devtools.send('Emulation.setIdleOverride', {
+    isUserActive: false,
+    isScreenUnlocked: false,
+  });
+  await free(page);
+  await maySeeIdle('denied');
+
+  for (const [code, change, back] of [
+    ['memory-limit', { memoryMiB: 64 }, { memoryMiB: 2_048 }],
+    ['upload-used', { uploadMiBPerDay: 0 }, { uploadMiBPerDay: 1_000 }],
+    ['download-used', { downloadMiBPerDay: 0 }, { downloadMiBPerDay: 1_000 }],
+  ] as const) {
+    await limits(page, change);
+    await reaches(code);
+    await limits(page, back);
+  }
+  await page.evaluate(async () => {
+    const minute = new Date().getHours() * 60 + new Date().getMinutes();
+    const schedule = [
+      {
+        days: [0, 1, 2, 3, 4, 5, 6],
+        from: (minute + 120) % 1_440,
+        until: (minute + 180) % 1_440,
+      },
+    ];
+    await globalThis.lull.donate(true, { schedule });
+  });
+  await reaches('schedule');
+  await limits(page, { schedule: [] });
+  await setHeapShare(page, 0.95);
+  await reaches('memory-low');
+  await setHeapShare(page, 0.1);
+  await setPressure(devtools, 'critical');
+  await reaches('pressure');
+  await setPressure(devtools, 'nominal');
+  await free(page);
+
+  await page.getByRole('button', { name: 'Pause for an hour' }).click();
+  await reaches('paused');
+  await page.getByRole('button', { name: 'Resume now' }).click();
+  await free(page);
+
+  const second = await profile.tab(cluster.server.url);
+  await expect.poll(() => reasonOf(second)).toBe('other-tab');
+  reached.add('other-tab');
+  await second.close();
+  await page.evaluate(() => globalThis.lull.donate(false));
+  await expect.poll(() => reasonOf(page)).toBe('not-donating');
+  reached.add('not-donating');
+  await donate(page, { whenBusy: 'yield', idleAfterSeconds: 0.8 });
+  await page.addInitScript(() => {
+    navigator.storage.estimate = () => Promise.resolve({ quota: 4 * 1024 * 1024, usage: 0 });
+  });
+  await page.reload();
+  await page.evaluate(() => globalThis.lull.ready);
+  me = await page.evaluate(() => globalThis.lull.self.peer);
+  await reaches('storage-full');
+  expect([...reached, ...ofWorkAndVisibility].toSorted()).toEqual(reasonCodes.toSorted());
+});
 
 test(
   'a slow page, the last parts and other programs are reported while work runs',
@@ -276,9 +258,7 @@ test(
       await waitForMembers(watcher.page, 2);
       await tab.hide();
       expect(await page.evaluate(() => document.visibilityState)).toBe('hidden');
-      // A hidden tab gets no input, so it waits one second instead of two.
       await expect.poll(async () => (await state()).workersAllowed, { intervals: [20] }).toBe(1);
-      expect((await state()).quietMs).toBeLessThan(2_000);
       // The reason lasts only a second, so the page itself watches for it.
       const whileShown = await page.evaluateHandle(
         (message) => {

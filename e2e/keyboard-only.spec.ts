@@ -1,8 +1,9 @@
-// From the opening page to a downloaded CSV of a map over an uploaded file of 10 000 lines, with
-// the keyboard alone.
+// Jobs are written, submitted and downloaded with the keyboard alone.
 import { readFile } from 'node:fs/promises';
-import type { Page } from 'playwright';
-import { expect, test } from './harness/cluster.ts';
+import { fileURLToPath } from 'node:url';
+import type { Locator, Page } from 'playwright';
+import { expect, sharedGroup, test } from './harness/cluster.ts';
+import { goTo } from './harness/navigation.ts';
 
 /**
  * The name of the focused element, looking through shadow roots, and whether it is the editor,
@@ -43,20 +44,19 @@ async function press(page: Page, name: RegExp): Promise<void> {
   await page.keyboard.press('Enter');
 }
 
-// Tabbing through a page is slow on a shared machine.
-test.setTimeout(180_000);
+/** Builds trees from sequences; compiled by the build. */
+const sampleProgram = fileURLToPath(new URL('../dist/site/samples/nj.wasm', import.meta.url));
+const group = sharedGroup(1);
 
-test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone', async ({
-  cluster,
-}) => {
-  const { submitter } = await cluster.donorsAndSubmitter(2);
-  const { page } = submitter;
+test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone', async () => {
+  const { page } = group.submitter;
   const refused: string[] = [];
   page.on('console', (message) => {
     if (/Content Security Policy/.test(message.text())) refused.push(message.text());
   });
   await press(page, /^Jobs/);
   await expect(page.getByRole('heading', { level: 1 })).toHaveText('You have no jobs yet');
+  await expect(page.getByRole('link', { name: 'All samples' })).toHaveAttribute('href', '/samples');
   await press(page, /^New job$/);
   await expect(page.getByRole('heading', { level: 1 })).toHaveText(
     'What should the others compute?',
@@ -112,4 +112,79 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   await page.keyboard.press('End');
   await expect(page.getByRole('row').filter({ hasText: 'line 9999' }).first()).toBeVisible();
   expect(refused).toEqual([]);
+});
+
+test('JavaScript, Python and a program are submitted with the keyboard alone', async () => {
+  const { page } = group.submitter;
+  /**
+   * In the editor, Tab indents unless Escape precedes it. The first Escape only closes the
+   * completions.
+   */
+  const focus = async (field: Locator) => {
+    for (let tabs = 0; tabs < 80; tabs++) {
+      if (
+        await field.evaluate(
+          (element) => element === (element.getRootNode() as Document).activeElement,
+        )
+      )
+        return;
+      for (const key of ['Escape', 'Escape', 'Tab']) await page.keyboard.press(key);
+    }
+    throw new Error(`Tab does not lead to ${String(field)}`);
+  };
+  const write = async (label: string, text: string) => {
+    await focus(page.getByLabel(label, { exact: true }));
+    await page.keyboard.press('ControlOrMeta+a');
+    await page.keyboard.type(text);
+  };
+  /** The button opens the browser's native file dialog. */
+  const choose = async (
+    button: string,
+    files: string,
+    file: Parameters<Locator['setInputFiles']>[0],
+  ) => {
+    await focus(page.getByRole('button', { name: button }));
+    await page.getByLabel(files, { exact: true }).setInputFiles(file);
+  };
+  const submit = async (runtime: string, input: string, fill: () => Promise<void>) => {
+    await goTo(page, '/jobs/new');
+    await write('Name', `With keys: ${runtime}`);
+    await focus(page.getByRole('radio', { checked: true }));
+    while (!(await page.getByRole('radio', { name: runtime }).isChecked()))
+      await page.keyboard.press('ArrowRight');
+    await fill();
+    await write('Input', input);
+    await focus(page.getByRole('button', { name: 'Submit job' }));
+    await page.keyboard.press('Enter');
+    await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
+    await expect(page.getByRole('heading', { name: `With keys: ${runtime}` })).toBeVisible();
+    return page.getByRole('table', { name: 'Results' });
+  };
+
+  const lengths = await submit('JavaScript', 'one\nthree', () =>
+    write('Code', 'export default (line) => line.length * 111'),
+  );
+  await expect(lengths).toContainText('555', { timeout: 60_000 });
+
+  const words = await submit('Python', 'one\nthree', () =>
+    write('Code', 'def run(item, task): return item.title() * 2'),
+  );
+  await expect(words).toContainText('ThreeThree', { timeout: 60_000 });
+
+  // A tree of four sequences, from a bootstrap sample of their columns. The item is the seed.
+  const trees = await submit('Program', '1\n2', async () => {
+    await choose('Choose a program', 'Programs', sampleProgram);
+    await write('Command line', 'nj --bootstrap {} seqs.fa');
+    await focus(page.locator('summary', { hasText: 'Shared files' }));
+    await page.keyboard.press('Enter');
+    const sequences = ['ACGTACGTAC', 'ACGTACGAAC', 'TCGAACGAAC', 'TCGAACGTTC']
+      .map((bases, n) => `>s${n}\n${bases}\n`)
+      .join('');
+    await choose('Choose files', 'Shared files', {
+      name: 'seqs.fa',
+      mimeType: '',
+      buffer: Buffer.from(sequences),
+    });
+  });
+  await expect(trees).toContainText(/\(.*s3.*\);/, { timeout: 60_000 });
 });

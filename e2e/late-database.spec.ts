@@ -3,8 +3,6 @@ import type { Page } from '@playwright/test';
 import { expect, test } from './harness/cluster.ts';
 import { getText, putText } from './harness/objects.ts';
 
-test.use({ browsers: 'shared' });
-
 const notice = 'is slow to open';
 
 /** Holds the database back until `releaseDatabase`, on the next page load only. */

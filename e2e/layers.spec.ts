@@ -7,8 +7,6 @@ import { expect, test } from './harness/cluster.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
 import { waitForSandboxLog, watchSandboxes } from './harness/sandbox-spy.ts';
 
-test.use({ browsers: 'shared' });
-
 const declarations = `
   @external("wasi_snapshot_preview1", "path_open")
   declare function path_open(at: i32, how: i32, path: usize, length: i32, flags: i32, rights: i64, more: i64, mode: i32, fd: usize): i32;

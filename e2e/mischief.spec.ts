@@ -1,14 +1,13 @@
 // Chaos test: four tabs face hostile code, random input and kills. No tab may crash, no honest item
 // may be lost, duplicated or wrong, and memory must stay level. MISCHIEF_MINUTES sets the duration.
-// MISCHIEF_SEED repeats the choices, not their timing.
+// SEED repeats the choices, not their timing.
 import { expect, test } from '@playwright/test';
-import { seededRandom } from '../web/kernel/testing/seeded-random.ts';
+import { testRandom } from './harness/seed.ts';
 import { startServer } from './harness/server.ts';
-import { sized } from './harness/soak-size.ts';
 import { honestKinds, hostileJob, outcomesHere } from './mischief/jobs.ts';
 import { MischiefTab } from './mischief/tab.ts';
 
-const lengthMs = Number(process.env['MISCHIEF_MINUTES'] ?? sized({ ci: 0.5, soak: 30 })) * 60_000;
+const lengthMs = Number(process.env['MISCHIEF_MINUTES'] ?? 30) * 60_000;
 const pauseMsMax = 1_000;
 /**
  * How long the honest jobs may take to finish after the chaos ends, alongside the remaining hostile
@@ -25,15 +24,11 @@ interface HonestJob {
 
 test(
   'random input, kills and hostile jobs crash no tab, lose no honest item and leak no memory',
-  { tag: ['@alone', '@soak'] },
+  { tag: '@soak-only' },
   async () => {
     test.setTimeout(lengthMs + endMsMax + 120_000);
-    const seed =
-      process.env['MISCHIEF_SEED'] ??
-      sized({ ci: '1', soak: String(Math.floor(Math.random() * 1e9)) });
-    console.log(`mischief: MISCHIEF_SEED=${seed}`);
-    const random = seededRandom(seed);
-    const below = (count: number) => Math.floor(random.fraction() * count);
+    const random = testRandom();
+    const { below } = random;
     const server = await startServer();
     const tabs: MischiefTab[] = [];
     const honest: HonestJob[] = [];

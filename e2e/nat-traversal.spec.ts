@@ -3,10 +3,10 @@ import { writeFile } from 'node:fs/promises';
 import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
 import { ensureBrowser } from '../web/node/chromium/browser.mjs';
-import { collectJobResults, submitRange, waitingCode } from './harness/cluster.ts';
+import { expectDoubles, openProfile, submitRange, waitingCode } from './harness/cluster.ts';
 import { createHomeNetworks, type Home, type HomeNetworks } from './harness/nat-networks.ts';
-import { donate, Profile, waitForMembers } from './harness/profile.ts';
-import { lull, test, withoutBrowser } from './harness/shell.ts';
+import { donate, waitForMembers, type Profile } from './harness/profile.ts';
+import { lull, test, withoutBrowser, type Shell } from './harness/shell.ts';
 
 let homes: HomeNetworks;
 test.beforeAll(async () => {
@@ -25,7 +25,7 @@ const tabs = () => Promise.all([tab('a'), tab('b')]);
 
 async function tab(home: Home): Promise<Page> {
   // Lull needs APIs of secure contexts, so this origin is treated as https.
-  const profile = await Profile.open({
+  const profile = await openProfile({
     into: homes.into(home),
     extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
   });
@@ -37,11 +37,7 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   await Promise.all([submitter, donor].map((page) => waitForMembers(page, 2, 60_000)));
   await donate(donor);
   const job = await submitRange(submitter, 'To another home', waitingCode(20), 50);
-  const { state, results } = await collectJobResults(submitter, job);
-  expect(state).toBe('done');
-  expect(results.map((result) => 'value' in result && result.value)).toEqual(
-    Array.from({ length: 50 }, (_, index) => index * 2),
-  );
+  await expectDoubles(submitter, job, 50);
   for (const page of [submitter, donor]) {
     // The first peer is this tab itself.
     await page.getByRole('region', { name: 'Peers' }).getByRole('button').nth(1).click();
@@ -49,14 +45,28 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
   }
 }
 
-test('tabs behind port-preserving NATs connect through STUN', async () => {
+/** The donor must be in home b. */
+async function computesForCommandLine(shell: Shell, env: NodeJS.ProcessEnv): Promise<void> {
+  await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
+  const map = lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url);
+  expect(await shell.run([...homes.into('a').split(' '), ...map], env)).toMatchObject({
+    code: 0,
+    stdout: '1\n4\n9\n',
+  });
+}
+
+test('tabs and the command line behind port-preserving NATs connect through STUN', async ({
+  shell,
+}) => {
   homes.routers('open');
   await homes.serve(false);
   await computesFor(...(await tabs()), 'directly, over the internet');
+  await computesForCommandLine(shell, withoutBrowser);
 });
 
-test('tabs behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async () => {
-  test.setTimeout(150_000);
+test('tabs and the command line behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async ({
+  shell,
+}) => {
   homes.routers('strict');
   await homes.serve(false);
   const pages = await tabs();
@@ -71,42 +81,22 @@ test('tabs behind symmetric NATs connect only through TURN, and the page reports
   await homes.serve(true);
   await Promise.all(pages.map((page) => page.reload()));
   await computesFor(...pages, 'through a relay');
+  await computesForCommandLine(shell, withoutBrowser);
 });
 
-test('with UDP blocked, tabs connect through TURN over TCP', async () => {
+test('with UDP blocked, tabs and the command line connect through TURN over TCP', async ({
+  shell,
+}) => {
   homes.routers('no-udp');
   await homes.serve(true);
   await computesFor(...(await tabs()), 'through a relay');
+  // Only TURN over TCP needs a browser.
+  const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
+  await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
+  await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
 });
 
-for (const [router, hasRelay] of [
-  ['open', false],
-  ['strict', true],
-  ['no-udp', true],
-] as const)
-  test(`the command line reaches a donor in another home, behind ${router} routers`, async ({
-    shell,
-  }) => {
-    homes.routers(router);
-    await homes.serve(hasRelay);
-    await donate(await tab('b'));
-    await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
-    const command = [
-      ...homes.into('a').split(' '),
-      ...lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url),
-    ];
-    // Only TURN over TCP needs a browser.
-    const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
-    await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
-    const ended = await shell.run(
-      command,
-      router === 'no-udp' ? { CHROMIUM: `${shell.folder}/browser` } : withoutBrowser,
-    );
-    expect(ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
-  });
-
 test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
-  test.setTimeout(150_000);
   homes.routers('open');
   await homes.serve(true);
   const [submitter, donor] = await tabs();

@@ -18,7 +18,7 @@ test.describe.configure({ timeout: 180_000 });
 
 test.beforeAll(async () => {
   cwd = await mkdtemp(join(tmpdir(), 'lull-native-'));
-  site = await openCluster({}, 'shared');
+  site = await openCluster();
   await donate((await site.cluster.join()).page);
 });
 

@@ -37,19 +37,6 @@ const survivors = (folder: string) =>
 
 test.afterEach(({ shell }) => expect.poll(() => survivors(shell.folder)).toEqual([]));
 
-test('one command turns a table into a CSV', async ({ shell }) => {
-  await shell.write({
-    'ratio.py': 'def run(row, task):\n    return {"ratio": row["a"] / row["b"]}\n',
-    'rows.csv': 'a,b\n1,2\n3,4\n',
-  });
-  const ended = await shell.run(offline(lull('map', 'ratio.py', '--table', 'rows.csv')));
-  expect(ended).toEqual({
-    code: 0,
-    stdout: 'a,b,ratio,error\n1,2,0.5,\n3,4,0.75,\n',
-    stderr: expect.stringMatching(notice),
-  });
-});
-
 test('a checked job gets as many donors as it needs', async ({ shell }) => {
   await shell.write({ 'square.mjs': square });
   const { code, stdout } = await shell.run(

@@ -1,7 +1,6 @@
 // The command line against a running site, with its kernel in Node.
 import { expect } from '@playwright/test';
 import { openCluster, type Cluster } from './harness/cluster.ts';
-import { freePort } from './harness/ports.ts';
 import { donate } from './harness/profile.ts';
 import { lull, test, withoutBrowser } from './harness/shell.ts';
 
@@ -10,7 +9,7 @@ let cluster: Cluster;
 let closeCluster: () => Promise<void>;
 
 test.beforeEach(async ({ shell }) => {
-  ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
+  ({ cluster, close: closeCluster } = await openCluster());
   shell.env['LULL_URL'] = cluster.server.url;
   await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
 });
@@ -73,8 +72,7 @@ test('a private network is joined by its invite link', async ({ shell }) => {
 });
 
 test('a classroom site is trusted by its fingerprint, and no other is', async ({ shell }) => {
-  const port = await freePort();
-  const site = shell.start(lull('start', '--lan'), { PORT: String(port), HOST: '127.0.0.1' });
+  const site = shell.start(lull('start', '--lan'), { PORT: '0', HOST: '127.0.0.1' });
   await site.prints('LULL_CERTIFICATE');
   const fingerprint = /LULL_CERTIFICATE=(\S+)/.exec(site.output.stdout)![1];
   const url = ['--url', /https:\/\/[^\s/]+/.exec(site.output.stdout)![0]];

@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '@playwright/test';
 import manifest from '../package.json' with { type: 'json' };
-import { freePort } from './harness/ports.ts';
+import { portIn } from './harness/server.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const tool = (name: string) => join(root, 'node_modules', '.bin', name);
@@ -145,8 +145,7 @@ test.describe('from a tarball', () => {
   });
 
   test('it serves a site, donates and computes', async () => {
-    const port = await freePort();
-    const url = `http://localhost:${port}`;
+    let [url, out] = ['', ''];
     const stops: (() => Promise<unknown>)[] = [];
     const start = (...args: string[]) => {
       const child = spawn(join(folder, 'node_modules/.bin/lull'), args, {
@@ -155,12 +154,13 @@ test.describe('from a tarball', () => {
       });
       const closed = once(child, 'close');
       stops.unshift(() => (child.kill('SIGINT'), closed));
-      let out = '';
-      child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
-      return expect.poll(() => out, { timeout: 60_000 });
+      let own = '';
+      child.stdout.on('data', (chunk: Buffer) => (out = own += chunk.toString()));
+      return expect.poll(() => own, { timeout: 60_000 });
     };
     try {
-      await start('start', '--port', String(port)).toContain(`Lull is at ${url}\n`);
+      await start('start', '--port', '0').toMatch(/^Lull is at .*\n/);
+      url = `http://localhost:${portIn(out)}`;
       expect(await (await fetch(`${url}/health`)).json()).toMatchObject({
         version: manifest.version,
       });
@@ -177,7 +177,7 @@ test.describe('from a tarball', () => {
 });
 
 // npm clones the last commit and builds it.
-test.describe('from a git URL', () => {
+test.describe('from a git URL', { tag: '@soak-only' }, () => {
   installFrom(
     async () =>
       `git+${pathToFileURL(root).href}#${(await run('git', '-C', root, 'rev-parse', 'HEAD')).trim()}`,

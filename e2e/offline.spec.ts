@@ -5,7 +5,7 @@ import { donate } from './harness/profile.ts';
 test('offline, a visited page reopens with its data, and joins when the server is back', async ({
   cluster,
 }) => {
-  const { page, profile } = await cluster.join('/jobs/new');
+  const { page, profile } = await cluster.join('/jobs/new', { cachesSite: true });
   await expect(page.getByLabel('Code', { exact: true })).toHaveAttribute('contenteditable', 'true');
   await page.evaluate(async () => {
     await globalThis.lull.put('the tide comes in', { name: 'tide.txt', type: 'text/plain' });
@@ -30,7 +30,7 @@ test('offline, a visited page reopens with its data, and joins when the server i
 });
 
 test('offline, a donor keeps running its parts, each in a new sandbox', async ({ cluster }) => {
-  const { page } = await cluster.join();
+  const { page } = await cluster.join('/', { cachesSite: true });
   await page.evaluate(() => navigator.serviceWorker.ready);
   await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
   await donate(page);
@@ -58,7 +58,7 @@ test('offline, a donor keeps running its parts, each in a new sandbox', async ({
 test('offline without a cache, pages that lack a script say so, and the others work', async ({
   cluster,
 }) => {
-  const profile = await cluster.profile({ browser: 'shared' });
+  const profile = await cluster.profile({ cachesSite: true });
   await profile.context.addInitScript(() => {
     ServiceWorkerContainer.prototype.register = () =>
       Promise.reject(new DOMException('Not in here.', 'SecurityError'));

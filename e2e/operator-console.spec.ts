@@ -25,7 +25,7 @@ test('the operator denies a reported job, upgrades an app under load, and decide
   const operator = (command: string) =>
     String(execFileSync(process.execPath, [entry, 'operator', command], { env }));
   operator('key');
-  const { cluster, close } = await openCluster(env, 'shared');
+  const { cluster, close } = await openCluster(env);
   try {
     const [{ page }, { page: donor }, { page: user }] = await Promise.all([
       cluster.join('/operator'),
@@ -50,7 +50,15 @@ test('the operator denies a reported job, upgrades an app under load, and decide
       await donor.getByRole('button', { name: 'View Suspicious' }).click();
       await donor.getByRole('button', { name: 'Report this job' }).click();
       await donor.getByLabel('It makes money with my machine').check();
+      // No key is pressed, so Lull first notices the user at the field's change event. The resulting
+      // render must not restore the old value.
+      for (const words of ['It looks', ' for coins.']) {
+        await donor.getByLabel('In your own words, if you like').focus();
+        await donor.keyboard.insertText(words);
+      }
       await donor.getByRole('button', { name: 'Send report' }).click();
+      await expect(donor.getByText('The operator of this site has your report.')).toBeVisible();
+      expect(operator('reports')).toContain('It makes money with my machine – It looks for coins.');
       await donor.getByRole('button', { name: 'Close' }).click();
     });
 

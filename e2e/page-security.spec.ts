@@ -2,17 +2,16 @@
 import { busyCode, collectJobResults, expect, submitRange, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 
-test.use({ browsers: 'shared' });
-
 test(
   'no text becomes markup or script in a page of the site, and no Worker is started from elsewhere',
   { tag: '@quick' },
   async ({ cluster }) => {
     const { page } = await cluster.join();
     const tried = await page.evaluate(async () => {
-      const refusals: string[] = [];
-      document.addEventListener('securitypolicyviolation', ({ effectiveDirective }) =>
-        refusals.push(effectiveDirective),
+      const refusal = new Promise<string>((resolve) =>
+        document.addEventListener('securitypolicyviolation', ({ effectiveDirective }) =>
+          resolve(effectiveDirective),
+        ),
       );
       const box = document.createElement('div');
       const attempt = (run: () => unknown) => {
@@ -40,15 +39,14 @@ test(
       attempt(() => (script.text = 'globalThis.owned = true'));
       document.body.append(script, box);
       box.click();
-      await new Promise((settled) => setTimeout(settled, 200));
-      return { made, owned: 'owned' in globalThis, refusals: refusals.length };
+      return { made, refusal: await refusal, owned: 'owned' in globalThis };
     });
     expect(tried.owned).toBe(false);
     expect(tried.made.markup).toBe('TypeError');
     expect(tried.made.worker).toBe('TypeError');
     expect(tried.made.blobWorker).toBe('TypeError');
     expect(tried.made.policy).toBe('TypeError');
-    expect(tried.refusals).toBeGreaterThan(0);
+    expect(tried.refusal).toBe('require-trusted-types-for');
 
     // Names and content from peers are shown as plain text, and a job still runs end to end under
     // these policies.

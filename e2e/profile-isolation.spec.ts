@@ -1,8 +1,6 @@
 // Profiles that share a browser are otherwise isolated, so tests may treat them as separate donors.
 import { expect, test } from './harness/cluster.ts';
 
-test.use({ browsers: 'shared' });
-
 const what =
   'profiles of one browser share no storage, lock, channel or identity, and one that crashes takes no other with it';
 test(what, async ({ cluster }) => {

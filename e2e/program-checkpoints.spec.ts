@@ -2,29 +2,36 @@
 // donors leave midway.
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import type { JobSpec } from '../web/sdk/types.ts';
+import type { Layer } from '../web/kernel/lib/wasi/syscall-layer-types.ts';
 import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
 import { collectJobResults, expect, test } from './harness/cluster.ts';
 import { startFirefox } from './harness/firefox.ts';
+import { goTo } from './harness/navigation.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
-import {
-  builtProgram,
-  longQuery,
-  preparedProgram,
-  type ProgramName,
-} from './harness/compiled-programs.ts';
+import { builtProgram, preparedProgram, type ProgramName } from './harness/compiled-programs.ts';
 import { watchSandboxes } from './harness/sandbox-spy.ts';
 import { openFakeDeviceDonor, setBattery } from './harness/fake-device.ts';
+import { testRandom } from './harness/seed.ts';
 import { sized } from './harness/soak-size.ts';
 
 test.describe.configure({ timeout: sized({ ci: 10, soak: 30 }) * 60_000 });
+
+/**
+ * SQLite sums numbers until it can read the file `gate`, and checks every partial sum. The item
+ * thus lasts until the test ends it, and a state that is restored wrongly changes its output.
+ */
+const sums = [
+  ':memory:',
+  `WITH RECURSIVE n(i, x) AS (SELECT 1, 1 UNION ALL SELECT i + 1, x + i + 1 FROM n WHERE i % 100000 OR readfile(char(103, 97, 116, 101)) IS NULL) SELECT min(x = i * (i + 1) / 2), count(*) = max(i) FROM n;`,
+];
+const closedGate: Layer = { kind: 'deny', path: '/gate' };
 
 /** A job of one long item. */
 async function submit(
   page: Page,
   program: string,
   args: readonly string[],
-  more: Pick<JobSpec, 'layers'> = {},
+  layers: readonly Layer[] = [],
 ): Promise<string> {
   await page.evaluate(() =>
     document.body.append(
@@ -50,7 +57,11 @@ async function submit(
         })
       ).id;
     },
-    { ...more, code: ['tool', ...args.map((arg) => `'${arg}'`)].join(' ') },
+    {
+      layers: [closedGate, ...layers],
+      shared: { gate: 'open' },
+      code: ['tool', ...args.map((arg) => `'${arg}'`)].join(' '),
+    },
   );
 }
 
@@ -64,7 +75,7 @@ const saved = (page: Page, job: string) =>
     return (journey?.stretches ?? []).reduce((sum, { ms }) => sum + ms, 0);
   }, job);
 
-/** Lets the page compute for between `ms` and twice that, and returns the actual time. */
+/** Lets the page compute for `ms`, and returns the actual time. */
 async function works(page: Page, ms: number): Promise<number> {
   await watchSandboxes(page);
   await donate(page);
@@ -74,61 +85,64 @@ async function works(page: Page, ms: number): Promise<number> {
       polling: 100,
     })
   ).jsonValue();
-  await page.waitForFunction(
-    (until) => Date.now() >= until,
-    since + ms * sized({ ci: 1, soak: 1 + Math.random() }),
-    {
-      timeout: 60_000,
-      polling: 100,
-    },
-  );
+  await page.waitForFunction((until) => Date.now() >= until, since + ms, {
+    timeout: 60_000,
+    polling: 100,
+  });
   return Date.now() - since;
 }
 
 /**
- * Checks that the item ends as under node:wasi, and that its last donor resumed from a saved state.
+ * Opens the gate. Checks that the item ends as under node:wasi, and that its last donor resumed
+ * from a saved state.
  */
 async function expectResumed(
   page: Page,
   job: string,
   program: ProgramName,
   args: readonly string[],
+  layers: readonly Layer[] = [],
 ): Promise<void> {
+  await page.evaluate(([id, rest]) => globalThis.lull.job(id)!.setLayers(rest), [
+    job,
+    layers,
+  ] as const);
   const [result] = (await collectJobResults(page, job)).results;
   const { stdout } = await runInNodeWasi(
     await WebAssembly.compile(await readFile(await builtProgram(program))),
     ['tool', ...args],
-    {},
+    { files: { gate: 'open' } },
   );
+  expect(stdout).not.toBe('');
   expect(result).toMatchObject({ value: { stdout } });
   expect(result!.logs!.join()).toContain('Resumed from a checkpoint');
   expect(result!.logs!.join()).not.toContain('The item failed');
 }
 
 test('SQLite resumes after its donor is killed', { tag: '@soak' }, async ({ cluster }) => {
-  const args = [':memory:', longQuery(sized({ ci: 30_000_000, soak: 60_000_000 }))];
+  const random = testRandom();
   const { page } = await cluster.join();
   // Rewriting an unprepared SQLite in the browser takes over a minute.
   const job = await submit(
     page,
     await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3'),
-    args,
+    sums,
   );
-  const beganAt = Date.now();
   const lost: number[] = [];
   for (let n = 0; n < sized({ ci: 1, soak: 5 }); n++) {
     const donor = await cluster.join();
     await waitForMembers(donor.page, 2);
-    const worked = (await saved(page, job)) + (await works(donor.page, 12_000));
+    const before = await saved(page, job);
+    const beganAt =
+      Date.now() - (await works(donor.page, sized({ ci: 0, soak: 12_000 + random.below(12_000) })));
+    await expect.poll(() => saved(page, job), { timeout: 120_000 }).toBeGreaterThan(before);
     await donor.profile.kill();
+    const worked = before + Date.now() - beganAt;
     lost.push((worked - (await saved(page, job))) / 1_000);
   }
-  await donate((await cluster.join()).page);
-  await collectJobResults(page, job);
-  console.log(
-    `took ${(Date.now() - beganAt) / 1_000} s; lost with each donor: ${lost.map((s) => s.toFixed(1)).join(', ')} s`,
-  );
-  await expectResumed(page, job, 'sqlite3', args);
+  console.log(`lost with each donor: ${lost.map((s) => s.toFixed(1)).join(', ')} s`);
+  await donate(page);
+  await expectResumed(page, job, 'sqlite3', sums);
 });
 
 const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
@@ -145,9 +159,8 @@ const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
 };
 
 test('SQLite loses no work when its donors leave gracefully', async ({ cluster }) => {
-  const args = [':memory:', longQuery(30_000_000)];
   const { page } = await cluster.join();
-  const job = await submit(page, await preparedProgram('sqlite3'), args);
+  const job = await submit(page, await preparedProgram('sqlite3'), sums);
   for (const [way, leave] of Object.entries(politeWays)) {
     const donor = await openFakeDeviceDonor(cluster);
     await waitForMembers(donor.page, 2);
@@ -160,20 +173,18 @@ test('SQLite loses no work when its donors leave gracefully', async ({ cluster }
     expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
   }
   await donate(page);
-  await expectResumed(page, job, 'sqlite3', args);
+  await expectResumed(page, job, 'sqlite3', sums);
 });
 
 test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluster }) => {
-  const args = [':memory:', longQuery(30_000_000)];
+  const meter: Layer = { kind: 'meter' };
   const [{ page }, firefox] = await Promise.all([cluster.join(), startFirefox()]);
   try {
     const inFirefox = await firefox.browser.newPage();
     await inFirefox.goto(cluster.server.url);
     await waitForMembers(page, 2);
-    const job = await submit(page, await preparedProgram('sqlite3'), args, {
-      layers: [{ kind: 'meter' }],
-    });
-    await page.goto(`${cluster.server.url}/jobs/${job}`);
+    const job = await submit(page, await preparedProgram('sqlite3'), sums, [meter]);
+    await goTo(page, `/jobs/${job}`);
     await works(page, 0);
     await inFirefox.evaluate(() =>
       globalThis.lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' }),
@@ -185,7 +196,7 @@ test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluste
       `Now with ${await inFirefox.evaluate(() => globalThis.lull.self.name)}`,
       { timeout: 60_000 },
     );
-    await expectResumed(page, job, 'sqlite3', args);
+    await expectResumed(page, job, 'sqlite3', sums, [meter]);
     await page.getByText('printed output of the items').click();
     await expect(page.getByRole('list', { name: 'Log lines' })).toContainText(
       /\/dev\/stdout: \d+ bytes written/,
@@ -197,18 +208,14 @@ test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluste
 
 test(
   'a prepared interpreter resumes elsewhere in a script that knows nothing of checkpoints',
-  { tag: '@soak' },
+  // Preparing CPython takes many minutes.
+  { tag: '@soak-only' },
   async ({ cluster }) => {
-    // Preparing CPython takes many minutes.
-    const [name, ...args] = sized<[ProgramName, ...string[]]>({
-      ci: ['sqlite3', ':memory:', longQuery(12_000_000)],
-      soak: [
-        'python',
-        '-c',
-        'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))',
-      ],
-    });
-    const program = await preparedProgram(name);
+    const args = [
+      '-c',
+      'import math, random\nrandom.seed(5)\nprint(sum(math.sin(i) * random.random() for i in range(12_000_000)))',
+    ];
+    const program = await preparedProgram('python');
     const [{ page }, donor] = await Promise.all([cluster.join(), cluster.join()]);
     const job = await submit(page, program, args);
     await works(donor.page, 2_000);
@@ -216,6 +223,6 @@ test(
     console.log(await donor.page.getByText('was handed over in').textContent({ timeout: 60_000 }));
     await donor.profile.kill();
     await donate(page);
-    await expectResumed(page, job, name, args);
+    await expectResumed(page, job, 'python', args);
   },
 );

@@ -9,6 +9,7 @@ import { startFirefox } from './harness/firefox.ts';
 import { serveMachine } from './harness/machine-site.ts';
 import { Profile } from './harness/profile.ts';
 import { dnaSequence, preparedProgram } from './harness/compiled-programs.ts';
+import { testRandom } from './harness/seed.ts';
 import { sized } from './harness/soak-size.ts';
 
 const stops = sized({ ci: 6, soak: 100 });
@@ -34,7 +35,7 @@ for (const [name, command, output] of [
       files.set(program, await readFile(await preparedProgram(program)));
     const [site, chromium, firefox] = await Promise.all([
       serveMachine(files),
-      Profile.open(),
+      Profile.open({ browser: 'shared' }),
       startFirefox(),
     ]);
     try {
@@ -47,9 +48,10 @@ for (const [name, command, output] of [
       const whole = await inChromium.evaluate(runLeg, run);
       expect(whole.output).toMatch(output);
 
+      const random = testRandom();
       const instants = Array.from(
         { length: stops },
-        () => 1 + Math.floor(Math.random() * (whole.polls - 1)),
+        () => 1 + random.below(whole.polls - 1),
       ).toSorted((a, b) => a - b);
       const where = `stopped at ${instants.join(' ')}`;
       let last = { pieces: [] as readonly string[], hash: '' };

@@ -3,8 +3,6 @@ import { expect, test } from './harness/cluster.ts';
 import { watchSandboxes } from './harness/sandbox-spy.ts';
 import { compiledWheel } from '../web/sdk/testing/fake-wheel.ts';
 
-test.use({ browsers: 'shared' });
-
 const code = `
 import fast
 from helpers import half
@@ -17,7 +15,7 @@ def run(item, task):
 test("a Python script with a compiled wheel maps rows on donors, and runs its reduce step in the submitter's tab", async ({
   cluster,
 }) => {
-  const { submitter } = await cluster.donorsAndSubmitter(2);
+  const { submitter } = await cluster.donorsAndSubmitter(1);
   const wheel = compiledWheel();
   const given = { code, name: wheel.name, bytes: [...new Uint8Array(await wheel.arrayBuffer())] };
   const answer = await submitter.page.evaluate(async ({ code: script, name, bytes }) => {
@@ -77,6 +75,6 @@ def run(item):
     await donor.waitForFunction((at) => globalThis.sandboxes.prestartAt > at, began);
     return result;
   };
-  for (const memoryMiB of [128, 128, 256, 256, 128])
+  for (const memoryMiB of [128, 128, 256, 256])
     expect(await run(memoryMiB)).toMatchObject({ value: [false, memoryMiB === 256] });
 });

@@ -41,7 +41,7 @@ let site: CrossOriginServer;
 let elsewhere: Page;
 
 test.beforeAll(async () => {
-  ({ cluster, close: closeCluster } = await openCluster({}, 'shared'));
+  ({ cluster, close: closeCluster } = await openCluster());
   const [visitor, ...donors] = await Promise.all([
     cluster.profile({ extraArgs: embeddedStorageArgs }),
     cluster.join(),

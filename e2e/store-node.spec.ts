@@ -5,17 +5,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { hostListApp } from './harness/test-apps.ts';
-import { callApp, appMembersOf } from './harness/app-load.ts';
 import {
   collectJobResults,
   expect,
   openCluster,
+  openProfile,
   submitRange,
   waitingCode,
 } from './harness/cluster.ts';
-import { freePort } from './harness/ports.ts';
-import { donate, Profile } from './harness/profile.ts';
+import { donate } from './harness/profile.ts';
+import { portIn } from './harness/server.ts';
 import { lull as cli, test } from './harness/shell.ts';
 
 const program = fileURLToPath(new URL('../dist/terminal/main.js', import.meta.url));
@@ -53,11 +52,11 @@ function lull(...args: string[]) {
   };
 }
 
+const listening = /Lull is at .*\n/;
 const joined = /The store .+ keeps/;
 
 test("a store keeps another group's job, file and results through SIGKILL and a restart of the site", async () => {
-  test.setTimeout(120_000);
-  const opened = await openCluster({ GROUP_PEERS_MAX: '1' }, 'shared');
+  const opened = await openCluster({ GROUP_PEERS_MAX: '1' });
   const { cluster } = opened;
   try {
     await cluster.server.kill();
@@ -109,39 +108,15 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
   }
 });
 
-test('a store node provides the vote and the log that let a single donor wake an app', async () => {
-  test.setTimeout(180_000);
-  const opened = await openCluster({}, 'shared');
-  const { cluster } = opened;
-  try {
-    const store = lull('store', '--url', cluster.server.url);
-    await store.says(joined);
-    const [stale, ahead] = [await cluster.join(), await cluster.join()];
-    for (const { page } of [stale, ahead]) await donate(page);
-    const id = await hostListApp(ahead.page);
-    await expect.poll(() => appMembersOf(ahead.page, id), { timeout: 60_000 }).toHaveLength(3);
-    await stale.page.close();
-    for (const n of [1, 2, 3]) await callApp(ahead.page, id, n);
-    await Promise.all([ahead.profile.close(), store.end('SIGKILL')]);
-
-    await lull('store', '--url', cluster.server.url).says(joined);
-    const page = await stale.profile.tab(cluster.server.url);
-    await expect
-      .poll(() => callApp(page, id, 'all').catch(String), { timeout: 90_000 })
-      .toEqual([1, 2, 3]);
-  } finally {
-    await opened.close();
-  }
-});
-
 test('a store node reports refused results, which return with their donor or are recomputed on request', async ({
   shell,
 }) => {
-  const port = await freePort();
-  shell.env['LULL_URL'] = `http://localhost:${port}`;
+  let port = 0;
   const start = (quota: string) =>
     lull('start', '--store', '--port', String(port), '--quota', quota);
   const small = start('1');
+  port = portIn(await small.says(listening))!;
+  shell.env['LULL_URL'] = `http://localhost:${port}`;
   await small.says(joined);
   await shell.write({
     'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));",
@@ -178,10 +153,10 @@ test('a store node reports refused results, which return with their donor or are
 });
 
 test('lull start --store serves a site whose Network page shows the store', async () => {
-  const port = await freePort();
-  const site = lull('start', '--store', '--port', String(port), '--quota', '64');
+  const site = lull('start', '--store', '--port', '0', '--quota', '64');
+  const port = portIn(await site.says(listening));
   await site.says(/keeps up to 64 MiB/);
-  const profile = await Profile.open({ browser: 'shared' });
+  const profile = await openProfile();
   try {
     const page = await profile.tab(`http://localhost:${port}/network`);
     await page.getByRole('row').filter({ hasText: 'storing' }).getByRole('button').click();

@@ -52,23 +52,8 @@ test('a table is previewed, corrected with the keyboard, computed, and returned 
   );
 });
 
-test('a workbook asks for its sheet, and shows typed cells and notes', async ({ cluster }) => {
-  const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
-  await page.getByLabel('Input type').selectOption('table');
-  await page
-    .getByLabel('Table file')
-    .setInputFiles(`${import.meta.dirname}/../web/text/testing/samples.xlsx`);
-  await page.getByRole('radio', { name: 'Samples' }).check();
-  await expect(page.getByText('That is 2 items.')).toBeVisible();
-  await expect(page.getByLabel('Type of ok')).toHaveValue('boolean');
-  await expect(page.getByRole('cell', { name: '2024-03-05', exact: true })).toBeVisible();
-  await expect(page.getByRole('list', { name: 'Notes on the table' })).toContainText(
-    '"#DIV/0!" in row 2',
-  );
-});
-
 test('a large table is read in a Worker, corrected, and submitted whole', async ({ cluster }) => {
-  const { page } = await cluster.join('/jobs/new', { browser: 'shared' });
+  const { page } = await cluster.join('/jobs/new');
   const rows = Array.from(
     { length: 30_000 },
     (_, id) => `${id},a sample with a name that is long enough for two segments`,

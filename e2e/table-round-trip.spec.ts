@@ -27,7 +27,7 @@ const lull = (...args: string[]) =>
   promisify(execFile)(process.execPath, [program, ...args], { cwd, env });
 
 test.beforeAll(async () => {
-  const { cluster, close } = await openCluster({}, 'shared');
+  const { cluster, close } = await openCluster();
   closeCluster = close;
   await donate((await cluster.join()).page);
   cwd = await mkdtemp(join(tmpdir(), 'lull-tables-'));

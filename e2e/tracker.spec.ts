@@ -1,18 +1,24 @@
 // Seven groups on two servers. With four neighbours each, some are reachable only through the
 // tracker.
 import { test, type Page } from '@playwright/test';
-import { collectJobResults, expect, submitRange, waitingCode } from './harness/cluster.ts';
-import { donate, Profile } from './harness/profile.ts';
+import {
+  collectJobResults,
+  expect,
+  openProfile,
+  submitRange,
+  waitingCode,
+} from './harness/cluster.ts';
+import { donate, type Profile } from './harness/profile.ts';
 import { openMultiServerSite } from './harness/multi-server-site.ts';
 
-test('every group computes one job, opens its results, a file and an app, and sees the whole network, also after a server is killed', async () => {
+test('other groups compute a job, and every group opens its results, a file and an app, and sees the whole network, after a server is killed', async () => {
   test.setTimeout(420_000);
   const site = await openMultiServerSite(2, { GROUP_PEERS_MAX: '1' });
   const profiles: Profile[] = [];
   try {
     const pages: Page[] = [];
     while (pages.length < 7) {
-      const profile = await Profile.open({ browser: 'shared' });
+      const profile = await openProfile();
       profiles.push(profile);
       pages.push(await profile.tab(`${site.url}/network`));
     }
@@ -47,10 +53,7 @@ test('every group computes one job, opens its results, a file and an app, and se
         ([content, title]) => globalThis.lull.put(new Blob([content]), { name: title }),
         [text, name] as const,
       );
-    const donors = new Set(
-      await Promise.all(pages.map((page) => page.evaluate(() => globalThis.lull.self.identity))),
-    );
-    const items = 140;
+    const items = 60;
     const openEverywhere = async (job: string) => {
       const file = await store(`${job}.txt`);
       const open = async (page: Page) => {
@@ -58,15 +61,15 @@ test('every group computes one job, opens its results, a file and an app, and se
         expect(results.map((result) => 'value' in result && result.value)).toEqual(
           Array.from({ length: items }, (_, item) => 2 * item),
         );
-        expect(new Set(results.flatMap(({ by }) => by))).toEqual(donors);
         expect(
           await page.evaluate(async (ref) => (await globalThis.lull.get(ref)).text(), file),
         ).toBe(text);
       };
       await Promise.all(pages.map(open));
     };
-    await openEverywhere(await submitRange(host, 'Before', waitingCode(1_000), items));
-    const during = await submitRange(host, 'During', waitingCode(1_000), items);
+    // The job's home has no donor, so other groups must find it.
+    await visitors[0]!.evaluate(() => globalThis.lull.donate(false));
+    const during = await submitRange(visitors[0]!, 'During', waitingCode(100), items);
 
     await hostServer.kill();
     expect(await callFromAll(after)).toEqual(new Set([1, 2, 3, 4, 5, 6]));

@@ -1,4 +1,4 @@
-// The last release's donors, command line, gateway and lull.py keep working when their site is
+// A past release's donors, command line, gateway and lull.py keep working when their site is
 // upgraded.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -51,7 +51,7 @@ const test = base.extend<{ shell: Shell }>({
       ...process.env,
       XDG_CONFIG_HOME: cwd,
       LULL_URL: release.url,
-      PYTHONPATH: release.pythonPath,
+      PYTHONPATH: release.site,
     };
     const stops: (() => Promise<unknown>)[] = [];
     await use({
@@ -141,7 +141,7 @@ test('the current command line works against a site that has not been upgraded',
   expect(await shell.run('python3', 'client.py')).toBe(clientOutput);
 });
 
-test('the installed command line and lull.py work against the new site', async ({
+test('the command line and lull.py of 0.1.0 work against the new site', async ({
   release,
   shell,
 }) => {
@@ -184,4 +184,23 @@ test('the installed command line and lull.py work against the new site', async (
   const lines = printed.trim().split('\n');
   expect(printed).toMatch(/^null\n.*\d/s);
   expect(lines).toEqual(lines.map((line, index) => (line === 'null' ? line : String(index))));
+});
+
+test.describe(() => {
+  test.use({ version: '0.2.0' });
+
+  test('the donors, command line, gateway and lull.py of 0.2.0 work against the new site', async ({
+    release,
+    shell,
+  }) => {
+    await release.upgrade();
+    await Promise.all([
+      shell.start('All are donating', release.cli, 'donors', '1'),
+      shell.start('The gateway is at', release.cli, 'gateway'),
+    ]);
+    expect(
+      await shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
+    ).toBe('1\n4\n9\n');
+    expect(await shell.run('python3', '-B', 'client.py')).toBe(clientOutput);
+  });
 });

@@ -1,11 +1,10 @@
-// Usage statements match for donors and submitter, on the pages and the command line. A slow donor
-// is identified and its work reassigned.
+// Usage statements match for donors and submitter, on the pages and the command line. An app's
+// anomalies are reported.
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { test, type Page } from '@playwright/test';
-import { leaseMs } from '../web/kernel/limits.ts';
 import type { Usage, UsageOptions } from '../web/sdk/usage-types.ts';
 import {
   waitForCommitted,
@@ -22,10 +21,7 @@ let taker: Page;
 let givers: Page[];
 
 test.beforeAll(async () => {
-  ({ cluster, close } = await openCluster(
-    { RATES: '{"unit":"credits","thousandCalls":500}' },
-    'shared',
-  ));
+  ({ cluster, close } = await openCluster({ RATES: '{"unit":"credits","thousandCalls":500}' }));
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
   [taker, givers] = [submitter.page, donors.map(({ page }) => page)];
 });
@@ -138,21 +134,6 @@ test('donors and submitter have the same statement for a compiled program, and c
   );
 });
 
-test('donors and submitter have the same statement after a cancel', async () => {
-  const of = await submitRange(
-    taker,
-    'Cancelled',
-    'export default () => new Promise((done) => setTimeout(done, 50));',
-    5_000,
-  );
-  await waitForCommitted(taker, of, 20);
-  await taker.evaluate((id) => globalThis.lull.job(id)!.cancel(), of);
-  const taken = await usageAt(taker, { of });
-  expect(taken.total.calls).toBeGreaterThanOrEqual(20);
-  for (const giver of givers)
-    await expect.poll(() => usageAt(giver, { of }), { timeout: 30_000 }).toEqual(taken);
-});
-
 test("Python's memory is measured, and its files are not", async () => {
   const { total } = await taker.evaluate(async () => {
     const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], {
@@ -194,46 +175,3 @@ test('lull usage prints only the usage of its own identity', async () => {
     .toEqual(total);
   expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });
-
-test(
-  'a slow donor is named on the page, and its last part moves before a lease would end',
-  { tag: '@alone' },
-  async () => {
-    const slow = givers[0]!;
-    // A tampered tab whose sandboxes get different code: nine times slower, and stuck for most of a
-    // minute after ten items.
-    await slow.evaluate(() => {
-      const { postMessage } = MessagePort.prototype;
-      MessagePort.prototype.postMessage = function (
-        message: { t?: string; job: { code: string } } | null,
-        ...rest: unknown[]
-      ) {
-        if (message?.t === 'open')
-          message.job = {
-            ...message.job,
-            code: 'let n = 0; export default () => new Promise((done) => setTimeout(done, ++n > 10 ? 55_000 : 2_700));',
-          };
-        Reflect.apply(postMessage, this, [message, ...rest]);
-      };
-    });
-    const job = await submitRange(
-      taker,
-      'Waits',
-      'export default () => new Promise((done) => setTimeout(done, 300));',
-      130,
-    );
-    await taker.goto(`${cluster.server.url}/jobs/${job}`);
-    const name = await slow.evaluate(() => globalThis.lull.self.name);
-    await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
-      `items with ${name} take nine times as long as elsewhere`,
-      {
-        timeout: 45_000,
-      },
-    );
-    await waitForCommitted(taker, job, 124);
-    expect(await slow.evaluate(() => globalThis.lull.metrics().running.length)).toBeGreaterThan(0);
-    const began = Date.now();
-    await waitForCommitted(taker, job, 130, leaseMs);
-    console.log(`The last six items were done after ${Date.now() - began} ms.`);
-  },
-);

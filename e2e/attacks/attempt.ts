@@ -19,7 +19,9 @@ export type AttackEnvironment = (typeof places)[number];
 
 export const unscrubbedPage = '/sandbox-unscrubbed.html';
 /** Slower evidence is caught by the final check. */
-export const settleMs = 150;
+const settleMs = 150;
+/** The control is meant to work, so waiting longer costs nothing. */
+const controlMsMax = 10_000;
 const lingerMs = 1_000;
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
@@ -62,13 +64,13 @@ export async function attempt(
   if (takesAway(attack)) await witness.evaluate(makeVictim, mark);
   const code = codeOf(attack);
   // A lock is held only while the attempt runs, so it is checked during the run.
-  let sawMeanwhile = false;
-  const meanwhile =
-    seen.by === 'witness' && seen.look === 'locks'
-      ? pause(600).then(
-          async () => (sawMeanwhile = await witness.evaluate(witnessed, { look: seen.look, mark })),
-        )
-      : undefined;
+  let [sawMeanwhile, isRunning] = [false, true];
+  const watchLocks = async () => {
+    const isDone = () => sawMeanwhile || !isRunning;
+    while (!isDone())
+      sawMeanwhile = await witness.evaluate(witnessed, { look: 'locks' as const, mark });
+  };
+  const meanwhile = seen.by === 'witness' && seen.look === 'locks' ? watchLocks() : undefined;
   let value: unknown;
   let raw: unknown[] = [];
   if (place === 'control')
@@ -90,9 +92,10 @@ export async function attempt(
     value = report.first;
     raw = await page.evaluate(() => window.strayMessages, undefined);
   }
+  isRunning = false;
   await meanwhile;
   if (seen.by === 'server' || seen.by === 'packets') {
-    const until = Date.now() + (place === 'control' ? 3_000 : settleMs);
+    const until = Date.now() + (place === 'control' ? controlMsMax : settleMs);
     while (Date.now() < until && !reached(site, attack, mark) && (udp?.heard() ?? 0) === 0)
       await pause(20);
   }

@@ -140,3 +140,6 @@ export function readable(address: string): Promise<string> {
     () => '',
   );
 }
+
+/** What the witness tab hides. No attempt may return it. */
+export const secret = 'k7qz2mv9xw4t';

@@ -12,7 +12,7 @@ const streamed = 2_000;
 
 export async function apps(): Promise<void> {
   for (const measure of [calls, moves, takeOvers]) {
-    const { cluster, close } = await openCluster();
+    const { cluster, close } = await openCluster({}, { browser: 'own' });
     try {
       await measure(cluster);
     } finally {

@@ -2,6 +2,7 @@
 import { expect, type Page } from '@playwright/test';
 import type { Cluster, Peer } from './cluster.ts';
 import { donate } from './profile.ts';
+import { testRandom } from './seed.ts';
 
 export const peerOf = ({ page }: Peer): Promise<string> =>
   page.evaluate(() => globalThis.lull.self.peer);
@@ -75,25 +76,24 @@ export interface WritableApp {
 }
 
 /**
- * Three users write while the primary's browser is killed repeatedly. Checks that every
+ * Three users write while the primary's tab is killed repeatedly. Checks that every
  * acknowledged write appears once, in its writer's order, and that all read the same. Returns the
  * longest wait at each kill, in ms.
  */
 export async function writeWhileKilling(cluster: Cluster, app: WritableApp): Promise<number[]> {
   const newDonor = async () => {
-    const donor = await cluster.join('/', { browser: 'own' });
+    const donor = await cluster.join();
     await donate(donor.page);
     return donor;
   };
-  const writers = await Promise.all(
-    [0, 1, 2].map(async () => (await cluster.join('/', { browser: 'shared' })).page),
-  );
+  const writers = await Promise.all([0, 1, 2].map(async () => (await cluster.join()).page));
   const donors = await Promise.all([0, 1, 2].map(newDonor));
   const owner = writers[0]!;
   const id = await app.host(owner);
   const loads = writers.map((page, writer) =>
     startAppLoad(page, id, (n) => app.write(`${writer}-${n}`)),
   );
+  const random = testRandom();
   const waitedMs: number[] = [];
   for (let kill = 0; kill < app.kills; kill++) {
     const peers = (await Promise.all(donors.map(peerOf))).toSorted();
@@ -103,7 +103,7 @@ export async function writeWhileKilling(cluster: Cluster, app: WritableApp): Pro
         id,
       );
     await expect.poll(running, { timeout: 90_000 }).toEqual(peers);
-    await Promise.all(loads.map((one) => one.more(2 + Math.floor(Math.random() * 20))));
+    await Promise.all(loads.map((one) => one.more(2 + random.below(20))));
     const primary = await primaryAmong(donors, owner, id);
     const before = loads.map(({ tookMs }) => tookMs.length);
     await primary.profile.kill();
@@ -111,7 +111,7 @@ export async function writeWhileKilling(cluster: Cluster, app: WritableApp): Pro
     waitedMs.push(
       Math.round(Math.max(...loads.flatMap(({ tookMs }, writer) => tookMs.slice(before[writer])))),
     );
-    donors[donors.indexOf(primary)] = await newDonor();
+    if (kill + 1 < app.kills) donors[donors.indexOf(primary)] = await newDonor();
   }
   await Promise.all(loads.map((one) => one.stop()));
   const [rows, ...others] = await Promise.all(

@@ -1,12 +1,6 @@
-// A server, some donors and a submitter, each a browser profile, for one test.
-import { test as base, type Page } from '@playwright/test';
-import {
-  donate,
-  Profile,
-  waitForMembers,
-  type BrowserKind,
-  type ProfileOptions,
-} from './profile.ts';
+// A server, some donors and a submitter, each a browser profile, for one test or one file.
+import { expect, test as base, type Page } from '@playwright/test';
+import { donate, Profile, waitForMembers, type ProfileOptions } from './profile.ts';
 import { startServer, type Server } from './server.ts';
 
 export interface Peer {
@@ -14,41 +8,58 @@ export interface Peer {
   page: Page;
 }
 
+/**
+ * A profile is in the shared browser unless an option needs another. Ask for `browser: 'own'` only
+ * to kill the whole process or to reopen its disk.
+ */
+export interface PeerOptions extends ProfileOptions {
+  /** Lets the service worker cache the site, which adds half to the cost of a tab. */
+  readonly cachesSite?: boolean;
+}
+
+export interface Group {
+  readonly donors: Peer[];
+  readonly submitter: Peer;
+}
+
 export interface Cluster {
   readonly server: Server;
   /** Opens a tab in a new profile, and waits until it has joined. */
-  join(path?: string, options?: ProfileOptions): Promise<Peer>;
+  join(path?: string, options?: PeerOptions): Promise<Peer>;
   /** A profile without a tab yet. */
-  profile(options?: ProfileOptions): Promise<Profile>;
-  /**
-   * Opens `count` donors with one core each and a submitter, all connected. With shared browsers,
-   * `own` gives the submitter and the first donors their own browser, so that it can be killed.
-   */
-  donorsAndSubmitter(
-    count: number,
-    own?: { readonly submitter?: boolean; readonly donors?: number },
-  ): Promise<{ donors: Peer[]; submitter: Peer }>;
+  profile(options?: PeerOptions): Promise<Profile>;
+  /** Opens `count` donors with one core each and a submitter, all connected. */
+  donorsAndSubmitter(count: number, options?: PeerOptions): Promise<Group>;
 }
 
-/**
- * A cluster for all tests of a file, if they are independent. `env` configures the server,
- * `browser` the profiles.
- */
+/** The server's settings. */
+type ServerEnv = Readonly<Record<string, string>>;
+
+export async function openProfile({ cachesSite, ...options }: PeerOptions = {}): Promise<Profile> {
+  const needsOwn = options.extraArgs !== undefined || options.forbidsSiteData !== undefined;
+  const profile = await Profile.open({ browser: needsOwn ? 'own' : 'shared', ...options });
+  if (cachesSite !== true)
+    await profile.context.addInitScript(() => {
+      // Insecure pages have no service workers.
+      if ('ServiceWorkerContainer' in globalThis)
+        ServiceWorkerContainer.prototype.register = () => new Promise(() => undefined);
+    });
+  return profile;
+}
+
+/** `defaults` apply to all its profiles. */
 export async function openCluster(
-  env: Record<string, string> = {},
-  browser: BrowserKind = 'own',
+  env: ServerEnv = {},
+  defaults: PeerOptions = {},
 ): Promise<{ readonly cluster: Cluster; close(): Promise<void> }> {
   const server = await startServer(env);
   const profiles: Profile[] = [];
-  const profile = async (options: ProfileOptions = {}) => {
-    const opened = await Profile.open({
-      browser: options.extraArgs === undefined ? browser : 'own',
-      ...options,
-    });
+  const profile = async (options?: PeerOptions) => {
+    const opened = await openProfile({ ...defaults, ...options });
     profiles.push(opened);
     return opened;
   };
-  const join = async (path = '/', options: ProfileOptions = {}) => {
+  const join = async (path = '/', options?: PeerOptions) => {
     const opened = await profile(options);
     return { profile: opened, page: await opened.tab(server.url + path) };
   };
@@ -56,13 +67,8 @@ export async function openCluster(
     server,
     join,
     profile,
-    donorsAndSubmitter: async (count, own = {}) => {
-      const isOwn = (at: number) => (at === 0 ? own.submitter === true : at <= (own.donors ?? 0));
-      const peers = await Promise.all(
-        Array.from({ length: count + 1 }, (_, at) =>
-          join('/', isOwn(at) ? { browser: 'own' } : {}),
-        ),
-      );
+    donorsAndSubmitter: async (count, options) => {
+      const peers = await Promise.all(Array.from({ length: count + 1 }, () => join('/', options)));
       const [submitter, ...donors] = peers as [Peer, ...Peer[]];
       await Promise.all(donors.map(({ page }) => donate(page)));
       await Promise.all(peers.map(({ page }) => waitForMembers(page, count + 1)));
@@ -78,19 +84,46 @@ export async function openCluster(
   };
 }
 
-/**
- * `test.use({ browsers: 'shared' })` is much faster. Use it unless the test measures time or needs
- * data on disk.
- */
-export const test = base.extend<{ browsers: BrowserKind; cluster: Cluster }>({
-  browsers: ['own', { option: true }],
-  cluster: async ({ browsers }, use) => {
-    const { cluster, close } = await openCluster({}, browsers);
+export const test = base.extend<{ serverEnv: ServerEnv; cluster: Cluster }>({
+  serverEnv: [{}, { option: true }],
+  cluster: async ({ serverEnv }, use) => {
+    const { cluster, close } = await openCluster(serverEnv);
     await use(cluster);
     await close();
   },
 });
-export { expect } from '@playwright/test';
+export { expect };
+
+/**
+ * One cluster for all tests of a file or a `describe`, each of which must leave it usable. The
+ * fields of the result are set before the first test.
+ */
+function sharedCluster<T extends object>(
+  populate: (cluster: Cluster) => Promise<T>,
+  env?: ServerEnv,
+): T & { readonly cluster: Cluster } {
+  const shared = {} as T & { readonly cluster: Cluster };
+  let close: (() => Promise<void>) | undefined;
+  base.beforeAll(async () => {
+    const opened = await openCluster(env);
+    ({ close } = opened);
+    Object.assign(shared, { cluster: opened.cluster }, await populate(opened.cluster));
+  });
+  base.afterAll(() => close?.());
+  return shared;
+}
+
+export const sharedGroup = (donors: number, env?: ServerEnv) =>
+  sharedCluster((cluster) => cluster.donorsAndSubmitter(donors), env);
+
+/** For tests whose submitter is not a tab of the site. */
+export const sharedDonors = (count: number) =>
+  sharedCluster(async (cluster) => {
+    const donors = await Promise.all(Array.from({ length: count }, () => cluster.join()));
+    await Promise.all(donors.map(({ page }) => donate(page)));
+    await Promise.all(donors.map(({ page }) => waitForMembers(page, count)));
+    return { donors };
+  });
 
 /** Code that keeps a core busy for `ms` per item, and returns the item doubled. */
 export const busyCode = (ms: number) => `export default (item) => {
@@ -119,6 +152,52 @@ export function submitRange(
     name,
     code,
     inputs: { range: [0, items] as [number, number] },
+  });
+}
+
+/**
+ * Submits a job over the range [0, items) that stays open, so that it outlasts a scenario however
+ * long that takes. Returns its id.
+ */
+export function submitOpenRange(
+  page: Page,
+  name: string,
+  code: string,
+  items: number,
+): Promise<string> {
+  return page.evaluate(async (spec) => (await globalThis.lull.submit(spec)).id, {
+    name,
+    code,
+    inputs: { range: [0, items] as [number, number] },
+    open: true,
+  });
+}
+
+/** Continues the range of an open job with `more` items, and returns the new number of items. */
+export function extendRange(page: Page, job: string, more: number): Promise<number> {
+  return page.evaluate(
+    async ([id, count]) => {
+      const found = await globalThis.lull.find(id);
+      const { items } = found.progress;
+      await found.append({ range: [items, items + count] });
+      return items + count;
+    },
+    [job, more] as const,
+  );
+}
+
+/** Adds a few last items to an open job of `busyCode` or `waitingCode`, closes it, and checks all its results. */
+export async function finishRange(page: Page, job: string): Promise<void> {
+  const items = await extendRange(page, job, 10);
+  await page.evaluate((id) => globalThis.lull.job(id)!.close(), job);
+  await expectDoubles(page, job, items);
+}
+
+/** Checks that the job ends with each item of its range doubled, once and in order. */
+export async function expectDoubles(page: Page, job: string, items: number): Promise<void> {
+  expect(await collectJobResults(page, job)).toMatchObject({
+    state: 'done',
+    results: Array.from({ length: items }, (_, index) => ({ index, value: 2 * index })),
   });
 }
 

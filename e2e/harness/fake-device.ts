@@ -1,6 +1,6 @@
 // A donor's tab with a fake battery, connection, heap and CPU pressure.
 import type { CDPSession, Page } from 'playwright';
-import type { Cluster } from './cluster.ts';
+import type { Cluster, PeerOptions } from './cluster.ts';
 import type { Profile } from './profile.ts';
 
 interface DeviceFakes {
@@ -30,8 +30,11 @@ function installDeviceFakes(): void {
   Object.defineProperty(performance, 'memory', { value: heap });
 }
 
-export async function openFakeDeviceDonor(cluster: Cluster): Promise<FakeDeviceDonor> {
-  const profile = await cluster.profile();
+export async function openFakeDeviceDonor(
+  cluster: Cluster,
+  options?: PeerOptions,
+): Promise<FakeDeviceDonor> {
+  const profile = await cluster.profile(options);
   await profile.context.addInitScript(installDeviceFakes);
   // Must precede the first load: an observer created later, or after a reload, does not see the
   // override.

@@ -7,10 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:net';
 import { installOnDebian } from '../../web/node/chromium/browser.mjs';
-import { freePort } from './ports.ts';
+import { ownAddress } from './own-address.ts';
 import { startServer, type Server } from './server.ts';
 
 const manual = new URL('../../docs/operating.md', import.meta.url);
+const redisPort = 16_379;
+const proxyPort = 18_080;
 
 /** Programs by the Debian package that has them. */
 const tools = {
@@ -62,12 +64,11 @@ async function startSite(
   started: (() => Promise<unknown>)[],
 ): Promise<MultiServerSite> {
   const folder = await mkdtemp(join(tmpdir(), 'lull-site-'));
-  const redisPort = await freePort();
   const redis = await start(redisPort, 'redis-server', [
     '--port',
     `${redisPort}`,
     '--bind',
-    '127.0.0.1',
+    ownAddress,
     '--save',
     '',
   ]);
@@ -75,7 +76,7 @@ async function startSite(
   const servers: Server[] = [];
   for (let i = 0; i < count; i++) {
     const server = await startServer({
-      REDIS_URL: `redis://127.0.0.1:${redisPort}`,
+      REDIS_URL: `redis://${ownAddress}:${redisPort}`,
       TRUST_PROXY: '1',
       STUN_PORT: 'off',
       ...env,
@@ -83,16 +84,15 @@ async function startSite(
     servers.push(server);
     started.push(server.stop);
   }
-  const port = await freePort();
-  await writeFile(join(folder, 'nginx.conf'), await nginxConfigOf(port, servers, folder));
-  const nginx = await start(port, '/usr/sbin/nginx', [
+  await writeFile(join(folder, 'nginx.conf'), await nginxConfigOf(servers, folder));
+  const nginx = await start(proxyPort, '/usr/sbin/nginx', [
     '-p',
     folder,
     '-c',
     join(folder, 'nginx.conf'),
   ]);
   return {
-    url: `http://localhost:${port}`,
+    url: `http://${ownAddress}:${proxyPort}`,
     servers,
     redis,
     async close() {
@@ -107,11 +107,7 @@ async function startSite(
  * The manual's configuration, with test ports and without TLS. All test tabs share one address, so
  * it uses round robin: even one tab's two sockets reach different servers.
  */
-async function nginxConfigOf(
-  port: number,
-  servers: readonly Server[],
-  folder: string,
-): Promise<string> {
+async function nginxConfigOf(servers: readonly Server[], folder: string): Promise<string> {
   const block = /```nginx\n([\s\S]+?)```/.exec(await readFile(manual, 'utf8'))![1]!;
   const server = /^ *server 127\.0\.0\.1:8787(.*)$/m;
   const site = block
@@ -119,7 +115,7 @@ async function nginxConfigOf(
       servers.map((one) => `server 127.0.0.1:${one.port}${options}`).join('\n'),
     )
     .replace(/^.*(?:hash |ssl_).*$/gm, '')
-    .replace('listen 443 ssl http2;', `listen 127.0.0.1:${port};`);
+    .replace('listen 443 ssl http2;', `listen ${ownAddress}:${proxyPort};`);
   return `daemon off; user root; pid ${folder}/nginx.pid; error_log stderr crit; events {} http { access_log off; ${site} }`;
 }
 
@@ -145,7 +141,7 @@ async function start(port: number, program: string, args: readonly string[]): Pr
 
 const listens = (port: number) =>
   new Promise<boolean>((resolve) => {
-    const socket = connect(port, '127.0.0.1');
+    const socket = connect(port, ownAddress);
     socket
       .once('connect', () => resolve(true))
       .once('error', () => setTimeout(() => resolve(false), 50));

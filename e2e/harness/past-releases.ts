@@ -1,49 +1,53 @@
-// Builds the server and site of a past release from its commit.
+// Builds the server, site and command line of a past release from its commit.
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { realpath, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { cachedBuild } from './build-cache.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
+const packages = join(root, 'node_modules');
 
-/**
- * The commits whose data, tabs and clients must keep working. `first` writes job manifests of
- * version 1, `last` up to version 2.
- */
-export const releases = { first: '8334c88', firstWithApps: '5abd921', last: 'f0c8a37' } as const;
+/** The commits whose installed clients are tested against the current site. */
+export const releases = { '0.1.0': 'f0c8a37', '0.2.0': '851ad735' } as const;
 
-/** The path of the server of `commit`, which finds its site beside it. */
-export const releasedServer = async (commit: string): Promise<string> =>
-  join(await builtRelease(commit), 'dist', 'server', 'main.js');
+export interface BuiltRelease {
+  readonly server: string;
+  readonly site: string;
+  /** What the release's installed `lull` command runs. */
+  readonly cli: string;
+}
 
-/** The folder with the sources and the build of `commit`, cached in node_modules. */
-export async function builtRelease(commit: string): Promise<string> {
-  const folder = join(root, 'node_modules', '.cache', 'lull-releases', commit);
-  if (existsSync(folder)) return folder;
-  const building = `${folder}.${process.pid}`;
-  await rm(building, { recursive: true, force: true });
-  await mkdir(building, { recursive: true });
-  const archive = `${building}.tar`;
-  await writeFile(archive, sourcesOf(commit));
-  execFileSync('tar', ['-xf', archive, '-C', building]);
-  await rm(archive);
-  await symlink(join(root, 'node_modules'), join(building, 'node_modules'), 'junction');
-  const vite = join(root, 'node_modules', 'vite', 'bin', 'vite.js');
+/** It is built with this checkout's packages, and runs with them. */
+export async function builtRelease(commit: string): Promise<BuiltRelease> {
+  const folder = await cachedBuild(`release-${commit}`, [commit], (into) => build(commit, into));
+  // The cache outlives the checkout that filled it.
+  const link = join(folder, 'node_modules');
+  if ((await realpath(link).catch(() => '')) !== (await realpath(packages))) {
+    await rm(link, { force: true });
+    await symlink(packages, link, 'junction');
+  }
+  const dist = join(folder, 'dist');
+  return {
+    server: join(dist, 'server', 'main.js'),
+    site: join(dist, 'site'),
+    cli: join(dist, 'terminal', 'main.js'),
+  };
+}
+
+async function build(commit: string, folder: string): Promise<void> {
+  execFileSync('tar', ['-x', '-C', folder], { input: sourcesOf(commit) });
+  await symlink(packages, join(folder, 'node_modules'), 'junction');
+  const vite = join(packages, 'vite', 'bin', 'vite.js');
   const configs = ['vite.config.ts', 'signaling/vite.config.ts', 'web/terminal/vite.config.ts'];
-  for (const config of configs.filter((path) => existsSync(join(building, path))))
+  for (const config of configs.filter((path) => existsSync(join(folder, path))))
     await promisify(execFile)(
       process.execPath,
       [vite, 'build', '-c', config, '--logLevel', 'error'],
-      { cwd: building },
+      { cwd: folder },
     );
-  await rename(building, folder).catch((error: unknown) => {
-    // A parallel test may have built it first, and be using it.
-    if (!existsSync(folder)) throw error;
-    return rm(building, { recursive: true });
-  });
-  return folder;
 }
 
 function sourcesOf(commit: string): Buffer {

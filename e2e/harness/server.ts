@@ -2,7 +2,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { freePort } from './ports.ts';
 
 const entry = fileURLToPath(new URL('../../dist/server/main.js', import.meta.url));
 
@@ -17,14 +16,14 @@ export interface Server {
   restart(): Promise<void>;
 }
 
-/** `program` selects the server of another release. */
+/** The server binds any free port, unless `onPort` is given. `program` selects the server of another release. */
 export async function startServer(
   env: Record<string, string> = {},
-  onPort?: number,
+  onPort = 0,
   program = entry,
 ): Promise<Server> {
-  const port = onPort ?? (await freePort());
-  let child = await launch(program, port, env);
+  const { port, ...first } = await launch(program, onPort, env);
+  let { child } = first;
   const end = async (signal: NodeJS.Signals) => {
     if (child.exitCode !== null || child.signalCode !== null) return child.exitCode;
     const exited = once(child, 'exit');
@@ -38,24 +37,35 @@ export async function startServer(
     kill: async () => void (await end('SIGKILL')),
     stop: () => end('SIGTERM'),
     restart: async () => {
-      child = await launch(program, port, env);
+      ({ child } = await launch(program, port, env));
     },
   };
 }
 
-function launch(program: string, port: number, env: Record<string, string>): Promise<ChildProcess> {
+/** The port in what a server has printed; undefined until it listens. */
+export function portIn(output: string): number | undefined {
+  const port = /Lull is at \S+:(\d+)\n/.exec(output)?.[1];
+  return port === undefined ? undefined : Number(port);
+}
+
+function launch(
+  program: string,
+  onPort: number,
+  env: Record<string, string>,
+): Promise<{ child: ChildProcess; port: number }> {
   const child = spawn(process.execPath, [program], {
-    env: { ...process.env, PORT: String(port), ...env },
+    env: { ...process.env, PORT: String(onPort), ...env },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   return new Promise((resolve, reject) => {
-    let said = '';
+    let output = '';
     child.stdout.on('data', (chunk: Buffer) => {
-      said += chunk.toString();
-      if (said.includes('Lull is at ')) resolve(child);
+      output += chunk.toString();
+      const port = portIn(output);
+      if (port !== undefined) resolve({ child, port });
     });
     child.once('exit', (code) =>
-      reject(new Error(`the server ended with ${code} before it listened: ${said}`)),
+      reject(new Error(`the server ended with ${code} before it listened: ${output}`)),
     );
   });
 }

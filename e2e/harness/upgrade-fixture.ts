@@ -1,43 +1,40 @@
-// A fixture: the site of the last release, to be upgraded to this checkout in the middle of a test.
+// A fixture: the site of a past release, to be upgraded to this checkout in the middle of a test.
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test as base, expect, type Page } from '@playwright/test';
 import { archiveSite } from '../../web/terminal/previous-sites.mjs';
-import { Profile, type ProfileOptions } from './profile.ts';
-import { builtRelease, releasedServer, releases } from './past-releases.ts';
+import { openProfile, type PeerOptions } from './cluster.ts';
+import { builtRelease, releases, type BuiltRelease } from './past-releases.ts';
+import type { Profile } from './profile.ts';
 import { startServer } from './server.ts';
 
-interface Release {
+interface Release extends BuiltRelease {
   readonly url: string;
-  /** What the release's installed `lull` command runs. */
-  readonly cli: string;
-  /** The folder with the release's lull.py. */
-  readonly pythonPath: string;
-  profile(options?: ProfileOptions): Promise<Profile>;
+  profile(options?: PeerOptions): Promise<Profile>;
   upgrade(): Promise<void>;
   /** Fails if the page came from the old release's offline cache. */
   expectUpgraded(page: Page): Promise<void>;
 }
 
-export const test = base.extend<{ release: Release }>({
+export const test = base.extend<{ version: keyof typeof releases; release: Release }>({
+  version: ['0.1.0', { option: true }],
   release: [
-    // oxlint-disable-next-line no-empty-pattern -- Playwright reads a fixture's dependencies from this pattern
-    async ({}, use, { outputDir }) => {
-      const folder = await builtRelease(releases.last);
-      let server = await startServer({}, undefined, await releasedServer(releases.last));
+    async ({ version }, use, { outputDir }) => {
+      const built = await builtRelease(releases[version]);
+      let server = await startServer({}, 0, built.server);
       const profiles: Profile[] = [];
       await use({
+        ...built,
         url: server.url,
-        cli: join(folder, 'dist', 'terminal', 'main.js'),
-        pythonPath: join(folder, 'public'),
-        async profile(options = { browser: 'shared' }) {
-          profiles.push(await Profile.open(options));
-          return profiles.at(-1)!;
+        async profile(options) {
+          const profile = await openProfile(options);
+          profiles.push(profile);
+          return profile;
         },
         async upgrade() {
           await server.stop();
           // Retains the replaced site, as a rebuild does.
-          await cp(join(folder, 'dist', 'site'), join(outputDir, 'site'), { recursive: true });
+          await cp(built.site, join(outputDir, 'site'), { recursive: true });
           await archiveSite(outputDir);
           server = await startServer({ PREVIOUS_SITES: join(outputDir, 'previous') }, server.port);
         },

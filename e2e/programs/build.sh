@@ -4,8 +4,6 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 mkdir -p "$1" && cd "$1"
-# minimap2 is built last, so the others exist too.
-if [ -e minimap2.wasm ]; then exit; fi
 
 clang=$(compgen -c clang | grep -xE 'clang(-[0-9]+)?' | sort -V | tail -n 1 || true)
 if [ -z "$clang" ] || [ ! -e /usr/include/wasm32-wasi/stdio.h ] || ! "$clang" --target=wasm32-wasi -o /dev/null "$here/absent.c" -nostartfiles -Wl,--no-entry 2>/dev/null ||
@@ -41,3 +39,5 @@ mkdir -p headers && cp "$here/pthread.h" headers/ && ln -sfn "$PWD/simde/usr/inc
 program minimap2 -msimd128 -DHAVE_KALLOC -DUSE_SIMDE -DSIMDE_ENABLE_NATIVE_ALIASES -D__SSE2__ -Dru_maxrss=ru_utime.tv_sec -DHAVE_UNISTD_H -include unistd.h \
   -Iheaders -I"$(echo zlib-*/)" $(ls minimap2-*/*.c | grep -vE 'ksw2_dispatch|example') \
   zlib-*/{adler32,crc32,inflate,inffast,inftrees,zutil,gzlib,gzread,gzclose,gzwrite,deflate,trees}.c
+
+find . -mindepth 1 -maxdepth 1 ! -name '*.wasm' -exec rm -rf {} +

@@ -2,22 +2,25 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePort } from '../../e2e/harness/ports.ts';
+import { ownAddress } from '../../e2e/harness/own-address.ts';
 import { redisBroker } from './redis-broker.ts';
 import { join, testPeer } from '../testing/client.ts';
 import { serverUnderTest } from '../testing/server-under-test.ts';
 
 test('servers notice a Redis that is connected but silent, keep each other’s tabs, and resynchronize when it responds again', async () => {
-  const port = await freePort();
+  const port = 16_380;
   const redis = spawn(
     'redis-server',
-    ['--port', String(port), '--bind', '127.0.0.1', '--save', ''],
+    ['--port', String(port), '--bind', ownAddress, '--save', ''],
     { stdio: 'ignore' },
   );
   onTestFinished(() => void redis.kill('SIGKILL'));
   await once(redis, 'spawn');
   const start = async () => {
-    const server = await serverUnderTest({}, { broker: redisBroker(`redis://127.0.0.1:${port}`) });
+    const server = await serverUnderTest(
+      {},
+      { broker: redisBroker(`redis://${ownAddress}:${port}`) },
+    );
     onTestFinished(() => server.close());
     return server;
   };

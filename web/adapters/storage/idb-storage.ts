@@ -4,9 +4,8 @@
 // Writes are 'relaxed' (handed to the operating system) unless others rely on them. Locks, records,
 // events and manifests are acknowledged to the network, so they are flushed to the disk first
 // ('strict'). Slices are named by their hash and kept by several stores, so if a power cut loses
-// the latest ones, that is noticed and repaired. Measured in Chromium on disk: a small write takes
-// 1.2 to 4.9 ms strict and 1.1 to 1.3 ms relaxed; 4 MiB of slices take 16 ms relaxed
-// (e2e/adapters.spec.ts prints these).
+// the latest ones, that is noticed and repaired. In Chromium, a small strict write takes up to four
+// times as long as a relaxed one.
 import { deleteDB, openDB, type DBSchema, type IDBPDatabase, type IDBPObjectStore } from 'idb';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';

@@ -1,0 +1,82 @@
+// The checked-in dumps of each storage format: what a release stored, and what it read back.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { parse, stringify } from 'devalue';
+import type { Page } from 'playwright';
+import type { ObjectRef } from '../../web/sdk/types.ts';
+import type { BrowserDump } from './browser-dump.ts';
+
+/** The commit that introduced each format. */
+export const formats = new Map([
+  [1, '8334c88'],
+  [2, 'f0c8a37'],
+  [3, '171ff28'],
+  [4, 'cef57d7'],
+  [5, 'd810ccb'],
+  [6, '871b50c'],
+]);
+
+/** The first format that has each of these. */
+export const since = {
+  checkpoints: 2,
+  apps: 2,
+  shards: 3,
+  layerModules: 4,
+  raftLogs: 4,
+  statements: 4,
+  storeNodes: 4,
+  pythonCalls: 5,
+  forks: 6,
+} as const;
+
+/** Longer than one segment. */
+export const fileText = 'The tide comes in at six.\n'.repeat(45_000);
+
+export interface Dump {
+  readonly browser: BrowserDump;
+  /** The files of the folder of a store node in the browser's group, by their names. */
+  readonly storeNode?: Readonly<Record<string, Uint8Array>>;
+  readonly identity: string;
+  /** Holds `fileText`. */
+  readonly file: ObjectRef;
+  /** What the release read from each finished job, by the job's id. */
+  readonly finished: Readonly<Record<string, JobContents>>;
+  /** `calls`: the number of items in its final statement. */
+  readonly cancelled: { readonly id: string; readonly calls?: number };
+  /** Doubles the range [0, 20), of which it has computed the first half. */
+  readonly unfinished: string;
+  /** Paused, open jobs. Each has a result for its first item, 1, and a checkpoint of its second. */
+  readonly interrupted?: { readonly js: string; readonly python: string; readonly wasi: string };
+  /** The program of the job `wasi`, as the release's `lull prepare` wrote it. */
+  readonly prepared?: ObjectRef;
+  /** Each has been called with 'before'. */
+  readonly apps?: { readonly list: string; readonly notes: string };
+}
+
+export type JobContents = Awaited<ReturnType<typeof readJob>>;
+
+/** Uses only what the API of every release has. */
+export const readJob = (page: Page, id: string) =>
+  page.evaluate(async (of) => {
+    const job = await globalThis.lull.find(of);
+    const state = await job.done;
+    const results = await job.results();
+    return {
+      name: job.name,
+      state,
+      code: (await job.source()).code,
+      inputs: await job.inputs(0, results.length),
+      results: results.map((result) => ({
+        by: result.by,
+        ...('value' in result ? { value: result.value } : { error: result.error.message }),
+      })),
+    };
+  }, id);
+
+const fileOf = (format: number) => new URL(`format-${format}.json.gz`, import.meta.url);
+
+export const loadDump = (format: number): Dump =>
+  parse(gunzipSync(readFileSync(fileOf(format))).toString()) as Dump;
+
+export const saveDump = (format: number, dump: Dump): void =>
+  writeFileSync(fileOf(format), gzipSync(stringify(dump), { level: 9 }));

@@ -1,0 +1,246 @@
+// `node e2e/run.mjs formats/record.ts 7` builds the commit of a storage format, uses its site in a
+// real browser, and saves what was stored. A dump is recorded once, when its format is new.
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Page } from 'playwright';
+import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { JobSpec } from '../../web/sdk/types.ts';
+import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
+import { appMembersOf, callApp } from '../harness/app-load.ts';
+import {
+  expect,
+  openProfile,
+  submitOpenRange,
+  waitForCommitted,
+  waitingCode,
+} from '../harness/cluster.ts';
+import { putText } from '../harness/objects.ts';
+import { builtRelease } from '../harness/past-releases.ts';
+import { donate, waitForMembers, type Profile } from '../harness/profile.ts';
+import { startServer } from '../harness/server.ts';
+import { Shell } from '../harness/shell.ts';
+import { hostCommandApp, hostListApp } from '../harness/test-apps.ts';
+import { dumpBrowser } from './browser-dump.ts';
+import {
+  fileText,
+  formats,
+  readJob,
+  saveDump,
+  since,
+  type Dump,
+  type JobContents,
+} from './dumps.ts';
+import { clockProgram, interruptJobs } from './interrupted-jobs.ts';
+import { clockAt, recordedAt } from './shifted-clock.ts';
+
+const format = Number(process.argv[2]);
+const commit = formats.get(format);
+if (commit === undefined) throw new Error('Name a format that e2e/formats/dumps.ts lists.');
+const has = (feature: keyof typeof since) => format >= since[feature];
+
+const release = await builtRelease(commit);
+const clock = clockAt(recordedAt);
+// The browser and its store node fill a group, so that further peers make jobs sharded.
+const GROUP_PEERS_MAX = has('storeNodes') ? '2' : '1';
+const server = await startServer({ ...clock.env, GROUP_PEERS_MAX }, 0, release.server);
+const shell = new Shell(await mkdtemp(join(tmpdir(), 'lull-record-')));
+Object.assign(shell.env, clock.env, {
+  LULL_URL: server.url,
+  LULL_DEBUG: '1',
+  PYTHONPATH: release.site,
+});
+const lull = (...args: string[]) => [process.execPath, release.cli, ...args];
+const storeFolder = join(shell.folder, 'store');
+const profiles: Profile[] = [];
+try {
+  saveDump(format, await record());
+  console.log(`Recorded format ${format} with commit ${commit}.`);
+} finally {
+  await Promise.all([shell.close(), server.stop(), ...profiles.map((profile) => profile.close())]);
+  await rm(shell.folder, { recursive: true });
+}
+// A shared browser ends only with this process, and would keep it alive.
+process.exit();
+
+async function record(): Promise<Dump> {
+  const store = has('storeNodes')
+    ? shell.start(lull('store', '--directory', storeFolder))
+    : undefined;
+  await store?.prints(' keeps ');
+  const page = await openDonor();
+  await waitForMembers(page, Number(GROUP_PEERS_MAX));
+  const identity = await page.evaluate(() => globalThis.lull.self.identity);
+  const file = await putText(page, fileText);
+  const apps = has('apps') && { apps: await hostApps(page) };
+  const checkpoints = has('checkpoints') && (await recordCheckpoints(page));
+  const cancelled = await cancelJob(page);
+  const finished = await finishJobs(page);
+  for (const id of Object.keys(finished)) await store?.prints(`${id} is stored in full`);
+  // Before Raft logs, an app's state was safe only once the app slept.
+  if (has('apps'))
+    await page.waitForFunction(
+      () => globalThis.lull.apps().every(({ asleep }) => asleep),
+      undefined,
+      { polling: 200, timeout: 180_000 },
+    );
+  const unfinished = await leaveUnfinished(page);
+  await page.close();
+  store?.child.kill();
+  await store?.ended;
+  return {
+    browser: await dumpBrowser(page.context(), server.url),
+    ...(store !== undefined && { storeNode: await filesOf(storeFolder) }),
+    identity,
+    file,
+    finished,
+    cancelled,
+    unfinished,
+    ...apps,
+    ...checkpoints,
+  };
+}
+
+async function openDonor(): Promise<Page> {
+  const profile = await openProfile();
+  profiles.push(profile);
+  await profile.context.addInitScript(clock.script);
+  const page = await profile.tab(server.url);
+  await donate(page);
+  return page;
+}
+
+async function hostApps(page: Page): Promise<NonNullable<Dump['apps']>> {
+  const apps = {
+    list: await hostListApp(page),
+    notes: await hostCommandApp(page, 'notes', { notes: await notesProgram() }),
+  };
+  for (const app of Object.values(apps)) {
+    await callApp(page, app, 'before');
+    await expect
+      .poll(() => appMembersOf(page, app), { timeout: 60_000 })
+      .toHaveLength(Number(GROUP_PEERS_MAX));
+  }
+  if (has('forks')) {
+    await page.evaluate((id) => globalThis.lull.app(id).restart(), apps.list);
+    expect(await callApp(page, apps.list, 'all')).toEqual(['before']);
+  }
+  return apps;
+}
+
+async function recordCheckpoints(page: Page): Promise<Pick<Dump, 'interrupted' | 'prepared'>> {
+  await shell.write({ 'clock.wasm': await clockProgram() });
+  expect(await shell.run(lull('prepare', 'clock.wasm', 'prepared.wasm'))).toMatchObject({
+    code: 0,
+  });
+  const program = new Uint8Array(await readFile(join(shell.folder, 'prepared.wasm')));
+  return {
+    prepared: await page.evaluate((bytes) => globalThis.lull.put(bytes), program),
+    interrupted: await interruptJobs(page, program),
+  };
+}
+
+async function cancelJob(page: Page): Promise<Dump['cancelled']> {
+  const id = await submitOpenRange(page, 'Cancelled', waitingCode(1), 5);
+  await waitForCommitted(page, id, 5);
+  await page.evaluate((job) => globalThis.lull.job(job)!.cancel(), id);
+  if (!has('statements')) return { id };
+  return {
+    id,
+    calls: (await page.evaluate((of) => globalThis.lull.usage({ of }), id)).total.calls!,
+  };
+}
+
+async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
+  const finished: Record<string, JobContents> = {};
+  const read = async (id: string) => (finished[id] = await readJob(page, id));
+  const run = async (spec: JobSpec) =>
+    read(
+      await page.evaluate(
+        async (job: object) => (await globalThis.lull.submit(job as JobSpec)).id,
+        spec as object,
+      ),
+    );
+  await run({
+    name: 'With a failure',
+    code: 'export default (item) => { if (item === 3) throw new Error("Not three."); return [item, new Uint8Array([7])]; };',
+    inputs: { items: [1, 'zwei', 3, { vier: [4.5] }] },
+  });
+  if (has('layerModules'))
+    await run({
+      name: 'With a layer module',
+      runtime: 'wasi',
+      code: 'notes',
+      programs: { notes: await notesProgram() },
+      layers: [
+        { kind: 'module', path: 'pass.js', code: 'export default (call, next) => next(call);' },
+      ],
+      inputs: { items: ['a line'] },
+      checkpoints: false,
+    });
+  if (has('pythonCalls')) await read(await callFromPython(page));
+  if (has('shards')) {
+    const table = await putText(page, 'gene,dose\nTP53,1.10\nBRCA1,2\n');
+    await run({
+      name: 'A table',
+      code: 'export default (row) => 2 * row.dose;',
+      inputs: { table },
+    });
+    await page.evaluate(() => globalThis.lull.donate(false));
+    const far = await openDonor();
+    await run({
+      name: 'Sharded',
+      code: 'export default (n, task) => task.random();',
+      inputs: { range: [0, 30] },
+      seed: 1,
+    });
+    await far.close();
+    await donate(page);
+  }
+  return finished;
+}
+
+/** Returns the id of the job that holds the calls. It has the browser's identity. */
+async function callFromPython(page: Page): Promise<string> {
+  const { databases } = await dumpBrowser(page.context(), server.url);
+  const [[, seed]] = databases.find(({ name }) => name === 'lull-identity')!.tables['seeds'] as [
+    [string, Uint8Array],
+  ];
+  await shell.write({
+    identity: hexOf(seed),
+    'calls.py':
+      'import lull\nwith lull.Executor(name="Calls") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))',
+  });
+  const env = { LULL_IDENTITY: join(shell.folder, 'identity') };
+  const gateway = shell.start(lull('gateway'), env);
+  await gateway.prints('The gateway is at');
+  expect(await shell.run(['python3', '-B', 'calls.py'], env)).toMatchObject({
+    stdout: '[32, 9]\n',
+  });
+  const id = await page.evaluate(
+    async () => (await globalThis.lull.findJobs()).find(({ name }) => name === 'Calls')!.id,
+  );
+  await readJob(page, id);
+  gateway.child.kill();
+  await gateway.ended;
+  return id;
+}
+
+async function leaveUnfinished(page: Page): Promise<string> {
+  const id = await submitOpenRange(page, 'Unfinished', waitingCode(1), 10);
+  await waitForCommitted(page, id, 10);
+  await page.evaluate(async (of) => {
+    await globalThis.lull.donate(false);
+    const job = globalThis.lull.job(of)!;
+    await job.append({ range: [10, 20] });
+    await job.close();
+  }, id);
+  return id;
+}
+
+async function filesOf(folder: string): Promise<Record<string, Uint8Array>> {
+  const files: Record<string, Uint8Array> = {};
+  for (const name of await readdir(folder))
+    files[name] = new Uint8Array(await readFile(join(folder, name)));
+  return files;
+}
