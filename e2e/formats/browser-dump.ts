@@ -22,7 +22,11 @@ async function inBlankPage<T>(
   // tsx, which runs the recorder, wraps named functions in this helper.
   await page.addInitScript('globalThis.__name = (value) => value');
   await page.goto(`${site}/health`);
-  return use(page).finally(() => page.close());
+  try {
+    return await use(page);
+  } finally {
+    await page.close();
+  }
 }
 
 /** The identity's key cannot be exported. It is left out, and `restoreBrowser` derives it from its seed. */

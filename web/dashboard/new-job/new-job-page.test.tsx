@@ -61,7 +61,7 @@ test('empty code is refused', async () => {
   await page.fill('Input', 'a');
   await writeCode(page, '');
   await page.click('Submit job');
-  await page.shows(/code is empty/i);
+  await page.shows('There is no code.');
   expect(lull.jobs()).toEqual([]);
 });
 

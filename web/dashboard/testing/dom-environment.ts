@@ -1,6 +1,11 @@
 // The Vitest environment of the pages' tests: Node with a simulated DOM.
 import { builtinEnvironments, type Environment } from 'vitest/runtime';
 
+/** Stands in for a canvas context and a path, which charts need and happy-dom lacks. */
+function drawsNothing(): object {
+  return new Proxy({}, { get: () => () => ({ width: 0 }) });
+}
+
 export default {
   name: 'pages',
   // The kernels behind the pages read files, which a build for the browser would turn into assets.
@@ -9,7 +14,8 @@ export default {
     // Node's own are closer to a browser's than happy-dom's.
     const native = { Blob, File, URL, AbortController, AbortSignal };
     const environment = await builtinEnvironments['happy-dom'].setup(global, options);
-    Object.assign(global, native);
+    Object.assign(global, native, { Path2D: drawsNothing });
+    Object.assign(HTMLCanvasElement.prototype, { getContext: drawsNothing });
     return environment;
   },
 } satisfies Environment;
