@@ -242,6 +242,36 @@ describe('constraints', () => {
     expect(short(battery(true, 0.05))[0]).toBe('idle');
   });
 
+  test('applies the upload and download limits each to its own direction', () => {
+    const chosen = { ...limits, uploadMiBPerDay: 10, downloadMiBPerDay: 20 };
+    const reason = (uploadMiB: number, downloadMiB: number) =>
+      short({ limits: chosen, today: { uploadMiB, downloadMiB } })[1];
+    expect([reason(9, 19), reason(10, 0), reason(0, 20)]).toEqual([
+      '',
+      'upload-used',
+      'download-used',
+    ]);
+  });
+
+  test.each([
+    ['battery', battery(false, 0.19), battery(false, 0.22)],
+    ['memory', signals({ heapShare: 0.91 }), signals({ heapShare: 0.85 })],
+  ])('low %s holds until it has recovered by a margin', (_, low, marginal) => {
+    const recovering = { ...marginal, limits: { ...limits, onBattery: true } };
+    expect(of(recovering).state.state).toBe('idle');
+    let { memory } = of({ ...recovering, ...low });
+    ({ memory } = decideWorkers(memory, facts(recovering)));
+    const later = decideWorkers(memory, facts({ ...recovering, nowMs: 2_000_000 }));
+    expect(later.state.state).toBe('constrained');
+  });
+
+  test('a schedule runs past midnight into the next week, and rechecks when it closes', () => {
+    const night = { ...limits, schedule: [{ days: [6], from: 22 * 60, until: 6 * 60 }] };
+    const onSunday = (hour: number) => of({ limits: night, localMs: Date.UTC(2026, 0, 4, hour) });
+    expect(onSunday(5)).toMatchObject({ state: { state: 'idle' }, againInMs: 3_600_000 });
+    for (const hour of [6, 23]) expect(onSunday(hour).state.reason.code).toBe('schedule');
+  });
+
   test('the memory limit bounds the number of workers', () => {
     expect(short({ limits: { ...limits, memoryMiB: 300 } })[2]).toBe(2);
   });

@@ -435,6 +435,27 @@ describe('the fold of a job', () => {
     expect(broken.state).toBe('running');
   });
 
+  it('applies a priority of zero, and keeps the fields that a later setting omits', () => {
+    const fold = foldOf([
+      [someEvent(1), eventOf({ kind: 'setting', version: 3, home: someGroup(2) })],
+      [someEvent(2), eventOf({ kind: 'setting', version: 2, priority: 0 })],
+      [someEvent(3), eventOf({ kind: 'setting', version: 1, priority: 5, paused: true })],
+    ]);
+    const { priority, paused, version } = fold.settings;
+    expect({ priority, paused, version }).toEqual({ priority: 0, paused: true, version: 3 });
+  });
+
+  it('fails at its time limit unless it is done, and caps the time that a donor reports', () => {
+    const stateAfter = (end: number, tookMs: number) => {
+      const fold = new JobFold(manifestOf(4, { itemMs: 1_000, totalMs: 2_500 }));
+      fold.add(someEvent(1), eventOf(computed([0, 1], { tookMs: 1_000 })));
+      fold.add(someEvent(2), eventOf(computed([1, end], { tookMs })));
+      return fold.state;
+    };
+    expect([stateAfter(3, 1_499), stateAfter(3, 1_500)]).toEqual(['running', 'failed']);
+    expect([stateAfter(2, 9_000), stateAfter(4, 9_000)]).toEqual(['running', 'done']);
+  });
+
   it('is done immediately without items', () => {
     expect(new JobFold(manifestOf(0)).state).toBe('done');
   });

@@ -1,15 +1,17 @@
 import { expect, test } from 'vitest';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { jobId, makePeerId, recordId, storeId } from '../../../lib/ids.ts';
+import { leaseMs } from '../../../limits.ts';
 import { memoryStorage } from '../../../memory-storage.ts';
 import type { Platform, Storage } from '../../../platform.ts';
+import { hexNumber, someActor, someIdentity } from '../../../testing/fake-jobs.ts';
 import { MemoryNetwork } from '../../../testing/memory-transport.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { testPlatform } from '../../../testing/test-kernel.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { RecordIndex } from '../records/record-index.ts';
 import { QueueMembers } from '../queue-members.ts';
-import { RecordHolder, submitterQuotaMessage } from './holder.ts';
+import { leasesPerIdentityMax, RecordHolder, submitterQuotaMessage } from './holder.ts';
 
 const job = jobId('a'.repeat(64));
 
@@ -130,4 +132,73 @@ test('makes a lock request wait for a record that is being written', async () =>
   // The grant is durable, too.
   written();
   expect(await granted).toMatchObject({ granted: true, fence: 1 });
+});
+
+const part = (n: number) => recordId(hexNumber(n));
+const [ann, bob] = [someActor(someIdentity(1)), someActor(someIdentity(2))];
+
+async function holding(count: number) {
+  const clock = new VirtualClock();
+  const transport = new MemoryNetwork(clock, seededRandom('holder')).transport();
+  const { platform } = testPlatform({ name: 'holder', clock, transport });
+  const { storage, signer } = platform;
+  const group = new QueueMembers(someActor(signer.identity), signer.identity, storage.store, true);
+  const load = async () => {
+    const holder = new RecordHolder(
+      platform,
+      new RecordIndex(),
+      group,
+      () => count,
+      () => count,
+    );
+    await holder.load();
+    return holder;
+  };
+  const holder = await load();
+  const functions = Array.from({ length: count }, (_, n) => ({
+    record: part(n),
+    range: [n, n + 1] as [number, number],
+    slice: new Uint8Array(40),
+  }));
+  const holders = [storage.store, storeId('b'.repeat(32))];
+  await holder.insert({ job, lineage: `${ann}.1`, round: 0, k: 2, holders, functions }, 'a', false);
+  return { clock, holder, load };
+}
+
+test('limits the leases of an identity, and counts none that was released or ended', async () => {
+  const last = leasesPerIdentityMax;
+  const { holder } = await holding(last + 2);
+  for (let n = 0; n < last; n++) await holder.lock(part(n), ann);
+  const otherTab = someActor(someIdentity(1), 1);
+  await expect(holder.lock(part(last), otherTab)).rejects.toMatchObject({ code: 'overloaded' });
+  expect(await holder.lock(part(0), ann)).toMatchObject({ granted: true, fence: 2 });
+  await holder.release([{ record: part(1), fence: 1 }], ann);
+  expect(await holder.lock(part(last), ann)).toMatchObject({ granted: true });
+  await holder.remove([part(2)], true);
+  expect(await holder.lock(part(last + 1), ann)).toMatchObject({ granted: true });
+});
+
+test('remembers a release and its fencing number after a restart', async () => {
+  const { holder, load } = await holding(1);
+  await holder.lock(part(0), ann);
+  await holder.release([{ record: part(0), fence: 1 }], ann);
+  expect(await (await load()).lock(part(0), bob)).toMatchObject({ granted: true, fence: 2 });
+});
+
+test('extends a lease from its renewal, and only for its owner', async () => {
+  const { clock, holder } = await holding(1);
+  const locks = [{ record: part(0), fence: 1 }];
+  await holder.lock(part(0), ann);
+  await clock.advance(leaseMs - 1);
+  expect([holder.renew(locks, bob), holder.renew(locks, ann)]).toEqual([[], [part(0)]]);
+  await clock.advance(leaseMs - 1);
+  expect(await holder.lock(part(0), bob)).toMatchObject({ why: 'leased', retryMs: 1 });
+  await clock.advance(1);
+  expect(holder.ownerOf(part(0))).toBeNull();
+});
+
+test('refuses a grant if the part ends while its lock is being written', async () => {
+  const { holder } = await holding(1);
+  const [reply] = await Promise.all([holder.lock(part(0), ann), holder.remove([part(0)], true)]);
+  expect(reply).toMatchObject({ granted: false, why: 'decided' });
 });
