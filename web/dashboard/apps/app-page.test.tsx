@@ -1,7 +1,8 @@
-import { test } from 'vitest';
+import { fireEvent } from '@testing-library/dom';
+import { expect, test } from 'vitest';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestNetwork } from '../../sdk/testing/test-network.ts';
-import { openPage } from '../testing/test-page.ts';
+import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
 test('the link to an app works for a visitor in the neighbouring group, until the app ends', async () => {
   const net = await TestNetwork.open('visitor', { groups: 0, size: 2 });
@@ -16,4 +17,83 @@ test('the link to an app works for a visitor in the neighbouring group, until th
   await calls.shows(/\[\s*"tea"\s*\]/);
   await net.settle(app.end());
   await page.find('heading', '“A list” has ended');
+});
+
+async function keepers(seed: string, donors: number) {
+  const net = await TestNetwork.open(seed, { groups: 0, size: 3 });
+  for (let n = 0; n < 3; n++)
+    await net.join(`tab ${n}`, n < donors, { sandbox: listSandbox(net.clock) });
+  return { net, owner: net.tabs[0]! };
+}
+
+test('an app is hosted, configured, upgraded, moved and ended from its pages', async () => {
+  const { net, owner } = await keepers('owner', 3);
+  const page = openPage(net, owner, '/apps');
+  await page.click(/^Your own code/);
+  await page.holds({ Name: '', Copies: '3', 'Call timeout (seconds)': '10' });
+  const settings = { Name: 'Votes', Copies: '2', 'Call timeout (seconds)': '4', Arguments: '[7]' };
+  await page.fillAll(settings);
+  await page.write('Code', 'first');
+  await page.chooseFiles('Files', new File(['x'], 'wrong.txt'), new File(['A'], 'right.txt'));
+  await page.click('Remove wrong.txt');
+  await page.click('Host app');
+  await page.find('heading', 'Votes');
+  const app = owner.lull.app(location.pathname.replace('/apps/', ''));
+  expect(app.info).toMatchObject({ replicas: 2, callMs: 4_000, access: 'anybody' });
+  expect(await net.settle(app.call('code'))).toEqual(['first', [7]]);
+
+  const calls = page.part('region', 'Calls');
+  await calls.fill('Your call', '{"read":0}');
+  await calls.click('Send');
+  await calls.shows('ms65');
+  await calls.holds({ 'Your call': '' });
+  fireEvent.keyDown(await calls.field('Your call'), { key: 'ArrowUp' });
+  await calls.holds({ 'Your call': '{"read":0}' });
+
+  await page.expand('Settings');
+  await page.holds(settings);
+  await page.fillAll({ Name: 'Poll', Arguments: '[8]' });
+  await page.toggle('Only people I invite may call this app');
+  await page.click('Save');
+  await page.shows('Saved.');
+  await page.expand('Allowed callers');
+  await page.fillAll({ Invitee: 'Ada', 'Public key': net.tabs[1]!.lull.self.identity });
+  await page.click('Invite');
+  await page.click('Revoke Ada');
+  await page.shows('you and 0 others');
+  await page.find('heading', 'Poll');
+  await page.expand('Code and upgrades');
+  await page.write('Code', 'second');
+  await page.click('Upgrade');
+  await page.shows(/Version \d is running/);
+  expect(await net.settle(app.call('code'))).toEqual(['second', [8]]);
+
+  const [primary] = app.info!.members;
+  await page.click('Switch primary');
+  await page.eventually(() => expect(app.info!.members[0]).not.toBe(primary));
+  await page.click('End');
+  await page.click('End app');
+  await page.find('heading', '“Poll” has ended');
+});
+
+test('a lone visitor can donate to run an app, and block that app later', async () => {
+  const { net, owner } = await keepers('lone', 0);
+  const resources = () => pageSnapshots().getState().resources?.value;
+  let page = openPage(net, owner, '/apps/new?from=program');
+  await page.fillAll({ Name: 'Shell', 'Command line': 'sh' });
+  await page.click('Host app');
+  await page.shows('Choose the program first');
+  await page.click('Donate while I use this machine');
+  await page.eventually(() =>
+    expect(resources()).toMatchObject({
+      donating: true,
+      limits: { coresInUse: 1, onBattery: true },
+    }),
+  );
+
+  const app = await net.settle(owner.lull.host('first', { name: 'A list', replicas: 1 }));
+  page = openPage(net, owner, '/');
+  await page.part('region', 'Apps running here').shows('A listrunningyou1 of 1');
+  await page.click('Never run A list');
+  await page.eventually(() => expect(resources()?.limits.never).toEqual([app.id]));
 });

@@ -1,8 +1,10 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
-import { openPage } from '../testing/test-page.ts';
+import { openPage, pageSnapshots } from '../testing/test-page.ts';
+
+const limits = () => pageSnapshots().getState().resources?.value.limits;
 
 async function donorAtWork(seed: string) {
   const operator = new FakeOperatorClient();
@@ -115,4 +117,82 @@ test('a reported job reaches the operator, and stops on that donor', async () =>
   await dialog.click('Close');
   await page.find('button', 'Allow again: Triples');
   await page.shows('Your settings exclude all waiting jobs');
+});
+
+test('each limit reaches the kernel, and shows the value that the kernel has', async () => {
+  const net = await TestNetwork.open('limits', { groups: 1, size: 1, viewers: 0 });
+  const chooseRelayOnly = vi.fn<(on: boolean) => void>();
+  const page = openPage(net, net.tabs[0]!, '/', { chooseRelayOnly });
+  const card = page.part('region', 'Limits');
+  await card.toggle('Even while I use this machine');
+  await card.toggle('Also on battery');
+  expect(limits()).toMatchObject({ whenBusy: 'yield', onBattery: true, onMetered: false });
+  await card.toggle('Also on a metered connection');
+  const sliders = [
+    ['Maximum cores', 2, { cores: 2 }, '2 of 2'],
+    ['Cores while in use', 1, { coresInUse: 1 }, '1 of 2'],
+    ['Wait after I leave', 5, { idleAfterSeconds: 30 }, '30 s'],
+    ['Maximum storage', 1, { storageMiB: 256 }, '256 M'],
+    ['Share of the time', 2, { shareOfTime: 50 }, '50 %'],
+    ['Maximum memory', 5, { memoryMiB: 4_096 }, '4'],
+    ['Upload per day', 1, { uploadMiBPerDay: 128 }, '128 M'],
+    ['Download per day', 3, { downloadMiBPerDay: 512 }, '512 M'],
+  ] as const;
+  for (const [label, step, limit, shown] of sliders) {
+    await card.fill(new RegExp(`^${label}`), String(step));
+    await page.eventually(() => expect(limits()).toMatchObject(limit));
+    await card.shows(label + shown);
+  }
+
+  await card.toggle('Only in these hours');
+  // One at a time, because each change starts from the kernel's schedule.
+  await card.fillAll({ From: '20:30' });
+  await card.fillAll({ Until: '06:00' });
+  await card.toggle('Sunday');
+  expect(limits()).toMatchObject({
+    onMetered: true,
+    schedule: [{ days: [1, 2, 3, 4, 5, 6], from: 1_230, until: 360 }],
+  });
+  await card.toggle('Only in these hours');
+  expect(limits()?.schedule).toEqual([]);
+
+  // The test network has no relay.
+  pageSnapshots().setState({ relay: { offered: true, only: false } });
+  await card.click('Hide my address: relay only', 'checkbox');
+  expect(chooseRelayOnly.mock.calls).toEqual([[true]]);
+
+  await page.click('Pause for an hour');
+  await page.find('button', 'Resume now');
+  expect(pageSnapshots().getState().resources!.value.resumesInMs! / 3_600_000).toBeCloseTo(1);
+  await page.click('Resume now');
+  await page.find('button', 'Pause for an hour');
+});
+
+test('a donor can exclude strangers, and block a submitter from the history or a report', async () => {
+  const { net, submitter, donor, job } = await donorAtWork('filter');
+  const { name, identity } = submitter.lull.self;
+  const page = openPage(net, donor, '/');
+  const [history, dialog] = [page.part('region', 'Donation history'), page.part('dialog')];
+  await page.toggle('Only my own and those of people I follow');
+  expect(limits()?.jobs).toBe('followed');
+  await history.shows(`Triples${name}`);
+  await history.click('View Triples');
+  await dialog.click(`Follow ${name}`);
+  await dialog.click('Never run their jobs or apps');
+  await page.eventually(() =>
+    expect(limits()).toMatchObject({ follow: [identity], never: [identity] }),
+  );
+  await page.click(`Unfollow: ${name}`);
+  await page.click(`Allow again: ${name}`);
+  await page.toggle('Everybody’s jobs');
+  expect(limits()).toMatchObject({ jobs: 'all', follow: [], never: [] });
+
+  await history.click('View Triples');
+  await dialog.click('Report this job');
+  await dialog.toggle('Something else');
+  await dialog.toggle(`Never run anything from ${name} here, either`);
+  await dialog.click('Send report');
+  await page.eventually(() =>
+    expect(new Set(limits()?.never)).toEqual(new Set([job.id, identity])),
+  );
 });

@@ -1,33 +1,42 @@
 import { readFileSync } from 'node:fs';
-import { EditorView } from '@codemirror/view';
 import { expect, test } from 'vitest';
+import { templates } from '../../samples/templates.ts';
 import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
-import { openPage, type TestPage } from '../testing/test-page.ts';
+import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
+import { draftStore } from './draft/draft-store.ts';
+import { emptyDraft } from './draft/draft.ts';
 
 async function openForm(seed: string, itemMs = 10) {
   const net = await TestNetwork.open(seed, { groups: 1, size: 2, script: tripleIn(itemMs) });
   const { lull } = net.tabs[0]!;
   const page = openPage(net, net.tabs[0]!, '/jobs/new');
-  await page.fill('Name', seed);
   // The draft outlives the page.
-  await page.fill('Input type', 'lines');
+  draftStore.change(emptyDraft);
+  await page.fill('Name', seed);
   return { net, lull, page };
 }
 
-async function writeCode(page: TestPage, insert: string): Promise<void> {
-  const view = await page.eventually(() => {
-    const editors = [...document.querySelectorAll('.code-card *')].flatMap(({ shadowRoot }) => [
-      ...(shadowRoot?.querySelectorAll<HTMLElement>('.cm-editor') ?? []),
-    ]);
-    return EditorView.findFromDOM(editors[0]!)!;
+/** Resolves with the job as the kernel has it. */
+async function submit(page: TestPage) {
+  await page.click('Submit job');
+  return page.eventually(() => {
+    const { jobs } = pageSnapshots().getState();
+    const job = jobs?.find(({ id }) => location.pathname === `/jobs/${id}`);
+    if (job === undefined) throw new Error('The job’s page is not open.');
+    return job;
   });
-  view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } });
+}
+
+/** For a form that is already open: on mounting, StrictMode's second effect cancels the prefill. */
+function followLink(url: string): void {
+  history.replaceState(null, '', url);
+  dispatchEvent(new Event('hashchange'));
 }
 
 test('a job that is kept open is submitted with its name, code and lines', async () => {
   const { net, lull, page } = await openForm('Letters');
   const code = 'export default (line) => line.toUpperCase();';
-  await writeCode(page, code);
+  await page.write('Code', code);
   await page.fill('Input', 'a\nb');
   await page.click('Keep open', 'checkbox');
   await page.click('Submit job');
@@ -59,7 +68,7 @@ test.each([
 test('empty code is refused', async () => {
   const { lull, page } = await openForm('Empty');
   await page.fill('Input', 'a');
-  await writeCode(page, '');
+  await page.write('Code', '');
   await page.click('Submit job');
   await page.shows('There is no code.');
   expect(lull.jobs()).toEqual([]);
@@ -67,12 +76,12 @@ test('empty code is refused', async () => {
 
 test('checkpoints are suggested after a trial with a long item, until the code has them', async () => {
   const { page } = await openForm('Long', 10_500);
-  await writeCode(page, 'export default (item) => item;');
+  await page.write('Code', 'export default (item) => item;');
   await page.fill('Input', 'one');
   await page.click('Try on three items here');
   const trial = page.part('region', 'Trial run');
   await trial.shows('await task.checkpoint(state)');
-  await writeCode(page, 'export default (item, task) => task.checkpoint(item);');
+  await page.write('Code', 'export default (item, task) => task.checkpoint(item);');
   await trial.stopsShowing('task.checkpoint');
 });
 
@@ -86,4 +95,139 @@ test('a workbook asks for its sheet, and shows typed cells and notes', async () 
   expect((await page.field('Type of ok')).value).toBe('boolean');
   await page.find('cell', '2024-03-05');
   await page.part('list', 'Notes on the table').shows('"#DIV/0!" in row 2');
+});
+
+test('every option reaches the job, and a clone of the job shows it again', async () => {
+  const { net, lull, page } = await openForm('Options', 60_000);
+  const fields = {
+    'Input type': 'range',
+    Input: '5..9',
+    Purpose: 'Counts sheep',
+    'Project link': 'https://example.org/sheep',
+    'Item timeout': '2',
+    'Time limit': '30',
+    Memory: '256',
+    Priority: '7',
+    Retention: '3',
+    Seed: 'wool',
+    Method: '3',
+    'Results agree if': 'close',
+    Tolerance: '0.001',
+  };
+  const reduce = 'export default (values) => values.length;';
+  await page.toggle('Check the results');
+  await page.fillAll({ ...fields, Priority: '101' });
+  await page.click('Submit job');
+  await page.shows('The priority must be a whole number');
+  await page.fill('Priority', '7');
+  await page.stopsShowing('The priority must be a whole number');
+  await page.write('Arguments', '{"legs":4}');
+  await page.write('Reduce step', reduce);
+  await page.chooseFiles('Shared files', new File(['baa'], 'a.txt'), new File(['moo'], 'b.txt'));
+  await page.click('Remove b.txt');
+
+  const { id, manifest, priority } = await submit(page);
+  expect(manifest).toMatchObject({
+    input: { kind: 'range', offset: 5, items: 4 },
+    purpose: { text: 'Counts sheep', link: 'https://example.org/sheep' },
+    itemMs: 120_000,
+    totalMs: 1_800_000,
+    memoryMiB: 256,
+    seed: 'wool',
+    redundancy: 3,
+    close: 0.001,
+    shared: [{ role: 'data', path: 'a.txt', bytes: 3 }],
+  });
+  expect((manifest.expires - manifest.createdAt) / 86_400_000).toBeCloseTo(3);
+  const job = lull.jobs()[0]!;
+  expect([priority, job.open, job.args]).toEqual([7, false, { legs: 4 }]);
+  expect(await net.settle(job.source())).toMatchObject({ reduce });
+
+  const clone = openPage(net, net.tabs[0]!, '/jobs/new');
+  await clone.fill('Name', 'Something else');
+  followLink(`/jobs/new?from=${id}`);
+  await clone.shows('Cloned from Options');
+  await clone.holds({ ...fields, Name: 'Options', 'Check the results': true, 'Keep open': false });
+});
+
+test('a table is submitted with the chosen separator, types and rows', async () => {
+  const { net, lull, page } = await openForm('Table', 60_000);
+  await page.fillAll({ 'Input type': 'table', Input: 'id;dose\n1;5\n2;6\n3;7' });
+  await page.fill(/^Separator/, ',');
+  await page.shows('3 rows, 1 column');
+  await page.fill(/^Separator/, ';');
+  await page.fill(/^Header/, '0');
+  await page.shows('4 rows, 2 columns');
+  await page.fill(/^Header/, '1');
+  await page.fillAll({ 'Type of id': 'text' });
+  await page.toggle('Row 3');
+  await page.shows('That is 2 items.');
+  const comparator = 'export default (a, b) => a === b;';
+  await page.toggle('Check the results');
+  await page.fillAll({ 'Results agree if': 'module', Comparison: comparator });
+
+  expect((await submit(page)).manifest).toMatchObject({ redundancy: 'adaptive', comparator });
+  expect(await net.settle(lull.jobs()[0]!.inputs(0, 2))).toMatchObject([
+    { id: '1', dose: 5 },
+    { id: '3', dose: 7 },
+  ]);
+});
+
+test('a program is submitted with its command line, a file in chunks and an audit', async () => {
+  const { net, lull, page } = await openForm('Program', 60_000);
+  // Only `_start` and a memory.
+  const wasm = Buffer.from(
+    'AGFzbQEAAAABBAFgAAADAgEABQMBAAEHEwIGbWVtb3J5AgAGX3N0YXJ0AAAKBAECAAs=',
+    'base64',
+  );
+  await page.toggle('Program');
+  await page.chooseFiles('Programs', new File([wasm], 'tree.wasm'));
+  await page.find('button', 'Remove tree');
+  await page.toggle('Log file access');
+  await page.toggle('Check the results');
+  await page.fillAll({
+    'Command line': 'tree -v',
+    'Input type': 'file',
+    Method: 'audited',
+    Detects: '0.001',
+  });
+  await page.chooseFiles('Input file', new File([new Uint8Array(5_000)], 'zeros.bin'));
+  await page.toggle('chunks of');
+  await page.fillAll({ 'Chunk size in kB': '2' });
+
+  expect((await submit(page)).manifest).toMatchObject({
+    runtime: 'wasi',
+    input: { kind: 'chunks', bytes: 2_048 },
+    layers: [{ kind: 'meter' }],
+    redundancy: 'audited',
+    wrongMax: 0.001,
+  });
+  expect(await net.settle(lull.jobs()[0]!.source())).toMatchObject({ code: 'tree -v' });
+});
+
+test('a draft comes back from Undo, from its file and from its link', async () => {
+  const { page } = await openForm('Mine');
+  const mine = { Name: 'Mine', 'Input type': 'json', Input: '[1, 2]' };
+  await page.fillAll(mine);
+  const saved = await page.download('Save as file');
+  await page.click('Copy link');
+  await page.shows('Link copied.');
+  const [template] = templates;
+  await page.part('group', 'Templates').click(template!.name);
+  await page.holds({ Name: template!.name });
+  await page.click('Undo');
+  await page.holds(mine);
+
+  await page.fill('Input type', 'files');
+  await page.chooseFiles('Input files', new File(['a'], 'a.txt'), new File(['b'], 'b.txt'));
+  await page.shows(/2 files.*a\.txt to b\.txt/);
+  await page.click('Remove all');
+  await page.stopsShowing('a.txt');
+  await page.chooseFiles('Code, a program or a saved job', new File([saved], 'mine.lull.json'));
+  await page.holds(mine);
+
+  await page.fill('Input', '[]');
+  followLink(await navigator.clipboard.readText());
+  await page.shows('Read its code before you run it');
+  await page.holds(mine);
 });

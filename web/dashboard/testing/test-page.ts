@@ -11,7 +11,8 @@ import { teamSettings } from '../../startup/team-settings.ts';
 import { summarizeTable } from '../../text/table/summary.ts';
 import { mountDashboard } from '../mount.tsx';
 import type { ProfileSource } from '../settings/profile-source.ts';
-import { connectSnapshots } from '../snapshot-store.ts';
+import type { DashboardDeps } from '../shell/deps.ts';
+import { connectSnapshots, type SnapshotStore } from '../snapshot-store.ts';
 
 type Text = string | RegExp;
 
@@ -21,7 +22,7 @@ const waitMsMax = 180_000;
 const needsBrowser = () => Promise.reject(new Error('This needs a real browser.'));
 const noChanges = () => () => undefined;
 
-const publicProfile = ({ lull }: Tab): ProfileSource => ({
+export const publicProfile = ({ lull }: Tab): ProfileSource => ({
   network: null,
   networks: () => [],
   linkOf: () => '',
@@ -38,12 +39,21 @@ const publicProfile = ({ lull }: Tab): ProfileSource => ({
 });
 
 let closeOpenPage: (() => void) | undefined;
+let openSnapshots: SnapshotStore;
+
+/** What the kernel behind the open page has published. */
+export const pageSnapshots = (): SnapshotStore => openSnapshots;
 
 /**
  * There is one document, so this closes the page that was open, and starts with empty web storage.
  * The tab's kernel keeps running.
  */
-export function openPage(net: TestNetwork, tab: Tab, path: string): TestPage {
+export function openPage(
+  net: TestNetwork,
+  tab: Tab,
+  path: string,
+  fakes: Partial<DashboardDeps> = {},
+): TestPage {
   closeOpenPage?.();
   vi.useFakeTimers({
     now: net.clock.wall(),
@@ -52,6 +62,7 @@ export function openPage(net: TestNetwork, tab: Tab, path: string): TestPage {
   history.replaceState(null, '', path);
   const { bus } = tab.kernel;
   const { store: snapshots, disconnect } = connectSnapshots(bus);
+  openSnapshots = snapshots;
   const [name, team] = [nameSettings(), teamSettings(seededRandom(tab.name), 'public')];
   name.serve(bus);
   team.serve(bus);
@@ -68,6 +79,7 @@ export function openPage(net: TestNetwork, tab: Tab, path: string): TestPage {
     packages: needsBrowser,
     openOperator: needsBrowser,
     chooseRelayOnly: () => undefined,
+    ...fakes,
   });
   closeOpenPage = () => {
     closeOpenPage = undefined;
@@ -144,6 +156,55 @@ export class TestPage {
   /** Types into a field, or chooses an option by its value. */
   async fill(label: Text, value: string): Promise<void> {
     fireEvent.change(await this.field(label), { target: { value } });
+  }
+
+  /** Fills in fields by their labels, and checks that each then shows its own value. */
+  async fillAll(values: Readonly<Record<string, string>>): Promise<void> {
+    const fields: HTMLInputElement[] = [];
+    for (const [label, value] of Object.entries(values)) {
+      fields.push(await this.field(label));
+      fireEvent.change(fields.at(-1)!, { target: { value } });
+    }
+    await this.eventually(() =>
+      expect(fields.map(({ value }) => value)).toEqual(Object.values(values)),
+    );
+  }
+
+  /** Waits until the fields with these labels have these values. A boolean means ticked or not. */
+  async holds(values: Readonly<Record<string, string | boolean>>): Promise<void> {
+    for (const [label, value] of Object.entries(values)) {
+      const field = await this.field(label);
+      const property = typeof value === 'boolean' ? 'checked' : 'value';
+      await this.eventually(() => expect({ [label]: field[property] }).toEqual({ [label]: value }));
+    }
+  }
+
+  /** Clicks a checkbox or radio button, and waits until it shows the change. */
+  async toggle(label: Text): Promise<void> {
+    const field = await this.field(label);
+    const wasChecked = field.checked;
+    fireEvent.click(field);
+    await this.eventually(() => expect(field).toHaveProperty('checked', !wasChecked));
+  }
+
+  /** Opens the collapsed section with this title. */
+  async expand(title: string): Promise<void> {
+    fireEvent.click(
+      await this.eventually(() => within(this.root()).getByText(title, { selector: 'summary' })),
+    );
+  }
+
+  /** Replaces the text of a code editor. Editors are in shadow roots, out of the queries' reach. */
+  async write(label: string, insert: string): Promise<void> {
+    const { EditorView } = await import('@codemirror/view');
+    const view = await this.eventually(() => {
+      const title = within(this.root()).getByText(label, { selector: '.code-field > span' });
+      const [editor] = [...title.parentElement!.querySelectorAll('*')].flatMap(
+        ({ shadowRoot }) => shadowRoot?.querySelector<HTMLElement>('.cm-editor') ?? [],
+      );
+      return EditorView.findFromDOM(editor!)!;
+    });
+    view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } });
   }
 
   /** Types a line into the only text box, and presses Enter. */
