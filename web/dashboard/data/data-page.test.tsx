@@ -1,5 +1,7 @@
+import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
 import { TestNetwork } from '../../sdk/testing/test-network.ts';
+import { copiedBy, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 
 const openTab = async (seed: string) => {
@@ -39,4 +41,54 @@ test('a file over the storage limit is rejected before anything is stored', asyn
       'too much.bin is 6 MB, more than the 4 MB this browser is allowed to use: allow more on the Donate page, or upload a smaller file.',
     );
   expect(await net.tabs[0]!.storage.keys('slices', '')).toMatchObject({ value: [] });
+});
+
+test('a dropped file gets a link, under which somebody else sees and saves it', async () => {
+  const net = await TestNetwork.open('link', { groups: 1, size: 3 });
+  const [owner, donor] = [net.tabs[0]!, net.tabs[1]!];
+  const text = 'tide '.repeat(100);
+  let page = openPage(net, owner, '/data');
+  const uploads = page.part('region', 'Upload and open');
+  await page.shows('This tab stores nothing for others while it is not donating.');
+  const files = [new File([text], 'tides.txt', { type: 'text/plain' })];
+  fireEvent.drop(document, { dataTransfer: { types: ['Files'], files } });
+  const name = expect.stringMatching(/^tides\.txt/);
+  await showsRows(page, 'My objects', [[name, '500 B', expect.anything(), 'in 14 days']]);
+  await page.part('region', 'Space').find('img', /^[5-9]\d\d B, of 230 MB allowed/);
+  const link = (await copiedBy(page.part('table', 'My objects'), 'Copy link'))!;
+  expect(await uploads.find('link', 'tides.txt')).toHaveProperty('href', link);
+  await uploads.click('Clear finished');
+  await uploads.stopsShowing('tides.txt');
+
+  page = openPage(net, donor, '/data');
+  await showsRows(page, 'Stored for others', [[name, owner.lull.self.name, '500 B']]);
+  await page.shows('1 object of 1 person, 500 B in this browser');
+  await page.fill('Open a reference', link.slice(0, -1));
+  await page.click('Open');
+  await page.shows('No reference found.');
+  await page.fill('Open a reference', link);
+  await page.click('Open');
+  await page.shows(`500 B, uploaded by ${owner.lull.self.name}, expires in 14 days`);
+  expect(await copiedBy(page, 'Copy link')).toBe(link);
+  expect(await copiedBy(page, 'Copy reference')).toBe(link.slice(-64));
+  expect(await page.download('Save')).toBe(text);
+  await page.click('Hide');
+  await page.stopsShowing('The file was saved.');
+});
+
+test('files are listed ten to a page, the last to expire first, and apart from job code', async () => {
+  const net = await TestNetwork.open('pages', { groups: 1, size: 1 });
+  for (let n = 0; n < 11; n++) {
+    const expiresAt = new Date(net.clock.wall() + (14 - n) * 86_400_000);
+    await net.settle(net.tabs[0]!.lull.put(Uint8Array.of(n), { name: `file ${n}.`, expiresAt }));
+  }
+  await net.map(1);
+  const page = openPage(net, net.tabs[0]!, '/data');
+  const table = page.part('table', 'My objects');
+  await page.shows('1 – 10 of 11');
+  expect(table.text.match(/file \d+/g)).toEqual(Array.from({ length: 10 }, (_, n) => `file ${n}`));
+  await page.click('Next');
+  await page.shows('11 – 11 of 11');
+  expect(table.text.match(/file \d+/g)).toEqual(['file 10']);
+  await page.part('table', 'Code and input of my jobs').shows('triple.mjs');
 });

@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
+import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../sdk/testing/test-network.ts';
+import { copiedBy, expand, rowsOf, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 
 const openGroup = (seed: string, options: Parameters<typeof TestNetwork.open>[1] = {}) =>
@@ -111,4 +113,257 @@ test("a denied job fails with the operator's reason, which donors and newcomers 
   await openPage(net, net.tabs[1]!, '/').shows(
     'has denied 1 job: none of it runs or is stored here',
   );
+});
+
+test('results are sorted, inspected, paged through and plotted', async () => {
+  const net = await openGroup('results', {
+    script: (index) => ({ ms: 20, value: { square: index ** 2, mixed: (7 * index) % 60 } }),
+  });
+  const job = await net.map(0, { inputs: { range: [100, 160] } });
+  await net.settle(job.done);
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Results');
+  const table = await card.find('table');
+  const startsWith = (...cells: string[]) =>
+    card.eventually(() => expect(rowsOf(table)[0]?.slice(0, cells.length)).toEqual(cells));
+  await card.click('mixed');
+  await startsWith('17', '117', '289', '59', net.tabs[1]!.lull.self.name, '20 ms');
+  await card.click('mixed');
+  await startsWith('0', '100');
+  await card.click('#');
+  await card.click('#');
+  await startsWith('59', '159');
+  await card.click('58');
+  await card.part('region', 'Item 58').shows(/Input158Result\{\s+"square": 3364,/);
+  await card.click('Close');
+  await card.stopsShowing('Item 58');
+
+  await card.click('JSON', 'tab');
+  await card.shows(/JSON\{"index":0,.*\{"index":49,[^\n]*page 1 of 2/s);
+  await card.click('Later items');
+  await card.shows(/JSON\{"index":50,.*\{"index":59,[^\n]*page 2 of 2/s);
+  expect(await card.find('button', 'Later items')).toHaveProperty('disabled', true);
+  await card.click('Earlier items');
+  await card.shows('page 1 of 2');
+
+  fireEvent.keyDown(await card.find('tablist'), { key: 'ArrowLeft' });
+  await card.shows(/min 0 · median 870.5 · mean 1\s170 · max 3\s481/);
+  await card.fill(/^Number to draw/, 'mixed');
+  await card.shows('max 59');
+  await card.click('Plot', 'tab');
+  await card.field('square by item: 60 points');
+  await card.click('mixed', 'checkbox');
+  await card.click('square', 'checkbox');
+  await card.fill(/^over/, 'square');
+  await card.field('mixed by square: 60 points');
+  expect(await card.download('Save triple plot as SVG')).toContain('>mixed<');
+});
+
+test('a finished job shows how it was run, and is saved, shared and cloned', async () => {
+  // The submitter's sandbox runs only the reduce step.
+  const net = await openGroup('finished', {
+    script: (index, tab) => ({
+      ms: 500,
+      value: tab === 'tab 0' ? { sum: 9, share: 1 / 3 } : index,
+    }),
+  });
+  const [submitter, donor] = [net.tabs[0]!, net.tabs[1]!];
+  const reduce = 'export default summarize';
+  const expiresAt = new Date(net.clock.wall() + 5 * 86_400_000);
+  const job = await net.map(4, { reduce, expiresAt, args: 'high tide', seed: 'moon' });
+  await net.settle(job.done);
+  const page = openPage(net, submitter, `/jobs/${job.id}`);
+  await page.shows(/took [\d.]+ s4 itemsseed moon/);
+  await page.part('region', 'Reduced result').shows(/sum9share0.3333/i);
+  await page.part('region', 'Result storage').shows('The results expire in 5 days.');
+  await showsRows(page, 'Throughput and peers', [
+    [`${donor.lull.self.name}idle`, '4', expect.stringMatching(/^[1-4]$/), '2.0 s'],
+  ]);
+  const source = await expand(net, 'Code and arguments');
+  await source.shows(`export default (n) => 3 * nArgumentshigh tideReduce step${reduce}`);
+  await (await expand(net, 'Resource usage')).shows(`${donor.lull.self.name}42.0 s`);
+
+  const results = [0, 1, 2, 3].map((index) => ({ index, value: index }));
+  const json: unknown = JSON.parse(await page.download('Download JSON'));
+  expect(json).toMatchObject({ job: { id: job.id, items: 4 }, results, reduced: { sum: 9 } });
+  const menu = await expand(net, 'More');
+  const lines = (await menu.download('Download NDJSON')).trimEnd().split('\n');
+  expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject(results);
+  expect(await menu.download('Download ZIP')).toMatch(/^PK/);
+  await menu.click('Share this job');
+  const dialog = page.part('dialog', 'Share “triple”');
+  expect(await copiedBy(dialog, 'Copy link')).toBe(`${location.origin}/jobs/${job.id}`);
+  await dialog.shows('Only this machine can open this link');
+  await dialog.click('Close');
+  await page.stopsShowing('Share “triple”');
+  await menu.click('Clone and edit');
+  expect(location.pathname + location.search).toBe(`/jobs/new?from=${job.id}`);
+
+  // Somebody else's reduce step runs only on request.
+  const visit = openPage(net, donor, `/jobs/${job.id}`);
+  await visit.shows(`submitted by ${submitter.lull.self.name}`);
+  const reduced = visit.part('region', 'Reduced result');
+  await reduced.click('Run the reduce step here');
+  await reduced.shows(/^Reduced result0$/);
+});
+
+test('failed items are grouped by cause, and retried by group or all at once', async () => {
+  const errors = new Map([2, 5, 7].map((index) => [index, index < 7 ? 'No tide' : 'No moon']));
+  const net = await openGroup('failures', {
+    script: (index) =>
+      errors.has(index) ? { ms: 20, error: errors.get(index)! } : { ms: 20, value: index },
+  });
+  const job = await net.map(0, { inputs: { range: [100, 140] } });
+  await net.settle(job.done);
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  const card = page.part('region', 'Failed items');
+  await card.shows('3 items failed, for 2 reasons');
+  await card.shows('2 items Error: No tideInputs#2 102#5 105');
+  await page.part('region', 'Results').shows('7107failed: No moon');
+  errors.clear();
+  await card.click('Retry these items');
+  await card.shows(/^1 item failed.*No moon/);
+  await page.eventually(() => expect(job.progress).toMatchObject({ committed: 39, failed: 1 }));
+  await card.click('Retry failed items');
+  await page.eventually(() => expect(job.progress).toMatchObject({ committed: 40, failed: 0 }));
+});
+
+test('logs are filtered by words or by item, refreshed and saved', async () => {
+  const net = await openGroup('logs', { groups: 0 });
+  const quiet = scriptedSandbox(net.clock, tripleIn(20));
+  await net.join('submitter', false);
+  await net.join('talker', true, {
+    sandbox: {
+      ...quiet,
+      open: (job, host) =>
+        quiet.open(job, {
+          ...host,
+          event(event) {
+            if (event.type === 'results') {
+              const { first, ends } = event.results;
+              const lines = Array.from(ends, (_, i) => first + i).map((index) => ({
+                index,
+                text: index % 2 === 0 ? 'High tide' : 'Low tide',
+              }));
+              host.event({ type: 'log', lines });
+            }
+            host.event(event);
+          },
+        }),
+    },
+  });
+  const job = await net.map(2, { open: true });
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page.shows('Item 0 wrote High tide');
+  await page.shows('2 of 2 items so far done');
+  const logs = await expand(net, 'Logs');
+  await logs.shows('2 lines#0 High tide#1 Low tide');
+  await net.settle(job.append({ range: [2, 3] }));
+  await page.part('table', 'Results').find('button', '2');
+  await logs.click('Refresh');
+  await logs.fill('Filter', 'tide HIGH');
+  await logs.shows('2 of 3 lines#0 High tide#2 High tide');
+  await logs.fill('Filter', '#1');
+  await logs.shows('1 of 3 lines#1 Low tide');
+  expect(await logs.download('Download all logs')).toBe(
+    '0\tHigh tide\n1\tLow tide\n2\tHigh tide\n',
+  );
+});
+
+test('a running job shows who works on it, and only its submitter has the controls', async () => {
+  const net = await openGroup('members', {
+    script: (index) => (index === 0 ? { ms: 20, value: 0 } : { ms: 3_000_000, value: index }),
+  });
+  const [submitter, donor] = [net.tabs[0]!, net.tabs[1]!];
+  const job = await net.map(1, { open: true, priority: 3, limits: { itemMs: 3_600_000 } });
+  await net.eventually(() => job.progress.committed === 1);
+  await net.settle(job.append({ range: [1, 4] }));
+  const page = openPage(net, submitter, `/jobs/${job.id}`);
+  await page.part('region', 'Progress').shows(/25.0\s% · 1 of 4 items so far done · \d running/);
+  await page.part('region', 'Progress').shows('You can close this tab. The job continues');
+  await showsRows(page, 'Member activity', [
+    [`${submitter.lull.self.name} (you)`, expect.stringMatching(/^nothing/)],
+    [donor.lull.self.name, expect.stringMatching(/^runs 1 part/), 'yes'],
+  ]);
+  const menu = await expand(net, 'More');
+  expect((await menu.field(/^Run/)).value).toBe('3');
+  const later = (await menu.find('option', 'after my other jobs')).getAttribute('value')!;
+  await menu.fill(/^Run/, later);
+  await menu.stopsShowing('with priority 3');
+  expect(await net.summary(submitter, jobId(job.id))).toMatchObject({ priority: -10 });
+  fireEvent.keyDown(document, { key: 'Escape' });
+  expect((await menu.field(/^Run/)).closest('details')).toHaveProperty('open', false);
+
+  const visit = openPage(net, donor, `/jobs/${job.id}`);
+  await visit.shows('open: accepts more input');
+  expect(visit.text).not.toMatch(/Pause|Cancel|Close job|my other jobs|close this tab/);
+});
+
+test('a submitter has the tab compute a job while the machine is in use, and takes that back', async () => {
+  const net = await openGroup('anyway', { size: 1, viewers: 0 });
+  await net.setLimits(net.tabs, { whenBusy: 'yield', idleAfterSeconds: 600 });
+  const { lull } = net.tabs[0]!;
+  const job = await net.map(1_000);
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page.click('Compute anyway');
+  await page.shows('This tab computes this job until it ends');
+  expect(lull.metrics().resources.anyway).toMatchObject({ job: job.id });
+  await page.click('Only while I am away');
+  await page.eventually(() => expect(lull.metrics().resources.anyway).toBeNull());
+});
+
+test('a checked job says how it was checked, and which donors agreed on an item', async () => {
+  const net = await openGroup('checked', { size: 3 });
+  const job = await net.map(2, { redundancy: 2 });
+  await net.settle(job.done);
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page.shows('2 donors must agree on every result. Each item was computed 2.00 times');
+  await page.part('table', 'Results').click('1');
+  const item = page.part('region', 'Item 1');
+  await item.shows('These donors got the same result.');
+  for (const { lull } of net.tabs.slice(1)) expect(item.text).toContain(lull.self.name);
+});
+
+test('a long item is moved to another donor', async () => {
+  const net = await openGroup('move', {
+    size: 3,
+    script: () => ({ steps: 100, stepMs: 5_000, seed: 1 }),
+  });
+  const job = await net.map(1, { checkpoints: true, limits: { itemMs: 3_600_000 } });
+  await net.eventually(async () => (await net.settle(job.standing())).journeys !== undefined);
+  const [busy, free] = [1, 0].map(
+    (runs) => net.tabs.slice(1).find(({ started }) => started.length === runs)!.lull.self.name,
+  );
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Long items');
+  await card.shows(`Now with ${busy}`);
+  await card.click('Move item 0');
+  await card.shows(`Now with ${free}`);
+});
+
+test('the timeline gives the speed-up, and leads by keyboard from a group to its donors', async () => {
+  // The job's own group has no donors, so even a short job is sharded.
+  const net = await openGroup('timeline', { groups: 2, viewers: 2, script: tripleIn(2_000) });
+  const job = await net.map(6);
+  await net.settle(job.done);
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Timeline');
+  await card.shows(/× speed-up 12 s of work for one core/);
+  const { textContent } = (await card.find('heading')).closest('section')!.querySelector('p')!;
+  const [factor, work, elapsed] = textContent.match(/[\d.]+/g)!.map(Number);
+  // The figures are rounded.
+  expect(Math.abs(factor! - work! / elapsed!)).toBeLessThan(0.1);
+  const press = async (lanes: RegExp, key: string) =>
+    fireEvent.keyDown(await card.field(lanes), { key });
+  await press(/1 group/, 'ArrowRight');
+  await card.shows(/items? from item 0 · /);
+  await press(/1 group/, 'Enter');
+  await press(/2 donors/, 'ArrowDown');
+  const [upper, lower] = net.tabs
+    .slice(2)
+    .map(({ lull }) => lull.self.name)
+    .toSorted((a, b) => card.text.indexOf(a) - card.text.indexOf(b));
+  await card.shows(`${lower} (idle`);
+  await press(/2 donors/, 'ArrowUp');
+  await card.shows(`${upper} (idle`);
+  expect((await card.field('Timeline lanes')).value).toBe(net.tabs[2]!.kernel.self.group());
+  await card.fill('Timeline lanes', 'group');
+  await card.field(/1 group/);
 });

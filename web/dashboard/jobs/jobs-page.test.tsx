@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
+import { showsRows } from '../testing/page-content.ts';
+import { openPage } from '../testing/test-page.ts';
+
+test("own jobs are listed apart from other people's, with their state and progress", async () => {
+  const net = await TestNetwork.open('list', { groups: 1, size: 2, script: tripleIn(500) });
+  const [own, other] = [net.tabs[0]!, net.tabs[1]!];
+  const page = openPage(net, own, '/jobs');
+  await page.shows('You have no jobs yet');
+  await net.settle((await net.map(3, { name: 'finished' })).done);
+  await net.settle((await net.map(2, { name: 'theirs' }, other)).done);
+  const job = await net.map(900, { name: 'long' });
+  await page.shows('One of your jobs is running');
+  await net.eventually(() => job.progress.committed > 0);
+  await net.settle(job.pause());
+  await net.clock.advance(10_000);
+  await showsRows(page, 'Your jobs', [
+    [expect.stringMatching(/^long/), 'paused', '', `${job.progress.committed} of 900`, ''],
+    [expect.stringMatching(/^finished/), 'done', '', '3', expect.stringMatching(/^[\d.]+ s$/)],
+  ]);
+  await showsRows(page, 'Other people’s jobs', [
+    [expect.stringMatching(/^theirs/), other.lull.self.name, 'done', '', '2'],
+  ]);
+  expect(await page.find('link', 'long')).toHaveProperty('pathname', `/jobs/${job.id}`);
+  await page.click('New job');
+  expect(location.pathname).toBe('/jobs/new');
+});
+
+test('a long list is paged, and a filter starts again at its first page', async () => {
+  const net = await TestNetwork.open('pages', { groups: 1, size: 1 });
+  const names = Array.from({ length: 27 }, (_, n) => `${n < 26 ? 'tide' : 'moon'} ${n}.`);
+  for (const name of names) await net.map(1, { name });
+  const list = openPage(net, net.tabs[0]!, '/jobs').part('region', 'Your jobs');
+  const listed = () => list.text.match(/(tide|moon) \d+\./g);
+  await list.shows('1 – 25 of 27');
+  expect(listed()).toEqual(names.slice(0, 25));
+  await list.click('Next');
+  await list.shows('26 – 27 of 27');
+  expect(listed()).toEqual(names.slice(25));
+  expect(await list.find('button', 'Next')).toHaveProperty('disabled', true);
+  await list.click('Back');
+  await list.shows('1 – 25 of 27');
+  await list.click('Next');
+  await list.fill('Filter', 'tide');
+  await list.shows(/26 of 27 jobs.*1 – 25 of 26/);
+  await list.fill('Filter', 'sun');
+  await list.shows('No job matches the filter.');
+});

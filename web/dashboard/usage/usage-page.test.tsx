@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
+import { copiedBy, expand } from '../testing/page-content.ts';
+import { openPage } from '../testing/test-page.ts';
+
+test("a donor's figures and statements tell its own jobs from other people's, and are saved", async () => {
+  const net = await TestNetwork.open('usage', { groups: 1, size: 2, script: tripleIn(1_000) });
+  const [submitter, donor] = [net.tabs[0]!, net.tabs[1]!];
+  const { name } = donor.lull.self;
+  const page = openPage(net, donor, '/usage');
+  await page.shows('No donations yet.');
+  const theirs = await net.map(12, { name: 'theirs' });
+  await net.settle(theirs.done);
+  await net.settle((await net.map(3, { name: 'mine' }, donor)).done);
+  await page.shows('Time donated15 s15 items computedJobs helped1of 1 person');
+  await page.shows(/Thank you for donating 12\ss to other people’s jobs/);
+  await page.shows(`Parts done${donor.lull.metrics().given.parts}`);
+  expect(await copiedBy(page, 'Copy summary')).toMatch(`${name} donated 12 s`);
+  expect(await page.download('Download CSV')).toMatch(`${theirs.id},theirs,`);
+
+  const card = await expand(net, 'Usage statements');
+  await card.shows(/theirs1212 s.*mine33.0 s.*Total1515 s/);
+  expect(await card.download('Save as CSV')).toMatch(`${theirs.id},theirs,`);
+  const json: unknown = JSON.parse(await card.download('Save as JSON'));
+  expect(json).toMatchObject({ by: 'job', total: { calls: 15, cpuMs: 15_000 } });
+  await card.fill('Rows', 'taker');
+  await card.shows(`${submitter.lull.self.name}1212 s`);
+  const choose = async (field: string, option: string | RegExp) =>
+    card.fill(field, (await card.find('option', option)).getAttribute('value')!);
+  await choose('Scope', 'What you used');
+  await card.shows('Total33.0 s');
+  await choose('Scope', 'What you donated');
+  await card.shows('Total1515 s');
+  const months = (await card.field('Month')).querySelectorAll('option');
+  await card.fill('Month', months[2]!.value);
+  await card.shows('Nothing has been counted here yet.');
+  await card.fill('Month', months[1]!.value);
+  await card.shows('Total1515 s');
+});
