@@ -174,6 +174,32 @@ describe('a full store', () => {
     expect(await fits('d')).toBe(false);
   });
 
+  it('accepts only one of two simultaneous writes if only one fits', async () => {
+    const { store, objectOf } = setUp();
+    store.limit(1.5 * size);
+    const objects = [await objectOf('a'), await objectOf('b')];
+    const outcomes = await Promise.all(
+      objects.map(({ hash, data, expires }) => store.storeSlice(hash, data, { expires })),
+    );
+    expect([outcomes.map(({ ok }) => ok), store.usage().usedBytes]).toEqual([[true, false], size]);
+  });
+
+  it('frees the slice that equal segments share only once', async () => {
+    const { store, objectOf, put, fits } = setUp();
+    const [segment] = (await objectOf('a')).manifest.segments;
+    await put('a', { size: 3 * size, segments: [segment!, segment!, segment!] });
+    store.evictionPolicy = { readable: () => false, isSurplus: () => true };
+    store.limit(store.usage().usedBytes);
+    expect([await fits('b', 3 * size), await fits('c')]).toEqual([false, true]);
+  });
+
+  it('charges once for a manifest that arrives twice at the same time', async () => {
+    const { store, objectOf } = setUp();
+    const { id, bytes, manifest } = await objectOf('a');
+    await Promise.all([0, 1].map(() => store.storeManifest(id, bytes, manifest)));
+    expect(store.usage().usedBytes).toBe(bytes.length);
+  });
+
   it('counts the space reserved for logs, and a write until it fails, against the limit', async () => {
     const { clock, storage, store, fits } = setUp();
     store.limit(3 * size);

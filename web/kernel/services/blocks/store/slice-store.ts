@@ -83,10 +83,10 @@ export class SliceStore {
       this.#slices.set(hash, meta);
       this.#quota.addUsed(meta.size);
     }
-    const before = this.#catalog.bytes;
-    for (const { id, bytes, manifest } of manifests) this.#catalog.add(id, bytes, manifest);
-    for (const { id, k, signed } of recodings) this.#catalog.addRecoding(id, k, signed);
-    this.#quota.addUsed(this.#catalog.bytes - before);
+    this.#addToCatalog(0, () => {
+      for (const { id, bytes, manifest } of manifests) this.#catalog.add(id, bytes, manifest);
+      for (const { id, k, signed } of recodings) this.#catalog.addRecoding(id, k, signed);
+    });
     for (const batch of inWriteBatches(stray))
       await this.#write(batch.map((key) => ({ table: 'slices', key, delete: true })));
     for (const id of this.#catalog.ids()) this.#adopt(id);
@@ -287,7 +287,10 @@ export class SliceStore {
       return this.#storeSlice(hash, bytes, options, named);
     }
     this.#slices.set(hash, meta);
-    if (parsed !== undefined) this.#catalog.add(named![0], ownBytes(named![1]), parsed);
+    if (parsed !== undefined)
+      this.#addToCatalog(named![1].length, () =>
+        this.#catalog.add(named![0], ownBytes(named![1]), parsed),
+      );
     if (options.object !== undefined && this.#catalog.has(options.object))
       this.#use(hash, options.object);
     if (named !== undefined) this.#adopt(named[0]);
@@ -309,7 +312,7 @@ export class SliceStore {
         [{ table: 'objects', key: id, value: ownBytes(bytes) }],
       ]);
       if (!written.ok) return written;
-      this.#catalog.add(id, ownBytes(bytes), manifest);
+      this.#addToCatalog(bytes.length, () => this.#catalog.add(id, ownBytes(bytes), manifest));
     }
     return this.#adoptDurably(id);
   }
@@ -333,7 +336,7 @@ export class SliceStore {
       [{ table: 'objects', key: recodingKey(object, k), value }],
     ]);
     if (!written.ok) return written;
-    this.#catalog.addRecoding(object, k, value);
+    this.#addToCatalog(signed.bytes.length, () => this.#catalog.addRecoding(object, k, value));
     return this.#adoptDurably(object);
   }
 
@@ -500,9 +503,11 @@ export class SliceStore {
   async #writeNew(bytes: number, writes: readonly (readonly WriteOp[])[]): Promise<Outcome<void>> {
     if (this.#gone)
       return failure('storage', 'The browser has cleared the data that Lull stored here.');
-    if (!(await this.#evictFor(bytes))) return this.#quota.reportFull(bytes);
-    // Counted before the write, so that concurrent writes cannot exceed the limit together.
+    const evicted = this.#chooseEvictions(bytes);
+    if (evicted === undefined) return this.#quota.reportFull(bytes);
+    // Counted before the first await, so that concurrent writes cannot exceed the limit together.
     this.#quota.addUsed(bytes);
+    await this.#drop(evicted);
     let written: Outcome<void> = success(undefined);
     for (let at = 0, tries = 0; at < writes.length; at++) {
       written = await this.#write(writes[at]!);
@@ -517,14 +522,21 @@ export class SliceStore {
     return written;
   }
 
+  /** Charges what the catalog really grows by: a concurrent write may have added the same entry. */
+  #addToCatalog(prepaidBytes: number, add: () => void): void {
+    const before = this.#catalog.bytes;
+    add();
+    this.#quota.addUsed(this.#catalog.bytes - before - prepaidBytes);
+  }
+
   /**
-   * Evicts slices so that `bytes` more fit, but only if enough can be freed. With `bestEffort`, any
-   * amount will do.
+   * The slices to evict so that `bytes` more fit, or undefined if too little can be freed. With
+   * `bestEffort`, any amount will do.
    */
-  async #evictFor(bytes: number, bestEffort = false): Promise<boolean> {
+  #chooseEvictions(bytes: number, bestEffort = false): string[] | undefined {
     const lacking = this.#quota.shortfall(bytes);
-    if (lacking <= 0) return true;
-    const dropped: string[] = [];
+    if (lacking <= 0) return [];
+    const chosen = new Set<string>();
     let freed = 0;
     for (const hash of evictableSlices(
       this.#contents(),
@@ -532,12 +544,17 @@ export class SliceStore {
       this.platform.clock.wall(),
     )) {
       if (freed >= lacking) break;
-      dropped.push(hash);
-      freed += this.#slices.get(hash)?.size ?? 0;
+      // Equal segments of one object share a slice.
+      if (!chosen.has(hash)) freed += this.#slices.get(hash)?.size ?? 0;
+      chosen.add(hash);
     }
-    const enough = freed >= lacking || (bestEffort && freed > 0);
-    if (enough) await this.#drop(dropped);
-    return enough;
+    return freed >= lacking || (bestEffort && freed > 0) ? [...chosen] : undefined;
+  }
+
+  async #evictFor(bytes: number, bestEffort = false): Promise<boolean> {
+    const evicted = this.#chooseEvictions(bytes, bestEffort);
+    if (evicted !== undefined) await this.#drop(evicted);
+    return evicted !== undefined;
   }
 
   async #evictManifestsFor(bytes: number): Promise<boolean> {
