@@ -27,7 +27,7 @@ async function submit(page: TestPage) {
   });
 }
 
-/** For a form that is already open: on mounting, StrictMode's second effect cancels the prefill. */
+/** Changes only the hash of the open form. */
 function followLink(url: string): void {
   history.replaceState(null, '', url);
   dispatchEvent(new Event('hashchange'));
@@ -143,9 +143,7 @@ test('every option reaches the job, and a clone of the job shows it again', asyn
   expect([priority, job.open, job.args]).toEqual([7, false, { legs: 4 }]);
   expect(await net.settle(job.source())).toMatchObject({ reduce });
 
-  const clone = openPage(net, net.tabs[0]!, '/jobs/new');
-  await clone.fill('Name', 'Something else');
-  followLink(`/jobs/new?from=${id}`);
+  const clone = openPage(net, net.tabs[0]!, `/jobs/new?from=${id}`);
   await clone.shows('Cloned from Options');
   await clone.holds({ ...fields, Name: 'Options', 'Check the results': true, 'Keep open': false });
 });

@@ -88,11 +88,10 @@ export function NewJobPage() {
   };
   const fillSample = (sample: Sample) =>
     fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
-  const fillFromAddress = () => {
-    const params = new URLSearchParams(location.search);
+  const fillFromAddress = ({ searchParams: params, hash }: URL) => {
     const sample = sampleById(params.get('sample'));
     const job = params.get('from');
-    const fragment = /^#job=([\w-]+)$/.exec(location.hash)?.[1];
+    const fragment = /^#job=([\w-]+)$/.exec(hash)?.[1];
     if (sample !== undefined) void fillSample(sample);
     else if (job !== null)
       void fill(async () => {
@@ -111,12 +110,15 @@ export function NewJobPage() {
     if (location.search !== '' || location.hash !== '')
       history.replaceState(null, '', location.pathname);
   };
+  // Remembered, because in development the effect runs again after it has cleared the URL.
+  const [openedAt] = useState(() => new URL(location.href));
   useEffect(() => {
-    fillFromAddress();
+    fillFromAddress(openedAt);
     // Opening a job link while on this page changes only the hash.
-    globalThis.addEventListener('hashchange', fillFromAddress);
+    const onHashChange = () => fillFromAddress(new URL(location.href));
+    globalThis.addEventListener('hashchange', onHashChange);
     return () => {
-      globalThis.removeEventListener('hashchange', fillFromAddress);
+      globalThis.removeEventListener('hashchange', onHashChange);
       // The form must not change after the user has left the page.
       draftStore.cancelFill();
     };
