@@ -71,7 +71,7 @@ async function embedding(origin: string, visitor: Profile = profile): Promise<Pa
   await page.goto(`${origin}/`);
   await connect(page);
   const members = () => (globalThis as unknown as InPage).net.peers().length;
-  await expect.poll(() => page.evaluate(members), { timeout: 20_000 }).toBeGreaterThan(donorCount);
+  await expect.poll(() => page.evaluate(members)).toBeGreaterThan(donorCount);
   return page;
 }
 
@@ -186,7 +186,8 @@ test('after a reload the page finds its job by id, with its results', async ({ o
 test('with third-party storage blocked, the SDK works until the page closes, and warns about it', async ({
   other,
 }) => {
-  const page = await embedding(other.origin, await cluster.profile());
+  // The shared browser may be the headless shell, which never blocks it.
+  const page = await embedding(other.origin, await cluster.profile({ browser: 'own' }));
   const seen = await page.evaluate(async () => {
     const { net } = globalThis as unknown as InPage;
     return { kept: net.kept, values: await net.map((n: number) => n + 1, [1, 2, 3]).values() };
@@ -360,7 +361,7 @@ globalThis.probed = {
   frames: document.querySelectorAll('iframe[src$="/embed"]').length,
 };`;
   await page.addScriptTag({ type: 'module', content });
-  await page.waitForFunction(() => 'probed' in globalThis, undefined, { timeout: 20_000 });
+  await page.waitForFunction(() => 'probed' in globalThis);
   const probed = await page.evaluate(() => (globalThis as unknown as { probed: unknown }).probed);
   expect(probed).toEqual({
     same: true,

@@ -37,7 +37,11 @@ type ServerEnv = Readonly<Record<string, string>>;
 
 export async function openProfile({ cachesSite, ...options }: PeerOptions = {}): Promise<Profile> {
   const needsOwn = options.extraArgs !== undefined || options.forbidsSiteData !== undefined;
-  const profile = await Profile.open({ browser: needsOwn ? 'own' : 'shared', ...options });
+  const profile = await Profile.open({
+    browser: needsOwn ? 'own' : 'shared',
+    sharedExecutable: process.env['SHARED_CHROMIUM'],
+    ...options,
+  });
   if (cachesSite !== true)
     await profile.context.addInitScript(() => {
       // Insecure pages have no service workers.
@@ -147,31 +151,19 @@ export function submitRange(
   name: string,
   code: string,
   items: number,
+  options: { readonly open?: boolean } = {},
 ): Promise<string> {
   return page.evaluate(async (spec) => (await globalThis.lull.submit(spec)).id, {
     name,
     code,
     inputs: { range: [0, items] as [number, number] },
+    ...options,
   });
 }
 
-/**
- * Submits a job over the range [0, items) that stays open, so that it outlasts a scenario however
- * long that takes. Returns its id.
- */
-export function submitOpenRange(
-  page: Page,
-  name: string,
-  code: string,
-  items: number,
-): Promise<string> {
-  return page.evaluate(async (spec) => (await globalThis.lull.submit(spec)).id, {
-    name,
-    code,
-    inputs: { range: [0, items] as [number, number] },
-    open: true,
-  });
-}
+/** The job stays open, so that it outlasts a scenario however long that takes. */
+export const submitOpenRange = (page: Page, name: string, code: string, items: number) =>
+  submitRange(page, name, code, items, { open: true });
 
 /** Continues the range of an open job with `more` items, and returns the new number of items. */
 export function extendRange(page: Page, job: string, more: number): Promise<number> {

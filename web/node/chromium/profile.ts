@@ -69,6 +69,8 @@ export type BrowserKind = 'own' | 'shared';
 export interface ProfileOptions {
   /** Default: 'own'. */
   readonly browser?: BrowserKind;
+  /** The path of the shared browser, if this profile is its first. Default: the usual Chromium. */
+  readonly sharedExecutable?: string | undefined;
   /** A persistent profile folder, instead of a temporary one. Only for 'own'. */
   readonly folder?: string | undefined;
   readonly colorScheme?: 'light' | 'dark';
@@ -105,11 +107,8 @@ export class Profile {
         throw new Error(
           'extraArgs, processor and forbidsSiteData cannot be used with a shared browser.',
         );
-      return new Profile(
-        undefined,
-        options,
-        await (await sharedBrowser()).newContext(contextOptions(options)),
-      );
+      const browser = await sharedBrowser(options.sharedExecutable);
+      return new Profile(undefined, options, await browser.newContext(contextOptions(options)));
     }
     const folder = options.folder ?? (await mkdtemp(join(tmpdir(), 'lull-profile-')));
     if (options.forbidsSiteData === true) {
@@ -227,10 +226,10 @@ async function launch(folder: string, options: ProfileOptions): Promise<BrowserC
 let shared: Promise<Browser> | undefined;
 
 /** Launched on first use. It exits with this process. */
-async function sharedBrowser(): Promise<Browser> {
+async function sharedBrowser(executablePath = ensureBrowser()): Promise<Browser> {
   shared ??= launchSandboxed((chromiumSandbox) =>
     chromium.launch({
-      executablePath: ensureBrowser(),
+      executablePath,
       chromiumSandbox,
       headless: true,
       args: playwrightArgs,
@@ -239,7 +238,7 @@ async function sharedBrowser(): Promise<Browser> {
   const browser = await shared;
   if (browser.isConnected()) return browser;
   shared = undefined;
-  return sharedBrowser();
+  return sharedBrowser(executablePath);
 }
 
 /**
