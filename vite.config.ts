@@ -107,6 +107,8 @@ export default defineConfig({
     env: { PYTHON_MIRROR: 'off' },
     // Only against hangs: tests have their deadlines in virtual time.
     testTimeout: 180_000,
+    hookTimeout: 180_000,
+    expect: { poll: { timeout: 30_000 } },
     // No test file changes what another reads, and a process for each file was a fifth of all their
     // time.
     pool: 'threads',

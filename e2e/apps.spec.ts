@@ -161,7 +161,7 @@ test('a 64 MiB program moves under load, and leaves a donor whose user returns',
   await expect(sandboxesIn(keeper.page)).toHaveCount(0);
   expect(await callApp(page, id, 'session')).toBe(String(count));
   await expect
-    .poll(() => infoOf(keeper.page, id), { timeout: 20_000 })
+    .poll(() => infoOf(keeper.page, id))
     .toMatchObject({ here: false, members: [before] });
 });
 

@@ -213,11 +213,8 @@ test("a profile's second tab donates only after the first one closes", async ({ 
   await second.waitForFunction(
     (wanted) => globalThis.lull.peers().find((peer) => peer.self)?.store === wanted,
     store,
-    { timeout: 20_000 },
   );
-  await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined, {
-    timeout: 20_000,
-  });
+  await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined);
 });
 
 test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({

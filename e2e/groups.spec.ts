@@ -49,7 +49,7 @@ async function becomes(page: Page, submitter: Page): Promise<void> {
     .getByRole('button', { name: /^Become / })
     .click();
   // The page reloads with the other identity.
-  await expect(heading(page)).toContainText(name, { timeout: 20_000 });
+  await expect(heading(page)).toContainText(name);
   await page.evaluate(() => globalThis.lull.ready);
   await page.getByRole('link', { name: 'Network' }).first().click();
 }

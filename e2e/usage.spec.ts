@@ -70,9 +70,6 @@ test("an app's page reports when its responses change", async () => {
   }, id);
   await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
     'give nine times as much output as before',
-    {
-      timeout: 20_000,
-    },
   );
   await taker.evaluate((of) => globalThis.lull.app(of).end(), id);
 });

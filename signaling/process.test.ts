@@ -66,7 +66,6 @@ describe('the process', () => {
       expect(await peer.closed).toBe(1001);
       expect(said.err).toBe('');
     },
-    30_000,
   );
 
   test('serves a SITE_DIRECTORY that is a relative path', async () => {
@@ -109,7 +108,7 @@ describe('the process', () => {
       expect(said.out).toBe('');
     }
     blocker.close();
-  }, 90_000);
+  });
 });
 
 describe('a stopped server', () => {
@@ -187,5 +186,5 @@ describe('over https', () => {
     expect(JSON.parse(String(challenge))).toMatchObject({ type: 'challenge' });
     socket.terminate();
     await rm(folder, { recursive: true, force: true });
-  }, 30_000);
+  });
 });

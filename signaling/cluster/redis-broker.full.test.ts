@@ -26,10 +26,7 @@ test('servers notice a Redis that is connected but silent, keep each other’s t
   };
   const [one, two] = await Promise.all([start(), start()]);
   const metric = (name: string) =>
-    expect.poll(() => Promise.all([one.metric(name), two.metric(name)]), {
-      timeout: 20_000,
-      interval: 200,
-    });
+    expect.poll(() => Promise.all([one.metric(name), two.metric(name)]), { interval: 200 });
   await join(one.wsUrl, testPeer());
   await metric('lull_peers').toEqual([1, 1]);
 

@@ -182,5 +182,5 @@ describe('over sockets', () => {
       'the loss of the server',
     );
     expect(await lookup(client, 3)).toEqual([]);
-  }, 20_000);
+  });
 });

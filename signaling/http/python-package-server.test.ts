@@ -154,7 +154,7 @@ test('a slow download continues while its client is told to retry', async () => 
   const answer = await site.get(path);
   expect([answer.status, await answer.json()]).toEqual([503, { downloading: true }]);
   (await waiting).end(content);
-  await expect.poll(site.text, { timeout: 30_000 }).toBe(content);
+  await expect.poll(site.text).toBe(content);
   expect(mirror.asked).toHaveLength(1);
 });
 

@@ -163,9 +163,7 @@ describe('the server', () => {
         .version;
     await operator('deny', 'job', job, 'It sends spam.');
     await expect
-      .poll(async () => (await (await server.get('/deny-list.json')).json()) !== null, {
-        timeout: 5_000,
-      })
+      .poll(async () => (await (await server.get('/deny-list.json')).json()) !== null)
       .toBe(true);
     expect(await versionOf()).toBe(1);
     const bytes = encodeWire({ v: 1, version: 9, signedAt: day, entries: [] });
@@ -174,13 +172,10 @@ describe('the server', () => {
       signedText({ bytes, signature: signingKey('1'.repeat(64)).sign(denyListStatement(bytes)) }),
     );
     await expect
-      .poll(
-        async () => {
-          await server.get('/deny-list.json');
-          return server.reports;
-        },
-        { timeout: 5_000 },
-      )
+      .poll(async () => {
+        await server.get('/deny-list.json');
+        return server.reports;
+      })
       .toEqual(['deny-list.json is not signed by the key in operator.pub.']);
     expect(await versionOf()).toBe(1);
   });

@@ -16,7 +16,6 @@ describe('a planted bug is caught', () => {
       table.push(formatDetection(name, caught));
       expect(caught, `${seedsMax} seeds did not show it`).toBeDefined();
     },
-    60_000,
   );
 
   it('and the number of seeds is reported for each', () => {

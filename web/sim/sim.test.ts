@@ -6,14 +6,10 @@ import { runSimulation } from './run-simulation.ts';
 
 describe('a group of tabs under faults', () => {
   const seeds = Array.from({ length: 20 }, (_, i) => `test ${i}`);
-  it.each(seeds)(
-    'finishes its jobs and becomes quiescent (seed %s)',
-    async (seed) => {
-      const { violations } = await runSimulation(seed, { peers: 5 + (Number(seed.slice(5)) % 3) });
-      expect(violations).toEqual([]);
-    },
-    30_000,
-  );
+  it.each(seeds)('finishes its jobs and becomes quiescent (seed %s)', async (seed) => {
+    const { violations } = await runSimulation(seed, { peers: 5 + (Number(seed.slice(5)) % 3) });
+    expect(violations).toEqual([]);
+  });
 
   it.each([
     ['a refused delete is retried', '3', 10],
@@ -29,13 +25,9 @@ describe('a group of tabs under faults', () => {
       '419',
       20,
     ],
-  ])(
-    '%s',
-    async (_name, seed, peers) => {
-      expect((await runSimulation(seed, { peers })).violations).toEqual([]);
-    },
-    30_000,
-  );
+  ])('%s', async (_name, seed, peers) => {
+    expect((await runSimulation(seed, { peers })).violations).toEqual([]);
+  });
 });
 
 describe('a run', () => {
@@ -47,7 +39,7 @@ describe('a run', () => {
     expect(second).toEqual(first);
     expect(first.events).toBeGreaterThan(1_000);
     expect((await runSimulation('once', { peers: 7 })).hash).not.toBe(first.hash);
-  }, 30_000);
+  });
 
   it('covers every kind of fault within a hundred seeds', () => {
     const met = new Set(

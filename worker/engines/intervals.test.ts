@@ -43,4 +43,4 @@ test('every saved state follows from the one before it, and none with a flipped 
   expect(await reaches([], states.at(-1)!)).toBe(true);
   expect(await reaches([], states[1]!, 'another item')).toBe(false);
   expect(await reaches(states[5]!, states[1]!)).toBe(false);
-}, 60_000);
+});

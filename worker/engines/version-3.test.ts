@@ -40,13 +40,9 @@ test.each([
 print((time.monotonic() - t) // 60, (os.stat("b").st_mtime - os.stat("a").st_mtime + 1) // 60)`,
     '60.0 60.0',
   ],
-])(
-  '%s',
-  async (_, script, expected) => {
-    expect((await run(script)).stdout).toBe(`${expected}\n`);
-  },
-  30_000,
-);
+])('%s', async (_, script, expected) => {
+  expect((await run(script)).stdout).toBe(`${expected}\n`);
+});
 
 test('/dev/urandom and the time differ between items', async () => {
   const words = async (index: number) =>
@@ -55,7 +51,7 @@ test('/dev/urandom and the time differ between items', async () => {
         .stdout,
     ).split(' ');
   expect(new Set([...(await words(0)), ...(await words(1))]).size).toBe(4);
-}, 30_000);
+});
 
 test('a link in out returns its target, or fails the item', async () => {
   const { files } = await run(
@@ -63,7 +59,7 @@ test('a link in out returns its target, or fails the item', async () => {
   );
   expect([await files['soft']!.text(), await files['hard']!.text()]).toEqual(['data', 'data']);
   await expect(run('os.symlink(".", "out/loop")')).rejects.toThrow('"out/loop" cannot be returned');
-}, 30_000);
+});
 
 /**
  * Spins until a second thread, after a timeout of `ms`, raises a flag. Then prints the monotonic
@@ -120,7 +116,7 @@ test('a timeout fires after real time while another thread computes, also across
   for (const ms of [whole.realMs, whole.measuredMs, moved.measuredMs])
     expect(Math.floor(ms / 100)).toBe(10);
   expect(moved.realMs).toBeLessThan(700);
-}, 30_000);
+});
 
 test('in a checked job it fires at the same instant on every donor, and every interval can be verified', async () => {
   const bytes = watchdog(20);
@@ -132,4 +128,4 @@ test('in a checked job it fires at the same instant on every donor, and every in
   expect(slow.states.length).toBeGreaterThan(4);
   for (const [i, state] of slow.states.slice(1).entries())
     expect(await fast.program.reaches!('', { index: 0 }, slow.states[i]!, state)).toBe(true);
-}, 30_000);
+});

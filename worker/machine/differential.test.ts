@@ -237,4 +237,4 @@ test('file calls behave as on the real file system', () => {
     }
   });
   fc.assert(property, { seed: 1, numRuns: 200 });
-}, 60_000);
+});

@@ -101,7 +101,7 @@ test('a slow donor is named', async () => {
 test("a denied job fails with the operator's reason, which donors and newcomers see too", async () => {
   const operator = new FakeOperatorClient();
   const net = await openGroup('denied', { start: () => ({ operator }) });
-  const job = await net.map(100_000);
+  const job = await net.map(1_000);
   operator.list = await signedList(1, [{ what: 'job', id: job.id, reason: 'It mines coins.' }]);
   // A newcomer fetches the list in its first seconds, and passes it on.
   const newcomer = await net.join('newcomer', false, { operator });
@@ -229,7 +229,7 @@ test('failed items are grouped by cause, and retried by group or all at once', a
 
 test('logs are filtered by words or by item, refreshed and saved', async () => {
   const net = await openGroup('logs', { groups: 0 });
-  const quiet = scriptedSandbox(net.clock, tripleIn(20));
+  const quiet = scriptedSandbox(net.clock, () => ({ ms: 20, value: 0 }));
   await net.join('submitter', false);
   await net.join('talker', true, {
     sandbox: {

@@ -53,6 +53,5 @@ describe('a job under crashes and partitions', () => {
       ).toEqual(expected);
       expect(peers.flatMap(({ bugs }) => bugs)).toEqual([]);
     },
-    30_000,
   );
 });

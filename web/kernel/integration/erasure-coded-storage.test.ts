@@ -51,7 +51,7 @@ describe('a large object', () => {
     const late = await world.open('yan');
     expect(same(await world.get(late, id), bytes)).toBe(true);
     console.info(`five slices again after ${took} ms`);
-  }, 180_000);
+  });
 
   it('survives while the group shrinks to one tab and grows again', async () => {
     world = new StorageGroup('one by one');
@@ -84,7 +84,7 @@ describe('a large object', () => {
     await world.clock.advance(300_000);
     await world.kill('ann', 'bea', 'cid', 'dan');
     expect(same(await world.get(world.live.get('gus')!, id), bytes)).toBe(true);
-  }, 180_000);
+  });
 
   it('survives all tabs closing and reopening in another order, without repair traffic', async () => {
     world = new StorageGroup('home');
@@ -111,7 +111,7 @@ describe('a large object', () => {
       expect(same(await world.get(world.live.get('dan')!, id), files[i]!)).toBe(true);
     }
     void ann;
-  }, 180_000);
+  });
 
   it('soon loses the duplicate when a store returns after its slice was rebuilt', async () => {
     world = new StorageGroup('returned');
@@ -128,7 +128,7 @@ describe('a large object', () => {
     const health = await world.health(ann!, id);
     expect(health).toMatchObject({ k: 2, held: 6, online: 6 });
     expect(same(await world.get(world.live.get('bea')!, id), bytes)).toBe(true);
-  }, 180_000);
+  });
 
   it('members with a round trip of almost a second do not suspect each other', async () => {
     world = new StorageGroup('far', { delayMs: 450 });
@@ -180,7 +180,7 @@ describe('a large object', () => {
       repairBytesPerSecond * 1.05,
     );
     await world.clock.until(async () => (await sends()) === 48 * MiB, 60_000, 'two copies');
-  }, 180_000);
+  });
 });
 
 describe('repair', () => {
@@ -202,7 +202,7 @@ describe('repair', () => {
       expect(await world.health(peer, id)).toMatchObject({ k: 2, held: 6, online: 6 });
       expect(same(await world.get(peer, id), bytes)).toBe(true);
     }
-  }, 120_000);
+  });
 
   it('resumes when a steward dies midway', async () => {
     world = new StorageGroup('steward dies');
@@ -229,7 +229,7 @@ describe('repair', () => {
       'whole again',
     );
     expect(same(await world.get(anybody!, id), bytes)).toBe(true);
-  }, 120_000);
+  });
 
   it('is not misled for long by a member that announces slots it does not have', async () => {
     world = new StorageGroup('boaster');
@@ -267,7 +267,7 @@ describe('repair', () => {
     await world.kill('cid', 'dan');
     await world.clock.advance(60_000);
     expect(same(await world.get(late, id), bytes)).toBe(true);
-  }, 120_000);
+  });
 
   it('replicates the objects of a lone tab as soon as others join', async () => {
     world = new StorageGroup('alone');
@@ -294,7 +294,7 @@ describe('repair', () => {
     await world.kill('ann');
     expect(same(await world.get(world.live.get('bea')!, a), large)).toBe(true);
     expect(same(await world.get(world.live.get('cid')!, b), small)).toBe(true);
-  }, 60_000);
+  });
 });
 
 describe('a re-coding for a larger group', () => {
@@ -326,7 +326,7 @@ describe('a re-coding for a larger group', () => {
     await world.kill('ann', 'bea', 'cid', 'dan');
     const late = await world.open('late');
     expect(same(await world.get(late, id), bytes)).toBe(true);
-  }, 120_000);
+  });
 
   it('that is forged makes no store drop data, and its signer is reported', async () => {
     world = new StorageGroup('liar');
@@ -401,7 +401,7 @@ describe('a re-coding for a larger group', () => {
       forgers.map(({ identity }) => identity),
     );
     expect(new Set(named)).toEqual(new Set([liar.kernel.self.identity]));
-  }, 120_000);
+  });
 });
 
 const sizeOf = (entries: readonly (readonly [string, unknown])[]) =>

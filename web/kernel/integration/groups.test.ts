@@ -150,7 +150,7 @@ describe('three groups of five', () => {
       expect(foreign.length).toBeLessThanOrEqual(2 * bridgesPerNeighbour);
     }
     expect(bugsOf(town)).toEqual([]);
-  }, 60_000);
+  });
 
   test('replace a bridge that is killed, and one more', async () => {
     const town = new Town('kill a bridge');
@@ -162,7 +162,7 @@ describe('three groups of five', () => {
       console.info(`a bridge was replaced after ${tookMs} ms`);
     }
     expect(bugsOf(town)).toEqual([]);
-  }, 60_000);
+  });
 
   test('keep their view and replace bridges while the signaling server is down', async () => {
     const town = new Town('signaling away');
@@ -183,7 +183,7 @@ describe('three groups of five', () => {
     await town.bridged(20_000);
     expect(town.groups).toHaveLength(3);
     expect(bugsOf(town)).toEqual([]);
-  }, 60_000);
+  });
 });
 
 describe('a job continues', () => {
@@ -238,7 +238,7 @@ describe('a job continues', () => {
         )
       ).every(Boolean);
     await town.clock.until(everywhere, 20_000, 'its end known to all');
-  }, 120_000);
+  });
 
   test('when its group is split, in either half', async () => {
     const town = new Town('split', 100, 10);
@@ -254,7 +254,7 @@ describe('a job continues', () => {
     expect([town.inGroup(group).length, town.inGroup(half).length]).toEqual([4, 4]);
     await town.bridged(20_000);
     await finished(town, submitter, job);
-  }, 120_000);
+  });
 
   test('when the signaling server goes down right after its group is merged', async () => {
     const town = new Town('merge and dark', 100);
@@ -264,7 +264,7 @@ describe('a job continues', () => {
     await town.clock.advance(2);
     town.directory.down();
     await finished(town, submitter, job);
-  }, 120_000);
+  });
 });
 
 test('a job submitted by a lone tab moves its home to the group that the tab joins', async () => {
@@ -290,7 +290,7 @@ test('a job submitted by a lone tab moves its home to the group that the tab joi
   expect((await town.ended(alone, job, 60_000)).state).toBe('done');
   expect(town.clock.now() - since).toBeLessThan(25_000);
   expect(bugsOf(town)).toEqual([]);
-}, 60_000);
+});
 
 test('a tab learns from other members which groups were absorbed, if the directory does not say', async () => {
   const town = new Town('forgetful directory');
@@ -345,7 +345,6 @@ test.each([
     });
     expect(bugsOf(town)).toEqual([]);
   },
-  60_000,
 );
 
 test('a lookup reports the health of an object in a neighbouring group, and no holders once they are gone', async () => {
@@ -380,4 +379,4 @@ test('a lookup reports the health of an object in a neighbouring group, and no h
   for (const peer of [one, other]) await town.gone(peer);
   expect(await held(true)).toEqual({ k: 1, online: 0 });
   expect(bugsOf(town)).toEqual([]);
-}, 60_000);
+});

@@ -74,7 +74,7 @@ test('a tab behind two neighbours can be dialled; one that no neighbour reaches 
   const met = async () => (await links(ann)).includes(peerOf(dan));
   await group.clock.until(met, 60_000, 'the two ends');
   expect(bugs()).toEqual([]);
-}, 30_000);
+});
 
 test('an offer is forwarded only for its author and to a reachable target; an invalid one is not answered', async () => {
   const { group, peers, bugs } = await withoutMeetingPoint('refused', ['ann', 'bob', 'cyd']);

@@ -148,5 +148,5 @@ describe('a group of kernels', () => {
     expect(summary.state).toBe('done');
     expect(group.clock.now() - began).toBeGreaterThan(10_000);
     expect(valuesOf(await group.results(submitter, job))).toEqual(doubled(200));
-  }, 60_000);
+  });
 });

@@ -60,7 +60,7 @@ describe('the status of a job', () => {
       ok: false,
       fault: { code: 'not-found' },
     });
-  }, 60_000);
+  });
 
   test('lists members that have not responded', async () => {
     const { group, peers, standing } = await groupAtWork('silent');
@@ -68,7 +68,7 @@ describe('the status of a job', () => {
     const { members } = unwrap(await standing(peers[0]!)).body;
     const silent = members.filter((member) => member.standing === null).map(({ peer }) => peer);
     expect(silent).toEqual([peers[1]!.kernel.self.peer]);
-  }, 60_000);
+  });
 });
 
 test('a member that stops computing is deallocated within two heartbeats, and reallocated when it resumes', async () => {
@@ -88,7 +88,7 @@ test('a member that stops computing is deallocated within two heartbeats, and re
   unwrap(await consent(true));
   await group.clock.until(async () => (await allocated(peers[0]!)) === true, 10_000);
   expect(unwrap(await standing(peers[2]!)).body.state).toBe('running');
-}, 60_000);
+});
 
 test('a member whose user declines the job reports that, and others are allocated', async () => {
   const { group, peers, job } = await groupAtWork('declined');
@@ -124,4 +124,4 @@ test('a member whose user declines the job reports that, and others are allocate
     async () => (await standingAt(peers[0]!, job)).allocated === true,
     declineCooldownMs + 10_000,
   );
-}, 60_000);
+});

@@ -48,4 +48,4 @@ test('a new donor commits the finished items of its first part early, and every 
     await group.clock.finish(submitter.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })),
   ).body;
   expect(told.surplusItems).toBe(0);
-}, 60_000);
+});

@@ -36,10 +36,10 @@ test('a job that exceeds its processor time ends everywhere with that reason, ke
       unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running,
     ).toEqual([]);
   }
-}, 30_000);
+});
 
 test('a job within its processor time finishes', async () => {
   const { group, submitter } = await groupOf('time enough');
   const job = await group.submit(submitter, 20, undefined, true, { totalMs: 60_000 });
   expect((await group.ended(submitter, job, 60_000)).state).toBe('done');
-}, 30_000);
+});

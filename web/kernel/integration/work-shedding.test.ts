@@ -133,6 +133,5 @@ describe('a donor with one long part', () => {
       expect(await results(group, submitter, job)).toEqual(expected);
       for (const peer of [submitter, third]) expect(peer.bugs).toEqual([]);
     },
-    60_000,
   );
 });

@@ -139,7 +139,7 @@ test('random messages on both channels end at most their own link', async () => 
     ),
     { numRuns: 150, seed: 7 },
   );
-}, 60_000);
+});
 
 test('an invalid request with a readable id gets a malformed fault, and the link stays open', async () => {
   const { clock, mallory, linksOfAda, honestWorks } = await setUp();

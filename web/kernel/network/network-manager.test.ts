@@ -669,7 +669,7 @@ test('a tab serves 400 callers by evicting its least recently used idle links', 
     ['member', 'pending', ...callers.slice(2 - linksMax)].map(peerOf),
   );
   expect(await call('hub', callers[0])).toMatchObject({ ok: true });
-}, 30_000);
+});
 
 test('a tab whose links are all busy refuses more, even when they arrive together', async () => {
   const callers = Array.from({ length: linksMax + 10 }, (_, i) => `caller ${i}`);
@@ -680,7 +680,7 @@ test('a tab whose links are all busy refuses more, even when they arrive togethe
   }
   expect(await linksOf('hub')).toHaveLength(linksMax);
   expect(await call('late')).toMatchObject({ ok: false });
-}, 30_000);
+});
 
 test('transient peers dial each other instead of relaying, and long calls take a direct link', async () => {
   const { kernels, call, link, linksOf, peerOf } = await star(['ada', 'bob']);

@@ -208,7 +208,7 @@ test('a fresh tab of a distant group calls the app, follows a take-over, and lea
   expect(await clock.finish(there.call('second'), 3_000)).toBe(2);
   for (const donor of donors) if (donor !== crashed) await group.crash(donor);
   await expect(done(there.call('third'))).rejects.toThrow(/keepers is unreachable/);
-}, 60_000);
+});
 
 test('the owner lists, moves, upgrades and ends the app from a fresh tab of a distant group', async () => {
   const { app, done, start, owner, donors, group, clock } = await hostedFarAway();
@@ -221,7 +221,7 @@ test('the owner lists, moves, upgrades and ends the app from a fresh tab of a di
   expect(await done(there.upgrade('second'))).toMatchObject({ version: 2 });
   await done(there.end());
   await clock.until(() => donors.every((donor) => donor.lull.apps().length === 0), 1_000);
-}, 60_000);
+});
 
 test('a stranger can neither pose as the primary nor write to the log', async () => {
   const { app, done, start, owner, primary, clock } = await hostTestApp(1);

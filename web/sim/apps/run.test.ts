@@ -21,13 +21,9 @@ test.each(seeds)(
   },
 );
 
-test.each(Object.entries(appPlants))(
-  'the check catches the planted bug: %s',
-  { timeout: 120_000 },
-  async (_, plant) => {
-    const found: string[] = [];
-    for (let seed = 0; seed < 20 && !found.join().includes('not linearizable'); seed++)
-      found.push(...(await simulateApp(String(seed), 4, plant)).violations);
-    expect(found.join()).toMatch(/not linearizable/);
-  },
-);
+test.each(Object.entries(appPlants))('the check catches the planted bug: %s', async (_, plant) => {
+  const found: string[] = [];
+  for (let seed = 0; seed < 20 && !found.join().includes('not linearizable'); seed++)
+    found.push(...(await simulateApp(String(seed), 4, plant)).violations);
+  expect(found.join()).toMatch(/not linearizable/);
+});

@@ -44,7 +44,7 @@ it('a member of an idle group of twenty sends at most 2 kB and 12 messages a sec
   expect(messages).toBeLessThan(12);
   expect(messages).toBeGreaterThan(4);
   expect(bytes).toBeLessThan(2_000);
-}, 60_000);
+});
 
 it('eighty ended jobs add little idle traffic', async () => {
   const jobs = Array.from({ length: 80 }, (_, number): ScaleJob => ({
@@ -86,4 +86,4 @@ it('eighty ended jobs add little idle traffic', async () => {
   );
   expect(world.violations.list).toEqual([]);
   expect(withJobs.bytes).toBeLessThan(1.25 * withNone.bytes);
-}, 60_000);
+});

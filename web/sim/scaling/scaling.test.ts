@@ -32,4 +32,4 @@ test('the model is no faster than whole kernels, within 2 %, and at most 10 % sl
   expect(modelled.seconds / simulated.seconds).toBeGreaterThan(0.98);
   expect(modelled.seconds / simulated.seconds).toBeLessThan(1.1);
   expect(simulated.rampUpSeconds).toBeLessThan(15);
-}, 180_000);
+});

@@ -8,12 +8,8 @@ test.each([
   ['2', ['audited', 'pairs', 'all crash']],
   ['12', ['lanes', 'all crash']],
   ['33', ['flaky', 'all crash']],
-])(
-  'every job ends correctly with seed %s: %j',
-  async (seed, expected) => {
-    const { violations, covered } = await runSharded(seed, {}, checkedPlanOf(seed));
-    expect(violations).toEqual([]);
-    expect(covered).toEqual(expect.arrayContaining(expected));
-  },
-  180_000,
-);
+])('every job ends correctly with seed %s: %j', async (seed, expected) => {
+  const { violations, covered } = await runSharded(seed, {}, checkedPlanOf(seed));
+  expect(violations).toEqual([]);
+  expect(covered).toEqual(expect.arrayContaining(expected));
+});

@@ -6,12 +6,8 @@ import { runSharded } from './run.ts';
 test.each([
   ['5', ['group lost', 'groups cut', 'checked', 'open']],
   ['17', ['group lost', 'groups cut', 'plain', 'checkpoints']],
-])(
-  'the invariants hold across shards with seed %s: %j',
-  async (seed, expected) => {
-    const { violations, covered } = await runSharded(seed);
-    expect(violations).toEqual([]);
-    expect(covered).toEqual(expect.arrayContaining(expected));
-  },
-  180_000,
-);
+])('the invariants hold across shards with seed %s: %j', async (seed, expected) => {
+  const { violations, covered } = await runSharded(seed);
+  expect(violations).toEqual([]);
+  expect(covered).toEqual(expect.arrayContaining(expected));
+});

@@ -462,7 +462,7 @@ describe('the fold of a job', () => {
 
   // Quadratic cost would take minutes. The limit is far above the seconds that a busy machine
   // needs.
-  it('folds 100 000 events over a million items within seconds', { timeout: 60_000 }, () => {
+  it('folds 100 000 events over a million items', () => {
     const count = 100_000;
     const fold = new JobFold(manifestOf(10 * count));
     const start = performance.now();
