@@ -56,6 +56,13 @@ test('an app is hosted, configured, upgraded, moved and ended from its pages', a
   await page.toggle('Only people I invite may call this app');
   await page.click('Save');
   await page.shows('Saved.');
+  await openPage(net, owner, `/apps/${app.id}`).expand('Settings');
+  await page.holds({
+    ...settings,
+    Name: 'Poll',
+    Arguments: '[8]',
+    'Only people I invite may call this app': true,
+  });
   await page.expand('Allowed callers');
   await page.fillAll({ Invitee: 'Ada', 'Public key': net.tabs[1]!.lull.self.identity });
   await page.click('Invite');
