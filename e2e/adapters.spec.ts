@@ -91,7 +91,6 @@ async function tab(of = context): Promise<Page> {
 
 for (const port of ['clock', 'storage', 'transport']) {
   test(`the browser's ${port} adapter satisfies the ${port} contract`, async () => {
-    test.setTimeout(180_000);
     const page = await tab();
     const names = (await page.evaluate(() => globalThis.adapters.contractTests())).filter((name) =>
       name.startsWith(`${port}: `),

@@ -51,7 +51,6 @@ test('two users share the SQL sample and the whiteboard, the donor sees which ap
 test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({
   cluster,
 }) => {
-  test.setTimeout(240_000);
   const { page } = await cluster.join('/apps/new');
   const owners = await createAccessibilityChecker(page);
   await owners.look('own code');

@@ -12,7 +12,6 @@ let site: AttackSite;
 let firefox: Firefox;
 
 test.beforeAll(async () => {
-  test.setTimeout(180_000);
   site = await startAttackSite();
   firefox = await startFirefox();
 });
@@ -33,7 +32,6 @@ async function openRange(): Promise<Page> {
 }
 
 test('in Firefox no escape that works in a plain Worker works in a job', async () => {
-  test.setTimeout(300_000);
   const [page, witness] = [rangePage(await openRange()), rangePage(await openRange())];
   await witness.evaluate(keepSecrets, { secret, site: site.origin });
   const rows: { name: string; control: boolean; job: boolean }[] = [];

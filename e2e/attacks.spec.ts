@@ -121,7 +121,6 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
 });
 
 test('no escape works after an engine has started, or from Python', async () => {
-  test.setTimeout(240_000);
   const { page, witness } = await openWatched();
   for (const runtime of ['js-after-python', 'js-after-wasi'] as const) {
     const tried = await tryTogether(site, attacks, runtime, false, page, witness, secret);
@@ -141,7 +140,6 @@ test('no escape works after an engine has started, or from Python', async () => 
 });
 
 test('no escape works through the stand-ins for packages with WebAssembly', async () => {
-  test.setTimeout(240_000);
   const { page, witness } = await openWatched();
   const standIns = await standInsCode();
   for (const attempts of [attacks, attacks.map(inWorkerStandIn)]) {
@@ -211,7 +209,6 @@ test('a job runs in UTC and American English, and learns neither time zone nor l
 });
 
 test('no escape works in a job, an app or a layer module on the real site', async () => {
-  test.setTimeout(120_000);
   const server = await startServer();
   try {
     const page = await (await browser.newContext()).newPage();
@@ -292,7 +289,6 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
 });
 
 test('hostile messages and results reach the page only as data', async () => {
-  test.setTimeout(180_000);
   const page = await openRange(browser);
   const uncaught: string[] = [];
   page.on('pageerror', (error) => uncaught.push(String(error)));
@@ -331,7 +327,6 @@ test(
   'code that exhausts resources is stopped, and the page stays responsive',
   { tag: ['@alone', '@soak'] },
   async () => {
-    test.setTimeout(300_000);
     // A small heap limits the memory bombs.
     const small = await chromium.launch({
       executablePath: ensureBrowser(),

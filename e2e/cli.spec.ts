@@ -213,7 +213,6 @@ test('a broken pipe silently pauses the job, which resumes on request', async ()
 });
 
 test('streamed lines are checked with a comparison module', async () => {
-  test.setTimeout(300_000);
   for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
   const noisy = await module(
     'noisy.mjs',
@@ -241,7 +240,6 @@ test('streamed lines are checked with a comparison module', async () => {
 });
 
 test('SIGTERM keeps the finished results and their warnings, and the seed repeats them', async () => {
-  test.setTimeout(180_000);
   await donate((await cluster.join()).page);
   const code = await module(
     'straggler.mjs',

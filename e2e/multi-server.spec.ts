@@ -24,7 +24,6 @@ const fewestLinks = (page: Page): Promise<number> =>
   });
 
 test('jobs run and tabs join while one of three servers dies, one is upgraded and Redis goes down', async () => {
-  test.setTimeout(300_000);
   const site = await openMultiServerSite(3);
   const profiles: Profile[] = [];
   const open = async () => {

@@ -14,8 +14,6 @@ const pathOf = (relative: string) => fileURLToPath(new URL(relative, import.meta
 let site: Awaited<ReturnType<typeof openCluster>>;
 let cwd: string;
 
-test.describe.configure({ timeout: 180_000 });
-
 test.beforeAll(async () => {
   cwd = await mkdtemp(join(tmpdir(), 'lull-native-'));
   site = await openCluster();

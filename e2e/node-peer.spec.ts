@@ -41,7 +41,6 @@ test("--local computes only the user's own job", async ({ shell }) => {
 test('an audited job starts a local donor for its audit, or waits and says why', async ({
   shell,
 }) => {
-  test.setTimeout(180_000);
   await donate((await cluster.join()).page);
   const audited = [...squares, '--redundancy', 'audited'];
   const results = lull(

@@ -42,7 +42,6 @@ const write = (name: string, text: string) => writeFile(join(folder, name), text
 /** `source` returns the argument of `npm install`. */
 function installFrom(source: () => Promise<string>): void {
   test.beforeAll(async () => {
-    test.setTimeout(300_000);
     folder = await mkdtemp(join(tmpdir(), 'lull-installed-'));
     await write('package.json', '{ "type": "module" }');
     await run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', await source());

@@ -22,8 +22,8 @@ export default defineConfig({
     { name: 'soak-only', grep: /@soak-only/, outputDir: '../test-results/soak-only' },
   ],
   fullyParallel: false,
-  timeout: 180_000,
   // A deadline only ends a hang. Speed is for `npm run bench`.
+  timeout: 300_000,
   expect: { timeout: 30_000 },
   forbidOnly: true,
   reporter: [['list'], ['./summary-reporter.ts']],

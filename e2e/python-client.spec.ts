@@ -68,7 +68,6 @@ async function workspace(site: string, files: Readonly<Record<string, string>>) 
 test('two scripts get exact values through their own gateways, and the CSV shows them', async ({
   cluster,
 }) => {
-  test.setTimeout(240_000);
   for (const { page } of await Promise.all([cluster.join(), cluster.join()])) await donate(page);
   const { run } = await workspace(cluster.server.url, {
     'first.py': first,
@@ -91,7 +90,6 @@ print(results.job.id, end="")
 `;
 
 test("the gateway audits a script's job in a browser of its own", async ({ cluster }) => {
-  test.setTimeout(240_000);
   await donate((await cluster.join()).page);
   const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
   const { stdout: job } = await run('python3', 'audited.py');
@@ -101,7 +99,6 @@ test("the gateway audits a script's job in a browser of its own", async ({ clust
 });
 
 test('work for a private network uses only a gateway of that network', async ({ cluster }) => {
-  test.setTimeout(180_000);
   const [mine, other] = ['ab', 'cd'].map(
     (byte) => `${cluster.server.url}/#join=${byte.repeat(32)}`,
   ) as [string, string];

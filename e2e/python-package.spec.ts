@@ -42,7 +42,6 @@ async function installFromSite(shell: Shell, ...venvOptions: string[]): Promise<
 test('scripts for a process pool, joblib and Dask print the same with one line changed', async ({
   shell,
 }) => {
-  test.setTimeout(300_000);
   await donate((await site.cluster.join()).page);
   // joblib and Dask are the system's.
   await installFromSite(shell, '--system-site-packages');

@@ -167,7 +167,7 @@ for (const { id, name, picture } of gallery)
     await expect(page.getByText(`Filled in: ${name}.`)).toBeVisible();
     await page.getByRole('button', { name: 'Submit job' }).click();
     await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
-      timeout: 150_000,
+      timeout: 280_000,
     });
     await pictureChecks[id]!(page);
     await expect(page.getByText(/\bfailed:/)).toHaveCount(0);

@@ -75,7 +75,6 @@ const test = base.extend<{ shell: Shell }>({
     await Promise.all(stops.map((stop) => stop()));
   },
 });
-test.setTimeout(300_000);
 
 test('a gateway and a donor run through the upgrade, and the donor leaves version 3 jobs to others', async ({
   release,
