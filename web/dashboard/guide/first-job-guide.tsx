@@ -1,4 +1,5 @@
 // The first-job tutorial: a banner on each page that it leads through. It is opt-in, per tab.
+import { useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import { sessionStorageIfAllowed } from '../../adapters/storage/site-data.ts';
@@ -58,7 +59,14 @@ export const useGuided = (): boolean => useStore(store, (state) => state.on);
 
 /** The banner for the current step; renders nothing unless the tutorial is active. */
 export function GuideStep({ at }: { at: GuideStage }) {
-  if (!useGuided()) return null;
+  const guided = useGuided();
+  // The last step ends the tutorial, so that it stays off later jobs' pages, but remains shown here.
+  const [hasFinished, setFinished] = useState(false);
+  if (guided && at === 'done' && !hasFinished) setFinished(true);
+  useEffect(() => {
+    if (hasFinished) guide.end();
+  }, [hasFinished]);
+  if (!guided && !hasFinished) return null;
   const { step, title, text } = steps[at];
   return (
     <aside className="guide" aria-label="Your first job">
@@ -68,11 +76,15 @@ export function GuideStep({ at }: { at: GuideStage }) {
       </p>
       <div className="actions">
         {at === 'done' ? (
-          <Link to="/samples" className="btn small" onClick={guide.end}>
+          <Link to="/samples" className="btn small">
             More samples
           </Link>
         ) : null}
-        <button type="button" className="link sm" onClick={guide.end}>
+        <button
+          type="button"
+          className="link sm"
+          onClick={hasFinished ? () => setFinished(false) : guide.end}
+        >
           {at === 'done' ? 'Close' : 'Skip the guide'}
         </button>
       </div>
