@@ -19,11 +19,7 @@ const isCompleteHere = ({ size, heldHereBytes = 0 }: StoredObjectHealth): boolea
   heldHereBytes > 0 && heldHereBytes >= size;
 
 export const healthStatusOfObject = (kept: StoredObjectHealth): HealthStatus =>
-  healthStatusOf(
-    kept,
-    { whole: isCompleteHere(kept), some: (kept.heldHereBytes ?? 0) > 0 },
-    kept.repairing ?? false,
-  );
+  healthStatusOf(kept, isCompleteHere(kept), kept.repairing ?? false);
 
 /** Cells differ in shape as well as colour. */
 export function SliceCells({ health }: { health: SliceHealth }) {

@@ -9,7 +9,6 @@ import {
   healthStatusOf,
 } from './object-health-status.ts';
 
-const nothingHere = { whole: false, some: false };
 const coded = { k: 2, n: 6, held: 6, online: 6 };
 
 describe('cells', () => {
@@ -46,7 +45,10 @@ describe('object health', () => {
 
   it.each([
     [coded, 'All 6 slices are online; any 2 restore it.'],
-    [{ k: 1, n: 1, held: 1, online: 1 }, 'The only copy is online: no other donor stores one yet.'],
+    [
+      { k: 1, n: 1, held: 1, online: 1 },
+      'Only one copy is stored. More are made as soon as other donors join.',
+    ],
     [{ k: 1, n: 3, held: 3, online: 3 }, 'All 3 copies are online; one is enough.'],
     [{ k: 1, n: 2, held: 2, online: 2 }, 'Both copies are online; one is enough.'],
     [{ ...coded, online: 5 }, '5 of 6 slices are online, 1 is offline; any 2 restore it.'],
@@ -67,15 +69,11 @@ describe('object health', () => {
       'No copy is online: it cannot be read until more holders are back online.',
     ],
   ] as const)('describes %o', (health, sentence) =>
-    expect(healthStatusOf(health, nothingHere, false).sentence).toBe(sentence),
+    expect(healthStatusOf(health, false, false).sentence).toBe(sentence),
   );
 
   it('takes a local copy into account', () => {
-    const alone = { k: 1, n: 1, held: 1, online: 1 };
-    expect(healthStatusOf(alone, { whole: true, some: true }, false).sentence).toBe(
-      'Stored only in this browser. Other donors will store it as soon as they join.',
-    );
-    const gone = healthStatusOf({ ...coded, online: 1 }, { whole: true, some: true }, false);
+    const gone = healthStatusOf({ ...coded, online: 1 }, true, false);
     expect(gone.sentence).toBe(
       'Only 1 of 6 slices is online, and 2 are needed, but all of it is in this browser.',
     );
@@ -83,7 +81,7 @@ describe('object health', () => {
   });
 
   it('mentions a repair, and gives a short count of online slices', () => {
-    const standing = healthStatusOf({ ...coded, held: 5, online: 4 }, nothingHere, true);
+    const standing = healthStatusOf({ ...coded, held: 5, online: 4 }, false, true);
     expect(standing.sentence).toMatch(/ It is being repaired now\.$/);
     expect(standing).toMatchObject({ short: '4 of 6', tone: 'dusk', level: 'thin' });
   });

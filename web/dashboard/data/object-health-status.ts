@@ -59,30 +59,22 @@ export interface HealthStatus {
 
 const tones = { unreadable: 'coral', bare: 'dusk', thin: 'dusk', whole: 'tide' } as const;
 
-export interface LocalCopy {
-  /**
-   * The whole object is in this browser, so it is readable here even if all other holders are
-   * offline.
-   */
-  readonly whole: boolean;
-  readonly some: boolean;
-}
-
+/** With `isCompleteHere`, this browser can read the object even if all its holders are offline. */
 export function healthStatusOf(
   health: SliceHealth,
-  here: LocalCopy,
+  isCompleteHere: boolean,
   repairing: boolean,
 ): HealthStatus {
   const networkLevel = healthLevelOf(health);
-  const level = networkLevel === 'unreadable' && here.whole ? 'bare' : networkLevel;
+  const level = networkLevel === 'unreadable' && isCompleteHere ? 'bare' : networkLevel;
   const { n, held, online } = health;
   return {
     level,
-    readable: networkLevel !== 'unreadable' ? 'yes' : here.whole ? 'here' : 'no',
+    readable: networkLevel !== 'unreadable' ? 'yes' : isCompleteHere ? 'here' : 'no',
     tone: tones[level],
     short: `${online} of ${Math.max(n, held)}`,
     sentence: [
-      describeHealth(networkLevel, health, here),
+      describeHealth(networkLevel, health, isCompleteHere),
       repairing ? 'It is being repaired now.' : '',
     ]
       .filter((each) => each !== '')
@@ -93,7 +85,7 @@ export function healthStatusOf(
 function describeHealth(
   level: HealthLevel,
   { k, n, held, online }: SliceHealth,
-  here: LocalCopy,
+  isCompleteHere: boolean,
 ): string {
   const unit = k === 1 ? 'copy' : 'slice';
   const units = k === 1 ? 'copies' : 'slices';
@@ -104,12 +96,10 @@ function describeHealth(
       online === 0
         ? `No ${unit} is online`
         : `Only ${online} of ${all} ${units} ${are} online, and ${k} are needed`;
-    if (here.whole) return `${summary}, but all of it is in this browser.`;
+    if (isCompleteHere) return `${summary}, but all of it is in this browser.`;
     return `${summary}: it cannot be read until more holders are back online.`;
   }
-  if (held === 1 && here.some)
-    return 'Stored only in this browser. Other donors will store it as soon as they join.';
-  if (all === 1) return `The only ${unit} is online: no other donor stores one yet.`;
+  if (held === 1) return 'Only one copy is stored. More are made as soon as other donors join.';
   const enough = k === 1 ? 'one is enough' : `any ${k} restore it`;
   if (online >= all) return `${all === 2 ? 'Both' : `All ${all}`} ${units} are online; ${enough}.`;
   const away = held - online;

@@ -17,7 +17,6 @@ const whole: ObjectHealth = {
   held: 6,
   online: 6,
   lossEstimate: 0.01,
-  heldHereBytes: 0,
   repairing: false,
 };
 const healthy = (online: number, held = online): ObjectHealth => ({

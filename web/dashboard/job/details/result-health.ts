@@ -9,8 +9,6 @@ import { count, plural } from '../../formatting/format.ts';
 
 export interface ObjectHealth extends SliceHealth {
   readonly lossEstimate: number;
-  /** Bytes of the object stored in this browser. */
-  readonly heldHereBytes: number;
   readonly repairing: boolean;
 }
 
@@ -53,7 +51,6 @@ const gone: ObjectHealth = {
   held: 0,
   online: 0,
   lossEstimate: 1,
-  heldHereBytes: 0,
   repairing: false,
 };
 

@@ -28,14 +28,7 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const now = useWallClock();
   if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
   const weakest = value?.weakest ?? null;
-  const standing =
-    weakest === null
-      ? null
-      : healthStatusOf(
-          weakest,
-          { whole: false, some: weakest.heldHereBytes > 0 },
-          weakest.repairing,
-        );
+  const standing = weakest === null ? null : healthStatusOf(weakest, false, weakest.repairing);
   return (
     <section className="card keeping" aria-label="Result storage">
       <div>
