@@ -5,7 +5,7 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../sdk/testing/test-network.ts';
-import { copiedBy, expand, rowsOf, showsRows } from '../testing/page-content.ts';
+import { copiedBy, rowsOf, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 
 const openGroup = (seed: string, options: Parameters<typeof TestNetwork.open>[1] = {}) =>
@@ -178,14 +178,14 @@ test('a finished job shows how it was run, and is saved, shared and cloned', asy
   await showsRows(page, 'Throughput and peers', [
     [`${donor.lull.self.name}idle`, '4', expect.stringMatching(/^[1-4]$/), '2.0 s'],
   ]);
-  const source = await expand(net, 'Code and arguments');
+  const source = await page.expand('Code and arguments');
   await source.shows(`export default (n) => 3 * nArgumentshigh tideReduce step${reduce}`);
-  await (await expand(net, 'Resource usage')).shows(`${donor.lull.self.name}42.0 s`);
+  await (await page.expand('Resource usage')).shows(`${donor.lull.self.name}42.0 s`);
 
   const results = [0, 1, 2, 3].map((index) => ({ index, value: index }));
   const json: unknown = JSON.parse(await page.download('Download JSON'));
   expect(json).toMatchObject({ job: { id: job.id, items: 4 }, results, reduced: { sum: 9 } });
-  const menu = await expand(net, 'More');
+  const menu = await page.expand('More');
   const lines = (await menu.download('Download NDJSON')).trimEnd().split('\n');
   expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject(results);
   expect(await menu.download('Download ZIP')).toMatch(/^PK/);
@@ -255,7 +255,7 @@ test('logs are filtered by words or by item, refreshed and saved', async () => {
   const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
   await page.shows('Item 0 wrote High tide');
   await page.shows('2 of 2 items so far done');
-  const logs = await expand(net, 'Logs');
+  const logs = await page.expand('Logs');
   await logs.shows('2 lines#0 High tide#1 Low tide');
   await net.settle(job.append({ range: [2, 3] }));
   await page.part('table', 'Results').find('button', '2');
@@ -284,7 +284,7 @@ test('a running job shows who works on it, and only its submitter has the contro
     [`${submitter.lull.self.name} (you)`, expect.stringMatching(/^nothing/)],
     [donor.lull.self.name, expect.stringMatching(/^runs 1 part/), 'yes'],
   ]);
-  const menu = await expand(net, 'More');
+  const menu = await page.expand('More');
   expect((await menu.field(/^Run/)).value).toBe('3');
   const later = (await menu.find('option', 'after my other jobs')).getAttribute('value')!;
   await menu.fill(/^Run/, later);

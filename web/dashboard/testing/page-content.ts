@@ -1,9 +1,7 @@
-// Ways to read a test page, and to open its collapsed cards.
+// Ways to read a test page.
 // oxlint-disable vitest/no-standalone-expect -- these functions run inside tests
-import { within } from '@testing-library/dom';
 import { expect, vi } from 'vitest';
-import type { TestNetwork } from '../../sdk/testing/test-network.ts';
-import { TestPage } from './test-page.ts';
+import type { TestPage } from './test-page.ts';
 
 /** The text of each cell in the bodies of the tables under `root`, row by row. */
 export const rowsOf = (root: Element): string[][] =>
@@ -21,15 +19,6 @@ export async function showsRows(
   await page.eventually(() =>
     expect(rowsOf(root).map((cells, i) => cells.slice(0, rows[i]?.length))).toEqual(rows),
   );
-}
-
-/** Opens the collapsed card with this title. */
-export async function expand(net: TestNetwork, title: string): Promise<TestPage> {
-  const card = await new TestPage(net).eventually(() =>
-    within(document.body).getByText(title, { selector: 'summary' }).closest('details')!,
-  );
-  card.open = true;
-  return new TestPage(net, () => card);
 }
 
 /** Presses a button, and resolves with the text that it copies. */

@@ -187,11 +187,13 @@ export class TestPage {
     await this.eventually(() => expect(field).toHaveProperty('checked', !wasChecked));
   }
 
-  /** Opens the collapsed section with this title. */
-  async expand(title: string): Promise<void> {
-    fireEvent.click(
-      await this.eventually(() => within(this.root()).getByText(title, { selector: 'summary' })),
+  /** Opens the collapsed section with this title, and resolves with that part of the page. */
+  async expand(title: string): Promise<TestPage> {
+    const section = await this.eventually(() =>
+      within(this.root()).getByText(title, { selector: 'summary' }).closest('details')!,
     );
+    section.open = true;
+    return new TestPage(this.net, () => section);
   }
 
   /** Replaces the text of a code editor. Editors are in shadow roots, out of the queries' reach. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
-import { copiedBy, expand } from '../testing/page-content.ts';
+import { copiedBy } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 
 test("a donor's figures and statements tell its own jobs from other people's, and are saved", async () => {
@@ -18,7 +18,7 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   expect(await copiedBy(page, 'Copy summary')).toMatch(`${name} donated 12 s`);
   expect(await page.download('Download CSV')).toMatch(`${theirs.id},theirs,`);
 
-  const card = await expand(net, 'Usage statements');
+  const card = await page.expand('Usage statements');
   await card.shows(/theirs1212 s.*mine33.0 s.*Total1515 s/);
   expect(await card.download('Save as CSV')).toMatch(`${theirs.id},theirs,`);
   const json: unknown = JSON.parse(await card.download('Save as JSON'));
